@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """drive.py SYSTEM SCENARIOS [TAG]: starts 5 nodes and a load of 500 requests/s, disturbs them, writes events and rows.
-SCENARIOS: letters of a (graceful stop of 1), b (rolling restart), c (kill -9), d (SIGSTOP 20 s), e (5 to 6), f (closed loop)."""
-import json, os, signal, subprocess, sys, tempfile, time, shutil
+run.sh names the systems, the scenarios and the variables that change them."""
+import contextlib, json, os, signal, subprocess, sys, tempfile, time, shutil
+import hogs
 system, scenarios = sys.argv[1], sys.argv[2]
 tag = sys.argv[3] if len(sys.argv) > 3 else "1"
 extra = sys.argv[4:]                       # passed to the nodes
@@ -9,8 +10,10 @@ OUT = os.environ.get("PEERS", os.path.join(tempfile.gettempdir(), "divvy-peers")
 run = f"{OUT}/runs/{system}-{scenarios}-{tag}"
 shutil.rmtree(run, ignore_errors=True); os.makedirs(run)
 env = dict(os.environ, DOTNET_TieredPGO="1", DOTNET_EnableDiagnostics="0")
-exe = {"orleans": "orleans/orleans-peer", "akka": "akka/akka-peer", "divvy": "divvy/divvy-peer", "calls": "divvy/divvy-peer"}[system]
-base = {"orleans": 21000, "akka": 22000, "divvy": 24100, "calls": 24100}[system]
+peer = "divvy" if system in ("calls", "h2c") else system
+exe = f"{peer}/{peer}-peer"
+base = {"orleans": 21000, "akka": 22000, "divvy": 24100, "bare": 24200}[peer]
+if system == "h2c": extra.append("--h2c")
 events, nodes, side = [], {}, []
 now = time.time_ns
 def event(name, **more):
@@ -59,12 +62,18 @@ def ticks(p):
     return (int(f[11]) + int(f[12])) / os.sysconf("SC_CLK_TCK")
 def cpu(): return sum(ticks(p) for p in list(nodes.values()) + [p for _, p in side] if p.poll() is None)
 
+def sockets(p):
+    count = 0
+    for entry in os.scandir(f"/proc/{p.pid}/fd"):
+        with contextlib.suppress(FileNotFoundError): count += os.readlink(entry.path).startswith("socket:")
+    return count
+
 load = None
 try:
     if system == "orleans":
         side.append(("redis", subprocess.Popen(["redis-server", "--bind", "127.0.0.1", "--port", "16379", "--save", "", "--appendonly", "yes", "--dir", run], stdout=subprocess.DEVNULL)))
         time.sleep(0.5)
-    if system in ("divvy", "calls"):
+    if peer == "divvy":
         side.append(("server", subprocess.Popen([os.path.join(os.environ["DIVVY"], "divvy"), "server", "--listen", "127.0.0.1:24379", "--http", "127.0.0.1:24000",
             "--namespace", "counters", "--shards", "60", "--data-dir", f"{run}/data", "--log-level", "warning"] + os.environ.get("SERVER", "").split(), stdout=open(f"{run}/server.log", "wb"), stderr=subprocess.STDOUT, env=env)))
         time.sleep(2)
@@ -73,26 +82,29 @@ try:
     for i in range(2, 6): ready(i)
     time.sleep(2)
     # Divvy's handler retries by itself; the others get attempts of 1 s and retries around them (common/Load.cs).
-    attempt = os.environ.get("ATTEMPT", "5000" if system in ("divvy", "calls") else "1000")
+    attempt = os.environ.get("ATTEMPT", "5000" if peer in ("divvy", "bare") else "1000")
     common = [f"{OUT}/{exe}", "load", "--attempt", attempt] + (["--calls"] if system == "calls" else [])
     def run_load(*more):
         global load
         load = subprocess.Popen(common + list(more), stdout=open(f"{run}/load.log", "ab"), stderr=subprocess.STDOUT, env=env, cwd=run)
     if "f" in scenarios:
-        run_load("--callers", "64", "--seconds", os.environ.get("CLOSED", "8"))
-        top, marks = {}, []
+        warm, seconds = int(os.environ.get("WARM", "5")), int(os.environ.get("CLOSED", "8"))
+        run_load("--callers", os.environ.get("CALLERS", "64"), "--warm", str(warm), "--seconds", str(seconds))
+        top, marks, connections = {}, [], 0
         while load.poll() is None:
             for k, v in memory().items(): top[k] = max(top.get(k, 0), v)
             if b"LOADING" in open(f"{run}/load.log", "rb").read():
-                try: marks.append((time.time(), cpu(), ticks(load)))
+                try:
+                    marks.append((time.time(), cpu(), ticks(load)))
+                    if len(marks) % 10 == 0: connections = max(connections, sockets(load))
                 except (FileNotFoundError, ProcessLookupError, IndexError): pass
             time.sleep(0.2)
         # processor time a request costs: what other work on the machine does not change
         text = open(f"{run}/load.log").read().strip().split("\n")[-1]
-        inside = [m for m in marks if marks[0][0] + 6 <= m[0] <= marks[-1][0] - 1]
-        done = float(text.split("rps=")[1].split()[0]) * (inside[-1][0] - inside[0][0])
+        inside = [m for m in marks if warm <= m[0] - marks[0][0] <= warm + seconds - 0.5]
+        done = max(1, float(text.split("rps=")[1].split()[0])) * (inside[-1][0] - inside[0][0])
         event("memory", mb=top)
-        event("result", text=text, nodes_us=round((inside[-1][1] - inside[0][1]) / done * 1e6), load_us=round((inside[-1][2] - inside[0][2]) / done * 1e6), loadavg=os.getloadavg()[0])
+        event("result", text=text, connections=connections, nodes_us=round((inside[-1][1] - inside[0][1]) / done * 1e6), load_us=round((inside[-1][2] - inside[0][2]) / done * 1e6), loadavg=os.getloadavg()[0])
     rest = scenarios.replace("f", "")
     if rest:
         open(f"{run}/load.log", "w").close()
@@ -111,13 +123,17 @@ try:
                 time.sleep(4); event("end b"); time.sleep(2)
             if s == "c":
                 nodes[3].kill(); nodes[3].wait(); event("killed", node="n3")
-                time.sleep(float(os.environ.get("AFTER_KILL", {"divvy": 14, "calls": 14, "orleans": 20, "akka": 25}[system]))); event("end c")
+                time.sleep(float(os.environ.get("AFTER_KILL", {"divvy": 7, "orleans": 20, "akka": 25}[peer]))); event("end c")
             if s == "d":
                 nodes[4].send_signal(signal.SIGSTOP); event("stopped", node="n4"); time.sleep(20)
                 nodes[4].send_signal(signal.SIGCONT); event("continued", node="n4"); time.sleep(6)
                 event("end d", alive=nodes[4].poll() is None)
             if s == "e":
                 start(6); time.sleep(float(os.environ.get("AFTER_SCALE", "25"))); event("end e", mb=memory())
+            if s in "gh":
+                with hogs.loops(int(os.environ.get("BUSY", "250"))) if s == "g" else hogs.builds(os.environ["DIVVY"], run):
+                    event("busy " + s); time.sleep(25)
+                event("calm " + s); time.sleep(6); event("end " + s)
             json.dump(events, open(f"{run}/events.json", "w"), indent=0)
         open(f"{run}/stop", "w").close(); load.wait(60)
 finally:

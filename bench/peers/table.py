@@ -1,15 +1,27 @@
 #!/usr/bin/env python3
-"""table.py RUNS ROUNDS SYSTEM...: the medians of the closed loops as a table."""
-import json, os, re, statistics, sys
-runs, rounds, systems = sys.argv[1], int(sys.argv[2]), sys.argv[3:]
-print("| system | requests/s | p50 / p99, ms | CPU a request: five processes + caller | load average |\n|---|---|---|---|---|")
-for system in systems:
-    results = []
-    for round in range(1, rounds + 1):
-        path = f"{runs}/{system}-f-{round}/events.json"
-        if os.path.exists(path): results += [e for e in json.load(open(path)) if e["name"] == "result"]
-    if not results: print(f"| {system} | no result |"); continue
-    said = [dict(re.findall(r"(\w+)=([\d.]+)", r["text"])) for r in results]
-    median = lambda values: statistics.median(float(v) for v in values)
-    print(f"| {system} | {median(s['rps'] for s in said):,.0f} | {median(s['p50_ms'] for s in said):.1f} / {median(s['p99_ms'] for s in said):.1f}"
-          f" | {median(r['nodes_us'] for r in results):.0f} + {median(r['load_us'] for r in results):.0f} us | {median(r['loadavg'] for r in results):.0f} |")
+"""table.py RUNS SCENARIOS ROUNDS SYSTEM...: a table for each scenario, of medians with the lowest and the highest."""
+import json, re, statistics, sys
+runs, scenarios, rounds, systems = sys.argv[1], sys.argv[2], int(sys.argv[3]), sys.argv[4:]
+
+def figures(run, scenario):
+    if scenario != "f": return json.load(open(run + "/figures.json"))[scenario]
+    result = [e for e in json.load(open(run + "/events.json")) if e["name"] == "result"][0]
+    said = {name: float(value) for name, value in re.findall(r"(\w+)=([\d.]+)", result["text"])}
+    return {"requests/s": said["rps"], "p50, ms": said["p50_ms"], "p99, ms": said["p99_ms"], "failed": said["failed"],
+            "us a request, nodes": result["nodes_us"], "us, caller": result["load_us"], "caller's sockets": result["connections"]}
+
+def text(number): return f"{number:,.0f}" if number >= 10 or number == int(number) else f"{number:.2f}"
+def cell(values): return text(statistics.median(values)) + (f" ({text(min(values))} to {text(max(values))})" if len(set(values)) > 1 else "")
+
+for scenario in scenarios:
+    names = None
+    for system in systems:
+        results = []
+        for round in range(1, rounds + 1):
+            try: results.append(figures(f"{runs}/{system}-{scenarios}-{round}", scenario))
+            except (FileNotFoundError, LookupError): print(f"{system}, round {round}: no result", file=sys.stderr)
+        if not results: continue
+        if names is None:
+            names = list(results[0])
+            print(f"\n| {scenario} | {' | '.join(names)} |\n{'|---' * (len(names) + 1)}|")
+        print(f"| {system} | {' | '.join(cell([r[name] for r in results]) for name in names)} |")

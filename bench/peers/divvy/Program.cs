@@ -1,5 +1,6 @@
 // samples/Counter with the journal and a plain-text answer; the caller is the SDK's HttpClient handler.
 using System.Collections.Concurrent;
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Divvy.Client.AspNetCore;
@@ -8,6 +9,7 @@ using Divvy.Client.Hosting;
 using Divvy.Client.Http;
 using Divvy.Client.Routing;
 using Divvy.Core.Identity;
+using Divvy.Rpc.Listening;
 
 Uri[] servers = [new(Args.Get(args, "server", "http://127.0.0.1:24000"))];
 if (args[0] == "node")
@@ -18,13 +20,16 @@ if (args[0] == "node")
     var node = $"{id}.{Environment.ProcessId}";
     Journal.Open(Args.Get(args, "journal", ""));
     CounterShards? counters = null;
-    builder.WebHost.UseUrls("http://127.0.0.1:" + Args.Get(args, "port", "24100"));
+    var port = int.Parse(Args.Get(args, "port", "24100"));
+    if (args.Contains("--h2c")) builder.WebHost.ListenDual(new IPEndPoint(IPAddress.Loopback, port));
+    else builder.WebHost.UseUrls($"http://127.0.0.1:{port}");
     builder.Services.AddShardHost<CounterShards>("counters", options => { options.Servers = servers; options.InstanceId = id; });
     builder.Services.AddShardCalls("counters", options => options.Serializer = new JsonCallSerializer(CallJson.Default.Options));
     builder.Services.AddShardCallHandler<Increment, Answer>((shard, request, _) =>
     {
         var value = counters!.Increment(shard.Id, shard.Key!);
         var who = $"{node}#{shard.Generation.Value}";
+        Work.Do();
         Journal.Add(shard.Key!, value, who);
         return new(new Answer(value, who));
     });
@@ -37,6 +42,7 @@ if (args[0] == "node")
         var shard = context.GetShard();
         var value = shards.Increment(shard.Shard, counter);
         var who = $"{node}#{shard.Generation.Value}";
+        Work.Do();
         Journal.Add(counter, value, who);
         return $"{value} {who}";
     });
@@ -52,7 +58,7 @@ else
     var builder = Host.CreateApplicationBuilder();
     builder.Logging.ClearProviders().AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
     builder.Services.AddShardRouter("counters", options => options.Servers = servers);
-    builder.Services.AddHttpClient("counters").AddShardRouting(configure: options => options.Deadline = TimeSpan.FromSeconds(5));
+    builder.Services.AddHttpClient("counters").RemoveAllLoggers().AddShardRouting(configure: options => options.Deadline = TimeSpan.FromSeconds(5));
     builder.Services.AddShardCalls("counters", options =>
     {
         options.Deadline = TimeSpan.FromSeconds(5);
@@ -72,11 +78,11 @@ else
         await host.StopAsync();
         return;
     }
-    var clients = host.Services.GetRequiredService<IHttpClientFactory>();
+    using var client = host.Services.GetRequiredService<IHttpClientFactory>().CreateClient("counters");
     await Load.Run(args, async (key, cancel) =>
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, "http://shards/counters/" + key).SetShardKey(key).MarkRetryable();
-        using var response = await clients.CreateClient("counters").SendAsync(request, cancel);
+        using var response = await client.SendAsync(request, cancel);
         var text = await response.Content.ReadAsStringAsync(cancel);
         if (!response.IsSuccessStatusCode) throw new HttpRequestException(((int)response.StatusCode).ToString());
         var space = text.IndexOf(' ');

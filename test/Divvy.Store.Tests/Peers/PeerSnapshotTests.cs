@@ -133,7 +133,9 @@ public sealed class PeerSnapshotTests
         await second.Log.ContainingAsync("did not arrive");
         Directory.GetFiles(second.Folder).ShouldBeEmpty();
         second.Receiver.HasSnapshots.ShouldBeFalse();
-        (await first.Log.ContainingAsync("did not take the snapshot")).ShouldContain("did not move for 10 s");
+        // Both sides' times end at one instant, and the sender names the reason that it hears of first.
+        (await first.Log.ContainingAsync("did not take the snapshot"))
+            .ShouldMatch("(did not move|nothing of it came) for 10 s");
         (await first.Transport.RequestAsync(second.Id, new byte[] { 1 }, default)).Length
             .ShouldBe(1, "the connection itself is sound");
     }

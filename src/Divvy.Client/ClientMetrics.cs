@@ -30,4 +30,10 @@ internal static class ClientMetrics
     /// <summary>Attempts repeated by the HttpClient handler, by namespace and reason.</summary>
     public static readonly Counter<long> Retries = Meter.CreateCounter<long>(
         "divvy.client.routing.retries", "{retry}", "Requests sent again, by reason.");
+
+    private static readonly Counter<long> Refusals = Meter.CreateCounter<long>(
+        "divvy.client.overload.refusals", "{request}", "Requests and calls that were refused unexecuted, by reason.");
+
+    public static void Refused(string space, string reason) =>
+        Refusals.Add(1, new("namespace", space), new("reason", reason));
 }

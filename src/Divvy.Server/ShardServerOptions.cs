@@ -28,7 +28,7 @@ public sealed class ShardServerOptions
     public string Prefix { get; set; } = "";
 
     /// <summary>How long an instance may be silent, where its namespace says nothing.</summary>
-    public TimeSpan SessionTtl { get; set; } = TimeSpan.FromSeconds(10);
+    public TimeSpan SessionTtl { get; set; } = Coordination.CoordinationOptions.DefaultSessionTtl;
 
     /// <summary>How long a namespace is without a controller after its server died.</summary>
     public TimeSpan ControllerTtl { get; set; } = TimeSpan.FromSeconds(5);

@@ -42,7 +42,8 @@ internal sealed class ServerCommand
     private readonly Option<string> prefix = TypedOption.Text(
         "--prefix", "", "PREFIX", "Put before every key in the store, to share an etcd; begins with '/'.");
     private readonly Option<Duration> sessionTtl = TypedOption.Duration(
-        "--session-ttl", Duration.Seconds(10), "How long an instance may be silent, where its namespace says nothing.");
+        "--session-ttl", new Duration(Coordination.CoordinationOptions.DefaultSessionTtl),
+        "How long an instance may be silent, where its namespace says nothing.");
     private readonly Option<Duration> controllerTtl = TypedOption.Duration(
         "--controller-ttl", Duration.Seconds(5), "How long a namespace is without a controller after its server died.");
     private readonly Option<string?> id = TypedOption.Text(

@@ -17,7 +17,7 @@ internal sealed class UpServers : IAsyncDisposable
     private const string StoreFolder = "store";
     private const int PortsOfNode = 2;
 
-    private static readonly TimeSpan sessionTtl = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan sessionTtl = Coordination.CoordinationOptions.DefaultSessionTtl;
     private static readonly TimeSpan controllerTtl = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan startTimeout = TimeSpan.FromSeconds(60);
 

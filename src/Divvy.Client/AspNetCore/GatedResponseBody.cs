@@ -26,10 +26,10 @@ internal sealed class GatedResponseBody : IHttpResponseBodyFeature
 
     public void DisableBuffering() => direct.DisableBuffering();
 
-    public async Task StartAsync(CancellationToken cancellationToken = default)
+    public Task StartAsync(CancellationToken cancellationToken = default)
     {
         writer.Check();
-        await direct.StartAsync(cancellationToken).ConfigureAwait(false);
+        return direct.StartAsync(cancellationToken);
     }
 
     public async Task SendFileAsync(

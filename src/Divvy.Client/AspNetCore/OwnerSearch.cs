@@ -5,9 +5,7 @@ using Divvy.Client.Routing;
 using Divvy.Core.Hosting;
 using Divvy.Core.Keys;
 using Divvy.Core.Routing;
-using Divvy.Rpc.Client;
 using Microsoft.AspNetCore.Http;
-using RetryRules = Divvy.Client.Http.RetryRules;
 
 namespace Divvy.Client.AspNetCore;
 
@@ -93,11 +91,15 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, ShardDoor 
         CancellationToken cancellationToken)
     {
         journey.Attempts++;
+        var lane = router.LanesTo(target.Address).Requests;
         var result = await door.Forwarder.SendAsync(
-            journey.Context, target, host.Options.AnswerTimeout, response => IsForCaller(response, entry))
-            .ConfigureAwait(false);
+            journey.Context, target, host.Options.AnswerTimeout, response => IsForCaller(response, entry),
+            lane.Abandoned).ConfigureAwait(false);
         if (result.Outcome == ForwardOutcome.Answered)
+        {
+            lane.EarnRetries(wasRetry: journey.Attempts > 1);
             return true;
+        }
         journey.Reason = result.Reason;
         journey.MayHaveRun |= result.Outcome == ForwardOutcome.Unknown;
         if (target.IsHandOff && result.Outcome == ForwardOutcome.NotSent)
@@ -111,9 +113,8 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, ShardDoor 
         ClientMetrics.Retries.Add(
             1, new("namespace", host.Namespace),
             new("reason", result.Outcome == ForwardOutcome.Refused ? "misdirected" : "connection"));
-        var pause = RetryBackoff.Pause(journey.Attempts, ShortestPause, LongestPause, Random.Shared.NextDouble());
-        await RoutePause.WaitAsync(router, table, journey.Attempts, pause, host.Time, cancellationToken)
-            .ConfigureAwait(false);
+        await new RoutePause(router, ShortestPause, LongestPause, host.Time, router.Dice)
+            .WaitAsync(table, target.Shard, lane, journey.Attempts, cancellationToken).ConfigureAwait(false);
         return false;
     }
 

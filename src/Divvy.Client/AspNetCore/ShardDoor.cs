@@ -6,6 +6,7 @@ using Divvy.Client.Http;
 using Divvy.Client.Routing;
 using Divvy.Core.Hosting;
 using Divvy.Core.Identity;
+using Divvy.Rpc.Listening;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -27,7 +28,21 @@ internal sealed class ShardDoor(ShardHost host, ShardRouter? router = null)
 
     public RequestForwarder Forwarder { get; } = new(host);
 
-    public async Task HandleAsync(
+    public Task HandleAsync(
+        HttpContext context, ShardRequestHeaders headers, ShardId shard, string? key, RequestDelegate next)
+    {
+        if (headers.IsRouted && context.RequestAborted.IsCancellationRequested)
+        {
+            ClientMetrics.Refused(host.Namespace, "late");
+            context.Abort();
+            return Task.CompletedTask;
+        }
+        return host.TryEnter(shard) is { } admission
+            ? ServeAsync(context, headers, admission, key, next)
+            : HandleClosedAsync(context, headers, shard, key, next);
+    }
+
+    private async Task HandleClosedAsync(
         HttpContext context, ShardRequestHeaders headers, ShardId shard, string? key, RequestDelegate next)
     {
         if (!host.IsOpen(shard) && context.Request.Headers.ContainsKey(ShardHeaders.Replica))
@@ -96,6 +111,8 @@ internal sealed class ShardDoor(ShardHost host, ShardRouter? router = null)
         if ((key ?? headers.Key) is { } noted)
             admission.Note(noted);
         Stamp(context.Response.Headers, admission);
+        if (headers.IsRouted && !headers.Forwarded && context.Features.Get<DualPortFeature>() is not null)
+            context.Response.Headers[ShardHeaders.Http2] = host.Session.ToString();
         if (Activity.Current is { IsAllDataRequested: true } span)
             span.SetTag("key", key).SetTag("shard.id", admission.Shard.Value);
         context.Features.Set<IShardFeature>(new ShardFeature(admission));

@@ -19,6 +19,7 @@ internal static class ShardEndpointServices
         services.AddSingleton<EndpointDoor>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, ShardEndpointPolicy>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, HandOverStartupFilter>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IWarmUp, RequestWarmUp>());
         services.AddScoped<CurrentShard>();
         services.AddScoped(provider => provider.GetRequiredService<CurrentShard>().Shard);
         services.AddScoped(provider => provider.GetRequiredService<CurrentShard>().Context);

@@ -13,48 +13,28 @@ internal sealed class ShardHostMiddleware(
     private readonly CopyEndpoint copies = new(host);
     private readonly ShardDoor door = new(host);
 
-    public async Task InvokeAsync(HttpContext context)
+    public Task InvokeAsync(HttpContext context)
     {
         if (context.Request.Path.StartsWithSegments(HandOverPath.Prefix, StringComparison.Ordinal, out var rest))
-        {
-            await handOvers.TakeAsync(context, rest.Value).ConfigureAwait(false);
-            return;
-        }
+            return handOvers.TakeAsync(context, rest.Value);
         if (CopyEndpoint.IsMeant(context, out rest))
-        {
-            await copies.TellAsync(context, rest).ConfigureAwait(false);
-            return;
-        }
+            return copies.TellAsync(context, rest);
         if (context.GetEndpoint()?.Metadata.GetMetadata<IShardRule>() is not null)
-        {
-            await next(context).ConfigureAwait(false);
-            return;
-        }
+            return next(context);
         if (!ShardRequestHeaders.TryRead(context.Request.Headers, out var headers, out var error))
-        {
-            await ShardProblems.InvalidAsync(context, host, error).ConfigureAwait(false);
-            return;
-        }
+            return ShardProblems.InvalidAsync(context, host, error);
         var key = headers.Shard is null || headers.Key is not null ? options.KeySelector(context) : null;
         if (key is not null && KeyAgreement.Refuse("its endpoint's key", key, headers.Key, null, null) is { } refusal)
-        {
-            await ShardProblems.InvalidAsync(context, host, refusal).ConfigureAwait(false);
-            return;
-        }
+            return ShardProblems.InvalidAsync(context, host, refusal);
         if (headers.Shard is null && key is null)
         {
             warnings.ReachedWithoutKey(context.GetEndpoint());
-            await next(context).ConfigureAwait(false);
-            return;
+            return next(context);
         }
         if (headers.Namespace is { } space && space != host.Namespace)
-        {
-            await ShardProblems.ForeignAsync(context, host, space).ConfigureAwait(false);
-            return;
-        }
-        if ((headers.Shard ?? host.FindShard(KeyHash.Of(key))) is { } shard)
-            await door.HandleAsync(context, headers, shard, key, next).ConfigureAwait(false);
-        else
-            await ShardProblems.NoShardAsync(context, host, key!).ConfigureAwait(false);
+            return ShardProblems.ForeignAsync(context, host, space);
+        return (headers.Shard ?? host.FindShard(KeyHash.Of(key))) is { } shard
+            ? door.HandleAsync(context, headers, shard, key, next)
+            : ShardProblems.NoShardAsync(context, host, key!);
     }
 }

@@ -9,19 +9,22 @@ using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.AspNetCore;
 
-/// <summary>Runs a host with its application: registers once the server listens, and moves the shards away before the
-/// server stops, because they are still served until then. Servers that are down do not keep the application from
-/// starting: the host tries on and says so in the log.</summary>
+/// <summary>Runs a host with its application: registers once the server listens and is warm, and moves the shards away
+/// before the server stops, because they are still served until then. Servers that are down do not keep the application
+/// from starting: the host tries on and says so in the log.</summary>
 internal sealed class ShardHostService(ShardHost host, ShardHostOptions options, IServiceProvider services)
     : IHostedLifecycleService
 {
     private readonly ILogger logger = services.GetRequiredService<ILogger<ShardHost>>();
 
+    private ICollection<string> Listening =>
+        services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
+
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StartedAsync(CancellationToken cancellationToken)
+    public async Task StartedAsync(CancellationToken cancellationToken)
     {
         if (services.GetService<EndpointDataSource>() is { } endpoints && EndpointRules.Check(endpoints.Endpoints))
             services.GetRequiredService<HostRouting>().Start();
@@ -29,8 +32,9 @@ internal sealed class ShardHostService(ShardHost host, ShardHostOptions options,
             options.Address = ListeningAddress();
         if (options.TakesRequests && AddressChoice.FindServerElsewhere(options.Address!, options.Servers) is { } server)
             logger.AddressIsLoopback(options.InstanceId, options.Address!, server, AddressChoice.Setting);
-        host.Start();
-        return Task.CompletedTask;
+        await new WarmStart(host, services, logger).RunAsync(Listening, cancellationToken).ConfigureAwait(false);
+        if (services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.IsCancellationRequested != true)
+            host.Start();
     }
 
     public async Task StoppingAsync(CancellationToken cancellationToken)
@@ -53,9 +57,8 @@ internal sealed class ShardHostService(ShardHost host, ShardHostOptions options,
     private Uri ListeningAddress()
     {
         var configuration = services.GetService<IConfiguration>();
-        var listening = services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
         var choice = AddressChoice.Make(
-            [.. listening], configuration?[AddressChoice.Setting],
+            [.. Listening], configuration?[AddressChoice.Setting],
             configuration?[AddressChoice.PodAddress] ?? Environment.GetEnvironmentVariable(AddressChoice.PodAddress),
             MachineAddress.Find());
         logger.AddressChosen(options.InstanceId, choice.Address, choice.Source, AddressChoice.Setting);

@@ -1,9 +1,9 @@
 using Divvy.Client.Calls.Lines;
 using Divvy.Client.Calls.Wire;
+using Divvy.Client.Overload;
 using Divvy.Client.Routing;
 using Divvy.Core.Identity;
 using Divvy.Core.Routing;
-using Divvy.Rpc.Client;
 
 namespace Divvy.Client.Calls;
 
@@ -22,7 +22,9 @@ internal sealed class CallJourney(
     private string lastReason = "no attempt was made";
     private Exception? lastFailure;
 
-    private TimeSpan Left => TimeSpan.FromMilliseconds(Math.Max(0, dueMs - Environment.TickCount64));
+    public bool HasFailed => attempts > 0;
+
+    private TimeSpan Left => TimeSpan.FromMilliseconds(Math.Max(0, dueMs - router.Time.NowMs()));
 
     /// <exception cref="ShardCallException">There was none in time, or no key leads to a shard.</exception>
     public async Task WaitForOwnerAsync(RoutingTable seen, CancellationToken cancellationToken)
@@ -34,32 +36,16 @@ internal sealed class CallJourney(
                 "the namespace lists its shards by name, so no key leads to one: name the shard");
         }
         lastReason = seen.Count == 0 ? "no server has sent the routing table yet" : "it has no owner";
-        using var late = new CancellationTokenSource(Left);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
-        try
-        {
-            await router.WaitForChangeAsync(seen, both.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw Late();
-        }
+        await InTimeAsync(token => router.WaitForChangeAsync(seen, token), cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Null: there is no connection, and the call says why.</summary>
-    public async Task<CallLine?> ConnectAsync(
-        CallLines lines, string address, PendingCall call, CancellationToken cancellationToken)
+    public ShardCallException Overloaded(string address, int underWay)
     {
-        try
-        {
-            return await lines.ConnectAsync(address, cancellationToken).WaitAsync(Left, cancellationToken)
-                .ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure is HttpRequestException or TimeoutException)
-        {
-            call.Failure = failure;
-            return null;
-        }
+        ClientMetrics.Refused(router.Namespace, "queue");
+        return Failure(
+            ShardCallFailure.Overloaded,
+            $"it cannot be answered within {options.Deadline.TotalSeconds:0.###} s; {address} is overloaded:"
+                + $" {underWay} calls are under way there");
     }
 
     /// <summary>Returns when another attempt should be made.</summary>
@@ -73,8 +59,12 @@ internal sealed class CallJourney(
         CancellationToken cancellationToken)
     {
         attempts++;
-        lastReason = $"{entry.Address}: {refusal?.Detail ?? failure?.Message ?? status.ToString()}";
-        lastFailure = failure;
+        // That the time ran out while connecting says less than why the attempts before failed.
+        if (attempts == 1 || (status, failure) is not (CallStatus.NotSent, TimeoutException))
+        {
+            lastReason = $"{entry.Address}: {refusal?.Detail ?? failure?.Message ?? status.ToString()}";
+            lastFailure = failure;
+        }
         if (Final(status) is { } final)
             throw Failure(final, lastReason);
         // The owner's handler may end with its token before the deadline is noticed here.
@@ -84,7 +74,7 @@ internal sealed class CallJourney(
             lastReason = $"{entry.Address} has not answered";
             throw Late();
         }
-        if (status is CallStatus.Broken or CallStatus.Lost or CallStatus.Interrupted)
+        if (status is CallStatus.Broken or CallStatus.Lost or CallStatus.Interrupted or CallStatus.Abandoned)
         {
             mayHaveRun = true;
             if (!isRepeatable)
@@ -106,13 +96,30 @@ internal sealed class CallJourney(
             {
                 CallStatus.Misdirected => "misdirected",
                 CallStatus.NotSent or CallStatus.Broken => "connection",
+                CallStatus.Abandoned => "abandoned",
                 _ => "unavailable",
             }));
-        var pause = RetryBackoff.Pause(attempts, options.RetryMin, options.RetryMax, Random.Shared.NextDouble());
-        if (pause >= Left)
-            throw Late();
-        await RoutePause.WaitAsync(router, table, attempts, pause, TimeProvider.System, cancellationToken)
+        var pause = new RoutePause(router, options.RetryMin, options.RetryMax, router.Time, router.Dice);
+        var lane = router.LanesTo(entry.Address!).Calls;
+        await InTimeAsync(token => pause.WaitAsync(table, entry.Shard, lane, attempts, token), cancellationToken)
             .ConfigureAwait(false);
+        // An attempt that is cut off may have run, and would hide why the others failed.
+        if (Left < Ticker.Period)
+            throw Late();
+    }
+
+    private async Task InTimeAsync(Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
+    {
+        using var late = new CancellationTokenSource(Left, router.Time);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
+        try
+        {
+            await wait(both.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw Late();
+        }
     }
 
     private static ShardCallFailure? Final(CallStatus status) => status switch

@@ -31,7 +31,7 @@ internal static class CallTelemetry
     public static void Ended(
         Activity? activity, Histogram<double> duration, string space, string call, string outcome, long startedAt)
     {
-        if (duration.Enabled)
+        if (duration.Enabled && startedAt != 0)
         {
             duration.Record(
                 Stopwatch.GetElapsedTime(startedAt).TotalSeconds, new("namespace", space), new("call", call),

@@ -19,6 +19,7 @@ internal static class LocalCall
         string? key,
         TRequest request,
         TypedCall<TReply> call,
+        TimeSpan left,
         CancellationToken cancellationToken)
     {
         if (door.Find(CallContract<TRequest>.Name) is not CallMethod<TRequest, TReply> method)
@@ -27,7 +28,7 @@ internal static class LocalCall
                 $"this instance answers no calls named '{CallContract<TRequest>.Name}' with {typeof(TReply).Name}"));
             return CallStatus.UnknownMethod;
         }
-        var left = TimeSpan.FromMilliseconds(Math.Max(1, call.DueMs - Environment.TickCount64));
+        var dueMs = door.NowMs + (long)left.TotalMilliseconds;
         var admission = door.Host.TryEnter(entry.Shard);
         if (admission is null)
         {
@@ -45,17 +46,18 @@ internal static class LocalCall
         }
         if (key is not null)
             admission.Note(key);
-        var running = HandleAsync(door, method, admission, key, request, call.DueMs, cancellationToken);
+        left = TimeSpan.FromMilliseconds(Math.Max(1, dueMs - door.NowMs));
+        var running = HandleAsync(door, method, admission, key, request, left, cancellationToken);
         try
         {
             call.Reply = running.IsCompletedSuccessfully
                 ? running.Result
-                : await running.AsTask().WaitAsync(left, cancellationToken).ConfigureAwait(false);
+                : await running.AsTask().WaitAsync(left, door.Time, cancellationToken).ConfigureAwait(false);
             return CallStatus.Ok;
         }
         catch (Exception late) when (late is TimeoutException or OperationCanceledException
             and not OwnershipLostException && !cancellationToken.IsCancellationRequested
-            && call.DueMs - Environment.TickCount64 <= Ticker.Period.TotalMilliseconds)
+            && dueMs - door.NowMs <= Ticker.Period.TotalMilliseconds)
         {
             return CallStatus.Expired;
         }
@@ -71,6 +73,8 @@ internal static class LocalCall
         }
     }
 
+    private static void Cancel(object? source) => ((CancellationTokenSource)source!).Cancel();
+
     /// <summary>Stays in the shard until the handler has ended, whether or not somebody waits for it.</summary>
     private static async ValueTask<TReply> HandleAsync<TRequest, TReply>(
         CallDoor door,
@@ -78,14 +82,14 @@ internal static class LocalCall
         ShardAdmission admission,
         string? key,
         TRequest request,
-        long dueMs,
+        TimeSpan left,
         CancellationToken cancellationToken)
     {
         using (admission)
         {
-            using var ending = CancellationTokenSource.CreateLinkedTokenSource(
-                admission.OwnershipEnded, cancellationToken);
-            ending.CancelAfter((int)Math.Clamp(dueMs - Environment.TickCount64, 1, int.MaxValue));
+            using var ending = new CancellationTokenSource(left, door.Time);
+            using var whenLost = admission.OwnershipEnded.UnsafeRegister(Cancel, ending);
+            using var whenCancelled = cancellationToken.UnsafeRegister(Cancel, ending);
             ShardScope.Enter(ShardScope.Current, door.Host.Namespace, admission.Shard, door.Host.Session);
             try
             {

@@ -29,4 +29,7 @@ public enum ShardCallFailure
 
     /// <summary>No key leads to a shard in a namespace that lists its shards by name.</summary>
     NoSuchShard,
+
+    /// <summary>More calls wait for the owner than it can answer before this one's deadline.</summary>
+    Overloaded,
 }

@@ -9,6 +9,11 @@ public sealed class ShardCallOptions
     /// late. Default 10 s, as for HTTP.</summary>
     public TimeSpan Deadline { get; set; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>After which share of the deadline an attempt that may be repeated is given up and made again; above 0,
+    /// up to 1. Set it well above what the slowest handler needs. Default 1: only when the owner has lost its
+    /// session.</summary>
+    public double AttemptShare { get; set; } = 1;
+
     /// <summary>How long to wait for a connection to an instance. Default 2 s.</summary>
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
@@ -22,9 +27,20 @@ public sealed class ShardCallOptions
     /// <summary>The largest request that is taken, and the largest reply. Default 4 MiB.</summary>
     public int MaxMessageBytes { get; set; } = 4 * 1024 * 1024;
 
-    /// <summary>How many calls may be under way to one instance; more wait for a place, within their deadlines. Default
-    /// 1,024.</summary>
+    /// <summary>Caller: how many calls may be under way to one instance; fewer while it falls behind. More wait for a
+    /// place. Default 1,024.</summary>
     public int MaxCallsUnderWay { get; set; } = 1_024;
+
+    /// <summary>Whether an instance whose answers get late is sent less. False for long polls, whose time says nothing
+    /// of its load. Default true.</summary>
+    public bool AdaptsLimit { get; set; } = true;
+
+    /// <summary>Owner: how many calls may be unanswered here, over all connections; more are refused at once, and made
+    /// again by their callers. Default 16,384.</summary>
+    public int MaxCallsTaken { get; set; } = 16_384;
+
+    /// <summary>Owner: how many callers may be connected; each takes about 100 KB. Default 4,096.</summary>
+    public int MaxConnections { get; set; } = 4_096;
 
     /// <summary>Default: <see cref="JsonCallSerializer"/>.</summary>
     public IShardCallSerializer Serializer { get; set; } = new JsonCallSerializer();
@@ -53,6 +69,12 @@ public sealed class ShardCallOptions
             yield return $"RetryMax: {RetryMax} is below RetryMin ({RetryMin}).";
         if (MaxMessageBytes < 1_024)
             yield return $"MaxMessageBytes: {MaxMessageBytes} is below 1,024.";
+        if (AttemptShare is not (> 0 and <= 1))
+            yield return $"AttemptShare: {AttemptShare} is not above 0 and at most 1.";
+        if (MaxCallsTaken < 1)
+            yield return $"MaxCallsTaken: {MaxCallsTaken} is below 1.";
+        if (MaxConnections < 1)
+            yield return $"MaxConnections: {MaxConnections} is below 1.";
         if (MaxCallsUnderWay < 1)
             yield return $"MaxCallsUnderWay: {MaxCallsUnderWay} is below 1.";
     }

@@ -91,6 +91,7 @@ public static class ShardCallServiceCollectionExtensions
                 provider.GetRequiredService<ILogger<ShardCaller>>());
         });
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, CallStartupFilter>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IWarmUp, CallWarmUp>());
         return services;
     }
 

@@ -5,6 +5,7 @@ using Divvy.Client.Calls.Lines;
 using Divvy.Client.Calls.Owner;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Http;
+using Divvy.Client.Overload;
 using Divvy.Client.Routing;
 using Divvy.Core.Identity;
 using Divvy.Core.Routing;
@@ -44,7 +45,7 @@ public sealed class ShardCaller : IDisposable
         if (options.Errors().ToList() is { Count: > 0 } errors)
             throw new ArgumentException(string.Join(' ', errors), nameof(options));
         (this.router, this.options, this.here) = (router, options, here);
-        lines = new CallLines(router.Namespace, options);
+        lines = new CallLines(router.Namespace, options, router.Time);
         deadlineMs = (long)options.Deadline.TotalMilliseconds;
     }
 
@@ -72,7 +73,7 @@ public sealed class ShardCaller : IDisposable
     private async ValueTask<TReply> CallAsync<TRequest, TReply>(
         ShardId? shard, string? key, TRequest request, CancellationToken cancellationToken)
     {
-        var dueMs = Environment.TickCount64 + deadlineMs;
+        var dueMs = router.Time.NowMs() + deadlineMs;
         var startedAt = CallTelemetry.CallerDuration.Enabled ? Stopwatch.GetTimestamp() : 0;
         var activity = CallTelemetry.StartCaller(CallContract<TRequest>.Name, key);
         CallJourney? journey = null;
@@ -82,33 +83,28 @@ public sealed class ShardCaller : IDisposable
             while (true)
             {
                 var table = router.Table;
-                var entry = shard is { } named ? table.Find(named) : table.Find(key);
+                var entry = shard is { } named ? ShardScope.Find(table, router.Namespace, named) : table.Find(key);
                 if (entry?.Address is not { } address)
                 {
                     journey ??= Begin<TRequest>(shard, key, dueMs);
                     await journey.WaitForOwnerAsync(table, cancellationToken).ConfigureAwait(false);
                     continue;
                 }
-                var call = TypedCall<TReply>.Rent(options.Serializer);
-                call.DueMs = dueMs;
-                CallStatus status;
-                if (here is not null && entry.Owner?.Instance == here.Host.InstanceId)
+                var lane = router.LanesTo(address).Calls;
+                var turn = await EnterAsync(lane, dueMs, journey, cancellationToken).ConfigureAwait(false);
+                if (turn.Verdict == LaneVerdict.Refused)
+                    throw (journey ?? Begin<TRequest>(shard, key, dueMs)).Overloaded(address, turn.UnderWay);
+                if (!router.IsStillTheWay(table, entry, lane, turn))
+                    continue;
+                var call = Rent<TReply>(dueMs, CallContract<TRequest>.IsRepeatable ? lane : null);
+                var status = CallStatus.NotSent;
+                try
                 {
-                    status = await LocalCall.RunAsync(here, entry, key, request, call, cancellationToken)
-                        .ConfigureAwait(false);
+                    status = await AttemptAsync(call, entry, key, request, cancellationToken).ConfigureAwait(false);
                 }
-                else
+                finally
                 {
-                    var line = lines.Find(address);
-                    if (line is null)
-                    {
-                        journey ??= Begin<TRequest>(shard, key, dueMs);
-                        line = await journey.ConnectAsync(lines, address, call, cancellationToken)
-                            .ConfigureAwait(false);
-                    }
-                    status = line is null
-                        ? CallStatus.NotSent
-                        : await SendAsync(line, call, entry, key, request, cancellationToken).ConfigureAwait(false);
+                    lane.Leave(turn, isAnswered: status is CallStatus.Ok or CallStatus.HandlerFailed);
                 }
                 if (status == CallStatus.Ok)
                 {
@@ -131,6 +127,57 @@ public sealed class ShardCaller : IDisposable
                 activity, CallTelemetry.CallerDuration, router.Namespace, CallContract<TRequest>.Name, outcome,
                 startedAt);
         }
+    }
+
+    private ValueTask<LaneTurn> EnterAsync(
+        RequestLane lane, long dueMs, CallJourney? journey, CancellationToken cancellationToken) => lane.EnterAsync(
+            new LaneRequest(
+                options.MaxCallsUnderWay, deadlineMs, dueMs - router.Time.NowMs(),
+                options.AdaptsLimit && ShardScope.Current is null, journey is { HasFailed: true }),
+            cancellationToken);
+
+    private ValueTask<CallStatus> AttemptAsync<TRequest, TReply>(
+        TypedCall<TReply> call, RouteEntry entry, string? key, TRequest request, CancellationToken cancellationToken)
+    {
+        if (here is not null && entry.Owner?.Instance == here.Host.InstanceId)
+            return LocalCall.RunAsync(here, entry, key, request, call, LeftOf(call), cancellationToken);
+        return lines.Find(entry.Address!) is { } line
+            ? SendAsync(line, call, entry, key, request, cancellationToken)
+            : ConnectAndSendAsync(call, entry, key, request, cancellationToken);
+    }
+
+    private async ValueTask<CallStatus> ConnectAndSendAsync<TRequest, TReply>(
+        TypedCall<TReply> call, RouteEntry entry, string? key, TRequest request, CancellationToken cancellationToken)
+    {
+        CallLine line;
+        try
+        {
+            line = await lines.ConnectAsync(entry.Address!, cancellationToken)
+                .WaitAsync(LeftOf(call), router.Time, router.LanesTo(entry.Address!).Calls.Abandoned)
+                .ConfigureAwait(false);
+        }
+        catch (Exception failure)
+            when (failure is HttpRequestException or TimeoutException or OperationCanceledException)
+        {
+            call.Failure = failure;
+            return CallStatus.NotSent;
+        }
+        return await SendAsync(line, call, entry, key, request, cancellationToken).ConfigureAwait(false);
+    }
+
+    private TimeSpan LeftOf(PendingCall call) =>
+        TimeSpan.FromMilliseconds(Math.Max(1, call.DueMs - router.Time.NowMs()));
+
+    private TypedCall<TReply> Rent<TReply>(long dueMs, RequestLane? repeatableIn)
+    {
+        var call = TypedCall<TReply>.Rent(options.Serializer);
+        call.DueMs = dueMs;
+        if (repeatableIn is not null)
+        {
+            call.Abandoned = repeatableIn.Abandoned;
+            call.AbandonAtMs = router.Time.NowMs() + (long)(options.AttemptShare * deadlineMs);
+        }
+        return call;
     }
 
     private static void Return<TReply>(TypedCall<TReply> call)
@@ -184,7 +231,7 @@ public sealed class ShardCaller : IDisposable
         var head = new CallHead
         {
             HasKey = key is not null,
-            LeftMs = (uint)Math.Clamp(call.DueMs - Environment.TickCount64, 0, uint.MaxValue),
+            LeftMs = (uint)Math.Clamp(call.DueMs - router.Time.NowMs(), 0, uint.MaxValue),
             Generation = entry.Generation.Value,
             Revision = entry.Revision.Value,
             Shard = shard[..Encoding.UTF8.GetBytes(entry.Shard.Value, shard)],

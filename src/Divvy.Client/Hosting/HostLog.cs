@@ -79,4 +79,10 @@ internal static partial class HostLog
         Level = LogLevel.Warning,
         Message = "{Instance} leaves without closing its session, which ends by itself: {Reason}")]
     public static partial void LeavingUnregistered(this ILogger logger, string instance, string reason);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Instance} registers without having warmed up: {Reason}")]
+    public static partial void StartsCold(this ILogger logger, Exception failure, string instance, string reason);
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "{Instance} could not call itself to warm up")]
+    public static partial void WarmUpStepEnded(this ILogger logger, Exception failure, string instance);
 }

@@ -373,8 +373,11 @@ public sealed class ShardHost : IAsyncDisposable
 
     private ShardAdmission Decided(ShardId shard, in AdmitResult result)
     {
-        ClientMetrics.Admissions.Add(
-            1, new("namespace", options.Namespace), new("decision", result.Kind.ToString()));
+        if (ClientMetrics.Admissions.Enabled)
+        {
+            ClientMetrics.Admissions.Add(
+                1, new("namespace", options.Namespace), new("decision", result.Kind.ToString()));
+        }
         var meter = result.Kind == AdmitKind.Serve ? loads.Of(shard) : null;
         meter?.Enter();
         return new ShardAdmission(shell, shard, result, meter);

@@ -36,6 +36,15 @@ public sealed class ShardHostOptions
     /// <summary>For people and tools; at most 64.</summary>
     public IDictionary<string, string> Labels { get; set; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
+    /// <summary>Runs what is slow the first time (serializers, connections, caches) when the application listens and
+    /// before the instance registers; with <c>AddShardHost</c>. A failure is logged, and the instance starts
+    /// cold.</summary>
+    public Func<IServiceProvider, CancellationToken, Task>? WarmUp { get; set; }
+
+    /// <summary>How long warming up may take: the instance's requests to itself, then <see cref="WarmUp"/>. Zero:
+    /// neither is done. Default 30 s.</summary>
+    public TimeSpan WarmUpTimeout { get; set; } = TimeSpan.FromSeconds(30);
+
     /// <summary>How many handler calls may run at once, over all shards. Default 16.</summary>
     public int MaxConcurrentHandlers { get; set; } = 16;
 

@@ -76,6 +76,8 @@ public sealed class ShardHostOptionsValidator : IValidateOptions<ShardHostOption
         ];
         foreach (var (name, value) in positive.Where(time => time.Value <= TimeSpan.Zero))
             yield return $"{name}: {value} is not above 0.";
+        if (options.WarmUpTimeout < TimeSpan.Zero || options.WarmUpTimeout > TimeSpan.FromDays(1))
+            yield return $"WarmUpTimeout: {options.WarmUpTimeout} is not from 0 to a day; 0 warms nothing up.";
         if (options.ForwardFor < TimeSpan.Zero)
             yield return $"ForwardFor: {options.ForwardFor} is negative; 0 sends nothing on.";
         if (options.DrainLinger < TimeSpan.Zero || options.DrainLinger > options.DrainTimeout)

@@ -6,9 +6,6 @@ namespace Divvy.Client.Http;
 /// that was certainly not executed always.</summary>
 internal static class RetryRules
 {
-    private static readonly HashSet<HttpMethod> Idempotent =
-        [HttpMethod.Get, HttpMethod.Head, HttpMethod.Put, HttpMethod.Delete, HttpMethod.Options, HttpMethod.Trace];
-
     /// <summary>After an answer. 421 says that the request was not for this instance (RFC 9110, 15.5.20). A 503 counts
     /// only if a shard host says whether anything was executed; an application's own is its answer.</summary>
     /// <param name="request">The request.</param>
@@ -36,6 +33,10 @@ internal static class RetryRules
             or HttpRequestError.SecureConnectionError
             or HttpRequestError.ProxyTunnelError;
 
-    private static bool MayRunTwice(HttpRequestMessage request) =>
-        Idempotent.Contains(request.Method) || request.IsMarkedRetryable();
+    public static bool MayRunTwice(HttpRequestMessage request) =>
+        request.IsMarkedRetryable() || IsIdempotent(request.Method);
+
+    public static bool IsIdempotent(HttpMethod method) =>
+        method == HttpMethod.Get || method == HttpMethod.Head || method == HttpMethod.Put
+        || method == HttpMethod.Delete || method == HttpMethod.Options || method == HttpMethod.Trace;
 }

@@ -48,23 +48,7 @@ public static class ShardRequestExtensions
     }
 
     internal static string? ShardKey(this HttpRequestMessage request) =>
-        request.Options.TryGetValue(KeyOption, out var key) ? key
-        : request.Headers.TryGetValues(ShardHeaders.Key, out var values) ? values.FirstOrDefault()
-        : null;
-
-    /// <summary>Tells the owner the key of <see cref="SetShardKey"/>, so that it can compare it with its
-    /// endpoint's.</summary>
-    internal static void SayShardKey(this HttpRequestMessage request)
-    {
-        if (!request.Options.TryGetValue(KeyOption, out var key) || request.Shard() is not null)
-            return;
-        var isPlain = key.Length > 0 && key[0] != ' ' && key[^1] != ' '
-            && !key.AsSpan().ContainsAnyExceptInRange(' ', '~');
-        request.Headers.Remove(ShardHeaders.Key);
-        request.Headers.Remove(ShardHeaders.EscapedKey);
-        request.Headers.TryAddWithoutValidation(
-            isPlain ? ShardHeaders.Key : ShardHeaders.EscapedKey, isPlain ? key : Uri.EscapeDataString(key));
-    }
+        request.Options.TryGetValue(KeyOption, out var key) ? key : null;
 
     internal static ShardId? Shard(this HttpRequestMessage request) =>
         request.Options.TryGetValue(ShardOption, out var shard) ? shard : null;

@@ -18,6 +18,8 @@ public sealed class ShardRoutingOptionsValidator : IValidateOptions<ShardRouting
             yield return $"Host: '{options.Host}' is not a host name.";
         if (options.Deadline <= TimeSpan.Zero)
             yield return $"Deadline: {options.Deadline} is not above 0.";
+        if (options.AttemptShare is not (> 0 and <= 1))
+            yield return $"AttemptShare: {options.AttemptShare} is not above 0 and at most 1.";
         if (options.MaxAttempts < 1)
             yield return $"MaxAttempts: {options.MaxAttempts} is below 1.";
         if (options.MaxRequestsPerInstance < 1)

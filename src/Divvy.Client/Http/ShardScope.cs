@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Divvy.Core.Identity;
+using Divvy.Core.Routing;
 
 namespace Divvy.Client.Http;
 
@@ -17,11 +18,17 @@ internal static class ShardScope
     public static string? Current => Chain.Value;
 
     /// <summary>From here on, for this flow of control, code runs in a shard's handler.</summary>
-    public static void Enter(string? outer, string space, ShardId shard, SessionId session)
-    {
-        var own = Name(space, shard, session);
+    public static void Enter(string? outer, string space, ShardId shard, SessionId session) =>
+        Enter(outer, Name(space, shard, session));
+
+    /// <summary>The same, by the shard's <see cref="Name"/>.</summary>
+    public static void Enter(string? outer, string own) =>
         Chain.Value = outer is null || outer.Length + own.Length >= MaxLength ? own : $"{outer},{own}";
-    }
+
+    /// <summary>Where a shard is. The one whose handler asks may have been split or merged meanwhile, and is only let
+    /// go once the handler has ended: it is still there, though no table names it (R25).</summary>
+    public static RouteEntry? Find(RoutingTable table, string space, ShardId shard) =>
+        table.Find(shard) ?? (Current is null ? null : FindOwn(table, space, shard));
 
     /// <summary>The shards whose handlers in this session sent a request.</summary>
     public static ImmutableArray<ShardId> Senders(string? chain, string space, SessionId session)
@@ -42,5 +49,12 @@ internal static class ShardScope
     public static bool IsInside(string space, ShardId shard, SessionId session) =>
         Chain.Value?.Split(',').Contains(Name(space, shard, session), StringComparer.Ordinal) == true;
 
-    private static string Name(string space, ShardId shard, SessionId session) => $"{space}/{shard}@{session}";
+    public static string Name(string space, ShardId shard, SessionId session) =>
+        string.Concat(space, "/", shard.Value, "@", session.ToString());
+
+    private static RouteEntry? FindOwn(RoutingTable table, string space, ShardId shard) =>
+        table.Entries.FirstOrDefault(entry => entry.Owner is { } owner && IsInside(space, shard, owner.Session))
+            is { } heir
+            ? heir with { Shard = shard, Generation = default, Revision = default }
+            : null;
 }

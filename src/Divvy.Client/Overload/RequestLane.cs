@@ -1,20 +1,20 @@
-namespace Divvy.Client.Routing;
+namespace Divvy.Client.Overload;
 
-/// <summary>How many requests are under way from this process to one instance, and those that wait for one of them to
+/// <summary>The requests that are under way from this process to one instance, and those that wait for one of them to
 /// end. Thread-safe.</summary>
 /// <remarks>
-/// Each request under way takes a connection, and an instance that falls behind does not catch up by being sent more.
-/// So beyond a limit requests wait here, and go in the order in which they came. Only when the line is longer than the
-/// instance can work off in a while, the newest goes first: it has the most time left, and those that have waited long
-/// would mostly be answered too late.
+/// An instance that falls behind does not catch up by being sent more. So beyond a limit (<see cref="AdaptiveLimit"/>)
+/// requests wait here, where giving up costs nothing, and go in the order in which they came. Once the oldest has
+/// waited a tenth of its deadline, the newest goes first, because it has the most time left; and the oldest are
+/// refused as soon as more are ahead of them than the instance answers in the time they have.
 /// </remarks>
 internal sealed class RequestLane(TimeProvider time)
 {
-    /// <summary>From how long a wait on the newest goes first.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
-
     private readonly Lock gate = new();
     private readonly LinkedList<Waiter> waiting = [];
+    private readonly AdaptiveLimit limit = new();
+    private readonly RetryBudget retries = new();
+    private volatile CancellationTokenSource abandoned = new();
     private int underWay;
 
     public int UnderWay => Volatile.Read(ref underWay);
@@ -28,64 +28,121 @@ internal sealed class RequestLane(TimeProvider time)
         }
     }
 
-    /// <summary>Completes when the request may go; <see cref="Leave"/> ends it.</summary>
-    /// <param name="limit">How many may be under way.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
-    public ValueTask EnterAsync(int limit, CancellationToken cancellationToken)
+    /// <summary>Cancelled at the next <see cref="Abandon"/>.</summary>
+    public CancellationToken Abandoned => abandoned.Token;
+
+    /// <summary>Waits for a place, at most for the time that the request has left.</summary>
+    public ValueTask<LaneTurn> EnterAsync(in LaneRequest request, CancellationToken cancellationToken)
+    {
+        LinkedListNode<Waiter> place;
+        lock (gate)
+        {
+            var nowMs = time.NowMs();
+            if (underWay < LimitFor(request))
+                return new(new LaneTurn(LaneVerdict.Go, request, nowMs, ++underWay));
+            place = waiting.AddLast(new Waiter(request, nowMs));
+            RefuseHopeless(nowMs);
+        }
+        return new(WaitAsync(place, cancellationToken));
+    }
+
+    /// <summary>An attempt has ended: another one takes its place.</summary>
+    public void Leave(in LaneTurn turn, bool isAnswered)
     {
         lock (gate)
         {
-            if (underWay < limit)
+            var nowMs = time.NowMs();
+            // Of those that go together any may be sent first, so each counts as the first.
+            var withFirst = underWay--;
+            limit.Note(turn.AtMs, turn.UnderWay, isAnswered, turn.Request.PatienceMs, nowMs);
+            if (isAnswered)
+                retries.Earn(turn.Request.IsRetry);
+            RefuseHopeless(nowMs);
+            while (waiting.First is { } oldest)
             {
+                var next = oldest.Value.IsPatient(nowMs) ? oldest : waiting.Last!;
+                if (underWay >= LimitFor(next.Value.Request))
+                    return;
                 underWay++;
-                return ValueTask.CompletedTask;
+                Decide(next, LaneVerdict.Go, nowMs, withFirst);
             }
         }
-        return new ValueTask(WaitAsync(limit, cancellationToken));
     }
 
-    /// <summary>A request has been answered, or has failed: another one takes its place.</summary>
-    public void Leave()
+    /// <summary>A request that took no place was answered.</summary>
+    public void EarnRetries(bool wasRetry)
+    {
+        lock (gate)
+            retries.Earn(wasRetry);
+    }
+
+    /// <summary>Whether the instance may be asked again although nothing has changed.</summary>
+    public bool TrySpendRetry()
+    {
+        lock (gate)
+            return retries.TrySpend(time.NowMs());
+    }
+
+    /// <summary>The instance's session is over and others have its shards: nobody should wait for it.</summary>
+    public void Abandon()
     {
         lock (gate)
         {
             while (waiting.First is { } oldest)
-            {
-                var next = time.GetElapsedTime(oldest.Value.Since) < Patience ? oldest : waiting.Last!;
-                waiting.Remove(next);
-                if (next.Value.Turn.TrySetResult())
-                    return;
-            }
-            underWay--;
+                Decide(oldest, LaneVerdict.Elsewhere, time.NowMs());
+            var ended = abandoned;
+            abandoned = new CancellationTokenSource();
+            _ = ended.CancelAsync();
         }
     }
 
-    private async Task WaitAsync(int limit, CancellationToken cancellationToken)
+    private int LimitFor(in LaneRequest request) =>
+        request.Adapts ? Math.Min(request.Most, limit.Value) : request.Most;
+
+    private void RefuseHopeless(long nowMs)
     {
-        var place = new LinkedListNode<Waiter>(new Waiter(
-            new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), time.GetTimestamp()));
-        lock (gate)
+        while (waiting.First is { Value: var waiter } oldest && !waiter.IsPatient(nowMs))
         {
-            if (underWay < limit)
-            {
-                underWay++;
+            var queueMs = limit.ExpectedMs * (waiting.Count - 1) / LimitFor(waiter.Request);
+            if (nowMs + queueMs + limit.ExpectedMs < waiter.DueMs)
                 return;
-            }
-            waiting.AddLast(place);
+            Decide(oldest, LaneVerdict.Refused, nowMs);
         }
-        await using var given = cancellationToken.UnsafeRegister(
-            (_, token) => GiveUp(place, token), null).ConfigureAwait(false);
-        await place.Value.Turn.Task.ConfigureAwait(false);
     }
 
-    private void GiveUp(LinkedListNode<Waiter> place, CancellationToken cancellationToken)
+    private void Decide(LinkedListNode<Waiter> place, LaneVerdict verdict, long nowMs, int? among = null)
+    {
+        waiting.Remove(place);
+        place.Value.SetResult(new LaneTurn(verdict, place.Value.Request, nowMs, among ?? underWay));
+    }
+
+    private async Task<LaneTurn> WaitAsync(LinkedListNode<Waiter> place, CancellationToken cancellationToken)
+    {
+        var left = TimeSpan.FromMilliseconds(Math.Clamp(place.Value.Request.LeftMs, 0, int.MaxValue));
+        using var late = time.CreateTimer(GiveUp, place, left, Timeout.InfiniteTimeSpan);
+        using var given = cancellationToken.UnsafeRegister(GiveUp, place);
+        var turn = await place.Value.Task.ConfigureAwait(false);
+        if (turn.Verdict != LaneVerdict.Go)
+            cancellationToken.ThrowIfCancellationRequested();
+        return turn;
+    }
+
+    private void GiveUp(object? state)
     {
         lock (gate)
         {
-            if (place.List is not null && place.Value.Turn.TrySetCanceled(cancellationToken))
-                waiting.Remove(place);
+            if (state is LinkedListNode<Waiter> { List: not null } place)
+                Decide(place, LaneVerdict.Refused, time.NowMs());
         }
     }
 
-    private readonly record struct Waiter(TaskCompletionSource Turn, long Since);
+    private sealed class Waiter(LaneRequest request, long sinceMs)
+        : TaskCompletionSource<LaneTurn>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public LaneRequest Request => request;
+
+        public long DueMs => sinceMs + request.LeftMs;
+
+        public bool IsPatient(long nowMs) => nowMs - sinceMs < request.PatienceMs;
+    }
 }

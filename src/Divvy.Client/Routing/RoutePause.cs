@@ -1,36 +1,37 @@
+using Divvy.Client.Overload;
+using Divvy.Core.Identity;
 using Divvy.Core.Routing;
+using Divvy.Rpc.Client;
 
 namespace Divvy.Client.Routing;
 
 /// <summary>The wait between two attempts of one request.</summary>
-internal static class RoutePause
+internal readonly struct RoutePause(ShardRouter router, TimeSpan least, TimeSpan most, TimeProvider time, Random dice)
 {
     private const int AttemptsWithoutPause = 4;
 
-    /// <summary>Waits for a newer table, at most for the pause. A hint has made it newer already; only a request that
-    /// goes back and forth pauses all the same.</summary>
-    public static async Task WaitAsync(
-        ShardRouter router,
-        RoutingTable seen,
-        int attempts,
-        TimeSpan pause,
-        TimeProvider time,
-        CancellationToken cancellationToken)
+    /// <summary>Waits for news of the shard; without any, for a pause and until the lane's budget allows another
+    /// attempt. A hint is news already; only a request that goes back and forth pauses all the same.</summary>
+    public async Task WaitAsync(
+        RoutingTable seen, ShardId shard, RequestLane lane, int attempts, CancellationToken cancellationToken)
     {
-        if (attempts > AttemptsWithoutPause)
+        var known = seen.Find(shard)?.Revision;
+        var mustPause = attempts > AttemptsWithoutPause && router.Find(shard)?.Revision != known;
+        do
         {
-            await Task.Delay(pause, time, cancellationToken).ConfigureAwait(false);
-            return;
+            var length = RetryBackoff.Pause(attempts++, least, most, dice.NextDouble());
+            var pause = Task.Delay(length, time, cancellationToken);
+            if (mustPause)
+                await pause.ConfigureAwait(false);
+            do
+            {
+                seen = router.Table;
+                if (seen.Find(shard)?.Revision != known)
+                    return;
+            }
+            while (await Task.WhenAny(pause, router.ChangeAfter(seen)).ConfigureAwait(false) != pause);
+            cancellationToken.ThrowIfCancellationRequested();
         }
-        using var over = new CancellationTokenSource(pause, time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cancellationToken);
-        try
-        {
-            await router.WaitForChangeAsync(seen, both.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            // The pause is over.
-        }
+        while (!lane.TrySpendRetry());
     }
 }

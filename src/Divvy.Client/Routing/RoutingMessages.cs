@@ -17,6 +17,15 @@ internal static class RoutingMessages
         IsListed = update.Layout == ShardingLayout.Listed,
     };
 
+    /// <summary>The addresses of those that shards were taken from. A newer generation alone does not say so: after a
+    /// planned move the former owner still brings back the answers to what it sent on.</summary>
+    public static IEnumerable<string> LostOwners(RoutingUpdate update, RoutingTable before) =>
+        (from route in update.Routes
+         where route.TakenOver
+         let former = before.Find(new ShardId(route.Shard))
+         where former is { Address: not null } && former.Revision.Value < route.Revision
+         select former.Address).Distinct();
+
     private static RouteEntry ToEntry(Route route)
     {
         var entry = OwnerOf(route);

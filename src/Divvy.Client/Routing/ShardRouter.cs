@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Divvy.Client.Overload;
 using Divvy.Client.Servers;
 using Divvy.Core.Identity;
 using Divvy.Core.Routing;
@@ -25,7 +26,7 @@ public sealed class ShardRouter : IAsyncDisposable
     private readonly CancellationTokenSource stopping = new();
     private readonly TaskCompletionSource<RoutingTable> first = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock gate = new();
-    private readonly ConcurrentDictionary<string, RequestLane> lanes = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, InstanceLanes> lanes = new(StringComparer.Ordinal);
     private RoutingTable table = RoutingTable.Empty;
     private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task? running;
@@ -59,6 +60,10 @@ public sealed class ShardRouter : IAsyncDisposable
     /// <summary>What is known now; empty before the first snapshot came.</summary>
     public RoutingTable Table => Volatile.Read(ref table);
 
+    internal TimeProvider Time => time;
+
+    internal Random Dice => dice;
+
     /// <summary>Where a key is served; null when no shard is known to cover it.</summary>
     public RouteEntry? Find(ReadOnlySpan<char> key) => Table.Find(key);
 
@@ -84,17 +89,15 @@ public sealed class ShardRouter : IAsyncDisposable
     /// <summary>Waits until the table is another one than the caller has seen.</summary>
     public async Task<RoutingTable> WaitForChangeAsync(RoutingTable seen, CancellationToken cancellationToken = default)
     {
-        while (true)
-        {
-            Task signal;
-            lock (gate)
-            {
-                if (!ReferenceEquals(table, seen))
-                    return table;
-                signal = changed.Task;
-            }
-            await signal.WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
+        await ChangeAfter(seen).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return Table;
+    }
+
+    /// <summary>Completes when the table is another one than the caller has seen.</summary>
+    internal Task ChangeAfter(RoutingTable seen)
+    {
+        lock (gate)
+            return ReferenceEquals(table, seen) ? changed.Task : Task.CompletedTask;
     }
 
     /// <summary>Takes up what the answer to a misdirected request said, if it is newer than what is known.</summary>
@@ -102,16 +105,28 @@ public sealed class ShardRouter : IAsyncDisposable
 
     /// <summary>The requests of this process to an instance. Lanes that nobody uses go when instances have come and
     /// gone many times.</summary>
-    internal RequestLane LaneTo(string address)
+    internal InstanceLanes LanesTo(string address)
     {
         if (lanes.TryGetValue(address, out var lane))
             return lane;
         if (lanes.Count >= MaxLanes)
         {
-            foreach (var (unused, _) in lanes.Where(entry => entry.Value.UnderWay == 0).ToArray())
+            foreach (var (unused, _) in lanes.Where(entry => entry.Value.IsUnused).ToArray())
                 lanes.TryRemove(unused, out _);
         }
-        return lanes.GetOrAdd(address, static (_, time) => new RequestLane(time), time);
+        return lanes.GetOrAdd(address, static (_, time) => new InstanceLanes(time), time);
+    }
+
+    /// <summary>Whether an attempt that has had to wait for its turn should go. If its shard has moved meanwhile, its
+    /// place is left.</summary>
+    internal bool IsStillTheWay(RoutingTable seen, RouteEntry entry, RequestLane lane, in LaneTurn turn)
+    {
+        if (turn.Verdict != LaneVerdict.Go)
+            return false;
+        if (ReferenceEquals(Table, seen) || Find(entry.Shard)?.Revision == entry.Revision)
+            return true;
+        lane.Leave(turn, isAnswered: false);
+        return false;
     }
 
     /// <summary>Stops following. The table stays.</summary>
@@ -174,7 +189,10 @@ public sealed class ShardRouter : IAsyncDisposable
         {
             ClientMetrics.RoutingUpdates.Add(1, new KeyValuePair<string, object?>("namespace", options.Namespace));
             rotation.Succeeded();
+            var before = Table;
             Update(current => current.Apply(RoutingMessages.ToChange(update)));
+            foreach (var address in RoutingMessages.LostOwners(update, before))
+                lanes.GetValueOrDefault(address)?.Abandon();
             if (update.Snapshot)
                 logger.TableReceived(options.Namespace, Table.Count, Table.Revision.Value, channel.Target);
             first.TrySetResult(Table);

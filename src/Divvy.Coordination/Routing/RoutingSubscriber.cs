@@ -14,6 +14,7 @@ internal sealed class RoutingSubscriber
 {
     private readonly Lock gate = new();
     private readonly SortedSet<ShardId> dirty = [];
+    private readonly HashSet<ShardId> takenOver = [];
     private readonly SemaphoreSlim signal = new(1);
     private bool snapshotDue = true;
 
@@ -27,6 +28,8 @@ internal sealed class RoutingSubscriber
             {
                 if (Concerns(shard) || (replicas > 0 && HasOtherStandbys(shard)))
                     dirty.Add(shard.Shard);
+                if (IsTakeover(shard, change.After))
+                    takenOver.Add(shard.Shard);
             }
             if ((dirty.Count == 0 && !snapshotDue) || signal.CurrentCount > 0)
                 return;
@@ -58,6 +61,7 @@ internal sealed class RoutingSubscriber
                 dirty.Clear();
                 update.Snapshot = true;
                 update.Routes.AddRange(space.Shards.Values.Select(shard => ToRoute(shard, space)));
+                takenOver.Clear();
                 return update;
             }
             if (dirty.Count == 0)
@@ -70,6 +74,7 @@ internal sealed class RoutingSubscriber
                     update.Removed.Add(shard.Value);
             }
             dirty.Clear();
+            takenOver.Clear();
             return update;
         }
     }
@@ -84,11 +89,14 @@ internal sealed class RoutingSubscriber
         || (before.Next is not null && after.Next is null)
         || (before.Phase == ShardPhase.Activating) != (after.Phase == ShardPhase.Activating);
 
+    private static bool IsTakeover(ShardChange change, NamespaceSnapshot space) =>
+        change.Before?.Record.Owner is { } former && former != change.After?.Record.Owner && !space.IsLive(former);
+
     private static bool HasOtherStandbys(ShardChange change) =>
         change.Before?.Record is { } before && change.After?.Record is { } after
         && !before.Standbys.AsSpan().SequenceEqual(after.Standbys.AsSpan());
 
-    private static Route ToRoute(in VersionedShard shard, NamespaceSnapshot space)
+    private Route ToRoute(in VersionedShard shard, NamespaceSnapshot space)
     {
         var record = shard.Record;
         var route = new Route
@@ -99,6 +107,7 @@ internal sealed class RoutingSubscriber
             Generation = record.Generation.Value,
             Revision = shard.Revision.Value,
             Activating = record.Phase == ShardPhase.Activating,
+            TakenOver = takenOver.Contains(record.Shard),
         };
         if (record.Owner is { } owner)
             route.Owner = RoleMessages.ToPeer(owner, space.AddressOf(owner));

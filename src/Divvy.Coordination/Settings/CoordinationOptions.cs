@@ -10,6 +10,10 @@ public sealed record CoordinationOptions
 
     public static readonly TimeSpan LongestTtl = TimeSpan.FromHours(1);
 
+    /// <summary>4 s: an election in the store fits between a heartbeat and the session's end, and so does the wait for
+    /// a processor on a very busy machine (docs/performance.md).</summary>
+    public static readonly TimeSpan DefaultSessionTtl = TimeSpan.FromSeconds(4);
+
     /// <summary>Names this server in keys, logs and answers: letters, digits, '-', '_', '.', ':'. Unique among the
     /// servers of a store.</summary>
     public required string ServerId { get; init; }
@@ -18,8 +22,8 @@ public sealed record CoordinationOptions
     public string Prefix { get; init; } = "";
 
     /// <summary>How long an instance may be silent before its session ends, where its namespace says nothing. Default
-    /// 10 s: three heartbeats and a garbage collection fit into it. 1 s to 1 h, whole seconds in the store.</summary>
-    public TimeSpan SessionTtl { get; init; } = TimeSpan.FromSeconds(10);
+    /// <see cref="DefaultSessionTtl"/>; 1 s to 1 h, whole seconds in the store.</summary>
+    public TimeSpan SessionTtl { get; init; } = DefaultSessionTtl;
 
     /// <summary>How long a namespace is without a controller when its server dies. Default 5 s: shards keep their
     /// owners meanwhile, only new decisions wait. 1 s to 1 h.</summary>

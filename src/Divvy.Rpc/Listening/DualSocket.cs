@@ -110,6 +110,8 @@ internal sealed class DualSocket(IPEndPoint endPoint)
         {
             var input = connection.Transport.Input;
             var isHttp2 = await ConnectionPreface.PeekAsync(input, giveUp.Token).ConfigureAwait(false);
+            if (!isHttp2)
+                connection.Features.Set(DualPortFeature.Instance);
             var queue = isHttp2 ? http2 : http1;
             await queue.Writer.WriteAsync(connection, giveUp.Token).ConfigureAwait(false);
         }

@@ -1,6 +1,8 @@
+using System.Net;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
 using Divvy.Client.Tests.Hosting;
+using Divvy.Rpc.Listening;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -21,7 +23,7 @@ internal sealed class ServiceFixture : IAsyncDisposable
         this.app = app;
         this.log = log;
         Hosting = hosting;
-        Client = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
+        Client = new HttpClient { BaseAddress = new Uri(app.Urls.First()) };
     }
 
     public HostFixture Hosting { get; }
@@ -38,13 +40,16 @@ internal sealed class ServiceFixture : IAsyncDisposable
     /// <summary>What <c>/work</c> does.</summary>
     public Func<HttpContext, Task> Work { get; set; } = context => context.Response.WriteAsync("done");
 
-    public static async Task<ServiceFixture> StartAsync(Action<ShardHostOptions>? configure = null)
+    public static async Task<ServiceFixture> StartAsync(Action<ShardHostOptions>? configure = null, bool speaksHttp2 = false)
     {
         var hosting = new HostFixture(configure: configure);
         var builder = WebApplication.CreateSlimBuilder();
         var log = new WarningLog();
         builder.Logging.ClearProviders().AddProvider(log);
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        if (speaksHttp2)
+            builder.WebHost.ListenDual(new IPEndPoint(IPAddress.Loopback, 0));
+        else
+            builder.WebHost.UseUrls("http://127.0.0.1:0");
         var app = builder.Build();
         ServiceFixture? fixture = null;
         app.UseRouting();

@@ -1,6 +1,7 @@
 using System.Net;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Http;
+using Divvy.Client.Tests.Routing;
 using Divvy.Client.Tests.Servers;
 using Divvy.Core.Hosting;
 using Divvy.Rpc;
@@ -24,6 +25,48 @@ public sealed class ShardHostMiddlewareTests
         Header(response, ShardHeaders.Shard).ShouldBe("s1");
         Header(response, ShardHeaders.Generation).ShouldBe("7");
         Header(response, ShardHeaders.Instance).ShouldBe("a");
+    }
+
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 1)]
+    public async Task Owner_PortSpeaksHttp2Too_IsCalledSoWhileItsSessionLasts(bool speaksHttp2, int version)
+    {
+        await using var service = await ServiceFixture.StartAsync(speaksHttp2: speaksHttp2);
+        await ActiveAsync(service, generation: 1);
+        await using var caller = new RouterFixture();
+        var routes = await caller.StartAsync(address: null);
+        using var client = new HttpClient(new ShardRoutingHandler(caller.Router) { InnerHandler = new SocketsHttpHandler() });
+
+        (await VersionAsync(11, service.Host.Session.Value)).ShouldBe(1);
+        (await VersionAsync(12, service.Host.Session.Value)).ShouldBe(version);
+        (await VersionAsync(13, session: 777)).ShouldBe(1);
+
+        async Task<int> VersionAsync(long revision, long session)
+        {
+            var route = Wire.Route("s1", revision, service.Address);
+            route.Owner.Session = session;
+            await routes.SendDeltaAsync(revision, route);
+            await Eventually.Until(() => caller.Router.Table.Revision.Value == revision, "the route");
+            var response = await client.SendAsync(new HttpRequestMessage(HttpMethod.Get, "http://shards/work").SetShardKey("7"));
+            return response.EnsureSuccessStatusCode().Version.Major;
+        }
+    }
+
+    [Fact]
+    public async Task Owner_RouterHasGivenUp_DoesNotRunTheRequest()
+    {
+        await using var service = await ServiceFixture.StartAsync();
+        await ActiveAsync(service, generation: 1);
+        var shard = new Core.Identity.ShardId("s1");
+        var runs = 0;
+
+        await new ShardDoor(service.Host).HandleAsync(
+            new DefaultHttpContext { RequestAborted = new CancellationToken(canceled: true) },
+            new ShardRequestHeaders(shard, null, default, default, false, null, null), shard, null,
+            context => context.Response.WriteAsync($"{++runs}"));
+
+        runs.ShouldBe(0);
     }
 
     [Fact]

@@ -30,7 +30,7 @@ public sealed class CallConnectionTests
             kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = protocols));
         await using var app = builder.Build();
         await app.StartAsync();
-        using var lines = new CallLines("counters", new ShardCallOptions());
+        using var lines = new CallLines("counters", new ShardCallOptions(), TimeProvider.System);
         var failure = await Should.ThrowAsync<HttpRequestException>(lines.ConnectAsync(app.Urls.Single(), default));
         failure.Message.ShouldContain(reason);
     }
@@ -41,7 +41,7 @@ public sealed class CallConnectionTests
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
-        using var lines = new CallLines("counters", new ShardCallOptions());
+        using var lines = new CallLines("counters", new ShardCallOptions(), TimeProvider.System);
         var connecting = lines.ConnectAsync($"http://{silent.LocalEndpoint}", default);
         using var accepted = await silent.AcceptSocketAsync();
         await accepted.ReceiveAsync(new byte[1_000]);

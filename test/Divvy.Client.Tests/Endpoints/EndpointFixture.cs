@@ -62,11 +62,12 @@ internal sealed class EndpointFixture : IAsyncDisposable
     }
 
     /// <summary>Tells the instance where the only shard is; null: it has no owner.</summary>
-    public async Task RouteAsync(string? address, long revision = 5)
+    public async Task<FakeRoutingStream> RouteAsync(string? address, long revision = 5)
     {
         var stream = await Hosting.Server.NextRoutingAsync();
         await stream.SendSnapshotAsync(10, Wire.Route("s1", revision, address));
         await Eventually.Within(router.WaitForTableAsync(), "a table");
+        return stream;
     }
 
     public async ValueTask DisposeAsync()

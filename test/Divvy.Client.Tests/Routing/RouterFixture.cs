@@ -9,7 +9,7 @@ internal sealed class RouterFixture : IAsyncDisposable
 {
     private readonly ServerChannels channels;
 
-    public RouterFixture(bool stumbles = false)
+    public RouterFixture(bool stumbles = false, TimeProvider? time = null)
     {
         channels = new ServerChannels([stumbles ? new StumblingChannel(Server.Channel) : Server.Channel]);
         var options = new ShardRouterOptions
@@ -18,7 +18,7 @@ internal sealed class RouterFixture : IAsyncDisposable
             Servers = [new Uri("http://127.0.0.1:1")],
             ReconnectMin = TimeSpan.FromMilliseconds(1),
         };
-        Router = new ShardRouter(options, channels);
+        Router = new ShardRouter(options, channels, time);
     }
 
     public FakeServer Server { get; } = new();

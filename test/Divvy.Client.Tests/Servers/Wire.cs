@@ -18,6 +18,10 @@ internal static class Wire
     public static Peer Peer(string instance, long session, string address) =>
         new() { Instance = instance, Session = session, Address = address };
 
+    /// <summary>The only shard has left an owner whose session is over.</summary>
+    public static Route Takeover(long revision, string address) =>
+        new(Route("s1", revision, address, generation: 2)) { TakenOver = true };
+
     /// <summary>A route of a shard that covers all keys.</summary>
     public static Route Route(string shard, long revision, string? address, long generation = 1) => new()
     {

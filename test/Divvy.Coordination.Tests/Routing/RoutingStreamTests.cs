@@ -32,7 +32,7 @@ public sealed class RoutingStreamTests(StoreFixture stores) : IClassFixture<Stor
             foreach (var route in delta.Routes)
                 moved[route.Shard] = route;
         }
-        moved.Values.ShouldAllBe(route => route.Owner.Instance == "b");
+        moved.Values.ShouldAllBe(route => route.Owner.Instance == "b" && !route.TakenOver);
         foreach (var route in moved.Values)
             route.Generation.ShouldBeGreaterThan(snapshot.Routes.Single(old => old.Shard == route.Shard).Generation);
     }
@@ -47,6 +47,25 @@ public sealed class RoutingStreamTests(StoreFixture stores) : IClassFixture<Stor
 
         refusal.Code.ShouldBe(RpcStatusCode.NotFound);
         refusal.Detail.ShouldContain(TestCluster.Space);
+    }
+
+    [Theory, MemberData(nameof(Stores))]
+    public async Task WatchRouting_OwnersSessionEnds_SaysThatItsShardWasTakenOver(StoreKind kind)
+    {
+        await using var cluster = await TestCluster.StartAsync(stores, kind, new NamespaceConfig { Shards = 1 });
+        var owner = await cluster.JoinAsync("a");
+        await cluster.SettledAsync(1);
+        await cluster.JoinAsync("b");
+        await using var call = Open(cluster, TestCluster.Space);
+        await call.ReadAsync().AsTask().Within("a snapshot");
+
+        await owner.DeregisterAsync();
+
+        Route route;
+        do
+            route = (await call.ReadAsync().AsTask().Within("a delta")).ShouldNotBeNull().Routes.Single();
+        while (route.Owner?.Instance == "a");
+        route.TakenOver.ShouldBeTrue();
     }
 
     private static RpcCall<WatchRoutingRequest, RoutingUpdate> Open(TestCluster cluster, string space)

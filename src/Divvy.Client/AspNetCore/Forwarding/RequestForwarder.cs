@@ -23,8 +23,14 @@ internal sealed class RequestForwarder(ShardHost host)
     /// <param name="patience">How long the other side may be silent before its answer begins. What it streams from
     /// there on, and a body on its way there, take as long as they take.</param>
     /// <param name="isForCaller">Whether an answer is the caller's.</param>
+    /// <param name="abandoned">The other side has lost its session: a request that may run twice does not wait for its
+    /// answer to begin.</param>
     public async Task<ForwardResult> SendAsync(
-        HttpContext context, ForwardTarget target, TimeSpan patience, Func<HttpResponseMessage, bool> isForCaller)
+        HttpContext context,
+        ForwardTarget target,
+        TimeSpan patience,
+        Func<HttpResponseMessage, bool> isForCaller,
+        CancellationToken abandoned = default)
     {
         var isCleartextHttp2 = !context.Request.IsHttps && HttpProtocol.IsHttp2(context.Request.Protocol);
         target = target with
@@ -37,9 +43,13 @@ internal sealed class RequestForwarder(ShardHost host)
         if (!body.IsComplete)
             return new ForwardResult(ForwardOutcome.NotSent, false, "its body was read here and is too large to keep");
         body.Progress = () => silence.CancelAfter(patience);
+        if (!RetryRules.IsIdempotent(HttpMethod.Parse(context.Request.Method)))
+            abandoned = default;
+        using var lost = abandoned.Register(silence.Cancel);
         CancellationTokenRegistration end = default;
         var exchange = new ForwardExchange(target, host.Namespace, response =>
         {
+            lost.Dispose();
             silence.CancelAfter(Timeout.InfiniteTimeSpan);
             // Nobody tells a WebSocket that passes through that this instance is stopping, and the server would wait
             // for it.
@@ -58,7 +68,10 @@ internal sealed class RequestForwarder(ShardHost host)
                 // The caller's body was too large, too slow or broken, and the status says which.
                 || error == ForwarderError.RequestBodyClient)
                 return ForwardResult.Answered;
-            return Unanswered(context, target, exchange, silence.IsCancellationRequested, body);
+            var result = Unanswered(context, target, exchange, silence.IsCancellationRequested, body);
+            return abandoned.IsCancellationRequested && !exchange.HasResponse
+                ? result with { MayRepeat = body.IsComplete }
+                : result;
         }
         finally
         {

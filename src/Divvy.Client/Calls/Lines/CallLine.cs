@@ -6,7 +6,7 @@ namespace Divvy.Client.Calls.Lines;
 /// Thread-safe.</summary>
 /// <remarks>Every call on the list is completed by whoever takes it off: the reader with an answer, the ticker at its
 /// deadline, its caller's token, or the end of the line.</remarks>
-internal sealed class CallLine
+internal sealed class CallLine : ITicked
 {
     /// <summary>A line on which calls wait and nothing comes is asked whether somebody is there, and then given
     /// up.</summary>
@@ -20,25 +20,25 @@ internal sealed class CallLine
     private readonly Stream stream;
     private readonly LineWriter writer;
     private readonly FrameBuffer incoming;
-    private readonly SemaphoreSlim places;
     private readonly Ticker ticker;
     private readonly Lock gate = new();
     private readonly Dictionary<uint, PendingCall> calls = [];
-    private readonly List<uint> due = [];
+    private readonly List<(uint Number, CallStatus Status)> due = [];
     private uint last;
-    private long heardMs = Environment.TickCount64;
+    private long heardMs;
     private long pingedMs;
     private bool isClosed;
     private bool isLeaving;
 
-    public CallLine(Stream stream, int maxCalls, int maxReplyBytes, int maxRequestBytes, Ticker ticker)
+    public CallLine(Stream stream, int maxReplyBytes, int maxRequestBytes, Ticker ticker)
     {
         this.stream = stream;
         this.ticker = ticker;
         MaxRequestBytes = maxRequestBytes;
-        writer = new LineWriter(stream);
+        writer = new LineWriter(stream, ticker);
         incoming = new FrameBuffer(maxReplyBytes);
-        places = new SemaphoreSlim(maxCalls);
+        heardMs = ticker.NowMs;
+        ticker.Add(this);
         using (ExecutionContext.SuppressFlow())
             _ = Task.Run(ReadAsync);
     }
@@ -49,21 +49,14 @@ internal sealed class CallLine
     /// <summary>Whether new calls may go here.</summary>
     public bool IsOpen => !isClosed && !isLeaving && !IsStale;
 
-    private bool IsStale => calls.Count == 0 && Environment.TickCount64 - Volatile.Read(ref heardMs) > IdleMs;
+    private bool IsStale => calls.Count == 0 && ticker.NowMs - Volatile.Read(ref heardMs) > IdleMs;
 
-    /// <summary>Sends a call, once there is a place for it. The status is its
-    /// <see cref="PendingCall.Answered"/>.</summary>
+    /// <summary>Sends a call. The status is its <see cref="PendingCall.Answered"/>.</summary>
     public ValueTask<CallStatus> SendAsync(
         PendingCall call, in CallHead head, ReadOnlySpan<byte> payload, CancellationToken cancellationToken)
     {
-        if (places.Wait(0, CancellationToken.None))
-        {
-            Begin(call, head, payload, cancellationToken);
-            return call.Answered;
-        }
-        var copy = new byte[head.Length];
-        head.Write(copy);
-        return SendLaterAsync(call, copy, payload.ToArray(), cancellationToken);
+        Begin(call, head, payload, cancellationToken);
+        return call.Answered;
     }
 
     /// <summary>Takes back a call that nobody waits for any more.</summary>
@@ -75,7 +68,6 @@ internal sealed class CallLine
         call.Complete(status);
     }
 
-    /// <summary>Ends what is overdue. False: there is nothing to wait for.</summary>
     public bool Tick(long nowMs)
     {
         lock (gate)
@@ -84,11 +76,13 @@ internal sealed class CallLine
             {
                 // By number: the object may serve another call when its turn comes below.
                 if (call.DueMs <= nowMs)
-                    due.Add(number);
+                    due.Add((number, CallStatus.Expired));
+                else if (call.AbandonAtMs <= nowMs || call.Abandoned.IsCancellationRequested)
+                    due.Add((number, CallStatus.Abandoned));
             }
         }
-        foreach (var number in due)
-            Withdraw(number, CallStatus.Expired);
+        foreach (var (number, status) in due)
+            Withdraw(number, status);
         due.Clear();
         if (calls.Count == 0 || isClosed)
             return false;
@@ -130,30 +124,14 @@ internal sealed class CallLine
             broken = [.. calls.Values];
             calls.Clear();
         }
+        ticker.Remove(this);
         writer.Close();
         stream.Dispose();
         foreach (var call in broken)
         {
-            places.Release();
             call.Failure = reason;
             call.Complete(CallStatus.Broken);
         }
-    }
-
-    private async ValueTask<CallStatus> SendLaterAsync(
-        PendingCall call, byte[] head, byte[] payload, CancellationToken cancellationToken)
-    {
-        var leftMs = (int)Math.Clamp(call.DueMs - Environment.TickCount64, 0, int.MaxValue);
-        if (!await places.WaitAsync(leftMs, cancellationToken).ConfigureAwait(false))
-            return CallStatus.NotSent;
-        Resume(call, head, payload, cancellationToken);
-        return await call.Answered.ConfigureAwait(false);
-    }
-
-    private void Resume(PendingCall call, byte[] head, byte[] payload, CancellationToken cancellationToken)
-    {
-        CallHead.TryRead(head, out var read, out _);
-        Begin(call, read, payload, cancellationToken);
     }
 
     private void Begin(
@@ -170,7 +148,6 @@ internal sealed class CallLine
         }
         if (call.Line is null)
         {
-            places.Release();
             call.Complete(CallStatus.NotSent);
             return;
         }
@@ -196,7 +173,6 @@ internal sealed class CallLine
                 return false;
             isLast = isLeaving && calls.Count == 0;
         }
-        places.Release();
         if (isLast)
             Close(null);
         return true;
@@ -209,7 +185,7 @@ internal sealed class CallLine
         {
             while (await stream.ReadAsync(incoming.Room).ConfigureAwait(false) is > 0 and var count)
             {
-                Volatile.Write(ref heardMs, Environment.TickCount64);
+                Volatile.Write(ref heardMs, ticker.NowMs);
                 incoming.Came(count);
                 while (TakeNext())
                 {
@@ -235,8 +211,12 @@ internal sealed class CallLine
         {
             case FrameKind.Answer when body.Length > 0:
                 var answer = incoming.Complete(number, body[1..]);
-                if (TryTake(number, out var call))
-                    call.Complete((CallStatus)body[0], answer);
+                if (!TryTake(number, out var call))
+                    break;
+                // The owner is wrong about this process's clock, which may have stood still. A new line begins anew.
+                if ((CallStatus)body[0] == CallStatus.Stale && call.DueMs > ticker.NowMs)
+                    Retire();
+                call.Complete((CallStatus)body[0], answer);
                 break;
             case FrameKind.Piece:
                 incoming.Keep(number, body);

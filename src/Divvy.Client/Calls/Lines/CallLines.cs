@@ -11,17 +11,18 @@ internal sealed class CallLines : IDisposable
     private readonly string space;
     private readonly ShardCallOptions options;
     private readonly HttpMessageInvoker http;
+    private readonly TimeProvider time;
     private readonly Ticker ticker;
     private volatile bool isDisposed;
 
-    public CallLines(string space, ShardCallOptions options)
+    public CallLines(string space, ShardCallOptions options, TimeProvider time)
     {
-        (this.space, this.options) = (space, options);
+        (this.space, this.options, this.time) = (space, options, time);
         http = new HttpMessageInvoker(
             options.HttpHandler
                 ?? new SocketsHttpHandler { UseProxy = false, UseCookies = false, AllowAutoRedirect = false },
             disposeHandler: options.HttpHandler is null);
-        ticker = new Ticker(Tick);
+        ticker = new Ticker(time);
     }
 
     /// <summary>The line to an instance, if there is one.</summary>
@@ -47,8 +48,10 @@ internal sealed class CallLines : IDisposable
                 continue;
             }
             var promise = new TaskCompletionSource<CallLine>(TaskCreationOptions.RunContinuationsAsynchronously);
-            if (lines.TryAdd(address, promise.Task))
-                _ = MakeAsync(address, promise);
+            if (!lines.TryAdd(address, promise.Task))
+                continue;
+            _ = MakeAsync(address, promise);
+            return promise.Task.WaitAsync(cancellationToken);
         }
     }
 
@@ -56,11 +59,8 @@ internal sealed class CallLines : IDisposable
     {
         isDisposed = true;
         ticker.Dispose();
-        foreach (var line in lines.Values)
-        {
-            if (line.IsCompletedSuccessfully)
-                line.Result.Close(new ObjectDisposedException(nameof(ShardCaller)));
-        }
+        foreach (var line in ticker.Lines.Cast<CallLine>())
+            line.Close(new ObjectDisposedException(nameof(ShardCaller)));
         http.Dispose();
     }
 
@@ -68,7 +68,7 @@ internal sealed class CallLines : IDisposable
     {
         try
         {
-            using var late = new CancellationTokenSource(options.ConnectTimeout);
+            using var late = new CancellationTokenSource(options.ConnectTimeout, time);
             promise.SetResult(await MakeAsync(address, late.Token).ConfigureAwait(false));
         }
         catch (OperationCanceledException late)
@@ -110,7 +110,7 @@ internal sealed class CallLines : IDisposable
             ? most
             : int.MaxValue;
         var stream = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
-        return new CallLine(stream, options.MaxCallsUnderWay, options.MaxMessageBytes, limit, ticker);
+        return new CallLine(stream, options.MaxMessageBytes, limit, ticker);
     }
 
     private static async Task<string> WhyAsync(
@@ -125,16 +125,5 @@ internal sealed class CallLines : IDisposable
                 $"{answer}: its port speaks HTTP/2 only, and calls need HTTP/1.1",
             _ => said.Length is > 0 and < 500 ? $"{answer}: {said}" : answer,
         };
-    }
-
-    private bool Tick()
-    {
-        var (now, isBusy) = (Environment.TickCount64, false);
-        foreach (var (_, made) in lines)
-        {
-            if (made.IsCompletedSuccessfully)
-                isBusy |= made.Result.Tick(now);
-        }
-        return isBusy;
     }
 }

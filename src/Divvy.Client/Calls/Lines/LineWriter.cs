@@ -11,7 +11,9 @@ namespace Divvy.Client.Calls.Lines;
 /// <para>An answer brings its stay in the shard. The stay ends when the answer has left (R13). Right before that it is
 /// asked whether it may leave (R19); if not, its status says so instead.</para>
 /// </remarks>
-internal sealed class LineWriter(Stream stream) : IThreadPoolWorkItem
+/// <param name="stream">The connection.</param>
+/// <param name="clock">At a caller's end: calls say when they were sent.</param>
+internal sealed class LineWriter(Stream stream, Ticker? clock = null) : IThreadPoolWorkItem
 {
     private const int FirstBytes = 8 * 1024;
     private const int KeptBytes = 256 * 1024;
@@ -26,6 +28,7 @@ internal sealed class LineWriter(Stream stream) : IThreadPoolWorkItem
     private TaskCompletionSource? room;
     private int filled;
     private long largeBytes;
+    private long saidMs = long.MinValue;
     private bool isBusy;
     private bool isClosed;
 
@@ -49,6 +52,8 @@ internal sealed class LineWriter(Stream stream) : IThreadPoolWorkItem
         {
             if (!isClosed)
             {
+                if (kind == FrameKind.Call && clock?.NowMs is { } nowMs && nowMs != saidMs)
+                    Put(FrameKind.Clock, (uint)(saidMs = nowMs), default, default, null);
                 if (payload.Length > Frame.PieceBytes)
                     Queue(new LargeMessage(kind, number, head.ToArray(), payload.ToArray(), stay));
                 else

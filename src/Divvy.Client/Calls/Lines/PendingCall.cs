@@ -10,8 +10,14 @@ internal abstract class PendingCall : IValueTaskSource<CallStatus>
 
     public uint Number { get; set; }
 
-    /// <summary>By <see cref="Environment.TickCount64"/>.</summary>
+    /// <summary>By <see cref="Ticker.NowMs"/>.</summary>
     public long DueMs { get; set; }
+
+    /// <summary>When this attempt is given up for another one.</summary>
+    public long AbandonAtMs { get; set; } = long.MaxValue;
+
+    /// <summary>Gives this attempt up for another one.</summary>
+    public CancellationToken Abandoned { get; set; }
 
     /// <summary>The line it goes over, for whoever cancels it.</summary>
     public CallLine? Line { get; set; }
@@ -53,6 +59,7 @@ internal abstract class PendingCall : IValueTaskSource<CallStatus>
     protected void Reset()
     {
         core.Reset();
+        (AbandonAtMs, Abandoned) = (long.MaxValue, default);
         (Line, Refusal, Failure, Cancellation) = (null, null, null, default);
     }
 }

@@ -4,6 +4,7 @@ using System.Text;
 using Divvy.Client.Calls.Lines;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Hosting;
+using Divvy.Client.Overload;
 using Divvy.Core.Identity;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -18,9 +19,10 @@ internal sealed class CallDoor : IDisposable
     private readonly Dictionary<string, CallMethod>.AlternateLookup<ReadOnlySpan<char>> methods;
     private readonly ConcurrentDictionary<string, ShardPlace> places = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, ShardPlace>.AlternateLookup<ReadOnlySpan<char>> placesByText;
-    private readonly ConcurrentDictionary<OwnerLine, bool> lines = [];
     private readonly Lazy<CallLines> peers;
     private readonly Ticker ticker;
+    private int connections;
+    private int calls;
 
     /// <exception cref="InvalidOperationException">Two handlers answer one kind of call.</exception>
     public CallDoor(ShardHost host, ShardCallOptions options, IEnumerable<CallMethod> methods, ILogger logger)
@@ -38,8 +40,11 @@ internal sealed class CallDoor : IDisposable
         }
         this.methods = byName.GetAlternateLookup<ReadOnlySpan<char>>();
         placesByText = places.GetAlternateLookup<ReadOnlySpan<char>>();
-        peers = new Lazy<CallLines>(() => new CallLines(host.Namespace, options));
-        ticker = new Ticker(Tick);
+        // Deadlines need no clock that runs while the machine sleeps, and the system's costs less.
+        Time = host.Time is BootTimeProvider ? TimeProvider.System : host.Time;
+        Work = new WorkQueue(Time, static item => ThreadPool.UnsafeQueueUserWorkItem(item, preferLocal: false));
+        peers = new Lazy<CallLines>(() => new CallLines(host.Namespace, options, Time));
+        ticker = new Ticker(Time);
     }
 
     public ShardHost Host { get; }
@@ -47,6 +52,17 @@ internal sealed class CallDoor : IDisposable
     public ShardCallOptions Options { get; }
 
     public ILogger Log { get; }
+
+    public TimeProvider Time { get; }
+
+    public long NowMs => Time.NowMs();
+
+    /// <summary>Calls that do not run on the reader of their line.</summary>
+    public WorkQueue Work { get; }
+
+    public bool IsFull => Volatile.Read(ref calls) >= Options.MaxCallsTaken;
+
+    public IEnumerable<CallMethod> Methods => methods.Dictionary.Values;
 
     /// <summary>Lines to other instances, for calls that are sent on.</summary>
     public CallLines Peers => peers.Value;
@@ -86,6 +102,8 @@ internal sealed class CallDoor : IDisposable
     /// <summary>Something is under way that has a deadline.</summary>
     public void Wake() => ticker.Wake();
 
+    public void CountCalls(int change) => Interlocked.Add(ref calls, change);
+
     public async Task TakeAsync(HttpContext context, string? path)
     {
         var response = context.Response;
@@ -110,12 +128,28 @@ internal sealed class CallDoor : IDisposable
                 .ConfigureAwait(false);
             return;
         }
-        if (Host.Ended.IsCancellationRequested)
+        try
         {
+            var refusal = Interlocked.Increment(ref connections) > Options.MaxConnections
+                ? $"this instance has {Options.MaxConnections} connections, which is its MaxConnections"
+                : Host.Ended.IsCancellationRequested ? "this instance has stopped" : null;
+            if (refusal is null)
+            {
+                await ServeAsync(context, upgrade).ConfigureAwait(false);
+                return;
+            }
             response.StatusCode = StatusCodes.Status503ServiceUnavailable;
-            await response.WriteAsync("this instance has stopped").ConfigureAwait(false);
-            return;
+            await response.WriteAsync(refusal).ConfigureAwait(false);
         }
+        finally
+        {
+            Interlocked.Decrement(ref connections);
+        }
+    }
+
+    private async Task ServeAsync(HttpContext context, IHttpUpgradeFeature upgrade)
+    {
+        var response = context.Response;
         response.Headers.Upgrade = CallPath.Protocol;
         response.Headers[CallPath.MaxBytesHeader] = Options.MaxMessageBytes.ToString(CultureInfo.InvariantCulture);
         var most = int.TryParse(
@@ -124,14 +158,14 @@ internal sealed class CallDoor : IDisposable
             ? said
             : Options.MaxMessageBytes;
         var line = new OwnerLine(this, await upgrade.UpgradeAsync().ConfigureAwait(false), most);
-        lines[line] = true;
+        ticker.Add(line);
         try
         {
             await line.RunAsync().ConfigureAwait(false);
         }
         finally
         {
-            lines.TryRemove(line, out _);
+            ticker.Remove(line);
         }
     }
 
@@ -140,13 +174,5 @@ internal sealed class CallDoor : IDisposable
         ticker.Dispose();
         if (peers.IsValueCreated)
             peers.Value.Dispose();
-    }
-
-    private bool Tick()
-    {
-        var (now, isBusy) = (Environment.TickCount64, false);
-        foreach (var (line, _) in lines)
-            isBusy |= line.Tick(now);
-        return isBusy;
     }
 }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Divvy.Client.AspNetCore;
+using Divvy.Client.Calls.Lines;
 using Divvy.Client.Hosting;
 using Microsoft.Extensions.ObjectPool;
 
@@ -12,6 +13,9 @@ internal abstract class CallMethod(string name)
 
     /// <summary>Its handler held up the reader of a line the last time: the next one runs beside it.</summary>
     public bool IsSlow { get; set; }
+
+    /// <summary>Has the serializer learn its types; no handler runs.</summary>
+    public abstract void WarmUp(IShardCallSerializer serializer);
 
     /// <summary>Reads a request and makes it ready to run.</summary>
     public abstract RunningCall Read(ReadOnlySpan<byte> payload, IShardCallSerializer serializer);
@@ -31,20 +35,31 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
     {
         var hash = CopyDoor.HashOf(key);
         var taken = host.Copies.BeginWriteAsync(admission.Shard, hash, writer: null);
+        // Asked once: it may complete at any moment.
+        var awaited = taken.IsCompletedSuccessfully ? null : taken;
         ValueTask<TReply> reply = default;
         var isRunning = false;
         try
         {
-            if (taken.IsCompletedSuccessfully)
+            if (awaited is null)
                 reply = handler.HandleAsync(new Shard(host, admission, key), request, cancellationToken);
-            isRunning = !reply.IsCompleted || !taken.IsCompletedSuccessfully;
-            return isRunning ? FinishAsync(host, admission, key, request, taken, reply, cancellationToken) : reply;
+            isRunning = !reply.IsCompleted || awaited is not null;
+            return isRunning ? FinishAsync(host, admission, key, request, awaited, reply, cancellationToken) : reply;
         }
         finally
         {
             if (!isRunning)
                 host.Copies.EndWrite(admission.Shard, hash);
         }
+    }
+
+    public override void WarmUp(IShardCallSerializer serializer)
+    {
+        using var reply = Scratch.Rent();
+        serializer.Write(reply, default(TReply));
+        using var request = Scratch.Rent();
+        serializer.Write(request, default(TRequest));
+        Read(request.Written, serializer);
     }
 
     public override RunningCall Read(ReadOnlySpan<byte> payload, IShardCallSerializer serializer)
@@ -61,13 +76,13 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
         ShardAdmission admission,
         string? key,
         TRequest request,
-        Task taken,
+        Task? taken,
         ValueTask<TReply> reply,
         CancellationToken cancellationToken)
     {
         try
         {
-            if (taken.IsCompletedSuccessfully)
+            if (taken is null)
                 return await reply.ConfigureAwait(false);
             await taken.ConfigureAwait(false);
             // The session may have ended meanwhile (R19).

@@ -6,7 +6,7 @@ internal abstract class OngoingCall
     private readonly CancellationTokenSource cancellation = new();
     private volatile bool isCancelled;
 
-    /// <summary>By <see cref="Environment.TickCount64"/>.</summary>
+    /// <summary>By <see cref="CallDoor.NowMs"/>.</summary>
     public long DueMs { get; set; }
 
     public bool IsCancelled => isCancelled;

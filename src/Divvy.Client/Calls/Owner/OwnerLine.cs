@@ -2,6 +2,7 @@ using System.Text;
 using Divvy.Client.Calls.Lines;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Hosting;
+using Divvy.Client.Overload;
 
 namespace Divvy.Client.Calls.Owner;
 
@@ -13,17 +14,15 @@ namespace Divvy.Client.Calls.Owner;
 /// reader.
 /// <see cref="turn"/> is odd while a handler runs; it only grows, and whoever moves it on from there has the line.
 /// </remarks>
-internal sealed class OwnerLine
+internal sealed class OwnerLine : ITicked
 {
-    /// <summary>Far above what a caller's end allows itself.</summary>
-    private const int MaxCalls = 65_536;
-
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(5);
 
     private readonly Stream stream;
     private readonly int maxReplyBytes;
     private readonly LineWriter writer;
     private readonly FrameBuffer incoming;
+    private readonly SenderClock callerClock = new();
     private readonly Lock gate = new();
     private readonly Dictionary<uint, OngoingCall> calls = [];
     private readonly TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -78,6 +77,13 @@ internal sealed class OwnerLine
     public void Refuse(uint number, CallStatus status, CallRefusal refusal, ShardAdmission? admission = null) =>
         writer.Write(FrameKind.Answer, number, [(byte)status], Answers.Write(refusal), admission);
 
+    /// <summary>Refuses a call because there is too much to do.</summary>
+    public void Shed(uint number, CallStatus status, string reason, string detail)
+    {
+        ClientMetrics.Refused(Host.Namespace, reason);
+        Refuse(number, status, new CallRefusal($"instance {Host.InstanceId} is overloaded: {detail}"));
+    }
+
     /// <summary>Passes back what another instance answered.</summary>
     public void Relay(uint number, CallStatus status, byte[] body) =>
         writer.Write(FrameKind.Answer, number, [(byte)status], body);
@@ -85,11 +91,10 @@ internal sealed class OwnerLine
     /// <summary>Runs a call that was let in. False: it took so long that another reader has taken over.</summary>
     public bool Run(RunningCall call, bool isInline)
     {
-        lock (gate)
-            calls[call.Number] = call;
+        Keep(call.Number, call);
         if (!isInline)
         {
-            call.Run(isInline: false);
+            Door.Work.Add(call);
             return true;
         }
         var begun = turn + 1;
@@ -101,7 +106,10 @@ internal sealed class OwnerLine
     public void Forget(uint number)
     {
         lock (gate)
-            calls.Remove(number);
+        {
+            if (calls.Remove(number))
+                Door.CountCalls(-1);
+        }
     }
 
     /// <summary>Cancels what is overdue, and looks whether a handler keeps the reader. False: nothing is under
@@ -121,6 +129,18 @@ internal sealed class OwnerLine
             StartReader();
         seenTurn = now;
         return calls.Count > 0;
+    }
+
+    private void Keep(uint number, OngoingCall call)
+    {
+        lock (gate)
+        {
+            if (calls.TryAdd(number, call))
+                Door.CountCalls(1);
+            else
+                calls[number] = call;
+        }
+        Door.Wake();
     }
 
     private void StartReader()
@@ -176,6 +196,9 @@ internal sealed class OwnerLine
                 case FrameKind.Cancel:
                     Cancel(number);
                     break;
+                case FrameKind.Clock:
+                    callerClock.Heard(number, Door.NowMs);
+                    break;
                 case FrameKind.Ping:
                     writer.Write(FrameKind.Pong, number, default, default);
                     break;
@@ -187,37 +210,40 @@ internal sealed class OwnerLine
     {
         if (!CallHead.TryRead(body, out var head, out var payload))
             throw new InvalidDataException("what came is no call");
-        if (calls.Count >= MaxCalls)
-            throw new InvalidDataException($"more than {MaxCalls} calls are under way on one connection");
         payload = incoming.Complete(number, payload);
         if (Door.Find(head.Method) is not { } method)
         {
             Refuse(number, CallStatus.UnknownMethod, new CallRefusal(Door.DescribeUnknown(head.Method)));
             return true;
         }
-        Door.Wake();
+        if (TryShed(number, head.LeftMs))
+            return true;
         if (Door.TryEnter(head.Shard, out var place) is not { } admission)
         {
             var waiting = new WaitingCall(this, number, method, head, payload.ToArray());
-            lock (gate)
-                calls[number] = waiting;
-            // Elsewhere: it may come to run the handler.
+            Keep(number, waiting);
             _ = Task.Run(waiting.RunAsync);
             return true;
         }
         if (Prepare(number, method, payload, admission, place) is not { } call)
             return true;
-        call.DueMs = Environment.TickCount64 + head.LeftMs;
+        call.DueMs = Door.NowMs + head.LeftMs;
         call.Key = head.HasKey ? Encoding.UTF8.GetString(head.Key) : null;
         call.Within = head.Within.IsEmpty ? null : Encoding.UTF8.GetString(head.Within);
         call.Parent = TraceContext.Read(head.Trace);
         if (call.Key is { } key)
             admission.Note(key);
-        if (!method.IsSlow)
-            return Run(call, isInline: true);
-        lock (gate)
-            calls[number] = call;
-        ThreadPool.UnsafeQueueUserWorkItem(call, preferLocal: false);
+        return Run(call, isInline: !method.IsSlow);
+    }
+
+    private bool TryShed(uint number, uint leftMs)
+    {
+        if (callerClock.AgeMs(Door.NowMs) > leftMs)
+            Shed(number, CallStatus.Stale, "late", "the call was read after its deadline");
+        else if (Door.IsFull)
+            Shed(number, CallStatus.NotExecuted, "full", $"MaxCallsTaken is {Door.Options.MaxCallsTaken}");
+        else
+            return false;
         return true;
     }
 
@@ -252,7 +278,7 @@ internal sealed class OwnerLine
     private void Leave()
     {
         writer.Write(FrameKind.Goodbye, 0, default, default);
-        _ = Task.Delay(Farewell).ContinueWith(_ => End(), TaskScheduler.Default);
+        _ = Task.Delay(Farewell, Door.Time).ContinueWith(_ => End(), TaskScheduler.Default);
     }
 
     /// <summary>Nobody waits for what is under way.</summary>

@@ -3,14 +3,15 @@ using System.Runtime.CompilerServices;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
+using Divvy.Client.Overload;
 
 namespace Divvy.Client.Calls.Owner;
 
 /// <summary>A call inside its shard.</summary>
-internal abstract class RunningCall : OngoingCall, IThreadPoolWorkItem
+internal abstract class RunningCall : OngoingCall, IQueuedWork
 {
     /// <summary>A handler that takes longer before it first waits keeps other calls of its line waiting.</summary>
-    private static readonly long SlowTicks = Stopwatch.Frequency / 2_000;
+    private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(0.5);
 
     private CancellationTokenRegistration ownership;
     private Activity? activity;
@@ -36,22 +37,37 @@ internal abstract class RunningCall : OngoingCall, IThreadPoolWorkItem
 
     protected abstract CallMethod MethodInfo { get; }
 
-    void IThreadPoolWorkItem.Execute() => Run(isInline: false);
+    void IQueuedWork.Run()
+    {
+        // The session may have ended while it waited (R19).
+        if (Admission.MayRelease())
+            Run(isInline: false);
+        else
+            Drop();
+    }
+
+    public void Drop()
+    {
+        Line.Forget(Number);
+        Admission.Dispose();
+        Line.Shed(Number, CallStatus.NotExecuted, "late", "it waited too long for a thread");
+    }
 
     public void Run(bool isInline)
     {
-        var method = MethodInfo;
+        var (method, time) = (MethodInfo, Line.Door.Time);
         IsInline = isInline;
-        var since = startedAt = Stopwatch.GetTimestamp();
+        var since = time.GetTimestamp();
+        startedAt = CallTelemetry.OwnerDuration.Enabled ? Stopwatch.GetTimestamp() : 0;
         ownership = Admission.OwnershipEnded.UnsafeRegister(static state => ((RunningCall)state!).Cancel(), this);
         var before = ExecutionContext.Capture()!;
         ExecutionContext.Restore(Place.Context);
         if (Within is not null)
-            ShardScope.Enter(Within, Place.Namespace, Admission.Shard, Place.Session);
+            ShardScope.Enter(Within, Place.Name);
         activity = CallTelemetry.StartOwner(method.Name, Key, Admission, Parent);
         Start();
         ExecutionContext.Restore(before);
-        method.IsSlow = Stopwatch.GetTimestamp() - since > SlowTicks;
+        method.IsSlow = time.GetElapsedTime(since) > Slow;
     }
 
     /// <summary>Calls the handler. The object may serve another call when this returns.</summary>

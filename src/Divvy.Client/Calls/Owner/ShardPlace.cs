@@ -10,9 +10,10 @@ internal sealed class ShardPlace
 {
     public ShardPlace(ShardHost host, ShardId shard, Generation generation)
     {
-        (Namespace, Shard, Generation, Session) = (host.Namespace, shard, generation, host.Session);
+        (Namespace, Shard, Generation) = (host.Namespace, shard, generation);
+        Name = ShardScope.Name(Namespace, shard, host.Session);
         var before = ExecutionContext.Capture()!;
-        ShardScope.Enter(null, Namespace, shard, Session);
+        ShardScope.Enter(null, Name);
         Context = ExecutionContext.Capture()!;
         ExecutionContext.Restore(before);
     }
@@ -23,7 +24,8 @@ internal sealed class ShardPlace
 
     public Generation Generation { get; }
 
-    public SessionId Session { get; }
+    /// <summary>In a <see cref="ShardScope"/>.</summary>
+    public string Name { get; }
 
     /// <summary>In here <see cref="ShardScope"/> names the shard.</summary>
     public ExecutionContext Context { get; }

@@ -26,7 +26,7 @@ internal sealed class WaitingCall : OngoingCall
         (this.line, this.number, this.method, this.payload) = (line, number, method, payload);
         this.head = new byte[head.Length];
         head.Write(this.head);
-        DueMs = Environment.TickCount64 + head.LeftMs;
+        DueMs = line.Door.NowMs + head.LeftMs;
         var shard = new ShardId(Encoding.UTF8.GetString(head.Shard));
         request = new ShardRequest(
             shard, new Generation(head.Generation), new Revision(head.Revision), head.IsForwarded,
@@ -109,7 +109,7 @@ internal sealed class WaitingCall : OngoingCall
         if (status < CallStatus.NotSent && !isRefused)
         {
             line.Forget(number);
-            line.Relay(number, status, call.Body);
+            line.Relay(number, status == CallStatus.Stale ? CallStatus.NotExecuted : status, call.Body);
         }
         else if ((isRefused || status == CallStatus.NotSent) && Host.TryEnter(admission.Shard) is { } own)
         {
@@ -137,7 +137,7 @@ internal sealed class WaitingCall : OngoingCall
         {
             IsForwarded = true,
             HasKey = read.HasKey,
-            LeftMs = (uint)Math.Clamp(DueMs - Environment.TickCount64, 0, uint.MaxValue),
+            LeftMs = (uint)Math.Clamp(DueMs - line.Door.NowMs, 0, uint.MaxValue),
             Generation = target.Generation.Value,
             Revision = target.Revision.Value,
             Shard = read.Shard,

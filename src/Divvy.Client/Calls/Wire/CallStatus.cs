@@ -29,6 +29,10 @@ internal enum CallStatus : byte
     /// <summary>The next owner did not answer an instance that had sent the call on.</summary>
     Interrupted = 9,
 
+    /// <summary>Its deadline had passed when it was read (<see cref="FrameKind.Clock"/>); nothing was
+    /// executed.</summary>
+    Stale = 10,
+
     /// <summary>There was no connection, or the call did not go out on it.</summary>
     NotSent = 128,
 
@@ -46,4 +50,7 @@ internal enum CallStatus : byte
 
     /// <summary>The request is larger than the owner takes.</summary>
     RequestTooLarge = 133,
+
+    /// <summary>It is repeatable, and another attempt has better prospects than this one.</summary>
+    Abandoned = 134,
 }

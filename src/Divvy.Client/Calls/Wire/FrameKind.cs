@@ -25,4 +25,8 @@ internal enum FrameKind : byte
 
     /// <summary>To the caller: the owner's process is there.</summary>
     Pong = 7,
+
+    /// <summary>To the owner: the calls that follow were sent at this time. Its number is the caller's milliseconds,
+    /// from any origin.</summary>
+    Clock = 8,
 }

@@ -1,0 +1,25 @@
+using System.Text;
+using Divvy.Client.Calls.Lines;
+using Divvy.Client.Calls.Wire;
+using Divvy.Client.Hosting;
+
+namespace Divvy.Client.Calls.Owner;
+
+/// <summary>Calls this instance as a former owner would. It has no shard, so it refuses.</summary>
+internal sealed class CallWarmUp(CallDoor door) : IWarmUp
+{
+    private const uint AnswerWithinMs = 5_000;
+
+    public async Task RunAsync(string address, CancellationToken cancellationToken)
+    {
+        var line = await door.Peers.ConnectAsync(address, cancellationToken).ConfigureAwait(false);
+        var call = new RelayedCall { DueMs = door.NowMs + AnswerWithinMs };
+        var name = Encoding.UTF8.GetBytes(door.Methods.First().Name);
+        var head = new CallHead { Shard = "warm-up"u8, Method = name, LeftMs = AnswerWithinMs };
+        await line.SendAsync(call, head, default, cancellationToken).ConfigureAwait(false);
+        line.Retire();
+        // Last: some serializers refuse a null.
+        foreach (var method in door.Methods)
+            method.WarmUp(door.Options.Serializer);
+    }
+}

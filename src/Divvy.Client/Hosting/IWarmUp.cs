@@ -1,0 +1,10 @@
+namespace Divvy.Client.Hosting;
+
+/// <summary>Runs a path of this library once before the instance registers, so that no request waits for it to be
+/// loaded and compiled. It reaches no handler of a shard.</summary>
+internal interface IWarmUp
+{
+    /// <param name="address">Where this very process listens.</param>
+    /// <param name="cancellationToken">The time for warming up is over.</param>
+    Task RunAsync(string address, CancellationToken cancellationToken);
+}

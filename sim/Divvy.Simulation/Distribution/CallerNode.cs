@@ -1,4 +1,5 @@
 using System.Globalization;
+using Divvy.Client.Calls;
 using Divvy.Client.Http;
 using Divvy.Client.Routing;
 using Divvy.Client.Servers;
@@ -8,6 +9,7 @@ using Divvy.Simulation.Network;
 using Divvy.Simulation.Runs;
 using Divvy.Simulation.World;
 using Microsoft.Extensions.Logging;
+using static Divvy.Simulation.Distribution.CallMessages;
 
 namespace Divvy.Simulation.Distribution;
 
@@ -18,6 +20,8 @@ internal sealed class CallerNode : Node
 
     private readonly ShardRouter router;
     private readonly HttpMessageInvoker http;
+    private readonly SimUpgradeHandler upgrades;
+    private readonly ShardCaller caller;
     private readonly DistributionSettings settings;
     private readonly RequestBook book;
     private readonly SimRandom random;
@@ -61,6 +65,8 @@ internal sealed class CallerNode : Node
             process.Name, book, new SimHttpHandler(network, process, TimeSpan.FromSeconds(2)));
         http = new HttpMessageInvoker(
             new ShardRoutingHandler(router, null, process.Clock, Dice.Of(process)) { InnerHandler = handler });
+        upgrades = new SimUpgradeHandler(network, process);
+        caller = NewCaller(new ShardCallOptions().Deadline);
     }
 
     /// <summary>What its router knows.</summary>
@@ -74,6 +80,9 @@ internal sealed class CallerNode : Node
         router.Start();
         Working = WorkAsync();
     });
+
+    public ShardCaller NewCaller(TimeSpan deadline) =>
+        new(router, new ShardCallOptions { HttpHandler = upgrades, Deadline = deadline });
 
     /// <summary>No further requests.</summary>
     public void Stop() => stopping = true;
@@ -89,29 +98,44 @@ internal sealed class CallerNode : Node
         }
     }
 
-    private async Task CallAsync()
+    private Task CallAsync()
     {
-        if (interest(random) is { } shard)
-            await CallAsync(shard.Value, request => request.SetShard(shard), _ => shard).ConfigureAwait(false);
-        else
-            await CallSomeKeyAsync().ConfigureAwait(false);
+        var shard = interest(random);
+        var key = shard?.Value
+            ?? (random.Chance(settings.Hot) ? "hot" : random.Below(Keys).ToString(CultureInfo.InvariantCulture));
+        var changes = random.Chance(0.3);
+        if (!settings.HasCalls || random.Chance(0.5))
+            return RequestAsync(changes ? HttpMethod.Post : HttpMethod.Get, key, shard);
+        var number = book.Calls.Begin();
+        return changes
+            ? CallAsync(number, new Change(number), key, shard)
+            : CallAsync(number, new Look(number), key, shard);
     }
 
-    private Task CallSomeKeyAsync()
+    private async Task CallAsync<TRequest>(long number, TRequest request, string key, ShardId? shard)
     {
-        var key = random.Chance(settings.Hot)
-            ? "hot"
-            : random.Below(Keys).ToString(CultureInfo.InvariantCulture);
-        return CallAsync(key, request => request.SetShardKey(key), router => router.Find(key)?.Shard);
+        var record = book.Begin(Name, typeof(TRequest).Name, key, shard ?? router.Find(key)?.Shard);
+        try
+        {
+            var done = shard is { } named
+                ? await caller.CallShardAsync<TRequest, Done>(named, request).ConfigureAwait(false)
+                : await caller.CallAsync<TRequest, Done>(key, request).ConfigureAwait(false);
+            book.Calls.Answered(number, done);
+            book.Answered(record, new ShardId(done.Shard), new Generation(done.Generation));
+        }
+        catch (ShardCallException failure)
+        {
+            if (!failure.MayHaveRun)
+                book.Calls.HasNotRun(number);
+            book.Failed(record, failure.Message);
+        }
     }
 
-    private async Task CallAsync(
-        string key, Action<HttpRequestMessage> address, Func<ShardRouter, ShardId?> find)
+    private async Task RequestAsync(HttpMethod method, string key, ShardId? shard)
     {
-        var method = random.Chance(0.3) ? HttpMethod.Post : HttpMethod.Get;
         using var request = new HttpRequestMessage(method, "http://shards/work");
-        address(request);
-        var record = book.Begin(Name, method.Method, key, find(router));
+        _ = shard is { } named ? request.SetShard(named) : request.SetShardKey(key);
+        var record = book.Begin(Name, method.Method, key, shard ?? router.Find(key)?.Shard);
         try
         {
             using var response = await http.SendAsync(request, CancellationToken.None).ConfigureAwait(false);

@@ -81,6 +81,9 @@ internal sealed record DistributionSettings
     /// that are inside hold them up.</summary>
     public required int Onlookers { get; init; }
 
+    /// <summary>Half of the callers' requests are typed calls, and the run ends with a <see cref="Rush"/>.</summary>
+    public bool HasCalls { get; init; }
+
     /// <summary>Operators split and merge shards, and the distributor does so by itself.</summary>
     public bool IsReshaped => Namespace.Layout == NamespaceLayout.Ranges;
 

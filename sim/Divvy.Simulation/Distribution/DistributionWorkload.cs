@@ -7,11 +7,14 @@ namespace Divvy.Simulation.Distribution;
 /// <summary>
 /// The distributor's life: servers, instances and callers over a store, while operators deploy, scale, drain and move.
 /// <para>Phases: everything starts, and must come to work; faults strike; everything heals, and must come to work
-/// again; then a calm, in which operators go on and no request may fail; last instances whose handlers fail, of which
-/// the others must notice next to nothing.</para>
+/// again; then a calm, in which operators go on and no request may fail; instances whose handlers fail, of which
+/// the others must notice next to nothing; last, where there are typed calls, far too many of them.</para>
 /// </summary>
 internal sealed class DistributionWorkload : IWorkload
 {
+    /// <summary>Share of the runs that have typed calls.</summary>
+    private const double CallShare = 0.4;
+
     private static readonly TimeSpan startWithin = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan look = TimeSpan.FromMilliseconds(250);
 
@@ -41,7 +44,8 @@ internal sealed class DistributionWorkload : IWorkload
 
     public async Task RunAsync(SimWorld world, SimulationOptions options, FaultPlan faults, RunReport report)
     {
-        var settings = DistributionSettings.Draw(world.Fork("settings"), options.Shards);
+        var settings = DistributionSettings.Draw(world.Fork("settings"), options.Shards)
+            with { HasCalls = world.Fork("calls").Chance(CallShare) };
         Enter(world, $"start: {settings}");
         var cluster = new DistributionCluster(world, options, settings, report);
         await ConvergeAsync(world, cluster, report, "after the start", startWithin).ConfigureAwait(false);
@@ -75,6 +79,12 @@ internal sealed class DistributionWorkload : IWorkload
         await new SickDays(world, cluster, operators, report).RunAsync().ConfigureAwait(false);
         await ConvergeAsync(world, cluster, report, "after the sick days", options.HealWithin).ConfigureAwait(false);
         await StopCallersAsync(world, cluster, report).ConfigureAwait(false);
+        if (settings.HasCalls && cluster.Callers is [var caller, ..])
+        {
+            Enter(world, "rush");
+            await new Rush(world, caller, report).RunAsync().ConfigureAwait(false);
+        }
+
         cluster.Owners.Close();
     }
 

@@ -114,6 +114,8 @@ internal sealed class InstanceNode : Node, IShardOwner
         host.OwnershipChanged += OnOwnershipChanged;
         process.Crashed += () => book.Gone(this);
         network.Listen(process, new SimHttpServer(Pipeline()));
+        new CallHandlers(this, settings, book, requests.Calls)
+            .Listen(host, network, new Logger<ShardHost>(new ProcessLogs(process, report)));
     }
 
     /// <summary>Its shards are gone, and it is about to give its session back.</summary>

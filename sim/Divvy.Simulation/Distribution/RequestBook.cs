@@ -27,6 +27,8 @@ internal sealed class RequestBook(SimWorld world, Weather weather, RunReport rep
 
     private long attempts;
 
+    public CallBook Calls { get; } = new(weather, report);
+
     public Request Begin(string caller, string method, string key, ShardId? shard) => new(
         caller, method, key, world.Now, weather.Calm,
         shard is { } known ? served.GetValueOrDefault(known) : default, shard);
@@ -40,9 +42,14 @@ internal sealed class RequestBook(SimWorld world, Weather weather, RunReport rep
             return;
         }
 
+        Answered(
+            request, new ShardId(Text(response.Headers, ShardHeaders.Shard)),
+            new Generation(Number(response.Headers, ShardHeaders.Generation)));
+    }
+
+    public void Answered(Request request, ShardId shard, Generation generation)
+    {
         report.Count("requests answered");
-        var generation = new Generation(Number(response.Headers, ShardHeaders.Generation));
-        var shard = new ShardId(Text(response.Headers, ShardHeaders.Shard));
         world.Trace.Add(
             TraceKind.Client, request.Caller, generation.Value, () => $"{request.Key} answered by {shard} {generation}");
         if (shard == request.Shard && generation < request.Floor)

@@ -1,0 +1,57 @@
+using Divvy.Client.AspNetCore;
+using Divvy.Client.Calls;
+using Divvy.Client.Calls.Owner;
+using Divvy.Client.Hosting;
+using Divvy.Simulation.Network;
+using Divvy.Simulation.World;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+using static Divvy.Simulation.Distribution.CallMessages;
+
+namespace Divvy.Simulation.Distribution;
+
+/// <summary>What answers typed calls in an instance.</summary>
+internal sealed class CallHandlers(
+    InstanceNode instance, DistributionSettings settings, OwnershipBook owners, CallBook calls)
+    : IShardCallHandler<Change, Done>, IShardCallHandler<Look, Done>, IShardCallHandler<Toil, Done>
+{
+    private static readonly TimeSpan longWork = TimeSpan.FromSeconds(3);
+
+    private readonly SimRandom random = instance.Process.World.Fork($"calls at {instance.Life}");
+    private readonly SemaphoreSlim worker = new(1);
+
+    public void Listen(ShardHost host, SimNetwork network, ILogger logger)
+    {
+        var door = new CallDoor(
+            host, new ShardCallOptions { HttpHandler = new SimUpgradeHandler(network, instance.Process) },
+            [new CallMethod<Change, Done>(this), new CallMethod<Look, Done>(this), new CallMethod<Toil, Done>(this)],
+            logger);
+        network.Listen<RequestDelegate>(instance.Process, context => door.TakeAsync(context, host.Namespace));
+    }
+
+    public ValueTask<Done> HandleAsync(Shard shard, Change request, CancellationToken cancellationToken) =>
+        WorkAsync(shard, request.Number, isRepeatable: false);
+
+    public ValueTask<Done> HandleAsync(Shard shard, Look request, CancellationToken cancellationToken) =>
+        WorkAsync(shard, request.Number, isRepeatable: true);
+
+    /// <summary>As before a database: first come, first served, and what has begun is finished.</summary>
+    public async ValueTask<Done> HandleAsync(Shard shard, Toil request, CancellationToken cancellationToken)
+    {
+        await worker.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await Task.Delay(Toil.Takes, instance.Process.Clock, CancellationToken.None).ConfigureAwait(false);
+        worker.Release();
+        return DoneIn(shard);
+    }
+
+    private async ValueTask<Done> WorkAsync(Shard shard, long number, bool isRepeatable)
+    {
+        owners.Serves(instance, shard.Id, shard.Generation);
+        calls.Runs(number, isRepeatable);
+        var most = random.Chance(settings.Slow) ? longWork : settings.Work;
+        await Task.Delay(most * random.Fraction(), instance.Process.Clock).ConfigureAwait(false);
+        return DoneIn(shard);
+    }
+
+    private Done DoneIn(Shard shard) => new(shard.Id.Value, shard.Generation.Value, instance.HasSession);
+}

@@ -1,0 +1,71 @@
+using System.Threading.Channels;
+
+namespace Divvy.Simulation.Network;
+
+/// <summary>One end of a connection as a stream of bytes. Its buffers have no limit: a write never waits.</summary>
+internal sealed class SimByteStream : Stream
+{
+    private readonly ConnectionEnd end;
+    private readonly Channel<byte[]> arrived = Channel.CreateUnbounded<byte[]>();
+    private ReadOnlyMemory<byte> unread;
+    private SimByteStream? other;
+
+    /// <param name="end">Its end.</param>
+    /// <param name="other">The stream of the end that has dialled; null: this is it.</param>
+    public SimByteStream(ConnectionEnd end, SimByteStream? other = null)
+    {
+        (this.end, this.other) = (end, other);
+        other?.other = this;
+        end.Broken += _ => arrived.Writer.TryComplete();
+    }
+
+    public override bool CanRead => true;
+
+    public override bool CanSeek => false;
+
+    public override bool CanWrite => true;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position
+    {
+        get => throw new NotSupportedException();
+        set => throw new NotSupportedException();
+    }
+
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        if (unread.IsEmpty && await arrived.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false))
+            unread = await arrived.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+        var count = Math.Min(buffer.Length, unread.Length);
+        unread[..count].CopyTo(buffer);
+        unread = unread[count..];
+        return count;
+    }
+
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        var bytes = buffer.ToArray();
+        end.Send(bytes.Length, _ => other!.arrived.Writer.TryWrite(bytes));
+        return ValueTask.CompletedTask;
+    }
+
+    public override void Flush()
+    {
+    }
+
+    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    protected override void Dispose(bool disposing)
+    {
+        end.Close();
+        arrived.Writer.TryComplete();
+        base.Dispose(disposing);
+    }
+}

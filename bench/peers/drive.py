@@ -100,7 +100,7 @@ try:
                 except (FileNotFoundError, ProcessLookupError, IndexError): pass
             time.sleep(0.2)
         # processor time a request costs: what other work on the machine does not change
-        text = open(f"{run}/load.log").read().strip().split("\n")[-1]
+        text = next(line for line in open(f"{run}/load.log") if line.startswith("RESULT"))
         inside = [m for m in marks if warm <= m[0] - marks[0][0] <= warm + seconds - 0.5]
         done = max(1, float(text.split("rps=")[1].split()[0])) * (inside[-1][0] - inside[0][0])
         event("memory", mb=top)

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # The same keyed counter on five processes of each system: orleans, akka, calls (Divvy's), divvy (over HTTP/1.1), h2c (the same
-# over HTTP/2) and bare (HttpClient and Kestrel alone; f only).
+# over HTTP/2) and bare (HttpClient and Kestrel alone; f, g and h only).
 #   run.sh build                           builds them; needs the package registry, and redis-server for Orleans' membership
 #   run.sh SCENARIOS [ROUNDS] [SYSTEM...]  runs the systems in turns, 5 rounds by default, and prints the medians
 # Scenarios are letters. f (or "table"): a closed loop. At 500 requests/s, a: SIGTERM of one, b: rolling restart, c: kill -9,
 # d: SIGSTOP for 20 s, e: 5 to 6, g: 25 s beside busy loops, h: 25 s beside compilers and writers to the disk.
 # Variables: CALLERS (64), WARM (5 s) and CLOSED (8 s) of f; WORK, megabytes hashed a request (0); BUSY, the loops of g (250);
+# BURSTS, how often f loads for 1 s and rests before all that, so that the compiler is done (0);
 # ATTEMPT, milliseconds after which the load tries again; SERVER, more options of `divvy server`.
 # Uses loopback ports 16379, 21000 to 22100 and 24000 to 24400. Settings stand at the top of each Program.cs and in drive.py.
 set -eu

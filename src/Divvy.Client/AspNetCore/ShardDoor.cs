@@ -3,6 +3,7 @@ using System.Globalization;
 using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
+using Divvy.Client.Overload;
 using Divvy.Client.Routing;
 using Divvy.Core.Hosting;
 using Divvy.Core.Identity;
@@ -25,21 +26,51 @@ namespace Divvy.Client.AspNetCore;
 internal sealed class ShardDoor(ShardHost host, ShardRouter? router = null)
 {
     private readonly CopyDoor copies = new(host);
+    private readonly WorkQueue work = new(host.Time);
+
+    /// <summary>The last request kept its thread busy.</summary>
+    private volatile bool isHeavy;
 
     public RequestForwarder Forwarder { get; } = new(host);
 
     public Task HandleAsync(
+        HttpContext context, ShardRequestHeaders headers, ShardId shard, string? key, RequestDelegate next) =>
+        headers.IsRouted && (isHeavy || context.RequestAborted.IsCancellationRequested)
+            ? HandleInTurnAsync(context, headers, shard, key, next)
+            : HandleNowAsync(context, headers, shard, key, next);
+
+    private Task HandleNowAsync(
         HttpContext context, ShardRequestHeaders headers, ShardId shard, string? key, RequestDelegate next)
     {
-        if (headers.IsRouted && context.RequestAborted.IsCancellationRequested)
+        if (host.TryEnter(shard) is not { } admission)
+            return HandleClosedAsync(context, headers, shard, key, next);
+        var since = host.Time.GetTimestamp();
+        var serving = ServeAsync(context, headers, admission, key, next);
+        isHeavy = host.Time.GetElapsedTime(since) > WorkQueue.Heavy;
+        return serving;
+    }
+
+    /// <summary>In the thread pool's own queue it would stand before the news that its caller has gone.</summary>
+    private async Task HandleInTurnAsync(
+        HttpContext context, ShardRequestHeaders headers, ShardId shard, string? key, RequestDelegate next)
+    {
+        var queued = new QueuedRequest(
+            host.Time.NowMs() + (long)host.Options.MaxQueueTime.TotalMilliseconds, context.RequestAborted);
+        work.Add(queued);
+        if (await queued.Task.ConfigureAwait(false))
         {
-            ClientMetrics.Refused(host.Namespace, "late");
-            context.Abort();
-            return Task.CompletedTask;
+            await HandleNowAsync(context, headers, shard, key, next).ConfigureAwait(false);
+            return;
         }
-        return host.TryEnter(shard) is { } admission
-            ? ServeAsync(context, headers, admission, key, next)
-            : HandleClosedAsync(context, headers, shard, key, next);
+        ClientMetrics.Refused(host.Namespace, "late");
+        if (queued.IsCancelled)
+        {
+            context.Abort();
+            return;
+        }
+        await ShardProblems.UnavailableAsync(
+            context, host, $"Instance {host.InstanceId} is overloaded: no thread was free within MaxQueueTime.",
+            wasExecuted: false).ConfigureAwait(false);
     }
 
     private async Task HandleClosedAsync(

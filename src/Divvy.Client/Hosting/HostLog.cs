@@ -80,6 +80,12 @@ internal static partial class HostLog
         Message = "{Instance} leaves without closing its session, which ends by itself: {Reason}")]
     public static partial void LeavingUnregistered(this ILogger logger, string instance, string reason);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "{Instance} drops {Count} shards: its session was not renewed in time. If the process or its servers"
+            + " stand still for so long in normal work, raise the namespace's session TTL")]
+    public static partial void RenewedTooLate(this ILogger logger, string instance, int count);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Instance} registers without having warmed up: {Reason}")]
     public static partial void StartsCold(this ILogger logger, Exception failure, string instance, string reason);
 

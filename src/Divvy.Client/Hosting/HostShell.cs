@@ -69,6 +69,8 @@ internal sealed class HostShell : IDisposable
         set => Volatile.Write(ref beatAtMs, value);
     }
 
+    public HeartbeatPace Pace { get; } = new();
+
     public CancellationToken TokenOf(long tenure) => tenures.TokenOf(tenure);
 
     public ShardGate? FindGate(ShardId shard) => machine.FindGate(shard);
@@ -230,6 +232,8 @@ internal sealed class HostShell : IDisposable
             Cancel(operation);
         foreach (var entry in ready.Journal)
             Publish(entry, effects);
+        if (ready.Journal.Count(static entry => entry.Event == JournalEvent.LeaseLost) is > 0 and var lost)
+            logger.RenewedTooLate(instance.Value, lost);
         foreach (var ack in ready.Acks)
             AckSink?.Invoke(ack);
         foreach (var released in ready.Released)

@@ -16,9 +16,6 @@ internal sealed class SessionStream(
     LoadMeter loads,
     TimeProvider time) : IAsyncDisposable
 {
-    /// <summary>Heartbeats in one TTL: two may be lost before the session's time runs out.</summary>
-    private const int HeartbeatsPerTtl = 3;
-
     private static readonly TimeSpan loadInterval = TimeSpan.FromSeconds(1);
 
     private readonly Channel<InstanceMessage> outgoing = Channel.CreateBounded<InstanceMessage>(
@@ -27,7 +24,7 @@ internal sealed class SessionStream(
     private readonly CancellationTokenSource overflowed = new();
     private RpcCall<InstanceMessage, ServerMessage>? call;
     private SessionId session;
-    private TimeSpan heartbeatInterval;
+    private long ttlMs;
     private bool beatAtOnce;
 
     /// <summary>The registration named a session to carry on.</summary>
@@ -127,7 +124,7 @@ internal sealed class SessionStream(
     private void Accept(Registered registered)
     {
         session = new SessionId(registered.Session);
-        heartbeatInterval = TimeSpan.FromMilliseconds(registered.TtlMs) / HeartbeatsPerTtl;
+        ttlMs = registered.TtlMs;
         if (registered.ActivationTimeoutMs > 0)
             shell.Drive((machine, _) => machine.LimitActivation(registered.ActivationTimeoutMs));
         if (!shell.Drive((machine, now) => machine.SessionGranted(session, registered.TtlMs, now)))
@@ -137,7 +134,7 @@ internal sealed class SessionStream(
         }
         // A resumed session has no more time than its last heartbeat gave it, and a new one that was asked for more
         // than once counts from the first time: such a session asks for more at once.
-        beatAtOnce = registered.Resumed || TimeLeft() < 2 * heartbeatInterval;
+        beatAtOnce = registered.Resumed || TimeLeft() < 2 * shell.Pace.Interval(ttlMs, shell.NowMs);
         WasRegistered = true;
         shell.BeatAtMs = shell.NowMs;
         directory.IsListed = registered.Layout == ShardingLayout.Listed;
@@ -203,12 +200,15 @@ internal sealed class SessionStream(
 
     private async Task BeatAsync(CancellationToken cancellationToken)
     {
-        if (!beatAtOnce)
-            await Task.Delay(heartbeatInterval, time, cancellationToken).ConfigureAwait(false);
+        if (beatAtOnce)
+            Beat();
         while (true)
         {
+            var interval = shell.Pace.Interval(ttlMs, shell.NowMs);
+            var dueMs = shell.NowMs + (long)interval.TotalMilliseconds;
+            await Task.Delay(interval, time, cancellationToken).ConfigureAwait(false);
+            shell.Pace.NoteDelay(shell.NowMs - dueMs, ttlMs, shell.NowMs);
             Beat();
-            await Task.Delay(heartbeatInterval, time, cancellationToken).ConfigureAwait(false);
         }
     }
 

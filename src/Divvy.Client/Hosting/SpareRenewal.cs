@@ -54,11 +54,15 @@ internal sealed class SpareRenewal(HostShell shell, ServerChannels servers, Canc
         if (session.IsNone || ttlMs <= 0 || leftMs <= 0 || shell.NowMs - shell.BeatAtMs > LongestTtls * ttlMs)
             return 500;
         // Heartbeats keep it above that, unless one is late.
-        var spareMs = leftMs - (ttlMs / 2);
+        var spareMs = leftMs - (shell.Pace.IsHurried(shell.NowMs) ? 3 * ttlMs / 4 : ttlMs / 2);
         var idleMs = shell.NowMs - usedAtMs;
         if (spareMs > 0 && idleMs < KeepOpenMs)
             return Math.Min(spareMs, KeepOpenMs - idleMs);
-        return TryRenew(session, TimeoutFor(leftMs, ttlMs)) ? ttlMs / 4 : 100;
+        shell.Pace.NoteDelay(shell.NowMs - shell.BeatAtMs - (ttlMs / HeartbeatPace.Calm), ttlMs, shell.NowMs);
+        // Giving up costs the connection, and is of use only where another server can be asked.
+        var timeout = clients.Length > 1 ? TimeoutFor(leftMs, ttlMs) : TimeSpan.FromMilliseconds(leftMs);
+        var sentMs = shell.NowMs;
+        return TryRenew(session, timeout) ? sentMs + (ttlMs / 8) - shell.NowMs : 100;
     }
 
     /// <summary>How long one server may take: another one has to have its turn.</summary>

@@ -53,8 +53,8 @@ internal sealed class AdaptiveLimit
         else if (isAnswered)
         {
             // Quick answers lift even a limit that is not reached, until there is none.
-            var room = 2 * tookMs <= patienceMs ? 3L * Value / 2 : (underWay * inTimeMs / tookMs) + 1;
-            Value = (int)Math.Clamp(room, Value, int.MaxValue);
+            var room = 2 * tookMs <= patienceMs ? long.MaxValue : (underWay * inTimeMs / tookMs) + 1;
+            Value = (int)Math.Clamp(room, Value, Math.Min(3L * Value / 2, int.MaxValue));
             beforeCut = null;
         }
         else

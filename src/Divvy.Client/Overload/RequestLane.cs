@@ -13,7 +13,12 @@ internal sealed class RequestLane(TimeProvider time)
     private readonly Lock gate = new();
     private readonly LinkedList<Waiter> waiting = [];
     private readonly AdaptiveLimit limit = new();
-    private readonly RetryBudget retries = new();
+    private readonly Budget retries = new(most: 100, perSecond: 20);
+
+    /// <summary>Callers that come straight back would have this process do nothing but throw. Beyond the budget the
+    /// hopeless wait for their deadline.</summary>
+    private readonly Budget refusals = new(most: 1_000, perSecond: 200);
+
     private volatile CancellationTokenSource abandoned = new();
     private int underWay;
 
@@ -54,15 +59,20 @@ internal sealed class RequestLane(TimeProvider time)
             var nowMs = time.NowMs();
             // Of those that go together any may be sent first, so each counts as the first.
             var withFirst = underWay--;
-            limit.Note(turn.AtMs, turn.UnderWay, isAnswered, turn.Request.PatienceMs, nowMs);
+            limit.Note(turn.AtMs, turn.UnderWay, isAnswered, turn.Request.PatienceMs / 2, nowMs);
             if (isAnswered)
-                retries.Earn(turn.Request.IsRetry);
+                Earn(turn.Request.IsRetry);
             RefuseHopeless(nowMs);
             while (waiting.First is { } oldest)
             {
                 var next = oldest.Value.IsPatient(nowMs) ? oldest : waiting.Last!;
                 if (underWay >= LimitFor(next.Value.Request))
                     return;
+                if (!next.Value.IsPatient(nowMs) && nowMs + limit.ExpectedMs >= next.Value.DueMs)
+                {
+                    Decide(next, LaneVerdict.Refused, nowMs);
+                    continue;
+                }
                 underWay++;
                 Decide(next, LaneVerdict.Go, nowMs, withFirst);
             }
@@ -73,7 +83,7 @@ internal sealed class RequestLane(TimeProvider time)
     public void EarnRetries(bool wasRetry)
     {
         lock (gate)
-            retries.Earn(wasRetry);
+            Earn(wasRetry);
     }
 
     /// <summary>Whether the instance may be asked again although nothing has changed.</summary>
@@ -96,6 +106,14 @@ internal sealed class RequestLane(TimeProvider time)
         }
     }
 
+    /// <summary>A second attempt that is answered pays for two more, so that those who waited for an instance are all
+    /// through soon after it is well.</summary>
+    private void Earn(bool wasRetry)
+    {
+        retries.Earn(wasRetry ? 2 : 0.2);
+        refusals.Earn(1);
+    }
+
     private int LimitFor(in LaneRequest request) =>
         request.Adapts ? Math.Min(request.Most, limit.Value) : request.Most;
 
@@ -104,7 +122,7 @@ internal sealed class RequestLane(TimeProvider time)
         while (waiting.First is { Value: var waiter } oldest && !waiter.IsPatient(nowMs))
         {
             var queueMs = limit.ExpectedMs * (waiting.Count - 1) / LimitFor(waiter.Request);
-            if (nowMs + queueMs + limit.ExpectedMs < waiter.DueMs)
+            if (nowMs + queueMs + limit.ExpectedMs < waiter.DueMs || !refusals.TrySpend(nowMs))
                 return;
             Decide(oldest, LaneVerdict.Refused, nowMs);
         }

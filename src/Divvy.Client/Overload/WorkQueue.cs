@@ -8,48 +8,65 @@ namespace Divvy.Client.Overload;
 /// <param name="schedule">Has a thread execute the item.</param>
 internal sealed class WorkQueue(TimeProvider time, Action<IThreadPoolWorkItem> schedule) : IThreadPoolWorkItem
 {
+    /// <summary>A handler that takes longer before it first waits is such work.</summary>
+    public static readonly TimeSpan Heavy = TimeSpan.FromMilliseconds(0.5);
+
+    /// <summary>For how long a thread goes on with more, so that a pool that is full of other things does not reduce
+    /// this queue to one item a round.</summary>
+    private const long TurnMs = 10;
+
     private readonly Lock gate = new();
     private readonly LinkedList<(IQueuedWork Work, long HalfTimeMs)> waiting = [];
+    private bool isScheduled;
+
+    public WorkQueue(TimeProvider time)
+        : this(time, static item => ThreadPool.UnsafeQueueUserWorkItem(item, preferLocal: false))
+    {
+    }
 
     public void Add(IQueuedWork work)
     {
         lock (gate)
         {
             waiting.AddLast((work, (time.NowMs() + work.DueMs) / 2));
-            if (waiting.Count > 1)
-                return;
+            Schedule();
         }
-        schedule(this);
     }
 
     public void Execute()
     {
-        while (true)
+        lock (gate)
+            isScheduled = false;
+        var nowMs = time.NowMs();
+        for (var endMs = nowMs + TurnMs; nowMs < endMs && Take(nowMs) is { } work; nowMs = time.NowMs())
         {
-            var (work, isWanted, hasMore) = Take();
-            if (isWanted)
-            {
-                if (hasMore)
-                    schedule(this);
+            if (IsWanted(work, nowMs))
                 work.Run();
-                return;
-            }
-            work.Drop();
-            if (!hasMore)
-                return;
+            else
+                work.Drop();
         }
     }
 
     private static bool IsWanted(IQueuedWork work, long nowMs) => !work.IsCancelled && nowMs < work.DueMs;
 
-    private (IQueuedWork Work, bool IsWanted, bool HasMore) Take()
+    private IQueuedWork? Take(long nowMs)
     {
         lock (gate)
         {
-            var (oldest, nowMs) = (waiting.First!, time.NowMs());
+            if (waiting.First is not { } oldest)
+                return null;
             var next = nowMs >= oldest.Value.HalfTimeMs && IsWanted(oldest.Value.Work, nowMs) ? waiting.Last! : oldest;
             waiting.Remove(next);
-            return (next.Value.Work, IsWanted(next.Value.Work, nowMs), waiting.Count > 0);
+            Schedule();
+            return next.Value.Work;
         }
+    }
+
+    private void Schedule()
+    {
+        if (isScheduled || waiting.Count == 0)
+            return;
+        isScheduled = true;
+        schedule(this);
     }
 }

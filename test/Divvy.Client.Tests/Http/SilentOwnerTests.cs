@@ -1,5 +1,4 @@
 using Divvy.Client.Http;
-using Divvy.Client.Overload;
 using Divvy.Client.Tests.Endpoints;
 using Divvy.Client.Tests.Routing;
 using Divvy.Client.Tests.Servers;
@@ -70,7 +69,7 @@ public sealed class SilentOwnerTests : IAsyncLifetime
             time.Advance(TimeSpan.FromSeconds(0.25));
             await Eventually.Until(() => time.ArmedTimers == 2 * Requests, "a deadline and a pause of each");
         }
-        (dead.Refused - Requests).ShouldBeInRange(RetryBudget.Most, RetryBudget.Most + RetryBudget.PerSecond);
+        (dead.Refused - Requests).ShouldBeInRange(100, 120);
 
         await routes.SendDeltaAsync(11, Wire.Takeover(11, "http://next"));
         (await Task.WhenAll(sent)).ShouldAllBe(answer => answer == "next");

@@ -57,8 +57,11 @@ public sealed class RequestLaneTests
         await Enter();
     }
 
-    [Fact]
-    public async Task EnterAsync_MoreWaitThanCanBeAnsweredInTime_RefusesTheOldestAtOnce()
+    /// <summary>Four answers of 2 s fit into the 9 s that are left; no more than a thousand are refused at a time.</summary>
+    [Theory]
+    [InlineData(9, 4)]
+    [InlineData(1_499, 500)]
+    public async Task EnterAsync_MoreWaitThanCanBeAnsweredInTime_RefusesTheOldestAtOnce(int before, int left)
     {
         for (var round = 0; round < 2; round++)
         {
@@ -67,12 +70,12 @@ public sealed class RequestLaneTests
             lane.Leave(turn, isAnswered: true);
         }
         await Enter();
-        var waiting = Enumerable.Range(0, 9).Select(_ => Enter()).ToList();
+        var waiting = Enumerable.Range(0, before).Select(_ => Enter()).ToList();
         time.Advance(TimeSpan.FromSeconds(1));
 
         _ = Enter();
 
-        lane.Waiting.ShouldBe(4, "four answers of 2 s fit into the 9 s that are left");
+        lane.Waiting.ShouldBe(left);
         (await Task.WhenAll(waiting[..6])).ShouldAllBe(turn => turn.Verdict == LaneVerdict.Refused);
     }
 
@@ -114,9 +117,9 @@ public sealed class RequestLaneTests
     [Fact]
     public void TrySpendRetry_Spent_IsFilledByTimeAndAnswers()
     {
-        SpendAll().ShouldBe(RetryBudget.Most);
+        SpendAll().ShouldBe(100);
         time.Advance(TimeSpan.FromSeconds(1));
-        SpendAll().ShouldBe(RetryBudget.PerSecond);
+        SpendAll().ShouldBe(20);
         lane.EarnRetries(wasRetry: true);
         SpendAll().ShouldBe(2);
 

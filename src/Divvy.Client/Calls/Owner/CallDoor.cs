@@ -42,7 +42,7 @@ internal sealed class CallDoor : IDisposable
         placesByText = places.GetAlternateLookup<ReadOnlySpan<char>>();
         // Deadlines need no clock that runs while the machine sleeps, and the system's costs less.
         Time = host.Time is BootTimeProvider ? TimeProvider.System : host.Time;
-        Work = new WorkQueue(Time, static item => ThreadPool.UnsafeQueueUserWorkItem(item, preferLocal: false));
+        Work = new WorkQueue(Time);
         peers = new Lazy<CallLines>(() => new CallLines(host.Namespace, options, Time));
         ticker = new Ticker(Time);
     }

@@ -10,9 +10,6 @@ namespace Divvy.Client.Calls.Owner;
 /// <summary>A call inside its shard.</summary>
 internal abstract class RunningCall : OngoingCall, IQueuedWork
 {
-    /// <summary>A handler that takes longer before it first waits keeps other calls of its line waiting.</summary>
-    private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(0.5);
-
     private CancellationTokenRegistration ownership;
     private Activity? activity;
     private long startedAt;
@@ -67,7 +64,7 @@ internal abstract class RunningCall : OngoingCall, IQueuedWork
         activity = CallTelemetry.StartOwner(method.Name, Key, Admission, Parent);
         Start();
         ExecutionContext.Restore(before);
-        method.IsSlow = time.GetElapsedTime(since) > Slow;
+        method.IsSlow = time.GetElapsedTime(since) > WorkQueue.Heavy;
     }
 
     /// <summary>Calls the handler. The object may serve another call when this returns.</summary>

@@ -7,6 +7,7 @@ using Divvy.Coordination.Layout;
 using Divvy.Rpc;
 using Divvy.Rpc.InProcess;
 using Divvy.Rpc.Listening;
+using Divvy.Rpc.Runtime;
 using Divvy.Rpc.Server;
 using Divvy.Server.Addresses;
 using Divvy.Store.Front;
@@ -91,6 +92,7 @@ public sealed class ShardServer : IAsyncDisposable
             await host.WaitForStoreAsync(cancellationToken);
             if (settings.Namespace is { } name)
                 await host.coordination.EnsureNamespaceAsync(name, settings.NamespaceConfig, cancellationToken);
+            StartupHeap.Settle();
             host.logger.Ready(
                 Options(settings).ServerId,
                 string.Join(" and ", host.application.Urls.Distinct()),

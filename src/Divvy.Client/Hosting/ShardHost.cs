@@ -1,6 +1,7 @@
 using Divvy.Client.Servers;
 using Divvy.Core.Hosting;
 using Divvy.Core.Identity;
+using Divvy.Rpc.Runtime;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -167,6 +168,7 @@ public sealed class ShardHost : IAsyncDisposable
                 throw new InvalidOperationException(
                     $"{options.InstanceId} has no Address: set where callers and other instances reach it");
             }
+            StartupHeap.Settle();
             session = new SessionLoop(options, shell, directory, loads, servers, clock.Time, dice, logger);
             running = session.RunAsync(stopping.Token);
             new SpareRenewal(shell, servers, stopping.Token).Start();

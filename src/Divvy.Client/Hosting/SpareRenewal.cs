@@ -54,7 +54,7 @@ internal sealed class SpareRenewal(HostShell shell, ServerChannels servers, Canc
         if (session.IsNone || ttlMs <= 0 || leftMs <= 0 || shell.NowMs - shell.BeatAtMs > LongestTtls * ttlMs)
             return 500;
         // Heartbeats keep it above that, unless one is late.
-        var spareMs = leftMs - (shell.Pace.IsHurried(shell.NowMs) ? 3 * ttlMs / 4 : ttlMs / 2);
+        var spareMs = leftMs - (shell.Pace.IsHurried(shell.NowMs) ? 2 * ttlMs / 3 : ttlMs / 2);
         var idleMs = shell.NowMs - usedAtMs;
         if (spareMs > 0 && idleMs < KeepOpenMs)
             return Math.Min(spareMs, KeepOpenMs - idleMs);

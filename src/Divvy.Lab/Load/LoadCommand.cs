@@ -108,6 +108,9 @@ internal static class LoadCommand
         OutputFormat format,
         CancellationToken stop)
     {
+        // On a busy machine the pool adds no threads, and the load would measure its own queue.
+        ThreadPool.GetMinThreads(out var workers, out var ports);
+        ThreadPool.SetMinThreads(Math.Max(workers, 32), ports);
         await using var channels = ServerChannels.Connect(servers);
         await using var router = Router(new ShardRouterOptions { Namespace = space, Servers = [.. servers] }, channels);
         router.Start();

@@ -37,6 +37,8 @@ internal static class TransportFailure
     {
         // One type serves RST_STREAM, which ends a call, and the loss of the connection.
         HttpProtocolException reset => !reset.Message.Contains("reset the stream", StringComparison.Ordinal),
+        // A server that hangs up during the handshake of HTTP/2 may leave no further cause.
+        HttpRequestException { InnerException: null } => true,
         _ => exception is SocketException or ObjectDisposedException,
     };
 

@@ -64,6 +64,15 @@ public sealed class TlsTests : IDisposable
         subject.ShouldBe("CN=alice");
     }
 
+    /// <summary>Under TLS 1.3 a client learns that it is refused after its own handshake, and now and then like this.</summary>
+    [Fact]
+    public void Refusal_BeforeTheSettingsOfHttp2_IsUnavailable()
+    {
+        var cause = new HttpRequestException(HttpRequestError.InvalidResponse, "the handshake was not completed");
+        var failure = new global::Grpc.Core.RpcException(new(global::Grpc.Core.StatusCode.Internal, "", cause));
+        TransportFailure.StatusOf(failure, "server").Code.ShouldBe(RpcStatusCode.Unavailable);
+    }
+
     [Fact]
     public async Task ClientCertificate_MissingOrOfAStrangerOrOfAServer_IsUnavailable()
     {

@@ -10,7 +10,6 @@ namespace Divvy.Cli.Streams;
 internal static class LifecycleCommand
 {
     private const int MaxShards = 10_000;
-    private static readonly TimeSpan probe = TimeSpan.FromMilliseconds(100);
 
     public static Command Create(StreamVerb verb)
     {
@@ -30,7 +29,7 @@ internal static class LifecycleCommand
             await call.Client.DeleteStreamAsync(call.Stream, cancel);
             await call.UntilAsync(
                 token => IsGoneAsync(call, token),
-                probe,
+                StreamCall.Probe,
                 $"stream '{call.Stream}' is still there after {call.Timeout.TotalSeconds:0.###} s: look again later",
                 cancel);
             call.Say(new { call.Stream }, $"Deleted stream {call.Stream}");

@@ -12,7 +12,7 @@ public static class Aggregator
     private const int LengthType = 2;
 
     /// <summary>One record with all of the entries in it, under the first one's keys. All must belong to one shard: the
-    /// reader drops an aggregate of which one record does not.</summary>
+    /// KCL drops an aggregate of which one record does not.</summary>
     /// <exception cref="ArgumentException">There are no entries.</exception>
     public static PutEntry Pack(IReadOnlyList<PutEntry> entries)
     {

@@ -17,7 +17,8 @@ namespace Divvy.Streams.Aggregation;
 /// digest but unreadable it is a plain record as well: nobody else could tell what it says.</para>
 /// <para>After a split a producer may still aggregate by the old shards. If one record of an aggregate belongs to
 /// another shard by its key, the whole aggregate is dropped here: the producer sees the same, and writes its records
-/// again, to the shards that they belong to. To take some of them would give these twice.</para>
+/// again, to the shards that they belong to. To take some of them would give these twice. Other producers do not
+/// write them again, so a worker keeps such records, marked, for its poison policy.</para>
 /// </remarks>
 public static class Deaggregator
 {
@@ -26,6 +27,13 @@ public static class Deaggregator
     /// <param name="shardRange">The shard's keys; null: no aggregate is dropped.</param>
     public static IReadOnlyList<StreamRecord> Expand(
         IReadOnlyList<StreamRecord> records, HashKeyRange? shardRange = null)
+    {
+        var all = ExpandAll(records, shardRange);
+        return all.Any(record => record.IsMisplaced) ? [.. all.Where(record => !record.IsMisplaced)] : all;
+    }
+
+    /// <summary>The same, but what would be dropped is marked (<see cref="StreamRecord.IsMisplaced"/>).</summary>
+    internal static IReadOnlyList<StreamRecord> ExpandAll(IReadOnlyList<StreamRecord> records, HashKeyRange? shardRange)
     {
         List<StreamRecord>? expanded = null;
         for (var index = 0; index < records.Count; index++)
@@ -37,8 +45,10 @@ public static class Deaggregator
                 continue;
             }
             expanded ??= [.. records.Take(index)];
-            if (shardRange is not { } range || content.Records.All(item => range.Contains(HashKey(content, item))))
-                expanded.AddRange(content.Records.Select((item, at) => Record(records[index], content, item, at)));
+            var isMisplaced = shardRange is { } range
+                && !content.Records.All(item => range.Contains(HashKey(content, item)));
+            for (var at = 0; at < content.Records.Count; at++)
+                expanded.Add(Record(records[index], content, at, isMisplaced));
         }
         return expanded ?? records;
     }
@@ -66,8 +76,9 @@ public static class Deaggregator
             ? UInt128.Parse(content.ExplicitHashKeys[index], NumberStyles.None, CultureInfo.InvariantCulture)
             : HashKey(content.PartitionKeys[item.PartitionKeyIndex]);
 
-    private static StreamRecord Record(StreamRecord whole, AggregateContent content, AggregateItem item, int at)
+    private static StreamRecord Record(StreamRecord whole, AggregateContent content, int at, bool isMisplaced)
     {
+        var item = content.Records[at];
         var hashKey = item.ExplicitHashKeyIndex is { } index ? content.ExplicitHashKeys[index] : null;
         return new StreamRecord
         {
@@ -76,6 +87,7 @@ public static class Deaggregator
             SequenceNumber = whole.SequenceNumber,
             SubSequenceNumber = at,
             IsAggregated = true,
+            IsMisplaced = isMisplaced,
             Data = item.Data,
             ApproximateArrival = whole.ApproximateArrival,
         };

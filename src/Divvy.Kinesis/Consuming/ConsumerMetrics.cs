@@ -40,6 +40,12 @@ internal static class ConsumerMetrics
     private static readonly Counter<long> ReadFailures = Meter.CreateCounter<long>(
         "divvy.streams.read.failures", "{failure}", "Reads that failed, by stream and the service's word for it.");
 
+    private static readonly Counter<long> MisplacedRecords = Meter.CreateCounter<long>(
+        "divvy.streams.misplaced", "{record}", "Records of aggregates that have keys of another shard, by stream.");
+
+    public static void Misplaced(string stream, int records) =>
+        MisplacedRecords.Add(records, new KeyValuePair<string, object?>("stream", stream));
+
     public static void Processed(string stream, string shard, int records, long bytes, TimeSpan took)
     {
         Records.Add(records, new("stream", stream), new("shard", shard));

@@ -2,7 +2,8 @@ namespace Divvy.Streams.Consuming;
 
 /// <summary>What is done about records that the processor cannot process. A batch that failed comes again, whole; when
 /// its attempts are used up its records come one by one, and the one that uses up its attempts alone is poison.
-/// </summary>
+/// So are, at once, the records of an aggregate that has keys of another shard; <see cref="PoisonAction.Retry"/>, which
+/// loses nothing, gives those to the processor as any others.</summary>
 public sealed class PoisonOptions
 {
     /// <summary>How often records are tried before the next measure. At least 1. Default 5.</summary>

@@ -4,6 +4,8 @@ using Divvy.Streams.Leases;
 namespace Divvy.Streams.Consuming;
 
 /// <summary>Asks the service for a shard's records, by an iterator, when <see cref="ReadPace"/> says.</summary>
+/// <remarks>A read is tried once. Whoever waits to try again does so outside, without a place among the reads under
+/// way: a few throttled shards would hold them all.</remarks>
 internal sealed class PolledFeed(
     LeaseTerm term,
     IKinesisClient kinesis,
@@ -15,24 +17,24 @@ internal sealed class PolledFeed(
 {
     private readonly ReadPace pace = new(options);
     private string? iterator;
-    private long started;
+    private long called;
     private TimeSpan took;
     private ReadGrant? grant;
 
     public async Task<RecordBatch> NextAsync(CancellationToken cancellationToken)
     {
-        started = time.GetTimestamp();
         iterator ??= await PositionAsync(cancellationToken).ConfigureAwait(false);
         grant = await gate.EnterAsync(account, cancellationToken).ConfigureAwait(false);
         try
         {
-            var called = time.GetTimestamp();
+            called = time.GetTimestamp();
             var answer = await kinesis
-                .GetRecordsAsync(
+                .GetRecordsOnceAsync(
                     iterator, grant.Limit, (bytes, token) => gate.AdmitAsync(account, bytes, token), cancellationToken)
                 .ConfigureAwait(false);
             took = time.GetElapsedTime(called);
-            iterator = answer.NextIterator;
+            // An end that is not believed is asked for again: by the same iterator, or behind the records it came with.
+            iterator = answer.NextIterator ?? (answer.Records.Count == 0 ? iterator : null);
             return answer;
         }
         catch
@@ -44,11 +46,12 @@ internal sealed class PolledFeed(
 
     public TimeSpan PauseAfter(RecordBatch batch)
     {
-        if (batch.Records.Count == 0)
+        // On the way through a quiet time of the past, answers are empty although there are records to come.
+        if (batch.Records.Count == 0 && batch.BehindLatest == TimeSpan.Zero && !batch.IsShardEnd)
             return pace.Nothing(took);
         // A read that was kept small only because nothing was known yet is followed by the next at once.
         var goesOn = grant is { IsGrowing: true } && batch.Records.Count == grant.Limit;
-        return pace.Records(time.GetElapsedTime(started), goesOn);
+        return pace.Records(time.GetElapsedTime(called), goesOn, batch.Records.Sum(record => (long)record.Size));
     }
 
     public ValueTask ResetAsync()
@@ -67,13 +70,12 @@ internal sealed class PolledFeed(
             var position = await kinesis
                 .GetShardIteratorAsync(term.Stream, term.Shard, cursor.Position, cancellationToken)
                 .ConfigureAwait(false);
-            cursor.Positioned(before);
+            cursor.Asked(before, kinesis.ClockOffset);
             return position;
         }
         catch (KinesisException failure)
-            when (failure is not StreamNotFoundException and not ThroughputExceededException)
         {
-            cursor.PositionFailed();
+            cursor.Asked(before, kinesis.ClockOffset, failure);
             throw;
         }
     }

@@ -22,7 +22,7 @@ internal sealed class PushedFeed(
     private const int CostFactor = 2;
 
     private IAsyncEnumerator<RecordBatch>? events;
-    private DateTimeOffset? asked;
+    private DateTimeOffset asked;
     private bool isReserved;
     private bool isPolling;
 
@@ -40,16 +40,19 @@ internal sealed class PushedFeed(
         }
         catch (Exception failure)
         {
+            cursor.Asked(asked, kinesis.ClockOffset, failure);
             GiveBack();
             await ResetAsync().ConfigureAwait(false);
             if (failure is StreamNotFoundException)
                 consumers.Forget(term.Stream);
             throw;
         }
-        if (asked is { } before)
-            cursor.Positioned(before);
-        asked = null;
-        return events.Current;
+        cursor.Asked(asked, kinesis.ClockOffset);
+        var batch = events.Current;
+        // If the end is not believed, the next call subscribes again.
+        if (batch.IsShardEnd)
+            await ResetAsync().ConfigureAwait(false);
+        return batch;
     }
 
     public TimeSpan PauseAfter(RecordBatch batch) => isPolling ? polled.PauseAfter(batch) : TimeSpan.Zero;

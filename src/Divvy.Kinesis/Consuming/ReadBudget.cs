@@ -40,6 +40,10 @@ internal sealed class ReadBudget
     /// <summary>One in so many of what was known is forgotten with each answer of smaller records.</summary>
     private const int Memory = 8;
 
+    /// <summary>What each of a shard's five reads a second has to bring to use its 2 MiB, with what records take in
+    /// memory besides.</summary>
+    private const long FullRateAnswer = 1 << 20;
+
     private readonly long limit;
     private readonly int maxReads;
     private int shards;
@@ -85,7 +89,9 @@ internal sealed class ReadBudget
             return null;
         var size = account.RecordSize == 0 ? UnknownRecord : account.RecordSize;
         var most = account.LastLimit == 0 ? 1 : (int)Math.Min(maxRecords, account.LastLimit * (long)Growth);
-        var fitting = (int)Math.Clamp(Part / 2 / size, 1, maxRecords);
+        // A processor that has kept up needs no half to work on meanwhile.
+        var answer = account.Buffered == 0 ? Math.Clamp(FullRateAnswer, Part / 2, Part) : Part / 2;
+        var fitting = (int)Math.Clamp(answer / size, 1, maxRecords);
         var wanted = Math.Min(fitting, most);
         if (account.Buffered > 0 && account.Buffered + Expected(wanted, size) > Part)
             return null;

@@ -10,18 +10,19 @@ namespace Divvy.Streams.Consuming;
 /// again, and what lies up to the checkpoint is left out.</para>
 /// <para>An iterator lives for five minutes. When it has expired, reading goes on behind the last record that was read.
 /// A reader at LATEST that has read nothing yet may not ask for LATEST again: what came since its first iterator would
-/// be left out. It asks for the time of that one, less what clocks may differ by.</para>
-/// <para>AT_TIMESTAMP is never answered by one emulator while no such record exists. After a failure it is asked for
-/// as TRIM_HORIZON, and records that came earlier are left out.</para>
+/// be left out. It asks for the time at which it first asked, by the service's clock.</para>
+/// <para>The service refuses a time that it has not reached. Such a time is put back by what this machine's clock is
+/// ahead; if it is still to come, reading begins now and leaves out the records before it. No failure makes a reader
+/// begin at the oldest record.</para>
 /// </remarks>
 internal sealed class ReadCursor(Checkpoint start, DateTimeOffset? startTime)
 {
-    /// <summary>How far our clock may be ahead of the service's.</summary>
+    /// <summary>By how much the clocks of the service's machines may differ.</summary>
     public static readonly TimeSpan ClockMargin = TimeSpan.FromSeconds(5);
 
     private string? lastRead;
-    private DateTimeOffset? latestSince;
-    private bool timeRefused;
+    private DateTimeOffset? askedTime = start == Checkpoint.AtTimestamp ? startTime : null;
+    private DateTimeOffset? notBefore;
     private bool beyondStart;
 
     /// <summary>What to ask an iterator for, now.</summary>
@@ -31,21 +32,28 @@ internal sealed class ReadCursor(Checkpoint start, DateTimeOffset? startTime)
         {
             if (lastRead is not null)
                 return ShardIteratorRequest.AfterSequenceNumber(lastRead);
-            if (EarliestArrival is { } time)
-                return timeRefused ? ShardIteratorRequest.TrimHorizon : ShardIteratorRequest.AtTimestamp(time);
+            if (askedTime is { } time)
+                return ShardIteratorRequest.AtTimestamp(time);
             return ShardIteratorRequest.From(start, isInsideAggregate: true);
         }
     }
 
-    private DateTimeOffset? EarliestArrival =>
-        start == Checkpoint.AtTimestamp ? startTime : start == Checkpoint.Latest ? latestSince : null;
-
-    /// <summary>An iterator was given for <see cref="Position"/>.</summary>
-    /// <param name="now">The wall clock before it was asked for.</param>
-    public void Positioned(DateTimeOffset now) => latestSince ??= now - ClockMargin;
-
-    /// <summary>No iterator was given for <see cref="Position"/>.</summary>
-    public void PositionFailed() => timeRefused = true;
+    /// <summary>The service was asked for <see cref="Position"/>.</summary>
+    /// <param name="at">This machine's clock before the call.</param>
+    /// <param name="clockOffset">By how much the service's is ahead of it.</param>
+    /// <param name="failure">What the call threw; null: it was answered.</param>
+    public void Asked(DateTimeOffset at, TimeSpan clockOffset, Exception? failure = null)
+    {
+        var reached = at + clockOffset - ClockMargin;
+        if (start == Checkpoint.Latest)
+            askedTime ??= reached;
+        if (lastRead is not null || failure is not KinesisException { ErrorType: "InvalidArgumentException" }
+            || !(askedTime > reached))
+            return;
+        if (start == Checkpoint.AtTimestamp)
+            notBefore = clockOffset < TimeSpan.Zero ? startTime + clockOffset : startTime;
+        askedTime = notBefore < reached ? notBefore : reached;
+    }
 
     /// <summary>The records of an answer were taken; they are Kinesis records, not taken apart yet.</summary>
     public void Advance(IReadOnlyList<StreamRecord> records)
@@ -57,9 +65,8 @@ internal sealed class ReadCursor(Checkpoint start, DateTimeOffset? startTime)
     /// <summary>Those of an answer's user records that are to be processed. Asked in the shard's order.</summary>
     public IReadOnlyList<StreamRecord> New(IReadOnlyList<StreamRecord> records)
     {
-        if (records.Count > 0 && start.IsRecord && !beyondStart)
-            return [.. records.Where(IsNew)];
-        return timeRefused ? [.. records.Where(IsNew)] : records;
+        var mayBeEarly = !beyondStart && (start.IsRecord || notBefore is not null);
+        return records.Count > 0 && mayBeEarly ? [.. records.Where(IsNew)] : records;
     }
 
     /// <summary>Whether a user record is to be processed. Asked in the shard's order.</summary>
@@ -71,6 +78,8 @@ internal sealed class ReadCursor(Checkpoint start, DateTimeOffset? startTime)
             beyondStart |= start.IsBefore(new Checkpoint(record.SequenceNumber, record.SubSequenceNumber));
             return beyondStart;
         }
-        return !timeRefused || EarliestArrival is not { } time || record.ApproximateArrival >= time;
+        // Times of arrival do not always grow: all that follows the first record of the time is new.
+        beyondStart |= notBefore is null || record.ApproximateArrival >= notBefore;
+        return beyondStart;
     }
 }

@@ -9,6 +9,8 @@ namespace Divvy.Streams.Consuming;
 /// fleet: then the pause is a multiple of what it took. So the readers of any number of quiet shards have at most a
 /// quarter of them a call under way, and whoever has something to read, or shards to list, gets an answer. Without
 /// that, readers that come back at once keep a slow service slow.</para>
+/// <para>A shard gives 2 MiB a second. It gives a larger answer at once, and then refuses reads until that is made up
+/// for (GetRecords, API reference): who waits for just that long is never refused, and loses no time to backoff.</para>
 /// </remarks>
 internal sealed class ReadPace(StreamConsumerOptions options)
 {
@@ -17,6 +19,8 @@ internal sealed class ReadPace(StreamConsumerOptions options)
 
     /// <summary>A read that found nothing is followed by a pause of so many times what it took.</summary>
     private const int SlowFactor = 3;
+
+    private const double BytesPerSecond = 2 << 20;
 
     private TimeSpan idle = options.IdleTime;
 
@@ -29,13 +33,18 @@ internal sealed class ReadPace(StreamConsumerOptions options)
         return pause;
     }
 
-    /// <summary>The read found records.</summary>
+    /// <summary>The read found records, or is on its way to some.</summary>
     /// <param name="took">From its beginning.</param>
     /// <param name="goesOn">It was kept small although there may be more.</param>
-    public TimeSpan Records(TimeSpan took, bool goesOn)
+    /// <param name="bytes">Data and keys of its records.</param>
+    public TimeSpan Records(TimeSpan took, bool goesOn, long bytes = 0)
     {
         idle = options.IdleTime;
-        return goesOn ? TimeSpan.Zero : options.ReadInterval - took;
+        if (options.ReadInterval == TimeSpan.Zero)
+            return TimeSpan.Zero;
+        // Timers drop what is less than a millisecond.
+        var madeUp = TimeSpan.FromMilliseconds(Math.Ceiling(bytes / BytesPerSecond * 1000));
+        return Longer(TimeSpan.Zero, (goesOn ? madeUp : Longer(madeUp, options.ReadInterval)) - took);
     }
 
     private static TimeSpan Longer(TimeSpan one, TimeSpan other) => one > other ? one : other;

@@ -33,4 +33,8 @@ public enum ReportKind
 
     /// <summary>The service has no enhanced fan-out; the stream's records are asked for instead.</summary>
     FanOutMissing,
+
+    /// <summary>An aggregate has keys of another shard; <see cref="PoisonOptions.Action"/> says what becomes of its
+    /// records. Reported once in a holding.</summary>
+    AggregateMisplaced,
 }

@@ -315,7 +315,10 @@ internal sealed class ShardConsumer
         var record = machine.Pending[0];
         if (options.Poison.OnSkip is { } onSkip)
         {
-            var poison = new PoisonRecord(term.Stream, term.Shard, record, lastFailure!);
+            var failure = record.IsMisplaced
+                ? new RecordFailedException(record, "its aggregate has keys of another shard")
+                : lastFailure!;
+            var poison = new PoisonRecord(term.Stream, term.Shard, record, failure);
             underWay = record;
             var taken = await CallAsync(nameof(PoisonOptions.OnSkip), token => onSkip(poison, token).AsTask())
                 .ConfigureAwait(false);
@@ -323,8 +326,12 @@ internal sealed class ShardConsumer
             if (!taken)
                 return;
         }
-        reports.Report(
-            ReportKind.RecordSkipped, $"left out after {options.Poison.MaxAttempts} attempts", record, lastFailure);
+        if (!record.IsMisplaced)
+        {
+            reports.Report(
+                ReportKind.RecordSkipped, $"left out after {options.Poison.MaxAttempts} attempts", record, lastFailure);
+        }
+
         machine.Skipped();
         checkpointer.Complete(machine.Completed);
         if (machine.IsIdle)

@@ -54,9 +54,9 @@ internal sealed class ShardMachine(PoisonOptions policy)
                 return ShardStep.Pause;
             if (!initialized)
                 return ShardStep.Initialize;
-            if (stopped)
+            if (IsStopped)
                 return ShardStep.Park;
-            if (skipping)
+            if (skipping || IsHeldBack(first))
                 return ShardStep.Skip;
             if (first < batch.Count)
                 return ShardStep.Process;
@@ -69,13 +69,13 @@ internal sealed class ShardMachine(PoisonOptions policy)
     /// <summary>For people: what the holding is doing.</summary>
     public ShardPhase Phase => lost || leaving || done ? ShardPhase.Leaving
         : !initialized ? ShardPhase.Initializing
-        : stopped ? ShardPhase.Stopped
+        : IsStopped ? ShardPhase.Stopped
         : endReached && first == batch.Count ? ShardPhase.Ending
         : ShardPhase.Processing;
 
     /// <summary>What <see cref="ShardStep.Process"/> gives: the batch's rest, or some records at its head.</summary>
     public IReadOnlyList<StreamRecord> Pending =>
-        first == 0 && size >= batch.Count ? batch : [.. batch.Skip(first).Take(PendingCount)];
+        PendingCount == batch.Count ? batch : [.. batch.Skip(first).Take(PendingCount)];
 
     /// <summary>How often <see cref="Pending"/> is given, this time included.</summary>
     public int Attempt => failures + 1;
@@ -89,7 +89,12 @@ internal sealed class ShardMachine(PoisonOptions policy)
     /// <summary>Whether everything that was received is dealt with.</summary>
     public bool IsIdle => first == batch.Count;
 
-    private int PendingCount => Math.Min(size, batch.Count - first);
+    /// <summary>A record that is held back is pending alone, and others only up to it.</summary>
+    private int PendingCount => IsHeldBack(first)
+        ? 1
+        : Enumerable.Range(first, Math.Min(size, batch.Count - first)).TakeWhile(at => !IsHeldBack(at)).Count();
+
+    private bool IsStopped => stopped || (policy.Action == PoisonAction.StopShard && IsHeldBack(first));
 
     public void Initialized() => (initialized, failures) = (true, 0);
 
@@ -175,6 +180,10 @@ internal sealed class ShardMachine(PoisonOptions policy)
     private bool HasLastCall => initialized && !endTold;
 
     private bool IsSearching => size != int.MaxValue;
+
+    /// <summary>Whether a record is poison before it was tried.</summary>
+    private bool IsHeldBack(int at) =>
+        policy.Action != PoisonAction.Retry && batch.ElementAtOrDefault(at) is { IsMisplaced: true };
 
     private void SkipWritten(Checkpoint written)
     {

@@ -40,6 +40,7 @@ internal sealed class ShardReader
     private readonly TimeProvider time;
     private readonly ILogger logger;
     private readonly ReadCursor cursor;
+    private readonly ShardEndProof end;
     private readonly ReadAccount account;
     private readonly IShardFeed feed;
 
@@ -67,6 +68,7 @@ internal sealed class ShardReader
         (this.term, this.kinesis, this.gate, this.options) = (term, kinesis, gate, options);
         (this.reports, this.time, this.logger) = (reports, time, logger);
         cursor = new(term.Lease.Checkpoint, options.InitialTimestamp);
+        end = new(term.Shard);
         account = gate.Open();
         feed = new PolledFeed(term, kinesis, gate, account, cursor, options, time);
         if (fanOut is not null)
@@ -145,7 +147,7 @@ internal sealed class ShardReader
         IReadOnlyList<StreamRecord> records;
         try
         {
-            records = cursor.New(Deaggregator.Expand(answer.Records, term.Lease.HashKeys));
+            records = cursor.New(Deaggregator.ExpandAll(answer.Records, term.Lease.HashKeys));
         }
         catch
         {
@@ -155,6 +157,13 @@ internal sealed class ShardReader
         var fetched = Take(answer, records);
         if (fetched.Records.Count > 0 || fetched.EndsShard)
             await batches.Writer.WriteAsync(fetched, cancellationToken).ConfigureAwait(false);
+        if (answer.IsShardEnd && !fetched.EndsShard && !end.IsClosed)
+        {
+            end.Listed(await kinesis.ListShardsAsync(term.Stream, cancellationToken).ConfigureAwait(false));
+            if (!end.IsClosed)
+                throw new KinesisException("an answer has no next iterator although the shard is open", "NoIterator");
+        }
+
         return (fetched.EndsShard, feed.PauseAfter(answer));
     }
 
@@ -169,7 +178,9 @@ internal sealed class ShardReader
         cursor.Advance(answer.Records);
         BehindLatest = answer.BehindLatest;
         ConsumerMetrics.Behind(term.Stream, term.Shard, answer.BehindLatest);
-        return new(records, bytes, answer.BehindLatest, answer.IsShardEnd, answer.Children);
+        reports.NoteMisplaced(records);
+        var children = ShardEndProof.NamesChildren(answer) ? answer.Children : [];
+        return new(records, bytes, answer.BehindLatest, end.Ends(answer), children);
     }
 
     private async Task<(bool Ended, TimeSpan Pause)> MissingAsync(
@@ -218,7 +229,9 @@ internal sealed class ShardReader
         if (failures % ReportAfter == 0)
         {
             reports.Report(ReportKind.ReadFailing, $"reading failed {failures} times, trying on", failure: failure);
-            await feed.ResetAsync().ConfigureAwait(false);
+            // A throttled iterator is a good one, and may be far ahead of the last record.
+            if (failure is not ThroughputExceededException)
+                await feed.ResetAsync().ConfigureAwait(false);
         }
         var doubled = options.FirstReadBackoff * Math.Pow(2, Math.Min(failures - 1, 30));
         return doubled < options.MaxReadBackoff ? doubled : options.MaxReadBackoff;

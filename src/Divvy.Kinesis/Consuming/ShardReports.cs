@@ -7,6 +7,8 @@ namespace Divvy.Streams.Consuming;
 /// <summary>Reports about one shard, to everybody who listens: log, metrics, the application's callback.</summary>
 internal sealed class ShardReports(LeaseTerm term, StreamConsumerOptions options, ILogger logger)
 {
+    private bool isMisplacedSaid;
+
     /// <param name="kind">What happened.</param>
     /// <param name="what">A sentence's end: what happened, to which record, what follows.</param>
     /// <param name="record">The record in question.</param>
@@ -16,6 +18,28 @@ internal sealed class ShardReports(LeaseTerm term, StreamConsumerOptions options
         var at = record is null ? "" : $" at record {record.SequenceNumber}/{record.SubSequenceNumber}";
         var message = $"Shard {term.Shard} of stream {term.Stream}{at}: {what}";
         Report(options, logger, new(kind, term.Stream, term.Shard, message, record, failure));
+    }
+
+    /// <summary>Counts the records of aggregates that have keys of another shard, and reports the first. One caller.
+    /// </summary>
+    public void NoteMisplaced(IReadOnlyList<StreamRecord> records)
+    {
+        if (records.FirstOrDefault(static record => record.IsMisplaced) is not { } first)
+            return;
+        ConsumerMetrics.Misplaced(term.Stream, records.Count(static record => record.IsMisplaced));
+        if (isMisplacedSaid)
+            return;
+        isMisplacedSaid = true;
+        var fate = options.Poison.Action switch
+        {
+            PoisonAction.Skip => "such records are left out",
+            PoisonAction.StopShard => "the shard stops before it",
+            _ => "such records are processed, perhaps twice or out of their key's order",
+        };
+        Report(
+            ReportKind.AggregateMisplaced,
+            $"an aggregate has keys of another shard; {fate} (Poison.Action is {options.Poison.Action})",
+            first);
     }
 
     /// <summary>One that may be about no single shard.</summary>

@@ -1,6 +1,8 @@
 using System.Globalization;
+using Amazon.Kinesis;
 using Divvy.Streams.Kinesis;
 using Divvy.Streams.Leases;
+using Divvy.Streams.Sdk;
 
 namespace Divvy.Streams.Consuming;
 
@@ -75,7 +77,8 @@ public sealed class StreamConsumerOptions
     public TimeSpan MaxIdleTime { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The shortest time from one read of a shard to the next while it is behind. Default 200 ms, the
-    /// service's limit.</summary>
+    /// service's limit. After a large answer it is as long as the shard's 2 MiB a second need for that. Zero: reads
+    /// are not paced at all, for emulators.</summary>
     public TimeSpan ReadInterval { get; set; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The pause after a failed read; doubles up to <see cref="MaxReadBackoff"/>. Default 100 ms.</summary>
@@ -105,4 +108,18 @@ public sealed class StreamConsumerOptions
 
     /// <summary>Called for every report, beside the log and the metrics; must return at once.</summary>
     public Action<ConsumerReport>? OnReport { get; set; }
+
+    /// <summary>Makes the client that <see cref="UseKinesis"/> asked for.</summary>
+    internal Func<IKinesisClient>? OwnKinesis { get; private set; }
+
+    /// <summary>Lets a host's consumer (<c>AddStreamConsumer</c>) read by a client of the AWS SDK in place of the one
+    /// that <see cref="Kinesis"/> describes; see <see cref="SdkKinesisClient"/>. The lease table is in its region
+    /// unless one is said.</summary>
+    /// <param name="client">Not disposed.</param>
+    public void UseKinesis(IAmazonKinesis client)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        OwnKinesis = () => new SdkKinesisClient(client);
+        Kinesis.Region ??= client.Config?.AuthenticationRegion ?? client.Config?.RegionEndpoint?.SystemName;
+    }
 }

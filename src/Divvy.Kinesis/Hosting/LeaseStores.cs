@@ -1,9 +1,9 @@
 using System.Diagnostics;
-using Amazon;
 using Amazon.DynamoDBv2;
 using Divvy.Core.Streams;
 using Divvy.Streams.Consuming;
 using Divvy.Streams.Kinesis;
+using Divvy.Streams.Kinesis.Calls;
 using Divvy.Streams.Leases;
 using Divvy.Streams.Leases.Table;
 using Microsoft.Extensions.Logging;
@@ -100,13 +100,8 @@ public static class LeaseStores
     {
         // The store repeats what fails: it knows what must not be repeated blindly.
         var configuration = new AmazonDynamoDBConfig { MaxErrorRetry = 0 };
-        if ((options.Table.Region ?? options.Kinesis.Region) is { } region)
-            configuration.RegionEndpoint = RegionEndpoint.GetBySystemName(region);
-        if (options.Table.Endpoint is { } endpoint)
-        {
-            configuration.ServiceURL = endpoint.ToString();
-            configuration.AuthenticationRegion = options.Table.Region ?? options.Kinesis.Region ?? "us-east-1";
-        }
+        ServiceEndpoint.Configure(
+            configuration, options.Table.Endpoint, options.Table.Region ?? options.Kinesis.Region);
         var credentials = options.Table.Credentials ?? options.Kinesis.Credentials;
         return credentials is null
             ? new AmazonDynamoDBClient(configuration)

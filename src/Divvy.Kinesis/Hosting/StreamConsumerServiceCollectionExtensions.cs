@@ -47,7 +47,8 @@ public static class StreamConsumerServiceCollectionExtensions
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddScoped<TProcessor>();
         services.TryAddKeyedSingleton<IKinesisClient>(
-            key, (provider, _) => new KinesisClient(Options(provider).Kinesis));
+            key,
+            (provider, _) => Options(provider).OwnKinesis?.Invoke() ?? new KinesisClient(Options(provider).Kinesis));
         services.AddKeyedSingleton(key, (provider, _) => CreateWorker(provider));
         services.AddSingleton<IHostedService>(
             provider => new StreamWorkerService(provider.GetRequiredKeyedService<StreamWorker>(key)));

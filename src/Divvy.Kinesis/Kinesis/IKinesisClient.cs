@@ -9,6 +9,10 @@ namespace Divvy.Streams.Kinesis;
 /// answer.</remarks>
 public interface IKinesisClient : IShardSource, IDisposable
 {
+    /// <summary>By how much the service's clock is ahead of this machine's, as its last answer said: rather too little,
+    /// by up to a second and the time an answer takes. Zero (default): not known.</summary>
+    TimeSpan ClockOffset => TimeSpan.Zero;
+
     /// <summary>An iterator to begin reading a shard with; it is good for five minutes.</summary>
     Task<string> GetShardIteratorAsync(
         string stream, string shard, ShardIteratorRequest position, CancellationToken cancellationToken);
@@ -26,6 +30,14 @@ public interface IKinesisClient : IShardSource, IDisposable
         int limit,
         Func<long, CancellationToken, ValueTask>? admit,
         CancellationToken cancellationToken);
+
+    /// <summary>As <see cref="GetRecordsAsync"/>, but fails where that would pause and try again: for callers that hold
+    /// something during a read which others wait for.</summary>
+    Task<RecordBatch> GetRecordsOnceAsync(
+        string iterator,
+        int limit,
+        Func<long, CancellationToken, ValueTask>? admit,
+        CancellationToken cancellationToken) => GetRecordsAsync(iterator, limit, admit, cancellationToken);
 
     /// <summary>Writes one record.</summary>
     Task<PutReceipt> PutRecordAsync(string stream, PutEntry entry, CancellationToken cancellationToken);
@@ -70,7 +82,7 @@ public interface IKinesisClient : IShardSource, IDisposable
     /// done. Emulators lack it.</summary>
     Task UpdateShardCountAsync(string stream, int shards, CancellationToken cancellationToken);
 
-    /// <summary>Registers a consumer for enhanced fan-out, or finds the one of that name. It can subscribe when it is
+    /// <summary>Finds the consumer of that name for enhanced fan-out, or registers it. It can subscribe when it is
     /// <see cref="StreamStatus.Active"/>.</summary>
     Task<StreamConsumer> RegisterStreamConsumerAsync(
         string streamArn, string consumerName, CancellationToken cancellationToken);

@@ -29,8 +29,19 @@ public sealed class KinesisClient : IKinesisClient
         options.Validate();
         this.options = options;
         caller = new ServiceCaller(options);
-        batchPut = new BatchPut(caller, options.TimeProvider);
+        batchPut = new BatchPut(
+            (call, token) => caller.CallAsync(
+                new CallSubject("PutRecords", call.StreamName),
+                call,
+                WireJson.Default.PutRecordsCall,
+                WireJson.Default.PutRecordsAnswer,
+                token),
+            caller.Retries,
+            options.TimeProvider);
     }
+
+    /// <inheritdoc/>
+    public TimeSpan ClockOffset => caller.ClockOffset;
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<StreamShard>> ListShardsAsync(
@@ -76,25 +87,14 @@ public sealed class KinesisClient : IKinesisClient
         string iterator,
         int limit,
         Func<long, CancellationToken, ValueTask>? admit,
-        CancellationToken cancellationToken) => caller.ReadAsync(
-            new CallSubject("GetRecords"),
-            new GetRecordsCall(iterator, limit),
-            WireJson.Default.GetRecordsCall,
-            async (answer, time, token) =>
-            {
-                var length = answer.Headers.ContentLength;
-                if (admit is not null)
-                {
-                    // Waiting for room is not the service's silence.
-                    time.Pause();
-                    await admit(length ?? LargestAnswer, token).ConfigureAwait(false);
-                    time.Restart();
-                }
-                var content = await answer.ReadAsStreamAsync(time.Token).ConfigureAwait(false);
-                await using (content.ConfigureAwait(false))
-                    return await RecordsAnswer.ReadAsync(content, length, time.Token).ConfigureAwait(false);
-            },
-            cancellationToken);
+        CancellationToken cancellationToken) => ReadAsync(iterator, limit, admit, mayPause: true, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<RecordBatch> GetRecordsOnceAsync(
+        string iterator,
+        int limit,
+        Func<long, CancellationToken, ValueTask>? admit,
+        CancellationToken cancellationToken) => ReadAsync(iterator, limit, admit, mayPause: false, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<PutReceipt> PutRecordAsync(string stream, PutEntry entry, CancellationToken cancellationToken)
@@ -114,20 +114,44 @@ public sealed class KinesisClient : IKinesisClient
         batchPut.PutAsync(stream, entries, cancellationToken);
 
     /// <inheritdoc/>
-    public Task CreateStreamAsync(string stream, int shards, CancellationToken cancellationToken) =>
-        caller.SendOnlyAsync(
-            new CallSubject("CreateStream", stream),
-            new CreateStreamCall(stream, shards),
-            WireJson.Default.CreateStreamCall,
-            cancellationToken);
+    public async Task CreateStreamAsync(string stream, int shards, CancellationToken cancellationToken)
+    {
+        var began = options.TimeProvider.GetTimestamp();
+        try
+        {
+            await caller.SendOnlyAsync(
+                new CallSubject("CreateStream", stream),
+                new CreateStreamCall(stream, shards),
+                WireJson.Default.CreateStreamCall,
+                cancellationToken).ConfigureAwait(false);
+        }
+        catch (KinesisException failure) when (failure is { IsOfRepetition: true, ErrorType: "ResourceInUseException" })
+        {
+            // A stream that is older than this call is somebody else's. Its time is told in whole seconds.
+            var summary = await DescribeStreamAsync(stream, cancellationToken).ConfigureAwait(false);
+            if (summary.Created?.AddSeconds(1) < caller.ServiceTime - options.TimeProvider.GetElapsedTime(began))
+                throw;
+        }
+    }
 
     /// <inheritdoc/>
-    public Task DeleteStreamAsync(string stream, CancellationToken cancellationToken) =>
-        caller.SendOnlyAsync(
-            new CallSubject("DeleteStream", stream),
-            new StreamNameCall(stream),
-            WireJson.Default.StreamNameCall,
-            cancellationToken);
+    public async Task DeleteStreamAsync(string stream, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await caller.SendOnlyAsync(
+                new CallSubject("DeleteStream", stream),
+                new StreamNameCall(stream),
+                WireJson.Default.StreamNameCall,
+                cancellationToken).ConfigureAwait(false);
+        }
+        catch (KinesisException failure) when (failure.IsOfRepetition
+            && failure.ErrorType is "ResourceInUseException" or "ResourceNotFoundException")
+        {
+            if (!await IsGoingAsync(stream, cancellationToken).ConfigureAwait(false))
+                throw;
+        }
+    }
 
     /// <inheritdoc/>
     public async Task<StreamSummary> DescribeStreamAsync(string stream, CancellationToken cancellationToken)
@@ -175,45 +199,52 @@ public sealed class KinesisClient : IKinesisClient
             cancellationToken);
 
     /// <inheritdoc/>
-    public async Task<StreamConsumer> RegisterStreamConsumerAsync(
+    public Task<StreamConsumer> RegisterStreamConsumerAsync(
         string streamArn, string consumerName, CancellationToken cancellationToken)
     {
-        var subject = new CallSubject("RegisterStreamConsumer", streamArn);
-        WireConsumer? consumer;
-        try
+        return ConsumerRegistration.FindOrRegisterAsync(DescribeAsync, RegisterAsync);
+
+        async Task<StreamConsumer> DescribeAsync()
         {
-            var registered = await caller.CallAsync(
-                subject,
-                new RegisterConsumerCall(streamArn, consumerName),
-                WireJson.Default.RegisterConsumerCall,
-                WireJson.Default.RegisterConsumerAnswer,
-                cancellationToken).ConfigureAwait(false);
-            consumer = registered.Consumer;
-        }
-        catch (KinesisException failure) when (failure.ErrorType == "ResourceInUseException")
-        {
-            subject = new CallSubject("DescribeStreamConsumer", streamArn);
+            var subject = new CallSubject("DescribeStreamConsumer", streamArn);
             var described = await caller.CallAsync(
                 subject,
                 new DescribeConsumerCall(streamArn, consumerName),
                 WireJson.Default.DescribeConsumerCall,
                 WireJson.Default.DescribeConsumerAnswer,
                 cancellationToken).ConfigureAwait(false);
-            consumer = described.ConsumerDescription;
+            return Consumer(subject, described.ConsumerDescription);
         }
-        return consumer is null
-            ? throw Nothing(subject, "consumer")
-            : new StreamConsumer(
-                consumer.ConsumerName, consumer.ConsumerArn, Conversion.Status(consumer.ConsumerStatus));
+
+        async Task<StreamConsumer> RegisterAsync()
+        {
+            var subject = new CallSubject("RegisterStreamConsumer", streamArn);
+            var registered = await caller.CallAsync(
+                subject,
+                new RegisterConsumerCall(streamArn, consumerName),
+                WireJson.Default.RegisterConsumerCall,
+                WireJson.Default.RegisterConsumerAnswer,
+                cancellationToken).ConfigureAwait(false);
+            return Consumer(subject, registered.Consumer);
+        }
     }
 
     /// <inheritdoc/>
-    public Task DeregisterStreamConsumerAsync(string consumerArn, CancellationToken cancellationToken) =>
-        caller.SendOnlyAsync(
-            new CallSubject("DeregisterStreamConsumer", consumerArn),
-            new DeregisterConsumerCall(consumerArn),
-            WireJson.Default.DeregisterConsumerCall,
-            cancellationToken);
+    public async Task DeregisterStreamConsumerAsync(string consumerArn, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await caller.SendOnlyAsync(
+                new CallSubject("DeregisterStreamConsumer", consumerArn),
+                new DeregisterConsumerCall(consumerArn),
+                WireJson.Default.DeregisterConsumerCall,
+                cancellationToken).ConfigureAwait(false);
+        }
+        catch (StreamNotFoundException failure) when (failure.IsOfRepetition)
+        {
+            // An earlier try has removed it.
+        }
+    }
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<RecordBatch> SubscribeToShardAsync(
@@ -231,6 +262,49 @@ public sealed class KinesisClient : IKinesisClient
 
     /// <inheritdoc/>
     public void Dispose() => caller.Dispose();
+
+    private Task<RecordBatch> ReadAsync(
+        string iterator,
+        int limit,
+        Func<long, CancellationToken, ValueTask>? admit,
+        bool mayPause,
+        CancellationToken cancellationToken) => caller.ReadAsync(
+            new CallSubject("GetRecords"),
+            new GetRecordsCall(iterator, limit),
+            WireJson.Default.GetRecordsCall,
+            async (answer, time, token) =>
+            {
+                var length = answer.Headers.ContentLength;
+                if (admit is not null)
+                {
+                    // Waiting for room is not the service's silence.
+                    time.Pause();
+                    await admit(length ?? LargestAnswer, token).ConfigureAwait(false);
+                    time.Restart();
+                }
+                var content = await answer.ReadAsStreamAsync(time.Token).ConfigureAwait(false);
+                await using (content.ConfigureAwait(false))
+                    return await RecordsAnswer.ReadAsync(content, length, time.Token).ConfigureAwait(false);
+            },
+            mayPause,
+            cancellationToken);
+
+    private async Task<bool> IsGoingAsync(string stream, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var summary = await DescribeStreamAsync(stream, cancellationToken).ConfigureAwait(false);
+            return summary.Status == StreamStatus.Deleting;
+        }
+        catch (StreamNotFoundException)
+        {
+            return true;
+        }
+    }
+
+    private static StreamConsumer Consumer(CallSubject subject, WireConsumer? consumer) => consumer is null
+        ? throw Nothing(subject, "consumer")
+        : new StreamConsumer(consumer.ConsumerName, consumer.ConsumerArn, Conversion.Status(consumer.ConsumerStatus));
 
     private static KinesisException Nothing(CallSubject subject, string missing) =>
         new($"{subject}: the answer holds no {missing}. Check the endpoint.");

@@ -6,7 +6,8 @@ namespace Divvy.Streams.Kinesis;
 /// <summary>Which Kinesis to talk to, as whom, and how patiently.</summary>
 public sealed class KinesisClientOptions
 {
-    /// <summary>Where the service listens, such as <c>http://127.0.0.1:4567</c>. Default null: the region's.</summary>
+    /// <summary>Where the service listens, such as <c>http://127.0.0.1:4567</c>. Default null: what the AWS SDK
+    /// makes of the region, <c>AWS_ENDPOINT_URL</c>, the settings for FIPS and dual-stack, and the profile.</summary>
     public Uri? Endpoint { get; set; }
 
     /// <summary>The region, such as <c>eu-central-1</c>. Default null: <c>AWS_REGION</c>, <c>AWS_DEFAULT_REGION</c> or
@@ -36,6 +37,9 @@ public sealed class KinesisClientOptions
 
     /// <summary>Dice of the pauses between tries; used under a lock. Default null: seeded by the system.</summary>
     public Random? Random { get; set; }
+
+    /// <summary>Takes the requests in place of the network, where time is virtual.</summary>
+    internal HttpMessageHandler? Transport { get; set; }
 
     /// <summary>Options for an emulator, which takes any credentials.</summary>
     public static KinesisClientOptions ForEmulator(Uri endpoint) => new()

@@ -10,4 +10,8 @@ public class KinesisException(string message, string errorType = "", Exception? 
 {
     /// <summary>The service's error without its namespace; empty when no answer came.</summary>
     public string ErrorType { get; } = errorType;
+
+    /// <summary>Whether an earlier try of the call may have been carried out: this may be the refusal of its
+    /// repetition.</summary>
+    internal bool IsOfRepetition { get; set; }
 }

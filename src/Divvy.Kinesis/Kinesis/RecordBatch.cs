@@ -17,6 +17,7 @@ public sealed record RecordBatch(
     TimeSpan BehindLatest,
     ImmutableArray<StreamShard> Children)
 {
-    /// <summary>Whether the shard is closed and everything of it was read.</summary>
+    /// <summary>Whether the answer says that the shard is closed and everything of it was read. Without
+    /// <see cref="Children"/> that may be untrue: ask again.</summary>
     public bool IsShardEnd => NextIterator is null;
 }

@@ -73,6 +73,12 @@ public sealed class StreamRecord
         init => arrivalTicks = value.UtcTicks;
     }
 
+    /// <summary>Whether it came in an aggregate that has keys of another shard.</summary>
+    internal bool IsMisplaced { get; init; }
+
+    /// <summary>What counts against a shard's throughput: its data and its key.</summary>
+    internal int Size => Data.Length + Math.Max(keyLength, partitionKey?.Length ?? 0);
+
     /// <summary>What its texts take in memory, as they are now.</summary>
     internal int TextBytes => sequenceLength + keyLength + (sizeof(char) * (partitionKey?.Length ?? 0));
 

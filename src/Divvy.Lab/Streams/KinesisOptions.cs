@@ -10,6 +10,7 @@ namespace Divvy.Lab.Streams;
 internal sealed class KinesisOptions
 {
     public const string EndpointVariable = "DIVVY_KINESIS_ENDPOINT";
+    public const string RegionOption = "--region";
     public const string DefaultStream = "divvy-experiment";
 
     /// <summary>The word for the service itself.</summary>
@@ -24,7 +25,7 @@ internal sealed class KinesisOptions
             + $"{DefaultEndpoint} (the emulator's), if not said.");
 
     private readonly Option<string?> region = TypedOption.Text(
-        "--region", "REGION", "The region of AWS; AWS_REGION or the profile's, if not said.");
+        RegionOption, "REGION", "The region of AWS; AWS_REGION or the profile's, if not said.");
 
     private readonly Option<string> stream = new("--stream", "-s")
     {

@@ -14,7 +14,8 @@ internal sealed record StreamCall(
     TimeSpan Timeout)
     : CommandCall(Console, Parsed, Format)
 {
-    private static readonly TimeSpan probe = TimeSpan.FromMilliseconds(100);
+    /// <summary>Between two looks at a stream that changes: a whole account has twenty a second.</summary>
+    public static readonly TimeSpan Probe = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Waits until the stream's shards can be read, written and changed.</summary>
     /// <exception cref="CommandException">They cannot within the time limit.</exception>
@@ -23,7 +24,7 @@ internal sealed record StreamCall(
         StreamSummary? summary = null;
         await UntilAsync(
             async token => (summary = await Client.DescribeStreamAsync(Stream, token)).Status == StreamStatus.Active,
-            probe,
+            Probe,
             $"stream '{Stream}' was not ACTIVE within {Timeout.TotalSeconds:0.###} s: wait longer by --timeout",
             cancellationToken);
         return summary!;

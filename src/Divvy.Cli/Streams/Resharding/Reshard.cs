@@ -9,7 +9,8 @@ namespace Divvy.Cli.Streams.Resharding;
 /// done.</summary>
 internal static class Reshard
 {
-    private static readonly TimeSpan pause = TimeSpan.FromMilliseconds(25);
+    /// <summary>Between two calls: an account may split, or merge, five times a second.</summary>
+    private static readonly TimeSpan pause = TimeSpan.FromMilliseconds(220);
 
     /// <summary>Makes as many changes as are wanted, and waits until the stream serves again.</summary>
     /// <param name="call">The command.</param>
@@ -42,6 +43,7 @@ internal static class Reshard
                     + $"{call.Timeout.TotalSeconds:0.###} s, since other changes went on: wait longer by --timeout",
                 cancel);
             call.Note(done);
+            await Task.Delay(pause, cancel);
         }
         await call.WaitUntilActiveAsync(cancel);
         return chosen;

@@ -6,7 +6,11 @@ namespace Divvy.Streams.Kinesis.Calls;
 
 /// <summary>Writes any number of records by PutRecords: in calls of the size that the service takes, and again those
 /// that it refused for the moment while it took others. Thread-safe.</summary>
-internal sealed class BatchPut(ServiceCaller caller, TimeProvider clock)
+/// <param name="send">Makes one call.</param>
+/// <param name="retries">Says how long to wait before refused records are written again.</param>
+/// <param name="clock">The clock.</param>
+internal sealed class BatchPut(
+    Func<PutRecordsCall, CancellationToken, Task<PutRecordsAnswer>> send, RetryPolicy retries, TimeProvider clock)
 {
     internal const int MaxRecords = 500;
     internal const int MaxBytes = 5 * 1024 * 1024;
@@ -63,7 +67,7 @@ internal sealed class BatchPut(ServiceCaller caller, TimeProvider clock)
             var first = receipts[pending[0]];
             var error = ServiceError.FromEvent(first.ErrorType!, first.ErrorMessage ?? "");
             var kind = error.Kind == FailureKind.Final ? FailureKind.Transient : error.Kind;
-            if (caller.Retries.Failed(kind, attempt, clock.GetElapsedTime(start)) is not { } delay)
+            if (retries.Failed(kind, attempt, clock.GetElapsedTime(start)) is not { } delay)
             {
                 throw new PartialPutException(
                     $"{subject}: {pending.Count} of {entries.Count} records were refused {attempt} times: "
@@ -71,7 +75,7 @@ internal sealed class BatchPut(ServiceCaller caller, TimeProvider clock)
                     error.Type,
                     receipts);
             }
-            await caller.PauseAsync(delay, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(delay, clock, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -80,12 +84,7 @@ internal sealed class BatchPut(ServiceCaller caller, TimeProvider clock)
     {
         var items = Array.ConvertAll(
             entries, entry => new PutRecordsItem(entry.PartitionKey, entry.Data, entry.ExplicitHashKey));
-        var answer = await caller.CallAsync(
-            subject,
-            new PutRecordsCall(subject.Stream!, items),
-            WireJson.Default.PutRecordsCall,
-            WireJson.Default.PutRecordsAnswer,
-            cancellationToken).ConfigureAwait(false);
+        var answer = await send(new PutRecordsCall(subject.Stream!, items), cancellationToken).ConfigureAwait(false);
         return answer.Records is { } outcomes && outcomes.Length == entries.Length
             ? outcomes
             : throw new KinesisException(

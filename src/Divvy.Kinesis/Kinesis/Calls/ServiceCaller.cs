@@ -20,6 +20,12 @@ internal sealed class ServiceCaller : IDisposable
 
     public RetryPolicy Retries { get; }
 
+    /// <inheritdoc cref="IKinesisClient.ClockOffset"/>
+    public TimeSpan ClockOffset => connection.ClockOffset;
+
+    /// <summary>The time by the service's clock, or a little earlier.</summary>
+    public DateTimeOffset ServiceTime => clock.GetUtcNow() + ClockOffset;
+
     /// <summary>Makes a call whose answer has something in it.</summary>
     public async Task<TAnswer> CallAsync<TCall, TAnswer>(
         CallSubject subject,
@@ -47,14 +53,17 @@ internal sealed class ServiceCaller : IDisposable
         TCall call,
         JsonTypeInfo<TCall> callType,
         Func<HttpContent, TimeLimit, CancellationToken, Task<TAnswer>> read,
+        bool mayPause,
         CancellationToken cancellationToken)
     {
         var body = JsonSerializer.SerializeToUtf8Bytes(call, callType);
         try
         {
             return await RetryAsync(
-                subject, token => connection.SendAsync(subject.Operation, body, read, token), cancellationToken)
-                .ConfigureAwait(false);
+                subject,
+                token => connection.SendAsync(subject.Operation, body, read, token),
+                mayPause,
+                cancellationToken).ConfigureAwait(false);
         }
         catch (JsonException failure)
         {
@@ -73,7 +82,7 @@ internal sealed class ServiceCaller : IDisposable
     {
         var body = JsonSerializer.SerializeToUtf8Bytes(call, callType);
         return RetryAsync(
-            subject, token => connection.SubscribeAsync(subject.Operation, body, token), cancellationToken);
+            subject, token => connection.SubscribeAsync(subject.Operation, body, token), mayPause: true, cancellationToken);
     }
 
     /// <summary>Waits before something is tried again.</summary>
@@ -105,13 +114,18 @@ internal sealed class ServiceCaller : IDisposable
         CallSubject subject, TCall call, JsonTypeInfo<TCall> callType, CancellationToken cancellationToken)
     {
         var body = JsonSerializer.SerializeToUtf8Bytes(call, callType);
-        return RetryAsync(subject, token => connection.SendAsync(subject.Operation, body, token), cancellationToken);
+        return RetryAsync(
+            subject, token => connection.SendAsync(subject.Operation, body, token), mayPause: true, cancellationToken);
     }
 
     private async Task<T> RetryAsync<T>(
-        CallSubject subject, Func<CancellationToken, Task<Attempt<T>>> attempt, CancellationToken cancellationToken)
+        CallSubject subject,
+        Func<CancellationToken, Task<Attempt<T>>> attempt,
+        bool mayPause,
+        CancellationToken cancellationToken)
     {
         var start = clock.GetTimestamp();
+        var mayBeDone = false;
         for (var number = 1; ; number++)
         {
             var (answer, error) = await attempt(cancellationToken).ConfigureAwait(false);
@@ -120,8 +134,15 @@ internal sealed class ServiceCaller : IDisposable
                 Retries.Succeeded();
                 return answer!;
             }
-            if (Retries.Failed(error.Kind, number, clock.GetElapsedTime(start)) is not { } delay)
-                throw Exception(subject, error, number);
+            if ((!mayPause && error.Kind is FailureKind.Throttled or FailureKind.Transient)
+                || Retries.Failed(error.Kind, number, clock.GetElapsedTime(start)) is not { } delay)
+            {
+                var failure = Exception(subject, error, number);
+                failure.IsOfRepetition = mayBeDone;
+                throw failure;
+            }
+
+            mayBeDone |= error.Kind == FailureKind.Transient;
             await PauseAsync(delay, cancellationToken).ConfigureAwait(false);
         }
     }
@@ -139,7 +160,7 @@ internal sealed class ServiceCaller : IDisposable
         "UnrecognizedClientException" or "InvalidClientTokenId" or "MissingAuthenticationTokenException"
             or "IncompleteSignatureException" or "InvalidSignatureException" or "SignatureDoesNotMatch" =>
             "Check the credentials and the region they are used in.",
-        "AccessDeniedException" => $"The credentials may not do this: allow kinesis:* of it in their policy.",
+        "AccessDeniedException" => "The credentials may not do this: allow the action in their IAM policy.",
         "UnknownOperationException" =>
             $"{connection.Endpoint.Address} does not know this call; emulators lack some.",
         "ResourceInUseException" => "The stream or shard is being changed: try again when the stream is ACTIVE.",

@@ -26,6 +26,7 @@ internal sealed class ServiceConnection : IDisposable
     private readonly TimeProvider clock;
     private readonly TimeSpan timeout;
     private long skewTicks;
+    private long offsetTicks;
 
     public ServiceConnection(KinesisClientOptions options)
     {
@@ -34,7 +35,7 @@ internal sealed class ServiceConnection : IDisposable
         credentials = new CredentialSource(options.Credentials);
         clock = options.TimeProvider;
         timeout = options.Timeout;
-        http = new HttpClient(new SocketsHttpHandler
+        http = new HttpClient(options.Transport ?? new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
             UseCookies = false,
@@ -51,6 +52,9 @@ internal sealed class ServiceConnection : IDisposable
 
     /// <summary>For messages.</summary>
     public ServiceEndpoint Endpoint => endpoint;
+
+    /// <inheritdoc cref="IKinesisClient.ClockOffset"/>
+    public TimeSpan ClockOffset => new(Interlocked.Read(ref offsetTicks));
 
     /// <summary>Sends a request and reads the whole answer, within the time limit of a try.</summary>
     public Task<Attempt<byte[]>> SendAsync(string operation, byte[] body, CancellationToken cancellationToken) =>
@@ -110,6 +114,8 @@ internal sealed class ServiceConnection : IDisposable
             using var request = Request(operation, body, version, signedAs);
             var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit)
                 .ConfigureAwait(false);
+            if (response.Headers.Date is { } serviceTime)
+                Interlocked.Exchange(ref offsetTicks, (serviceTime - clock.GetUtcNow()).Ticks);
             if (response.IsSuccessStatusCode)
                 return new Attempt<HttpResponseMessage>(response, null);
             using (response)

@@ -11,7 +11,8 @@ namespace Divvy.Streams.Kinesis.FanOut;
 /// skipped and nothing comes twice, however a subscription ended: in time, by an exception event, by a broken
 /// connection, by damage, or by silence longer than the idle limit.</para>
 /// <para>The limit of the retry policy is on subscriptions in a row that failed or ended without an event. A second
-/// subscription within five seconds is refused as ResourceInUse: that is waited out.</para>
+/// subscription within five seconds of the beginning of the first is refused as ResourceInUse: it is asked for again
+/// each second. A later one takes the place of the first.</para>
 /// </remarks>
 internal sealed class ShardSubscription(
     ServiceCaller caller,
@@ -21,8 +22,8 @@ internal sealed class ShardSubscription(
     ShardIteratorRequest position,
     Func<int, CancellationToken, ValueTask>? admit) : IAsyncDisposable
 {
-    /// <summary>How long the service holds a consumer's place at a shard after its subscription ended.</summary>
-    private static readonly TimeSpan occupied = TimeSpan.FromSeconds(5);
+    /// <summary>The service allows one call a second for each consumer and shard.</summary>
+    private static readonly TimeSpan callInterval = TimeSpan.FromSeconds(1);
 
     private readonly CallSubject subject = new("SubscribeToShard", null, shard);
     private ShardIteratorRequest position = position;
@@ -84,12 +85,19 @@ internal sealed class ShardSubscription(
                 reader = new EventStreamReader(
                     await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false));
                 gaveEvent = false;
+                if (position.Type == ShardIteratorType.Latest)
+                {
+                    // Should it end before its first event, the newest record would be another one for the next.
+                    position = ShardIteratorRequest.AtTimestamp(
+                        caller.ServiceTime - options.TimeProvider.GetElapsedTime(start));
+                }
+
                 return;
             }
             catch (KinesisException failure) when (failure.ErrorType == "ResourceInUseException"
                 && options.TimeProvider.GetElapsedTime(start) < options.Retry.GiveUpAfter)
             {
-                await caller.PauseAsync(occupied, cancellationToken).ConfigureAwait(false);
+                await caller.PauseAsync(callInterval, cancellationToken).ConfigureAwait(false);
             }
         }
     }

@@ -52,6 +52,7 @@ internal sealed class LeaseOptions
             Streams = [stream],
             LeaseStore = parsed.GetRequiredValue(store) == Table ? LeaseStoreKind.Table : LeaseStoreKind.Distributor,
         };
+        options.Kinesis.Region = parsed.GetValue<string?>(KinesisOptions.RegionOption);
         if (options.LeaseStore == LeaseStoreKind.Distributor)
             options.Distributor.Servers = [.. ServerListOption.Read(parsed.GetValue(servers), console)];
         else

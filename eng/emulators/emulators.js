@@ -1,6 +1,48 @@
 // Serves a Kinesis and a DynamoDB emulator on loopback, in one process, until it is ended or, with --supervised, until
 // its standard input ends. Once both serve, it prints one line: "ready kinesis=PORT dynamodb=PORT".
 //   node emulators.js [--kinesis-port N] [--dynamodb-port N] [--shard-limit N] [--supervised]
+const { shardIxToHex, resolveShardId } = require('kinesalite/db')
+
+// Puts something around an action of kinesalite, before that loads them.
+const mend = (name, around) => {
+  const path = require.resolve(`kinesalite/actions/${name}`)
+  const action = require(path)
+  require.cache[path].exports = (store, data, done) => around(action, store, data, done)
+}
+
+// Each read decodes the description of all shards of its stream. Here that is kept until one is written.
+let descriptions
+const keeping = store => {
+  if (!descriptions) {
+    descriptions = new Map()
+    for (const event of ['put', 'del']) store.metaDb.on(event, () => descriptions.clear())
+  }
+  const getStream = (name, done) => {
+    if (!descriptions.has(name)) {
+      descriptions.set(name, new Promise(resolve => store.getStream(name, (...answer) => resolve(answer))))
+    }
+    descriptions.get(name).then(answer => done(...answer))
+  }
+  return { ...store, getStream }
+}
+mend('getRecords', (action, store, data, done) => action(keeping(store), data, done))
+
+// A time behind a shard's last record is never answered. The service answers it as LATEST.
+mend('getShardIterator', (action, store, data, done) => {
+  const isPast = data.ShardIteratorType === 'AT_TIMESTAMP' && (data.Timestamp ?? Infinity) * 1000 <= Date.now()
+  if (!isPast) return action(store, data, done)
+  action(store, { ...data, ShardIteratorType: 'LATEST' }, (failure, latest) => {
+    if (failure) return done(failure)
+    const { shardIx } = resolveShardId(data.ShardId)
+    let hasLater = false
+    store.getStreamDb(data.StreamName)
+      .createValueStream({ gt: shardIxToHex(shardIx), lt: shardIxToHex(shardIx + 1), reverse: true, limit: 1 })
+      .on('data', record => { hasLater = record.ApproximateArrivalTimestamp >= data.Timestamp })
+      .on('error', done)
+      .on('end', () => hasLater ? action(store, data, done) : done(null, latest))
+  })
+})
+
 const kinesalite = require('kinesalite')
 const dynalite = require('dynalite')
 

@@ -31,7 +31,10 @@ internal sealed class LeaseDecision(LeaseSettings settings, LeaseTableView view,
             else if (ShouldAsk(seen, target) && asked < settings.MaxAskedAtOnce)
             {
                 asked++;
-                yield return LeaseWrite.Ask(seen.Row, settings.Worker);
+                if (seen.Row.HasThroughput || !view.IsForeign(seen.Row.Owner!))
+                    yield return LeaseWrite.Ask(seen.Row, settings.Worker);
+                else if (view.ReadingBegan > seen.OwnersSince)
+                    yield return LeaseWrite.Take(seen.Row, settings.Worker); // Of KCL 2: two readings had no beat.
             }
         }
     }
@@ -58,6 +61,9 @@ internal sealed class LeaseDecision(LeaseSettings settings, LeaseTableView view,
                 || now - seen.OwnersSince >= settings.HandoffTimeout;
         }
 
+        // Who cannot read the table finds every lease silent, and would add a refused write for each to its load.
+        if (row.Holder is not null && view.ReadingBegan < now - settings.RenewAfter)
+            return false;
         if (seen.FreeSince is not { } free)
             return false;
         var settled = now - view.LastJoin >= settings.FreeSettleTime || now - free >= settings.FreeSettleTime * 2;
@@ -73,17 +79,17 @@ internal sealed class LeaseDecision(LeaseSettings settings, LeaseTableView view,
         && (now - view.LastJoin >= settings.SettleTime || !view.Stays(seen.Row.Owner!, now));
 
     /// <summary>How many workers a free lease is left to before this one takes it: 0 when it is meant for this one.
-    /// </summary>
+    /// Nothing is left to workers of the Java KCL, which look for free leases once in two leases' time.</summary>
     private int Rank(string? target)
     {
         if (target == settings.Worker)
             return 0;
         var mine = planned.GetValueOrDefault(settings.Worker);
-        var rank = 1;
+        var rank = target is not null && view.IsForeign(target) ? 0 : 1;
         foreach (var worker in candidates)
         {
             var count = planned.GetValueOrDefault(worker);
-            if (worker != target && worker != settings.Worker
+            if (worker != target && worker != settings.Worker && !view.IsForeign(worker)
                 && (count < mine || (count == mine && string.CompareOrdinal(worker, settings.Worker) < 0)))
                 rank++;
         }

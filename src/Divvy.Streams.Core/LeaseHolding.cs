@@ -30,6 +30,9 @@ internal sealed class LeaseHolding(StreamLease row, long term, TimeSpan confirme
 
     public HoldingPhase Phase { get; set; }
 
+    /// <summary>The worker of KCL 3 that is given the lease when its holder has finished; null: none.</summary>
+    public string? Heir { get; set; }
+
     public TimeSpan DueAt(TimeSpan renewAfter)
     {
         if (Phase == HoldingPhase.Finished || InDoubtSince is not null)

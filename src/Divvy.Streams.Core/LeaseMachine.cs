@@ -26,6 +26,7 @@ public sealed class LeaseMachine
     private readonly SortedDictionary<string, LeaseHolding> holdings = new(StringComparer.Ordinal);
     private readonly List<LeaseAction> owed = [];
     private TimeSpan nextRead;
+    private TimeSpan readAt;
     private TimeSpan nextBeat;
     private TimeSpan decideAt = TimeSpan.MaxValue;
     private TimeSpan? leavingSince;
@@ -76,7 +77,7 @@ public sealed class LeaseMachine
         Leave(now);
         if (!isReading && now >= nextRead)
         {
-            isReading = true;
+            (isReading, readAt) = (true, now);
             owed.Add(new LeaseAction.ReadTable());
         }
 
@@ -135,6 +136,7 @@ public sealed class LeaseMachine
     {
         isReading = false;
         nextRead = Later(asked + settings.PollInterval, now + (settings.PollInterval / 4));
+        nextRead = Later(nextRead, now + settings.RestAfter(now - asked));
         foreach (var row in view.See(rows, workers, asked, now))
             Recognise(row, isAnswer: false);
         LookForRemoved();
@@ -145,7 +147,7 @@ public sealed class LeaseMachine
     public void ReadFailed(TimeSpan now)
     {
         isReading = false;
-        nextRead = now + settings.RetryAfter;
+        nextRead = now + Later(settings.RetryAfter, settings.RestAfter(now - readAt));
     }
 
     /// <summary>One row was read; null: there is none.</summary>
@@ -158,7 +160,10 @@ public sealed class LeaseMachine
             view.Learn(row, now, now);
         if (holdings.ContainsKey(key))
             Recognise(row ?? new StreamLease(key), isAnswer: true);
-        decideAt = now;
+        // A decision goes through the whole table: most looks at a lease that is on its way give no cause for one.
+        if (!view.Rows.TryGetValue(key, out var seen) || !IsComing(seen) || seen.IsFree(now, settings.Duration)
+            || now - seen.OwnersSince >= settings.HandoffTimeout)
+            decideAt = now;
     }
 
     /// <summary>A row could not be read.</summary>
@@ -254,6 +259,29 @@ public sealed class LeaseMachine
         nextBeat = nextRead = now;
     }
 
+    /// <summary>Gives workers of KCL 3 their share of what this one leaves, with <see cref="BeginLeaving"/>. They ask
+    /// for nothing, and their leader gives them only what nobody has: so each lease for which one of them is the worker
+    /// with the fewest is finished and assigned to it.</summary>
+    /// <param name="heirs">The workers of KCL 3 that live, those without a lease too.</param>
+    /// <param name="now">The time.</param>
+    public void Bequeath(IReadOnlyList<string> heirs, TimeSpan now)
+    {
+        List<string> takers = [.. heirs.Where(view.IsForeign).Order(StringComparer.Ordinal)];
+        var foreign = takers.Count;
+        takers.AddRange(view.Staying(withSelf: false, now).Where(worker => !view.IsForeign(worker)));
+        var counts = takers.ConvertAll(
+            worker => view.Rows.Values.Count(seen => seen.Row.Owner == worker && !seen.Row.IsFinished));
+        foreach (var (key, holding) in holdings.Where(held => foreign > 0 && held.Value.Phase == HoldingPhase.Held))
+        {
+            var fewest = counts.IndexOf(counts.Min());
+            counts[fewest]++;
+            if (fewest >= foreign)
+                continue;
+            holding.Heir = takers[fewest];
+            BeginYield(key, holding);
+        }
+    }
+
     /// <summary>Another process has this worker's id.</summary>
     public void Replaced()
     {
@@ -282,6 +310,8 @@ public sealed class LeaseMachine
                 owed.Add(new LeaseAction.ReadLease(key));
             else if (holding.Phase != HoldingPhase.Finished)
                 owed.Add(new LeaseAction.Write(LeaseWrite.Renew(holding.Row)));
+            else if (holding.Heir is { } heir)
+                owed.Add(new LeaseAction.Write(LeaseWrite.Assign(holding.Row, heir)));
             else if (holding.Row.YieldingOwner == settings.Worker && view.Stays(holding.Row.Owner!, now))
                 owed.Add(new LeaseAction.Write(LeaseWrite.HandOver(holding.Row)));
             else

@@ -24,6 +24,12 @@ public sealed record LeaseSettings(string Worker)
     /// within a second.</summary>
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(800);
 
+    /// <summary>The least pause after a reading of the table. A table that answers slowly or not at all is busy,
+    /// perhaps with this fleet's readings: who came back at once would keep it so, until renewals are late too.
+    /// </summary>
+    /// <param name="took">From the reading's beginning to its answer or failure.</param>
+    internal TimeSpan RestAfter(TimeSpan took) => took * 3 < Duration / 4 ? took * 3 : Duration / 4;
+
     /// <summary>How often a lease that was asked for is looked at.</summary>
     public TimeSpan HandoffPollInterval { get; init; } = TimeSpan.FromMilliseconds(50);
 

@@ -34,11 +34,23 @@ internal sealed class LeaseTableView(LeaseSettings settings, TimeSpan began)
 
     public bool Learn(StreamLease row, TimeSpan asked, TimeSpan now)
     {
-        if (rows.TryGetValue(row.Key, out var seen))
-            return seen.Learn(row, asked, now, settings.Duration);
-        rows.Add(row.Key, new SeenLease(row, now));
+        if (!rows.TryGetValue(row.Key, out var seen))
+        {
+            rows.Add(row.Key, new SeenLease(row, now));
+            return true;
+        }
+
+        var before = seen.Row.Holder;
+        if (!seen.Learn(row, asked, now, settings.Duration))
+            return false;
+        // A worker of KCL 3 looks for what it was given once in a lease's time, and renews within another third.
+        if (row.Holder is { } holder && holder != before && IsForeign(holder))
+            seen.Postpone(now + (settings.Duration / 2));
         return true;
     }
+
+    /// <summary>Whether a worker is one of the Java KCL: ours beat before they take anything.</summary>
+    public bool IsForeign(string worker) => worker != settings.Worker && !workers.ContainsKey(worker);
 
     public void Forget(string key) => rows.Remove(key);
 

@@ -11,7 +11,8 @@ namespace Divvy.Core.Streams;
 /// <para><b>Handing over</b> (3.x): who wants a lease that somebody processes writes itself as the owner and that one
 /// as the checkpoint owner, and leaves the counter alone. The checkpoint owner goes on renewing and checkpointing until
 /// its processor has finished, then removes itself. Both attributes are part of the condition of every write here, so
-/// that a request for a lease cannot be overwritten unread.</para>
+/// that a request for a lease cannot be overwritten unread. A worker of KCL 2 looks at the counter alone and sees no
+/// request: its lease is taken, as those take each other's.</para>
 /// <para><b>One rule beyond the KCL's</b>: a worker that takes a lease whose row names itself (its process was started
 /// again, or a take's answer was lost) adds two. A process that still waits for the answer of a write of its own
 /// expects one more than before, and so cannot mistake the other process's row for its own.</para>
@@ -53,6 +54,10 @@ public sealed record LeaseWrite(LeasePurpose Purpose, StreamLease Before, Stream
         Counter = row.Counter + 1,
         OwnerSwitchesSinceCheckpoint = row.OwnerSwitchesSinceCheckpoint + 1,
     });
+
+    /// <summary>Lets a worker of KCL 3 have the lease, as that one's leader would, whoever has asked for it.</summary>
+    internal static LeaseWrite Assign(StreamLease row, string worker) =>
+        HandOver(row with { Owner = worker }) with { Before = row };
 
     /// <summary>Lets anybody have the lease.</summary>
     public static LeaseWrite Release(StreamLease row) => new(

@@ -8,7 +8,8 @@ internal sealed class SeenLease(StreamLease row, TimeSpan now)
     /// <summary>When the row was first seen, or another one in its place, of a newer stream.</summary>
     public TimeSpan FirstSeen { get; private set; } = now;
 
-    /// <summary>When its present counter was first seen.</summary>
+    /// <summary>From when its silence counts: when its present counter was first seen, unless it was postponed.
+    /// </summary>
     public TimeSpan CounterSince { get; private set; } = now;
 
     /// <summary>When it was last read or written.</summary>
@@ -45,6 +46,9 @@ internal sealed class SeenLease(StreamLease row, TimeSpan now)
         LearntAt = now;
         return true;
     }
+
+    /// <summary>Gives its owner more time for the next renewal.</summary>
+    public void Postpone(TimeSpan until) => CounterSince = until;
 
     private bool IsOlder(StreamLease row, TimeSpan asked, TimeSpan now, TimeSpan duration) => row.Counter < Row.Counter
         ? now - LearntAt < duration

@@ -44,6 +44,10 @@ public sealed record StreamLease(string Key)
     /// earlier stream of the same name. Null: written by the Java KCL or by a version that did not keep it.</summary>
     public long? StreamEpoch { get; init; }
 
+    /// <summary>Whether a worker of KCL 3 has noted a throughput in it, as those do when they renew. Unlike those of
+    /// KCL 2 they hand over a lease that is asked for.</summary>
+    public bool HasThroughput { get; init; }
+
     /// <summary>Whether everything of the shard was processed.</summary>
     public bool IsFinished => Checkpoint.IsShardEnd;
 

@@ -14,6 +14,8 @@ namespace Divvy.Simulation.Streams;
 /// without a gap from there, and checkpoints nothing that it did not process; and a shard ends only after its last
 /// record, and is begun only after its parents' end, when they come first. An application may begin at the newest
 /// record, but only with the shards that there are then: of those that come later it leaves out nothing.</para>
+/// <para><b>Order of a key</b>: when parents come first, a record is processed only after all that were put into
+/// earlier shards with some of its shard's keys, whatever the leases say of their lineage.</para>
 /// <para><b>A stream that was made again</b> is another one: what leases of the former one say of its records counts for
 /// nothing, until they are replaced.</para>
 /// <para><b>One owner</b>: when a worker is granted a lease no other one that runs believes to hold it. (One that stands
@@ -86,10 +88,16 @@ internal sealed class LeaseBook
         var key = term.Lease.Key;
         if (record != next)
             report.Violated("no record is lost", $"{node.Life} processes record {record} of {key}, the next is {next}");
+        if (parentsFirst && term.Lease.StreamEpoch == stream.Epoch && Overtaken(shard) is { } earlier)
+            report.Violated("order of a key", $"{node.Life} processes {key} before the end of {earlier.Shard.Id}");
         terms[term] = (node, record + 1);
         if (record == shard.Processed + 1)
             shard.Processed = record;
     }
+
+    private SimShard? Overtaken(SimShard shard) => stream.Shards.Values.TakeWhile(other => other != shard)
+        .FirstOrDefault(other => other.Processed < other.Last
+            && other.Shard.HashKeys.Start <= shard.Shard.HashKeys.End && other.Shard.HashKeys.End >= shard.Shard.HashKeys.Start);
 
     /// <summary>An application that begins at the newest record leaves out the shards that its first ones came from.
     /// </summary>

@@ -51,6 +51,9 @@ internal sealed class SimLeaseTable(SimLeaseService service, SimProcess process)
     public Task<IReadOnlyList<WorkerBeat>> ReadBeatsAsync(CancellationToken cancellationToken) =>
         CallAsync(service.Beats, cancellationToken);
 
+    public Task<IReadOnlyList<string>> ReadKclWorkersAsync(CancellationToken cancellationToken) =>
+        CallAsync<IReadOnlyList<string>>(static () => [], cancellationToken);
+
     public Task<bool> BeatAsync(WorkerBeat beat, bool isFirst, CancellationToken cancellationToken) =>
         CallAsync(() => service.Beat(beat, isFirst), cancellationToken);
 

@@ -17,6 +17,7 @@ internal sealed class SimStream(SimWorld world, int shards, IReadOnlyDictionary<
     private const long NumbersOfAStream = 1_000_000;
 
     private readonly SimRandom random = world.Fork("stream");
+    private readonly SimRandom load = world.Fork("stream's load");
     private SortedDictionary<string, SimShard> all = Begin(shards, 0, isOwed: false);
 
     public IReadOnlyDictionary<string, SimShard> Shards => all;
@@ -24,7 +25,13 @@ internal sealed class SimStream(SimWorld world, int shards, IReadOnlyDictionary<
     /// <summary>When it was created, in seconds; also which of the streams of its name it is.</summary>
     public long Epoch { get; private set; }
 
+    /// <summary>Share of calls that are refused for load.</summary>
+    public double Throttling { get; set; }
+
     public IEnumerable<SimShard> Open => all.Values.Where(static shard => !shard.Shard.IsClosed);
+
+    /// <summary>Whether the next call is refused for load.</summary>
+    public bool Throttles() => load.Chance(Throttling);
 
     /// <summary>Puts a record into each open shard.</summary>
     public void Produce()
@@ -67,10 +74,14 @@ internal sealed class SimStream(SimWorld world, int shards, IReadOnlyDictionary<
     }
 
     public ValueTask<DateTimeOffset?> GetCreationTimeAsync(string stream, CancellationToken cancellationToken) =>
-        ValueTask.FromResult<DateTimeOffset?>(DateTimeOffset.FromUnixTimeSeconds(Epoch));
+        Answer<DateTimeOffset?>(DateTimeOffset.FromUnixTimeSeconds(Epoch));
 
     public ValueTask<IReadOnlyList<StreamShard>> ListShardsAsync(string stream, CancellationToken cancellationToken) =>
-        ValueTask.FromResult<IReadOnlyList<StreamShard>>([.. all.Values.Select(static shard => shard.Shard)]);
+        Answer<IReadOnlyList<StreamShard>>([.. all.Values.Select(static shard => shard.Shard)]);
+
+    private ValueTask<T> Answer<T>(T answer) => Throttles()
+        ? ValueTask.FromException<T>(new ThroughputExceededException("Rate exceeded", "LimitExceededException"))
+        : ValueTask.FromResult(answer);
 
     private static SortedDictionary<string, SimShard> Begin(int count, long first, bool isOwed)
     {

@@ -3,7 +3,7 @@ using Divvy.Simulation.World;
 
 namespace Divvy.Simulation.Streams;
 
-/// <summary>What can go wrong with workers and the lease table.</summary>
+/// <summary>What can go wrong with workers, the lease table and the stream.</summary>
 internal sealed class StreamFaults(StreamFleet fleet, StreamSettings settings) : IFaultTarget
 {
     private readonly SortedDictionary<int, Action> lasting = [];
@@ -57,6 +57,9 @@ internal sealed class StreamFaults(StreamFleet fleet, StreamSettings settings) :
             case FaultKind.Clog:
                 service.Latency = TimeSpan.FromMilliseconds(10 + (fault.Other % 3000));
                 return ($"takes {service.Latency}", () => service.Latency = TimeSpan.FromMilliseconds(5));
+            case FaultKind.Throttle when fault.Target % 2 == 1:
+                fleet.Stream.Throttling = (fault.Other % 100) / 100.0;
+                return ($"the stream throttles {fleet.Stream.Throttling:P0}", () => fleet.Stream.Throttling = 0);
             case FaultKind.Throttle:
                 service.Throttling = (fault.Other % 100) / 100.0;
                 return ($"throttles {service.Throttling:P0}", () => service.Throttling = 0);

@@ -13,6 +13,7 @@ internal sealed class StreamNode : Node, ILeaseHolder
 {
     private readonly TableLeaseStore store;
     private readonly LeaseBook book;
+    private readonly SimStream stream;
     private readonly SimRandom random;
     private readonly StreamSettings settings;
     private readonly Dictionary<LeaseTerm, TaskCompletionSource> reading = [];
@@ -22,6 +23,7 @@ internal sealed class StreamNode : Node, ILeaseHolder
         : base(process)
     {
         this.book = book;
+        this.stream = stream;
         this.settings = settings;
         random = process.World.Fork($"consumer {process.Name} {process.Incarnation}");
         var options = new TableLeaseStoreOptions
@@ -103,7 +105,7 @@ internal sealed class StreamNode : Node, ILeaseHolder
         if (term.Ended.IsCancellationRequested || !reading.TryGetValue(term, out var stop)
             || stop.Task.IsCompleted)
             return;
-        while (position < shard.Last)
+        while (position < shard.Last && !stream.Throttles())
             book.Processes(term, shard, ++position);
         try
         {

@@ -20,6 +20,10 @@ public sealed class StreamConsumerOptions
     /// <summary>The streams to read; at least one.</summary>
     public IList<string> Streams { get; set; } = [];
 
+    /// <summary>The stream that the application read alone before it got more. Needed only where its leases fit several
+    /// of them; a worker then does not start, and says so. Default null.</summary>
+    public string? OriginalStream { get; set; }
+
     /// <summary>Which Kinesis, for consumers of a host (<c>AddStreamConsumer</c>).</summary>
     public KinesisClientOptions Kinesis { get; set; } = new();
 

@@ -1,3 +1,4 @@
+using Divvy.Core.Streams;
 using Microsoft.Extensions.Options;
 
 namespace Divvy.Streams.Consuming;
@@ -40,6 +41,8 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
             yield return $"Streams: '{stream}' is not {NameRule}.";
         if (options.Streams.Distinct(StringComparer.Ordinal).Count() != options.Streams.Count)
             yield return "Streams: a stream is named twice.";
+        if (options.OriginalStream is { } original && !options.Streams.Contains(original))
+            yield return $"OriginalStream: '{original}' is not one of Streams.";
         if (options.FanOutConsumer is { } consumer && !IsName(consumer))
             yield return $"FanOutConsumer: '{consumer}' is not {NameRule}.";
         if (options.InitialPosition == StreamStart.AtTimestamp && options.InitialTimestamp is null)
@@ -54,6 +57,10 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
             yield return $"RecreatedStream: {options.RecreatedStream} is no known action.";
         if (options.LeaseStore == LeaseStoreKind.Distributor && options.Distributor.Servers.Count == 0)
             yield return "Distributor.Servers: name at least one server.";
+        if (!Enum.IsDefined(options.Table.LeaseKeyFormat))
+            yield return $"Table.LeaseKeyFormat: {options.Table.LeaseKeyFormat} is no known format.";
+        if (options.Table.LeaseKeyFormat == LeaseKeyFormat.SingleStream && options.Streams.Count > 1)
+            yield return "Table.LeaseKeyFormat: SingleStream is for one stream; leave it out, or say MultiStream.";
         if (options.Table.LeaseDuration < TimeSpan.FromSeconds(1))
             yield return $"Table.LeaseDuration: {options.Table.LeaseDuration} is below 1 s.";
         if (options.Table.PollInterval <= TimeSpan.Zero

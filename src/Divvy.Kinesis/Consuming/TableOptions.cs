@@ -1,4 +1,5 @@
 using Amazon.Runtime;
+using Divvy.Core.Streams;
 
 namespace Divvy.Streams.Consuming;
 
@@ -13,6 +14,11 @@ public sealed class TableOptions
 
     /// <summary>Who asks. Default null: whoever asks Kinesis, or the default chain.</summary>
     public AWSCredentials? Credentials { get; set; }
+
+    /// <summary>How lease keys are made. The Java KCL knows only tables of one format. When one is said and the table
+    /// has the other, the leases are moved, for which all workers must have stopped. Default: as they are found.
+    /// </summary>
+    public LeaseKeyFormat LeaseKeyFormat { get; set; }
 
     /// <summary>After how long without a sign a worker's leases are taken; the same for all workers. Default 10 s, the
     /// KCL's.</summary>

@@ -66,6 +66,8 @@ public static class LeaseStores
             ApplicationName = options.ApplicationName,
             WorkerId = options.WorkerId,
             Streams = streams,
+            LeaseKeyFormat = options.Table.LeaseKeyFormat,
+            OriginalStream = options.OriginalStream,
             Shards = kinesis,
             DynamoDb = dynamo,
             LeaseDuration = options.Table.LeaseDuration,
@@ -83,7 +85,7 @@ public static class LeaseStores
     private static async Task<IReadOnlyList<StreamIdentity>> IdentifyAsync(
         StreamConsumerOptions options, IKinesisClient kinesis, CancellationToken cancellationToken)
     {
-        if (options.Streams is [var only])
+        if (options.Streams is [var only] && options.Table.LeaseKeyFormat != LeaseKeyFormat.MultiStream)
             return [new StreamIdentity(only)];
         var identities = new List<StreamIdentity>();
         foreach (var stream in options.Streams)

@@ -27,8 +27,9 @@ public sealed record ShardIteratorRequest
     /// <summary>The time, for <see cref="ShardIteratorType.AtTimestamp"/>.</summary>
     public DateTimeOffset? Timestamp { get; }
 
-    /// <summary>At the first record that came at this time or after it. The emulator kinesalite never answers this
-    /// while there is no such record: the call then fails by its time limit.</summary>
+    /// <summary>At the first record that came at this time or after it. The service refuses a time that it has not
+    /// reached. A kinesalite that is not <c>divvy stream emulator</c>'s does not answer while there is no such record.
+    /// </summary>
     public static ShardIteratorRequest AtTimestamp(DateTimeOffset time) =>
         new(ShardIteratorType.AtTimestamp, null, time);
 

@@ -22,10 +22,12 @@ internal sealed class DynamoLeaseTable : ILeaseTable
     private readonly LeaseTableSchema schema;
     private readonly string leases;
     private readonly string workers;
+    private readonly TimeProvider time;
 
     public DynamoLeaseTable(TableLeaseStoreOptions options)
     {
         client = options.DynamoDb;
+        time = options.TimeProvider;
         leases = options.ApplicationName;
         workers = $"{options.ApplicationName}-Workers";
         schema = new LeaseTableSchema(client, leases, workers, options.TimeProvider);
@@ -192,6 +194,26 @@ internal sealed class DynamoLeaseTable : ILeaseTable
     /// <inheritdoc/>
     public async Task<IReadOnlyList<WorkerBeat>> ReadBeatsAsync(CancellationToken cancellationToken) =>
         await ScanAsync(workers, WorkerRow.Read, isConsistent: false, cancellationToken).ConfigureAwait(false);
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<string>> ReadKclWorkersAsync(CancellationToken cancellationToken)
+    {
+        var found = await ReadOfAsync(leases).ConfigureAwait(false);
+        try
+        {
+            found.AddRange(await ReadOfAsync(leases + KclWorkerRow.TableSuffix).ConfigureAwait(false));
+        }
+        catch (LeaseStoreException failure) when (failure.InnerException is ResourceNotFoundException
+            or AmazonServiceException { ErrorCode: "AccessDeniedException" })
+        {
+            // Most applications have no such table, and no right to one.
+        }
+
+        return [.. found.Distinct()];
+
+        Task<List<string>> ReadOfAsync(string table) =>
+            ScanAsync(table, item => KclWorkerRow.Read(item, time.GetUtcNow()), isConsistent: false, cancellationToken);
+    }
 
     /// <inheritdoc/>
     public Task<bool> BeatAsync(WorkerBeat beat, bool isFirst, CancellationToken cancellationToken) =>

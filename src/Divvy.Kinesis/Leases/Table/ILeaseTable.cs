@@ -42,6 +42,9 @@ internal interface ILeaseTable
     /// <summary>All beats; may be a moment old.</summary>
     Task<IReadOnlyList<WorkerBeat>> ReadBeatsAsync(CancellationToken cancellationToken);
 
+    /// <summary>The workers of KCL 3 that have reported their metrics lately.</summary>
+    Task<IReadOnlyList<string>> ReadKclWorkersAsync(CancellationToken cancellationToken);
+
     /// <summary>Writes a beat. False: another process has the worker's id.</summary>
     /// <param name="beat">The beat.</param>
     /// <param name="isFirst">Whether it takes over the id from whatever process had it.</param>

@@ -92,6 +92,29 @@ internal sealed partial class LeaseLoop : IDisposable
         }
     }
 
+    /// <summary>Begins to give up every lease.</summary>
+    public async Task BeginLeavingAsync()
+    {
+        IReadOnlyList<string> heirs = [];
+        try
+        {
+            using var timeout = NewTimeout();
+            heirs = await table.ReadKclWorkersAsync(timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is LeaseStoreException or OperationCanceledException)
+        {
+            LogHeirsUnknown(failure.Message);
+        }
+
+        lock (gate)
+        {
+            machine.BeginLeaving(Now);
+            machine.Bequeath(heirs, Now);
+        }
+
+        Pulse();
+    }
+
     /// <summary>Ends the loop and every term that is left.</summary>
     public void Stop()
     {
@@ -405,6 +428,9 @@ internal sealed partial class LeaseLoop : IDisposable
         Level = LogLevel.Critical,
         Message = "Another process has worker id {Worker}: this one holds no lease any more. Give each its own id")]
     private partial void LogReplaced(string worker);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Workers of KCL 3, if any, are given no lease: {Failure}")]
+    private partial void LogHeirsUnknown(string failure);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "The holder failed to yield {Key}; it is handed over anyway")]
     private partial void LogYieldFailed(Exception failure, string key);

@@ -25,6 +25,7 @@ internal static class LeaseRow
     public const string EndingHashKey = "endingHashKey";
     public const string StreamName = "streamName";
     public const string ShardId = "shardId";
+    public const string Throughput = "throughputKBps";
     public const string EntityType = "entityType";
 
     /// <summary>Not the KCL's: it reads and writes the attributes that it knows, and leaves this one alone.</summary>
@@ -58,6 +59,7 @@ internal static class LeaseRow
             Children = Shards(item, Children, key),
             HashKeys = Range(item),
             StreamEpoch = Number(item, StreamEpoch),
+            HasThroughput = item.ContainsKey(Throughput),
         };
     }
 
@@ -74,6 +76,10 @@ internal static class LeaseRow
         };
         if (lease.Owner is { } owner)
             item[Owner] = new() { S = owner };
+        if (lease.PendingCheckpoint is { } pending)
+            (item[Pending], item[PendingSub]) = (new() { S = pending.SequenceNumber }, Of(pending.SubSequenceNumber));
+        if (!lease.PendingState.IsEmpty)
+            item[PendingState] = new() { B = new MemoryStream([.. lease.PendingState]) };
         if (lease.Parents.Length > 0)
             item[Parents] = Of(lease.Parents);
         if (lease.Children.Length > 0)

@@ -45,7 +45,7 @@ internal sealed partial class ShardKeeper(
     public async Task SyncAsync(CancellationToken cancellationToken)
     {
         isUnsettled = false;
-        foreach (var stream in options.Streams)
+        foreach (var stream in options.Keys.Streams)
             await SyncAsync(stream, cancellationToken).ConfigureAwait(false);
         if (!IsCleaningDue())
             return;

@@ -25,6 +25,7 @@ public sealed class TableLeaseStore : ILeaseStore
     private readonly LeaseMetrics metrics;
     private readonly LeaseLoop loop;
     private readonly ShardKeeper keeper;
+    private readonly KeyMigration migration;
     private readonly string incarnation;
     private readonly CancellationTokenSource ending = new();
     private Task running = Task.CompletedTask;
@@ -49,6 +50,7 @@ public sealed class TableLeaseStore : ILeaseStore
         metrics = new LeaseMetrics(options.TimeProvider, options.WorkerId);
         loop = new LeaseLoop(options, table, incarnation, metrics, log);
         keeper = new ShardKeeper(options, table, loop, log);
+        migration = new KeyMigration(options, table, log);
     }
 
     /// <summary>Lease writes for each lease held for a day, so far.</summary>
@@ -61,7 +63,11 @@ public sealed class TableLeaseStore : ILeaseStore
         try
         {
             await table.PrepareAsync(cancellationToken).ConfigureAwait(false);
+            options.Keys = await migration.SettleAsync(cancellationToken).ConfigureAwait(false);
             await keeper.SyncAsync(cancellationToken).ConfigureAwait(false);
+            // Who holds a lease and has no beat is taken for a worker of the Java KCL.
+            await table.BeatAsync(new(options.WorkerId, incarnation, 0, false), isFirst: true, cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (KinesisException failure)
         {
@@ -78,11 +84,7 @@ public sealed class TableLeaseStore : ILeaseStore
     {
         if (ending.IsCancellationRequested || running.IsCompleted)
             return;
-        loop.Ask(static (rules, now) =>
-        {
-            rules.BeginLeaving(now);
-            return true;
-        });
+        await loop.BeginLeavingAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         while (!loop.Ask(static (rules, _) => rules.IsIdle))
         {
             await Task.Delay(options.PollInterval / 16, options.TimeProvider, cancellationToken)

@@ -14,9 +14,18 @@ public sealed class TableLeaseStoreOptions
     /// takes back its leases at once.</summary>
     public required string WorkerId { get; init; }
 
-    /// <summary>The streams whose shards are shared out, at least one. With several, lease keys have the KCL's
-    /// multi-stream form.</summary>
+    /// <summary>The streams whose shards are shared out, at least one. Each keeps the keys that its leases have:
+    /// <see cref="LeaseKeyFormat.AsFound"/>.</summary>
     public required IReadOnlyList<StreamIdentity> Streams { get; init; }
+
+    /// <summary>How lease keys are made. The Java KCL knows only tables of one format. When one is said and the table
+    /// has the other, the leases are moved, for which all workers must have stopped. Default: as they are found.
+    /// </summary>
+    public LeaseKeyFormat LeaseKeyFormat { get; init; }
+
+    /// <summary>The stream that the application read alone before it got more. Needed only where its leases fit several
+    /// of them; a worker then does not start, and says so. Default null.</summary>
+    public string? OriginalStream { get; init; }
 
     /// <summary>Where shards are asked for.</summary>
     public required IShardSource Shards { get; init; }
@@ -69,7 +78,7 @@ public sealed class TableLeaseStoreOptions
     /// <summary>How often finished leases that nobody needs are deleted. Default: the KCL's 5 minutes.</summary>
     public TimeSpan CleanupInterval { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Where time comes from; only its monotonic clock and timers are used.</summary>
+    /// <summary>Where time comes from; leases go by its monotonic clock and its timers alone.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
     /// <summary>What the rules need of this.</summary>
@@ -86,16 +95,18 @@ public sealed class TableLeaseStoreOptions
 
     internal TimeSpan SyncInterval => ShardSyncInterval ?? TimeSpan.FromSeconds(ParentsFirst ? 30 : 1);
 
-    /// <summary>The lease key of a shard of one of the streams.</summary>
-    internal string KeyOf(StreamIdentity stream, string shard) => stream.LeaseKey(shard, Streams.Count > 1);
-
-    /// <summary>The stream of a lease; null: a foreign one's.</summary>
-    internal StreamIdentity? StreamOf(string leaseKey)
+    /// <summary>The streams' keys, as the store found them when it started.</summary>
+    internal LeaseKeys Keys
     {
-        if (Streams.Count == 1)
-            return leaseKey.Contains(':', StringComparison.Ordinal) ? null : Streams[0];
-        return Streams.FirstOrDefault(stream => stream.Owns(leaseKey));
+        get => field ??= LeaseKeys.Fresh(Streams);
+        set;
     }
+
+    /// <inheritdoc cref="LeaseKeys.KeyOf"/>
+    internal string KeyOf(StreamIdentity stream, string shard) => Keys.KeyOf(stream, shard);
+
+    /// <inheritdoc cref="LeaseKeys.StreamOf"/>
+    internal StreamIdentity? StreamOf(string leaseKey) => Keys.StreamOf(leaseKey);
 
     /// <summary>Checks them.
     /// <exception cref="ArgumentException">Lists everything that is wrong.</exception></summary>
@@ -105,6 +116,9 @@ public sealed class TableLeaseStoreOptions
         Require(!string.IsNullOrWhiteSpace(ApplicationName), $"{nameof(ApplicationName)} is empty");
         Require(!string.IsNullOrWhiteSpace(WorkerId), $"{nameof(WorkerId)} is empty");
         Require(Streams.Count > 0, $"{nameof(Streams)} is empty");
+        Require(
+            LeaseKeyFormat != LeaseKeyFormat.SingleStream || Streams.Count <= 1,
+            $"{nameof(LeaseKeyFormat)} {LeaseKeyFormat} is for one stream");
         Require(LeaseDuration >= TimeSpan.FromSeconds(1), $"{nameof(LeaseDuration)} {LeaseDuration} is below 1 s");
         Require(PollInterval > TimeSpan.Zero, $"{nameof(PollInterval)} {PollInterval} is not above zero");
         Require(

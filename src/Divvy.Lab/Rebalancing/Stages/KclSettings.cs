@@ -27,8 +27,8 @@ internal sealed record KclSettings
     /// <summary>Leases of the scenario of many.</summary>
     public int ManyShards { get; init; } = 500;
 
-    /// <summary>The longest pause between reads of a quiet shard, where there are many: each read makes the emulator
-    /// read the description of the whole stream, more than 2 ms for 500 shards.</summary>
+    /// <summary>The longest pause between reads of a quiet shard, where there are many: the emulator answers them
+    /// all with one thread, on the workers' machine.</summary>
     public TimeSpan ManyMaxIdle { get; init; } = TimeSpan.FromSeconds(4);
 
     /// <summary>Names of the scenarios to run; empty: all.</summary>

@@ -60,6 +60,11 @@ internal sealed class KclStage(
     /// <summary>Checkpoints the workers made.</summary>
     public long Checkpoints { get; private set; }
 
+    /// <summary>Between two looks: at most a thousand leases are read a second, or the looks would be as much work for
+    /// the store as all workers together.</summary>
+    private TimeSpan LookPause => TimeSpan.FromMilliseconds(
+        Math.Max(period.TotalMilliseconds, looks.LastOrDefault()?.Leases.Unfinished.Count ?? 0));
+
     /// <summary>A time with a name, for the picture; returns it.</summary>
     public double Mark(string what)
     {
@@ -87,7 +92,7 @@ internal sealed class KclStage(
         while (!starting.IsCompleted)
         {
             await LookAsync(cancellationToken);
-            await Task.WhenAny(starting, Task.Delay(period, cancellationToken));
+            await Task.WhenAny(starting, Task.Delay(LookPause, cancellationToken));
         }
         var ready = (await starting).Select(worker => worker.ReadyAtMs).ToList();
         return ready.Max() - ready.Min();
@@ -153,7 +158,7 @@ internal sealed class KclStage(
                     $"after {Patience.TotalSeconds:0} s still not: {what}. Leases: {look.Counts}, "
                         + $"{look.Leases.Unassigned.Count()} without owner");
             }
-            await Task.Delay(period, cancellationToken);
+            await Task.Delay(LookPause, cancellationToken);
         }
     }
 

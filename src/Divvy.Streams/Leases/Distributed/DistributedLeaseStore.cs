@@ -99,6 +99,7 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
         try
         {
             await client.AddAsync([], new NewNamespace(options.LeaseDuration), cancellationToken).ConfigureAwait(false);
+            await keeper.FindKeysAsync(cancellationToken).ConfigureAwait(false);
             await keeper.SyncAsync(cancellationToken).ConfigureAwait(false);
             await started.StartAsync(cancellationToken).ConfigureAwait(false);
         }

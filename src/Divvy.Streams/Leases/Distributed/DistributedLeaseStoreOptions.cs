@@ -20,9 +20,13 @@ public sealed class DistributedLeaseStoreOptions
     /// ':'.</summary>
     public required string WorkerId { get; init; }
 
-    /// <summary>The streams whose shards are shared out, at least one. With several, lease keys have the KCL's
-    /// multi-stream form.</summary>
+    /// <summary>The streams whose shards are shared out, at least one. Each keeps the keys that its leases have:
+    /// <see cref="LeaseKeyFormat.AsFound"/>.</summary>
     public required IReadOnlyList<StreamIdentity> Streams { get; init; }
+
+    /// <summary>The stream that the application read alone before it got more. Needed only where its leases fit several
+    /// of them; a worker then does not start, and says so. Default null.</summary>
+    public string? OriginalStream { get; init; }
 
     /// <summary>Where shards are asked for.</summary>
     public required IShardSource Shards { get; init; }
@@ -65,13 +69,18 @@ public sealed class DistributedLeaseStoreOptions
     /// <summary>Where time comes from; null: a monotonic clock that runs while the machine sleeps.</summary>
     public TimeProvider? TimeProvider { get; init; }
 
-    /// <summary>The lease key of a shard of one of the streams.</summary>
-    internal string KeyOf(StreamIdentity stream, string shard) => stream.LeaseKey(shard, Streams.Count > 1);
+    /// <summary>The streams' keys, as the store found them when it started.</summary>
+    internal LeaseKeys Keys
+    {
+        get => field ??= LeaseKeys.Fresh(Streams);
+        set;
+    }
 
-    /// <summary>The stream of a lease; null: a foreign one's.</summary>
-    internal StreamIdentity? StreamOf(string leaseKey) => Streams.Count == 1
-        ? leaseKey.Contains(':', StringComparison.Ordinal) ? null : Streams[0]
-        : Streams.FirstOrDefault(stream => stream.Owns(leaseKey));
+    /// <inheritdoc cref="LeaseKeys.KeyOf"/>
+    internal string KeyOf(StreamIdentity stream, string shard) => Keys.KeyOf(stream, shard);
+
+    /// <inheritdoc cref="LeaseKeys.StreamOf"/>
+    internal StreamIdentity? StreamOf(string leaseKey) => Keys.StreamOf(leaseKey);
 
     /// <summary>The same for the host of the session.</summary>
     internal ShardHostOptions ToHostOptions() => new()

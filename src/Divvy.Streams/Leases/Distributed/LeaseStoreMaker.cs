@@ -22,6 +22,7 @@ internal sealed class LeaseStoreMaker : ILeaseStoreMaker
                 Namespace = options.ApplicationName,
                 WorkerId = options.WorkerId,
                 Streams = streams,
+                OriginalStream = options.OriginalStream,
                 Shards = shards,
                 LeaseDuration = options.Distributor.LeaseDuration,
                 Capacity = options.Distributor.Capacity,

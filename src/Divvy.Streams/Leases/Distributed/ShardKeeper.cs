@@ -61,6 +61,16 @@ internal sealed partial class ShardKeeper(
         }
     }
 
+    /// <summary>Finds which keys the streams' leases have; before anything else.</summary>
+    public async Task FindKeysAsync(CancellationToken cancellationToken)
+    {
+        var read = await client.ReadAllAsync(cancellationToken).ConfigureAwait(false);
+        var leases = read.Shards.Select(shard => LeaseRow.Decode(shard.Shard.Value, shard.State).Lease).ToList();
+        var survey = new KeySurvey(options.Namespace, options.Streams, options.Shards, options.OriginalStream);
+        var plan = await survey.PlanAsync(leases, LeaseKeyFormat.AsFound, cancellationToken).ConfigureAwait(false);
+        options.Keys = plan.Keys;
+    }
+
     /// <summary>Has shards and leases compared now.</summary>
     public void Ask() => Volatile.Read(ref asked).TrySetResult();
 
@@ -68,7 +78,7 @@ internal sealed partial class ShardKeeper(
     public async Task SyncAsync(CancellationToken cancellationToken)
     {
         lookedAt = time.GetTimestamp();
-        foreach (var stream in options.Streams)
+        foreach (var stream in options.Keys.Streams)
             await SyncAsync(stream, cancellationToken).ConfigureAwait(false);
         if (IsCleaningDue())
             cleanedAt = time.GetTimestamp();

@@ -1,0 +1,103 @@
+namespace Divvy.Core.Streams;
+
+/// <summary>
+/// Which keys an application's streams have, given its leases, and which leases have to get other keys for that.
+/// <para>A stream that got other keys without its leases would begin again. So each keeps those it has when streams are
+/// added or removed, and workers of the old and the new configuration can run side by side. Only a format that is asked
+/// for moves leases: all are copied, then the originals deleted. A copy is recognised by its counter, so that a move
+/// that was interrupted is finished by the next worker.</para>
+/// <para>Plain keys do not say whose they are. They are of the stream that has no others; if there are several such, of
+/// the one that they fit. Where that leaves a doubt the application has to say it: a checkpoint of another stream could
+/// leave records out.</para>
+/// </summary>
+/// <param name="Keys">The keys, after the moves.</param>
+/// <param name="Moves">Leases, each with the copy that takes its place.</param>
+/// <param name="Refusal">Why the leases cannot be used, and what to do; null: they can.</param>
+internal sealed record LeaseKeyPlan(
+    LeaseKeys Keys, IReadOnlyList<(StreamLease From, StreamLease To)> Moves, string? Refusal = null)
+{
+    /// <summary>By how much the counter of a copy is ahead; fences go on growing.</summary>
+    private const long CopyStep = 1000;
+
+    /// <param name="streams">What is read; only one with <see cref="LeaseKeyFormat.SingleStream"/>.</param>
+    /// <param name="leases">All of the application.</param>
+    /// <param name="format">What is asked for.</param>
+    /// <param name="original">The stream that plain keys are of; null: it is found out.</param>
+    public static LeaseKeyPlan Of(
+        IReadOnlyList<SeenStream> streams, IReadOnlyList<StreamLease> leases, LeaseKeyFormat format, string? original)
+    {
+        var plain = leases.Where(static lease => LeaseKeys.IsPlain(lease.Key)).ToList();
+        var found = streams.Select(stream => new Found(stream, leases)).ToList();
+        var keys = new LeaseKeys([.. found.Select(static one => one.Name)], null);
+        var halfMoved = found.Find(one => one.Leases
+            .Join(plain, static lease => StreamIdentity.ShardOf(lease.Key), static lease => lease.Key, AreCopies)
+            .Contains(true));
+        if (halfMoved is not null && format == LeaseKeyFormat.AsFound)
+            return new(keys, [], "a change of the format of its lease keys is not finished: say it by LeaseKeyFormat");
+        var owners = halfMoved is not null ? [halfMoved] : Owners(found, plain, original);
+        if (owners.Count > 1)
+        {
+            var names = string.Join(" or ", owners.Select(static one => one.Name.Name));
+            return new(keys, [], $"its leases may be of stream {names}: name the one it has read by OriginalStream");
+        }
+
+        var owner = owners.SingleOrDefault();
+        if (format == LeaseKeyFormat.AsFound)
+            return new(keys with { Plain = owner?.Name }, []);
+        if (format == LeaseKeyFormat.MultiStream)
+            return new(keys, owner is null ? [] : Copies(plain, keys, owner.Name));
+        if (plain.Count > 0 && owner is null)
+            return new(keys, [], "the keys of LeaseKeyFormat SingleStream are taken by leases of another stream");
+        keys = keys with { Plain = found[0].Name };
+        return new(keys, owner is null || halfMoved is not null ? Copies(found[0].Leases, keys, keys.Plain) : []);
+    }
+
+    private static List<Found> Owners(List<Found> found, List<StreamLease> plain, string? original)
+    {
+        if (plain.Count == 0)
+            return [];
+        // Versions that noted no time of creation gave an only stream plain keys, whatever others it had.
+        var free = found.FindAll(
+            one => one.Leases.TrueForAll(lease => found.Count == 1 && lease.StreamEpoch is null));
+        if (original is not null)
+            return free.FindAll(one => one.Name.Name == original);
+        // An only one that they do not fit was made again; its leases are replaced as ever.
+        return free.FindAll(one => free.Count == 1 ? !one.Stream.IsOlderThan(plain) : one.Stream.Fits(plain));
+    }
+
+    private static bool AreCopies(StreamLease one, StreamLease other) =>
+        Math.Abs(one.Counter - other.Counter) == CopyStep && (one.Counter > other.Counter ? one : other).Owner is null
+        && (one.Checkpoint, one.StreamEpoch) == (other.Checkpoint, other.StreamEpoch);
+
+    private static List<(StreamLease, StreamLease)> Copies(
+        List<StreamLease> leases, LeaseKeys keys, StreamIdentity stream)
+    {
+        return leases.ConvertAll(lease => (lease, lease with
+        {
+            Key = KeyOf(lease.Key),
+            Parents = [.. lease.Parents.Select(KeyOf)],
+            Children = [.. lease.Children.Select(KeyOf)],
+            Owner = null,
+            YieldingOwner = null,
+            Counter = lease.Counter + CopyStep,
+        }));
+
+        string KeyOf(string key) => keys.KeyOf(stream, StreamIdentity.ShardOf(key));
+    }
+
+    /// <summary>A stream with the leases whose keys name it.</summary>
+    private sealed class Found
+    {
+        public Found(SeenStream stream, IReadOnlyList<StreamLease> all)
+        {
+            (Stream, Name) = (stream, stream.NameIn(all));
+            Leases = [.. all.Where(lease => Name.Owns(lease.Key))];
+        }
+
+        public SeenStream Stream { get; }
+
+        public StreamIdentity Name { get; }
+
+        public List<StreamLease> Leases { get; }
+    }
+}

@@ -1,0 +1,42 @@
+using System.Globalization;
+
+namespace Divvy.Core.Streams;
+
+/// <summary>A stream as the service tells it, to recognise its leases by.</summary>
+/// <param name="Given">What the application calls it; without a time of creation its account is not known.</param>
+/// <param name="Shards">All it has.</param>
+/// <param name="Epoch">When it was created, in seconds since 1970; null: the service does not say.</param>
+internal sealed record SeenStream(StreamIdentity Given, IReadOnlyList<StreamShard> Shards, long? Epoch)
+{
+    /// <summary>Whether nothing says that these leases are of another stream.</summary>
+    public bool Fits(IReadOnlyList<StreamLease> leases) =>
+        !IsOlderThan(leases) && FormerStream.Find(Shards, leases, Epoch).Leases.Count == 0;
+
+    public bool IsOlderThan(IReadOnlyList<StreamLease> leases) => leases.Any(lease => lease.StreamEpoch > Epoch);
+
+    /// <summary>How keys of the multi-stream form name it. The KCL lets its user give any number as the time of
+    /// creation: keys with another one are this stream's if their leases can be checked, and fit.</summary>
+    public StreamIdentity NameIn(IReadOnlyList<StreamLease> leases)
+    {
+        var named = leases.GroupBy(static lease => Parse(lease.Key)).Where(static some => some.Key is not null)
+            .OrderByDescending(static some => some.Key!.CreationEpoch).ToList();
+        var isWhole = Given.CreationEpoch != 0;
+        var epoch = isWhole ? Given.CreationEpoch : Epoch ?? 0;
+        var namesakes = named.FindAll(
+            some => some.Key!.Name == Given.Name && (!isWhole || some.Key.Account == Given.Account));
+        var own = namesakes.Find(some => some.Key!.CreationEpoch == epoch)
+            ?? namesakes.Find(some => CanCheck(some) && Fits([.. some]));
+        var neighbour = isWhole ? null : namesakes.Concat(named).FirstOrDefault()?.Key;
+        return own?.Key ?? new StreamIdentity(Given.Name, (neighbour ?? Given).Account, epoch);
+    }
+
+    private bool CanCheck(IEnumerable<StreamLease> leases) =>
+        leases.Any(lease => Epoch is not null && lease.StreamEpoch is not null)
+        || Shards.Any(static shard => shard.FirstSequenceNumber is not null);
+
+    private static StreamIdentity? Parse(string leaseKey) =>
+        leaseKey.Split(':') is [var account, var name, var time, _]
+        && long.TryParse(time, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
+            ? new StreamIdentity(name, account, epoch)
+            : null;
+}

@@ -51,6 +51,22 @@ const value = (name, standard) => {
   return at < 0 ? standard : Number(process.argv[at + 1])
 }
 
+// Node accepts one connection in a turn of its loop, and serves all requests that have come in the same turn: under load
+// new connections wait for seconds, their clients give up and connect again, and what they gave up is still carried out.
+// Here a turn begins one request, and none whose client has gone.
+const inTurns = server => {
+  const [serve] = server.listeners('request')
+  const waiting = []
+  const next = () => {
+    const [request, response] = waiting.shift()
+    if (waiting.length > 0) setImmediate(next)
+    if (!request.destroyed) serve(request, response)
+  }
+  return server.removeAllListeners('request').on('request', (...call) => {
+    if (waiting.push(call) === 1) setImmediate(next)
+  })
+}
+
 const listen = (server, port) => new Promise((resolve, reject) => {
   server.once('error', reject)
   server.listen(port, '127.0.0.1', () => resolve(server.address().port))
@@ -61,8 +77,8 @@ const main = async () => {
     shardLimit: value('--shard-limit', 10000), createStreamMs: 50, deleteStreamMs: 50, updateStreamMs: 50,
   })
   const dynamodb = dynalite({ createTableMs: 0, deleteTableMs: 0, updateTableMs: 0 })
-  const kinesisPort = await listen(kinesis, value('--kinesis-port', 0))
-  const dynamodbPort = await listen(dynamodb, value('--dynamodb-port', 0))
+  const kinesisPort = await listen(inTurns(kinesis), value('--kinesis-port', 0))
+  const dynamodbPort = await listen(inTurns(dynamodb), value('--dynamodb-port', 0))
   console.log(`ready kinesis=${kinesisPort} dynamodb=${dynamodbPort}`)
 }
 

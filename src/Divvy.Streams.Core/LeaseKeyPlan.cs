@@ -61,8 +61,18 @@ internal sealed record LeaseKeyPlan(
             one => one.Leases.TrueForAll(lease => found.Count == 1 && lease.StreamEpoch is null));
         if (original is not null)
             return free.FindAll(one => one.Name.Name == original);
+        // Those versions also left plain leases behind when a stream got others: a new stream must not inherit them.
+        if (free.Count > 0 && free.Count < found.Count && plain.TrueForAll(static lease => lease.StreamEpoch is null))
+        {
+            var possible = found.FindAll(one => one.Stream.Fits(plain));
+            return possible.Exists(free.Contains) ? possible : [];
+        }
+
         // An only one that they do not fit was made again; its leases are replaced as ever.
-        return free.FindAll(one => free.Count == 1 ? !one.Stream.IsOlderThan(plain) : one.Stream.Fits(plain));
+        if (free.Count == 1)
+            return free.FindAll(one => !one.Stream.IsOlderThan(plain));
+        var fitting = free.FindAll(one => one.Stream.Fits(plain));
+        return fitting.FindAll(one => one.Stream.ShardsFit(plain)) is [var only] ? [only] : fitting;
     }
 
     private static bool AreCopies(StreamLease one, StreamLease other) =>

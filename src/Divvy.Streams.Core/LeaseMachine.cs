@@ -21,6 +21,14 @@ namespace Divvy.Core.Streams;
 /// </summary>
 public sealed class LeaseMachine
 {
+    /// <summary>Takes under way at once. Hundreds would stand before the renewals of what is held, and be decided on
+    /// counters that are old when their turn comes.</summary>
+    private const int MaxTakesAtOnce = 10;
+
+    /// <summary>With each so many leases in the table, those on their way are looked at one interval less often: their
+    /// owners read the table, and with it the request, less often too.</summary>
+    private const int LeasesOfALook = 125;
+
     private readonly LeaseSettings settings;
     private readonly LeaseTableView view;
     private readonly SortedDictionary<string, LeaseHolding> holdings = new(StringComparer.Ordinal);
@@ -32,6 +40,8 @@ public sealed class LeaseMachine
     private TimeSpan? leavingSince;
     private bool isReading;
     private bool isReplaced;
+    private bool hasMoreToTake;
+    private int takes;
     private long beats;
     private long terms;
 
@@ -136,9 +146,11 @@ public sealed class LeaseMachine
     {
         isReading = false;
         nextRead = Later(asked + settings.PollInterval, now + (settings.PollInterval / 4));
-        nextRead = Later(nextRead, now + settings.RestAfter(now - asked));
         foreach (var row in view.See(rows, workers, asked, now))
             Recognise(row, isAnswer: false);
+        // Who has just seen a worker join may not have seen all that came with it.
+        var isCalm = leavingSince is null && now - view.LastJoin >= settings.SettleTime;
+        nextRead = Later(nextRead, now + settings.RestAfter(now - asked, isCalm ? rows.Count : 0));
         LookForRemoved();
         decideAt = now;
     }
@@ -147,7 +159,7 @@ public sealed class LeaseMachine
     public void ReadFailed(TimeSpan now)
     {
         isReading = false;
-        nextRead = now + Later(settings.RetryAfter, settings.RestAfter(now - readAt));
+        nextRead = now + Later(settings.RetryAfter, settings.RestAfter(now - readAt, leases: 0));
     }
 
     /// <summary>One row was read; null: there is none.</summary>
@@ -203,6 +215,8 @@ public sealed class LeaseMachine
     public void Completed(LeaseWrite write, LeaseOutcome outcome, StreamLease? row, TimeSpan sent, TimeSpan now)
     {
         Idle(write.Key, now);
+        if (write.Purpose == LeasePurpose.Take && --takes == 0 && hasMoreToTake && outcome == LeaseOutcome.Applied)
+            decideAt = now;
         if (outcome == LeaseOutcome.Refused && row is not null && write.IsMadeIn(row)
             && holdings.TryGetValue(write.Key, out var made) && made.LastDoubt is null)
         {
@@ -342,15 +356,24 @@ public sealed class LeaseMachine
                 continue;
             seen.IsBusy = true;
             var isSlow = now - seen.OwnersSince > settings.Duration;
-            seen.LookAt = now + (settings.HandoffPollInterval * (isSlow ? 10 : 1));
+            var intervals = isSlow ? 10 : Math.Clamp(view.Rows.Count / LeasesOfALook, 1, 10);
+            seen.LookAt = now + (settings.HandoffPollInterval * intervals);
             owed.Add(new LeaseAction.ReadLease(key));
         }
     }
 
     private void Decide(TimeSpan now)
     {
+        hasMoreToTake = false;
         foreach (var write in new LeaseDecision(settings, view, now).Writes(holdings.ContainsKey))
         {
+            if (write.Purpose == LeasePurpose.Take && takes == MaxTakesAtOnce)
+            {
+                hasMoreToTake = true;
+                break;
+            }
+
+            takes += write.Purpose == LeasePurpose.Take ? 1 : 0;
             view.Rows[write.Key].IsBusy = true;
             owed.Add(new LeaseAction.Write(write));
         }

@@ -25,10 +25,13 @@ public sealed record LeaseSettings(string Worker)
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(800);
 
     /// <summary>The least pause after a reading of the table. A table that answers slowly or not at all is busy,
-    /// perhaps with this fleet's readings: who came back at once would keep it so, until renewals are late too.
-    /// </summary>
+    /// perhaps with this fleet's readings: who came back at once would keep it so, until renewals are late too. And
+    /// what a fleet reads grows with workers times leases: a worker reads at most 250 leases a second, as long as that
+    /// makes a pause of no more than a quarter of <see cref="Duration"/>.</summary>
     /// <param name="took">From the reading's beginning to its answer or failure.</param>
-    internal TimeSpan RestAfter(TimeSpan took) => took * 3 < Duration / 4 ? took * 3 : Duration / 4;
+    /// <param name="leases">How many it found.</param>
+    internal TimeSpan RestAfter(TimeSpan took, int leases) => TimeSpan.FromSeconds(
+        Math.Min(Math.Max(took.TotalSeconds * 3, leases / 250.0), Duration.TotalSeconds / 4));
 
     /// <summary>How often a lease that was asked for is looked at.</summary>
     public TimeSpan HandoffPollInterval { get; init; } = TimeSpan.FromMilliseconds(50);

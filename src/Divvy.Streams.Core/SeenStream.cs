@@ -12,6 +12,11 @@ internal sealed record SeenStream(StreamIdentity Given, IReadOnlyList<StreamShar
     public bool Fits(IReadOnlyList<StreamLease> leases) =>
         !IsOlderThan(leases) && FormerStream.Find(Shards, leases, Epoch).Leases.Count == 0;
 
+    /// <summary>The same by its shards alone, which may tell it from a stream that was created in the same second.
+    /// </summary>
+    public bool ShardsFit(IReadOnlyList<StreamLease> leases) =>
+        FormerStream.Find(Shards, leases, epoch: null).Leases.Count == 0;
+
     public bool IsOlderThan(IReadOnlyList<StreamLease> leases) => leases.Any(lease => lease.StreamEpoch > Epoch);
 
     /// <summary>How keys of the multi-stream form name it. The KCL lets its user give any number as the time of

@@ -42,7 +42,7 @@ internal sealed class ReadBudget
 
     /// <summary>What each of a shard's five reads a second has to bring to use its 2 MiB, with what records take in
     /// memory besides.</summary>
-    private const long FullRateAnswer = 1 << 20;
+    private const long FullRateAnswer = 768 << 10;
 
     private readonly long limit;
     private readonly int maxReads;

@@ -25,7 +25,7 @@ public sealed class TableOptions
     public TimeSpan LeaseDuration { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How often the table is read; at most a quarter of <see cref="LeaseDuration"/>. Default 800 ms.
-    /// </summary>
+    /// A slow table, or one of hundreds of leases, is read less often.</summary>
     public TimeSpan PollInterval { get; set; } = TimeSpan.FromMilliseconds(800);
 
     /// <summary>The most leases a worker should hold while others can hold the rest. Default: no limit.</summary>

@@ -129,7 +129,7 @@ public sealed class LeaseMachineTests
         machine.Step(TimeSpan.Zero);
         var rows = Enumerable.Range(0, 20)
             .Select(static number => new StreamLease($"s{number:00}") { Owner = "b", Counter = 1 }).ToList();
-        machine.See(rows, [], TimeSpan.Zero, TimeSpan.Zero);
+        machine.See(rows, [new WorkerBeat("b", "first", 1, false)], TimeSpan.Zero, TimeSpan.Zero);
 
         var asked = machine.Step(Seconds(2)).OfType<LeaseAction.Write>().Select(static action => action.Change).ToList();
 

@@ -32,14 +32,12 @@ internal sealed record ServiceEndpoint(Uri Address, string Region)
         if (region is not null)
             configuration.RegionEndpoint = RegionEndpoint.GetBySystemName(region);
         if (endpoint is not null)
-        {
             configuration.ServiceURL = endpoint.ToString();
-            configuration.UseFIPSEndpoint = configuration.UseDualstackEndpoint = false;
-        }
-
-        // The SDK forgets the region when it has an address, also one from the environment.
-        if (configuration.ServiceURL is not null)
-            configuration.AuthenticationRegion = region ?? StandardRegion;
+        if (configuration.ServiceURL is null)
+            return;
+        // With an address, also one from the environment, the SDK forgets the region and refuses these two.
+        configuration.AuthenticationRegion = region ?? StandardRegion;
+        configuration.UseFIPSEndpoint = configuration.UseDualstackEndpoint = false;
     }
 
     private static Uri AddressBySdk(string? region)
@@ -48,7 +46,14 @@ internal sealed record ServiceEndpoint(Uri Address, string Region)
         {
             var configuration = new AmazonKinesisConfig();
             Configure(configuration, null, region);
-            if (region is null && configuration.ServiceURL is null)
+            if (configuration.ServiceURL is { } said)
+            {
+                return new Uri(said) is { Scheme: "http" or "https" } address
+                    ? address
+                    : throw new UriFormatException($"'{said}' does not begin with http:// or https://");
+            }
+
+            if (region is null)
             {
                 throw new ArgumentException(
                     "the Kinesis client knows neither an endpoint nor a region: set one in its options, or AWS_REGION");

@@ -12,6 +12,8 @@ internal sealed partial class LeaseLoop : IDisposable
     /// claim an id in turn get two each.</summary>
     private const int BeatsUntilForgiven = 5;
 
+    private const double LongestAlarmMs = 3_600_000;
+
     private readonly RepeatedFailure reading = new();
     private readonly RepeatedFailure beating = new();
 
@@ -370,11 +372,12 @@ internal sealed partial class LeaseLoop : IDisposable
         TimeSpan wake;
         lock (gate)
             wake = machine.NextWake();
-        var left = wake - Now;
+        // A timer drops what is less than a millisecond, and would ring again and again until that has passed.
+        var left = TimeSpan.FromMilliseconds(Math.Ceiling(Math.Min((wake - Now).TotalMilliseconds, LongestAlarmMs)));
         if (left <= TimeSpan.Zero)
             Pulse();
         else if (!stopped.IsCancellationRequested)
-            alarm.Change(left < TimeSpan.FromHours(1) ? left : TimeSpan.FromHours(1), Timeout.InfiniteTimeSpan);
+            alarm.Change(left, Timeout.InfiniteTimeSpan);
     }
 
     private void Pulse()

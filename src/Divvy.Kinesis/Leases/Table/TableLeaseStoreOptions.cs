@@ -40,7 +40,7 @@ public sealed class TableLeaseStoreOptions
 
     /// <summary>How often the table is read, at most a quarter of the lease duration. Default 0.8 s. Each reading is
     /// one eventually consistent scan: 0.5 read units for each 4 KB (about ten leases) and worker, and as much for the
-    /// workers' table.</summary>
+    /// workers' table. A slow table, or one of hundreds of leases, is read less often.</summary>
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(800);
 
     /// <summary>How long an owner that lives may take to hand over a lease. Default: the KCL's 30 s.</summary>

@@ -12,9 +12,11 @@ internal sealed class ManyLeases() : Scenario<KclStage>("many", "500 leases, ten
 
     public override async Task RunAsync(KclStage stage, ScenarioReport report, CancellationToken cancellationToken)
     {
+        // Fifteen runtimes that compile all their code a second and a third time leave the emulators no processor.
+        stage.WorkerEnvironment["DOTNET_TieredCompilation"] = "0";
         var shards = stage.Settings.ManyShards;
-        for (var number = 1; number <= Before; number++)
-            await stage.StartWorkerAsync(number, [], cancellationToken);
+        await stage.StartWorkerAsync(1, [], cancellationToken);
+        await stage.StartWorkersAsync(2, Before, cancellationToken);
         await stage.WaitUntilSettledAsync(shards, cancellationToken);
         var looks = stage.Looks.Count;
         var began = stage.Mark("workers 11 to 15 start");

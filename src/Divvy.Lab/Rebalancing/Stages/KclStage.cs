@@ -57,6 +57,9 @@ internal sealed class KclStage(
 
     public IReadOnlyList<ConsumeEntry> Refusals => refusals;
 
+    /// <summary>Variables of the workers that are started from now on.</summary>
+    public Dictionary<string, string> WorkerEnvironment { get; } = [];
+
     /// <summary>Checkpoints the workers made.</summary>
     public long Checkpoints { get; private set; }
 
@@ -113,7 +116,8 @@ internal sealed class KclStage(
             "--idle", "100ms", "--journal", Path.Combine(processes.Folder, $"{id}{Journal}"),
             .. addresses.ToArguments(settings), .. workerArguments, .. more,
         ];
-        var process = await processes.StartAsync(id, arguments, ConsumeLog.ReadyPhrase, cancellationToken);
+        var process = await processes.StartAsync(
+            id, arguments, ConsumeLog.ReadyPhrase, WorkerEnvironment, cancellationToken);
         var worker = new KclWorker(id, process, ConsumeJournal.NowMs);
         lock (workers)
             workers.Add(worker);

@@ -3,6 +3,7 @@ using Divvy.Commands.Output;
 using Divvy.Lab.Streams.Production;
 using Divvy.Streams.Kinesis;
 using Divvy.TestKit.Kinesis;
+using Divvy.TestKit.Kinesis.Faithful;
 
 namespace Divvy.Cli.Tests.Streams;
 
@@ -82,6 +83,17 @@ public sealed class StreamCommandTests(EmulatorFixture emulator)
         console.Error.ShouldContain("2 shards that can be split");
         (await RunAsync("merge", "--count", "2")).ShouldBe(ExitCode.Failed);
         console.Error.ShouldContain("1 pairs of adjacent open shards");
+    }
+
+    [Fact]
+    public async Task CreateAndSplit_AnswerLostAndCallsLimited_SucceedWithinTheLimits()
+    {
+        await using var server = await FaithfulServer.StartAsync(new(TimeProvider.System) { LostAnswers = 1 });
+
+        (await console.RunAsync("stream", "create", "--endpoint", $"{server.Address}")).ShouldBe(ExitCode.Ok);
+        (await console.RunAsync("stream", "split", "--count", "7", "--endpoint", $"{server.Address}")).ShouldBe(ExitCode.Ok);
+
+        server.Service.Refusals.ShouldNotContain("LimitExceededException");
     }
 
     [Fact]

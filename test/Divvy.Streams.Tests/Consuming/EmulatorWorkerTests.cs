@@ -5,13 +5,13 @@ using Divvy.Streams.Kinesis;
 using Divvy.Streams.Tests.Consuming.Fakes;
 using Divvy.Streams.Tests.Kinesis;
 using Divvy.TestKit.Kinesis;
+using Divvy.TestKit.Kinesis.Faithful;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Streams.Tests.Consuming;
 
-/// <summary>The worker on a Kinesis that somebody else wrote.</summary>
-[Collection(EmulatorCollection.Name)]
-public sealed class EmulatorWorkerTests(EmulatorFixture emulator)
+/// <summary>The worker on a Kinesis that somebody else wrote, and on one with the service's limits.</summary>
+public abstract class EmulatorWorkerTests(EmulatorFixture emulator)
 {
     private const int Keys = 200;
 
@@ -19,7 +19,7 @@ public sealed class EmulatorWorkerTests(EmulatorFixture emulator)
     public async Task Split_WhileRecordsOverManyKeysFlow_LosesNothingAndKeepsEveryOrder()
     {
         const int rounds = 12;
-        using var kinesis = StreamFixtures.Client(emulator.Kinesis);
+        using var kinesis = StreamFixtures.PatientClient(emulator.Kinesis);
         var stream = await kinesis.NewStreamAsync(4);
         var order = new ConcurrentDictionary<string, List<int>>();
         var log = new EventLog();
@@ -71,7 +71,7 @@ public sealed class EmulatorWorkerTests(EmulatorFixture emulator)
     {
         const int records = 300;
         await using var proxy = await FaultProxy.StartAsync(emulator.Kinesis);
-        using var kinesis = StreamFixtures.Client(proxy.Address);
+        using var kinesis = StreamFixtures.PatientClient(proxy.Address);
         var stream = await kinesis.NewStreamAsync();
         await kinesis.PutRecordsAsync(
             stream,
@@ -117,4 +117,10 @@ public sealed class EmulatorWorkerTests(EmulatorFixture emulator)
         await kinesis.SplitShardAsync(stream, keys.Id, middle, default);
         await kinesis.WaitUntilActiveAsync(stream);
     }
+
+    [Collection(EmulatorCollection.Name)]
+    public sealed class OnKinesalite(EmulatorFixture services) : EmulatorWorkerTests(services);
+
+    [Collection(FaithfulCollection.Name)]
+    public sealed class OnTheFaithfulFake(FaithfulFixture services) : EmulatorWorkerTests(services);
 }

@@ -50,22 +50,23 @@ public sealed class ReadCursorTests
     {
         var cursor = new ReadCursor(Checkpoint.Latest, null);
 
-        cursor.Positioned(Noon);
-        cursor.Positioned(Noon.AddMinutes(6));
+        cursor.Asked(Noon, TimeSpan.Zero);
+        cursor.Asked(Noon.AddMinutes(6), TimeSpan.Zero);
 
         cursor.Position.ShouldBe(ShardIteratorRequest.AtTimestamp(Noon - ReadCursor.ClockMargin));
     }
 
     [Fact]
-    public void Position_TimeThatIsNotAnswered_ReadsFromTheStartAndLeavesOutEarlierRecords()
+    public void Position_TimeThatIsRefused_ReadsFromNowAndLeavesOutEarlierRecords()
     {
         var cursor = new ReadCursor(Checkpoint.AtTimestamp, Noon);
 
-        cursor.PositionFailed();
+        cursor.Asked(Noon.AddHours(-1), TimeSpan.Zero, new KinesisException("not yet", "InvalidArgumentException"));
 
-        cursor.Position.ShouldBe(ShardIteratorRequest.TrimHorizon);
+        cursor.Position.ShouldBe(ShardIteratorRequest.AtTimestamp(Noon.AddHours(-1) - ReadCursor.ClockMargin));
         cursor.IsNew(Record("1", 0, Noon.AddSeconds(-1))).ShouldBeFalse();
         cursor.IsNew(Record("2", 0, Noon)).ShouldBeTrue();
+        cursor.IsNew(Record("3", 0, Noon.AddSeconds(-1))).ShouldBeTrue();
     }
 
     private static StreamRecord Record(string sequenceNumber, long sub, DateTimeOffset arrival = default) => new()

@@ -6,13 +6,13 @@ using Divvy.Streams.Kinesis;
 using Divvy.Streams.Tests.Consuming.Fakes;
 using Divvy.Streams.Tests.Kinesis;
 using Divvy.TestKit.Kinesis;
+using Divvy.TestKit.Kinesis.Faithful;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Streams.Tests.Consuming;
 
 /// <summary>Workers that share a stream by the lease table, on emulators.</summary>
-[Collection(EmulatorCollection.Name)]
-public sealed class SharedStreamTests(EmulatorFixture emulator)
+public abstract class SharedStreamTests(EmulatorFixture emulator)
 {
     private const int Keys = 50;
     private const int Rounds = 40;
@@ -25,7 +25,7 @@ public sealed class SharedStreamTests(EmulatorFixture emulator)
     [EmulatorFact]
     public async Task Handover_WhileRecordsFlow_ProcessesEveryRecordOnceInOrder()
     {
-        using var kinesis = StreamFixtures.Client(emulator.Kinesis);
+        using var kinesis = StreamFixtures.PatientClient(emulator.Kinesis);
         var stream = await kinesis.NewStreamAsync(4);
         await using var first = Create(kinesis, stream, "worker-1");
         await first.StartAsync(default);
@@ -90,4 +90,10 @@ public sealed class SharedStreamTests(EmulatorFixture emulator)
             TimeProvider.System,
             NullLogger<StreamWorker>.Instance);
     }
+
+    [Collection(EmulatorCollection.Name)]
+    public sealed class OnKinesalite(EmulatorFixture services) : SharedStreamTests(services);
+
+    [Collection(FaithfulCollection.Name)]
+    public sealed class OnTheFaithfulFake(FaithfulFixture services) : SharedStreamTests(services);
 }

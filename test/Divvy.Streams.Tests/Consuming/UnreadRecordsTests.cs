@@ -2,13 +2,13 @@ using Divvy.Streams.Consuming;
 using Divvy.Streams.Leases;
 using Divvy.Streams.Tests.Consuming.Fakes;
 using Divvy.TestKit.Kinesis;
+using Divvy.TestKit.Kinesis.Faithful;
 
 namespace Divvy.Streams.Tests.Consuming;
 
 /// <summary>Records that nobody would read although every lease has an owner: on the emulators, with both lease
 /// stores.</summary>
-[Collection(EmulatorCollection.Name)]
-public sealed class UnreadRecordsTests(EmulatorFixture emulators)
+public abstract class UnreadRecordsTests(EmulatorFixture emulators)
 {
     [EmulatorFact]
     public Task Latest_SplitBeforeTheFirstCheckpoint_ReadsTheChildrenFromTheirBeginning() =>
@@ -110,4 +110,10 @@ public sealed class UnreadRecordsTests(EmulatorFixture emulators)
         await worker.StopAsync(default);
         await application.MakeStreamAgainAsync(1);
     }
+
+    [Collection(EmulatorCollection.Name)]
+    public sealed class OnKinesalite(EmulatorFixture services) : UnreadRecordsTests(services);
+
+    [Collection(FaithfulCollection.Name)]
+    public sealed class OnTheFaithfulFake(FaithfulFixture services) : UnreadRecordsTests(services);
 }

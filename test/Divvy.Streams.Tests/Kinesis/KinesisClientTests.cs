@@ -77,13 +77,8 @@ public sealed class KinesisClientTests(EmulatorFixture emulator) : IDisposable
     }
 
     [EmulatorFact]
-    public async Task GetShardIterator_AtATimeWithNoLaterRecord_EndsByItsTimeLimit()
+    public async Task GetShardIterator_AtATimeWithNoLaterRecord_IsBehindTheLast()
     {
-        using var hasty = StreamFixtures.Client(emulator.Kinesis, options =>
-        {
-            options.Timeout = TimeSpan.FromMilliseconds(200);
-            options.Retry.MaxAttempts = 2;
-        });
         var stream = await client.NewStreamAsync();
         var receipt = await client.PutRecordAsync(stream, StreamFixtures.Entry("k", "old"), default);
 
@@ -92,13 +87,10 @@ public sealed class KinesisClientTests(EmulatorFixture emulator) : IDisposable
             .AddMilliseconds(1);
         SpinWait.SpinUntil(() => DateTimeOffset.UtcNow >= later, StreamFixtures.Patience).ShouldBeTrue();
 
-        var failure = await Should.ThrowAsync<KinesisException>(hasty.GetShardIteratorAsync(
-            stream, receipt.ShardId!, ShardIteratorRequest.AtTimestamp(later), default)
-            .WaitAsync(StreamFixtures.Patience));
+        var iterator = await client.GetShardIteratorAsync(
+            stream, receipt.ShardId!, ShardIteratorRequest.AtTimestamp(later), default);
 
-        failure.Message.ShouldContain("within 0.2 s");
-        failure.Message.ShouldContain("tried 2 times");
-        failure.ErrorType.ShouldBeEmpty();
+        (await client.GetRecordsAsync(iterator, 10, null, default)).Records.ShouldBeEmpty();
     }
 
     [EmulatorFact]

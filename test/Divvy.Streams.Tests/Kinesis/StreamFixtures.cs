@@ -9,6 +9,12 @@ internal static class StreamFixtures
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
+    /// <summary>Between two looks at a stream that changes: an account has twenty a second.</summary>
+    public static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(60);
+
+    /// <summary>One whose tries outlast a second in which an account's calls are used up.</summary>
+    public static KinesisClient PatientClient(Uri endpoint) => Client(endpoint, options => options.Retry.MaxAttempts = 20);
+
     public static KinesisClient Client(Uri endpoint, Action<KinesisClientOptions>? change = null)
     {
         var options = KinesisClientOptions.ForEmulator(endpoint);
@@ -31,7 +37,7 @@ internal static class StreamFixtures
     {
         using var limit = new CancellationTokenSource(Patience);
         while ((await client.DescribeStreamAsync(stream, limit.Token)).Status != StreamStatus.Active)
-            await Task.Delay(10, limit.Token);
+            await Task.Delay(LookInterval, limit.Token);
     }
 
     public static PutEntry Entry(string key, string text) => new(key, Encoding.UTF8.GetBytes(text));

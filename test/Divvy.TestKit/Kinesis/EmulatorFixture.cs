@@ -6,7 +6,7 @@ namespace Divvy.TestKit.Kinesis;
 
 /// <summary>One process with kinesalite and dynalite for a collection of tests, on free ports. Tests share it: each
 /// takes names of its own for streams and tables (<see cref="NewName"/>).</summary>
-public sealed partial class EmulatorFixture : IAsyncLifetime
+public partial class EmulatorFixture : IAsyncLifetime
 {
     private static readonly NodeProject project = new(Path.Combine("eng", "emulators"));
     private static long names;
@@ -19,7 +19,7 @@ public sealed partial class EmulatorFixture : IAsyncLifetime
         : "NOT TESTED AGAINST KINESIS AND DYNAMODB EMULATORS: node and npm are missing on the PATH";
 
     /// <summary>Where Kinesis is, for example <c>http://127.0.0.1:14567</c>.</summary>
-    public Uri Kinesis { get; private set; } = new("http://127.0.0.1:1");
+    public Uri Kinesis { get; protected set; } = new("http://127.0.0.1:1");
 
     /// <summary>Where DynamoDB is.</summary>
     public Uri DynamoDb { get; private set; } = new("http://127.0.0.1:1");
@@ -27,7 +27,7 @@ public sealed partial class EmulatorFixture : IAsyncLifetime
     /// <summary>A name that no other test of this process has.</summary>
     public static string NewName(string prefix) => $"{prefix}-{Interlocked.Increment(ref names)}";
 
-    public async Task InitializeAsync()
+    public virtual async Task InitializeAsync()
     {
         if (SkipReason is not null)
             return;
@@ -38,7 +38,7 @@ public sealed partial class EmulatorFixture : IAsyncLifetime
         DynamoDb = new Uri($"http://127.0.0.1:{ports[2].Value}");
     }
 
-    public async Task DisposeAsync()
+    public virtual async Task DisposeAsync()
     {
         if (process is not null)
             await process.DisposeAsync();

@@ -52,6 +52,9 @@ public sealed class FanOutEvents(HttpContext context)
         IsOver = true;
     }
 
+    /// <summary>Ends the subscription in good order.</summary>
+    public void End() => IsOver = true;
+
     /// <summary>Cuts the connection.</summary>
     public void Cut()
     {

@@ -25,6 +25,7 @@ public sealed class FanOutServer : IAsyncDisposable
     private readonly ConcurrentDictionary<string, bool> subscribed = new();
     private readonly ConcurrentQueue<JsonNode> positions = new();
     private readonly ConcurrentQueue<Action<FanOutEvents>> disturbances = new();
+    private int registrations;
 
     private FanOutServer(WebApplication application) => this.application = application;
 
@@ -36,6 +37,12 @@ public sealed class FanOutServer : IAsyncDisposable
 
     /// <summary>Names of the registered consumers.</summary>
     public IReadOnlyCollection<string> Consumers => [.. consumers.Keys];
+
+    /// <summary>How often a registration was asked for.</summary>
+    public int Registrations => Volatile.Read(ref registrations);
+
+    /// <summary>For the AWS SDK, which speaks HTTP/2 only over TLS.</summary>
+    public bool AllowsHttp1 { get; set; }
 
     /// <summary>Begins to serve on a free port.</summary>
     public static async Task<FanOutServer> StartAsync()
@@ -84,13 +91,16 @@ public sealed class FanOutServer : IAsyncDisposable
             case "Kinesis_20131202.DescribeStreamSummary":
                 await AnswerAsync(context, Summary(request!["StreamName"]!.ToString()));
                 break;
+            case "Kinesis_20131202.DescribeStreamConsumer" when !consumers.ContainsKey(request!["ConsumerName"]!.ToString()):
+                await RefuseAsync(context, "ResourceNotFoundException", "no such consumer");
+                break;
             case "Kinesis_20131202.DescribeStreamConsumer":
                 await AnswerAsync(context, new JsonObject
                 {
                     ["ConsumerDescription"] = Consumer(request!["ConsumerName"]!.ToString(), "ACTIVE"),
                 });
                 break;
-            case "Kinesis_20131202.SubscribeToShard" when context.Request.Protocol == HttpProtocol.Http2:
+            case "Kinesis_20131202.SubscribeToShard" when AllowsHttp1 || context.Request.Protocol == HttpProtocol.Http2:
                 await SubscribeAsync(context, request!);
                 break;
             default:
@@ -102,6 +112,7 @@ public sealed class FanOutServer : IAsyncDisposable
     private async Task RegisterAsync(HttpContext context, JsonNode request)
     {
         var name = request["ConsumerName"]!.ToString();
+        Interlocked.Increment(ref registrations);
         if (consumers.TryAdd(name, name))
             await AnswerAsync(context, new JsonObject { ["Consumer"] = Consumer(name, "CREATING") });
         else

@@ -58,7 +58,7 @@ public sealed class FanOutShard
 
     private int Start(JsonNode position) => position["Type"]!.ToString() switch
     {
-        "TRIM_HORIZON" => 0,
+        "TRIM_HORIZON" or "AT_TIMESTAMP" => 0,
         "LATEST" => records.Count,
         "AT_SEQUENCE_NUMBER" => int.Parse(position["SequenceNumber"]!.ToString(), CultureInfo.InvariantCulture) - 1,
         _ => int.Parse(position["SequenceNumber"]!.ToString(), CultureInfo.InvariantCulture),

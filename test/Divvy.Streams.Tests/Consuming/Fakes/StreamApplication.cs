@@ -26,13 +26,18 @@ internal sealed class StreamApplication : IAsyncDisposable
     private StreamApplication(EmulatorFixture emulators, LeaseCluster? cluster)
     {
         (this.emulators, this.cluster) = (emulators, cluster);
-        Kinesis = StreamFixtures.Client(emulators.Kinesis);
+        Kinesis = StreamFixtures.PatientClient(emulators.Kinesis);
         mayGoOn.SetResult();
     }
 
     public KinesisClient Kinesis { get; }
 
     public string Stream { get; } = EmulatorFixture.NewName("stream");
+
+    /// <summary>What workers that join from now on read; null: <see cref="Stream"/>.</summary>
+    public string[]? Streams { get; set; }
+
+    public LeaseKeyFormat LeaseKeyFormat { get; set; }
 
     public EventLog Log { get; } = new();
 
@@ -81,13 +86,14 @@ internal sealed class StreamApplication : IAsyncDisposable
         {
             ApplicationName = name,
             WorkerId = id,
-            Streams = [Stream],
+            Streams = Streams ?? [Stream],
             InitialPosition = InitialPosition,
             RecreatedStream = RecreatedStream,
             IdleTime = TimeSpan.FromMilliseconds(20),
             MaxIdleTime = TimeSpan.FromMilliseconds(20),
         };
         options.Table.Endpoint = emulators.DynamoDb;
+        options.Table.LeaseKeyFormat = LeaseKeyFormat;
         options.Table.Region = "us-east-1";
         options.Table.Credentials = new Amazon.Runtime.BasicAWSCredentials("emulator", "emulator");
         options.Table.PollInterval = TimeSpan.FromMilliseconds(200);
@@ -168,7 +174,8 @@ internal sealed class StreamApplication : IAsyncDisposable
         using var limit = new CancellationTokenSource(StreamFixtures.Patience);
         try
         {
-            while (true)
+            using var looks = new PeriodicTimer(StreamFixtures.LookInterval);
+            while (await looks.WaitForNextTickAsync(limit.Token))
                 await Kinesis.DescribeStreamAsync(Stream, limit.Token);
         }
         catch (StreamNotFoundException)
@@ -182,7 +189,7 @@ internal sealed class StreamApplication : IAsyncDisposable
         Servers = [new Uri("http://127.0.0.1:1")],
         Namespace = name,
         WorkerId = options.WorkerId,
-        Streams = [new StreamIdentity(Stream)],
+        Streams = [.. options.Streams.Select(stream => new StreamIdentity(stream))],
         Shards = Kinesis,
         InitialPosition = InitialPosition == StreamStart.Latest ? Checkpoint.Latest : Checkpoint.TrimHorizon,
         RecreatedStream = RecreatedStream,

@@ -1,4 +1,5 @@
 using Divvy.Streams.Kinesis;
+using Divvy.TestKit;
 using Divvy.TestKit.Kinesis;
 
 namespace Divvy.Streams.Tests.Kinesis.FanOut;
@@ -37,6 +38,7 @@ public sealed class ShardSubscriptionTests : IAsyncLifetime
 
         again.Arn.ShouldBe(consumer.Arn);
         again.Status.ShouldBe(StreamStatus.Active);
+        server.Registrations.ShouldBe(1);
     }
 
     [Fact]
@@ -160,6 +162,42 @@ public sealed class ShardSubscriptionTests : IAsyncLifetime
             .GetAsyncEnumerator();
 
         await Should.ThrowAsync<StreamNotFoundException>(reader.MoveNextAsync().AsTask());
+    }
+
+    [Fact]
+    public async Task Subscribe_PlaceIsTaken_AsksAgainAfterASecond()
+    {
+        var time = new ManualTimeProvider();
+        using var second = StreamFixtures.Client(server.Address, options => options.TimeProvider = time);
+        server.Shard(ShardId).Append("a");
+        await using var first = Read();
+        await NextAsync(first);
+
+        var next = second.SubscribeToShardAsync(consumer.Arn, ShardId, ShardIteratorRequest.Latest, null, limit.Token)
+            .GetAsyncEnumerator().MoveNextAsync().AsTask();
+
+        await time.WaitForTimerAsync(TimeSpan.FromSeconds(1));
+        next.IsCompleted.ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Subscribe_AtLatestAndEndedBeforeAnEvent_GoesOnFromThatTime()
+    {
+        var shard = server.Shard(ShardId);
+        await using var reader = client.SubscribeToShardAsync(
+            consumer.Arn, ShardId, ShardIteratorRequest.Latest, BreakFirst, limit.Token).GetAsyncEnumerator();
+
+        (await NextAsync(reader)).ShouldBe(["a"]);
+
+        server.Positions[1]["Type"]!.ToString().ShouldBe("AT_TIMESTAMP");
+
+        ValueTask BreakFirst(int bytes, CancellationToken token)
+        {
+            if (server.Positions.Count > 1)
+                return default;
+            shard.Append("a");
+            throw new IOException("the connection broke");
+        }
     }
 
     private IAsyncEnumerator<RecordBatch> Read() =>

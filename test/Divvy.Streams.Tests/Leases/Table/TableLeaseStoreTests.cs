@@ -5,7 +5,9 @@ using Amazon.Runtime;
 using Divvy.Core.Streams;
 using Divvy.Streams.Leases;
 using Divvy.Streams.Leases.Table;
+using Divvy.TestKit;
 using Divvy.TestKit.Kinesis;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit.Abstractions;
 
 namespace Divvy.Streams.Tests.Leases.Table;
@@ -171,6 +173,62 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
         await UntilAsync(() => Counts() is [2], "a has both streams' shards");
         workers[0].Holder.Held.Values.Select(static term => $"{term.Stream} {term.Lease.Checkpoint}").Order().ShouldBe(
             ["orders TRIM_HORIZON", "returns LATEST"]);
+    }
+
+    [EmulatorFact]
+    public async Task Settle_AnotherFormat_IsRefusedUnderALivingWorkerAndMovesAllOfADeadOnesLease()
+    {
+        var (time, item) = (new ManualTimeProvider(), LeaseRowTests.Kcl3);
+        await PutAsync(item);
+        var options = new TableLeaseStoreOptions
+        {
+            ApplicationName = application,
+            WorkerId = "a",
+            Streams = [new("orders", "7", 100)],
+            LeaseKeyFormat = LeaseKeyFormat.MultiStream,
+            Shards = new FixedShards(1),
+            DynamoDb = client,
+            TimeProvider = time,
+        };
+        var table = new DynamoLeaseTable(options);
+
+        (await Should.ThrowAsync<LeaseStoreException>(SettleAsync())).Message.ShouldContain("stop all workers");
+        await SettleAsync();
+
+        var moved = await ItemAsync((await table.ReadAllAsync(isConsistent: true, default)).Single().Key);
+        (moved["streamName"].S, moved["shardId"].S).ShouldBe(("7:orders:100", item["leaseKey"].S));
+        (moved["checkpoint"].S, moved["pendingCheckpoint"].S).ShouldBe((item["checkpoint"].S, item["pendingCheckpoint"].S));
+        moved["pendingCheckpointState"].B.ToArray().ShouldBe([1, 2, 3]);
+        moved["parentShardId"].SS.ShouldBe(item["parentShardId"].SS, ignoreOrder: true);
+
+        // Only the first time does the counter change.
+        async Task SettleAsync()
+        {
+            var settling = new KeyMigration(options, table, NullLogger.Instance).SettleAsync(default);
+            await time.WaitForTimerAsync(options.LeaseDuration);
+            await client.PutItemAsync(application, new(LeaseRowTests.Kcl3) { ["leaseCounter"] = new() { N = "9999" } });
+            time.Advance(options.LeaseDuration);
+            await settling;
+        }
+    }
+
+    [EmulatorFact]
+    public async Task Stop_WorkersOfKcl3ReportMetrics_AssignsTheLeasesToThoseThatLive()
+    {
+        var metrics = $"{application}-WorkerMetricStats";
+        await client.CreateTableAsync(metrics, [new("wid", KeyType.HASH)], [new("wid", ScalarAttributeType.S)], new(1, 1));
+        await StartAsync("a", 30);
+        await UntilAsync(() => Counts() is [30], "a has all");
+        var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+        await client.PutItemAsync(metrics, new() { ["wid"] = new("java-0"), ["lut"] = LeaseRow.Of(now - 100) });
+        await client.PutItemAsync(metrics, new() { ["wid"] = new("java-1"), ["lut"] = LeaseRow.Of(now) });
+        await client.PutItemAsync(
+            application, new() { ["leaseKey"] = new("java-2"), ["entityType"] = new("WORKER_METRIC_STATS"), ["lut"] = LeaseRow.Of(now) });
+
+        await workers[0].Store.StopAsync(default);
+
+        (await workers[0].Store.ListAsync(default)).Select(static lease => lease.Holder).Distinct().Order().ShouldBe(["java-1", "java-2"]);
+        LeaseRow.Read(LeaseRowTests.Kcl3)!.HasThroughput.ShouldBeTrue();
     }
 
     private static Dictionary<string, AttributeValue> At(string key, string checkpoint, string? parent = null)

@@ -1,0 +1,48 @@
+using Divvy.Core.Streams;
+using Divvy.Streams.Consuming;
+using Divvy.Streams.Tests.Consuming.Fakes;
+using Divvy.Streams.Tests.Kinesis;
+using Divvy.TestKit.Kinesis;
+using Divvy.TestKit.Kinesis.Faithful;
+
+namespace Divvy.Streams.Tests.Consuming;
+
+/// <summary>An application gets a second stream and loses it again: the first goes on where it was.</summary>
+[Collection(FaithfulCollection.Name)]
+public sealed class ChangedStreamsTests(FaithfulFixture services)
+{
+    [EmulatorFact]
+    public Task Start_KeysAsFound_RepeatsNothing() => ChangeAsync(LeaseStoreKind.Table, default, default);
+
+    [EmulatorFact]
+    public Task Start_WithDivvysLeases_RepeatsNothing() => ChangeAsync(LeaseStoreKind.Distributor, default, default);
+
+    [EmulatorFact]
+    public Task Start_KeysMovedThereAndBack_RepeatsNothing() =>
+        ChangeAsync(LeaseStoreKind.Table, LeaseKeyFormat.MultiStream, LeaseKeyFormat.SingleStream);
+
+    private async Task ChangeAsync(LeaseStoreKind store, LeaseKeyFormat ofTwo, LeaseKeyFormat ofOne)
+    {
+        await using var application = await StreamApplication.CreateAsync(services, store);
+        await ReadAsync("a");
+        var second = await application.Kinesis.NewStreamAsync();
+        await application.Kinesis.PutRecordAsync(second, StreamFixtures.Entry("key", "x"), default);
+
+        (application.Streams, application.LeaseKeyFormat) = ([second, application.Stream], ofTwo);
+        await ReadAsync("b", "x");
+        (application.Streams, application.LeaseKeyFormat) = (null, ofOne);
+        await ReadAsync("c");
+
+        application.Log.Events.Where(entry => entry.StartsWith("record", StringComparison.Ordinal))
+            .ShouldBe(["record a", "record b", "record c", "record x"], ignoreOrder: true);
+
+        async Task ReadAsync(params string[] texts)
+        {
+            await application.PutAsync(texts[0]);
+            var worker = await application.JoinAsync($"worker-{texts[0]}");
+            foreach (var text in texts)
+                await application.Log.WaitForAsync($"record {text}");
+            await worker.StopAsync(default);
+        }
+    }
+}

@@ -16,10 +16,11 @@ internal static class StalledWorker
 
     /// <summary>The runtime's settings for a worker with little memory, as docs/streams.md recommends them: methods are
     /// compiled once, the heap has a limit, and the collector does not wait until what was allocated fills the
-    /// processor's cache.</summary>
+    /// processor's cache. The compiler gives back what it has worked in.</summary>
     private static readonly Dictionary<string, string> smallSettings = new()
     {
         ["DOTNET_TieredCompilation"] = "0",
+        ["DOTNET_JitHostMaxSlabCache"] = "0",
         ["DOTNET_gcConcurrent"] = "0",
         ["DOTNET_GCGen0MaxBudget"] = "400000",
         ["DOTNET_GCHeapHardLimit"] = "4000000",

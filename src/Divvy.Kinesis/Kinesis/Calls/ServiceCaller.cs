@@ -82,7 +82,10 @@ internal sealed class ServiceCaller : IDisposable
     {
         var body = JsonSerializer.SerializeToUtf8Bytes(call, callType);
         return RetryAsync(
-            subject, token => connection.SubscribeAsync(subject.Operation, body, token), mayPause: true, cancellationToken);
+            subject,
+            token => connection.SubscribeAsync(subject.Operation, body, token),
+            mayPause: true,
+            cancellationToken);
     }
 
     /// <summary>Waits before something is tried again.</summary>

@@ -163,6 +163,11 @@ internal sealed partial class LeaseLoop : IDisposable
             using var timeout = NewTimeout();
             answer = await table.WriteAsync(write, timeout.Token).ConfigureAwait(false);
         }
+        catch (Exception unforeseen) when (unforeseen is not OutOfMemoryException)
+        {
+            // The rules count the writes that are under way: each has to end for them.
+            answer = new LeaseAnswer(LeaseOutcome.Unknown, null, unforeseen);
+        }
         finally
         {
             slots.Release();

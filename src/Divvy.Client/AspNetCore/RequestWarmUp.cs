@@ -1,6 +1,5 @@
 using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.Hosting;
-using Divvy.Client.Http;
 using Divvy.Core.Identity;
 using Microsoft.AspNetCore.Http;
 

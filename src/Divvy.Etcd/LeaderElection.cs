@@ -23,6 +23,9 @@ namespace Divvy.Client.Etcd;
 /// <param name="prefix">The election's name, without a slash at the end.</param>
 public sealed class LeaderElection(IEtcdClient client, string prefix)
 {
+    /// <summary>A store that has stopped fails each attempt at once: without a limit a campaign would spin.</summary>
+    private const int MaxAttempts = 20;
+
     private readonly EtcdRange contenders = EtcdRange.Prefix($"{prefix}/");
 
     /// <summary>The key of a contender.</summary>
@@ -103,7 +106,7 @@ public sealed class LeaderElection(IEtcdClient client, string prefix)
     {
         var key = KeyOf(lease);
         var enter = EtcdTxn.If(EtcdCompare.Missing(key)).Then(EtcdOp.Put(key, value, lease)).Else(EtcdOp.Get(key));
-        while (true)
+        for (var attempt = 1; ; attempt++)
         {
             try
             {
@@ -116,9 +119,9 @@ public sealed class LeaderElection(IEtcdClient client, string prefix)
                     || await ProclaimAsync(entered, value, cancellationToken).ConfigureAwait(false))
                     return entered;
             }
-            catch (EtcdException unknown) when (unknown.OutcomeUnknown)
+            catch (EtcdException unknown) when (unknown.OutcomeUnknown && attempt < MaxAttempts)
             {
-                // The next round finds the key if it was created; the client has already waited its timeout.
+                // The next round finds the key if it was created.
                 cancellationToken.ThrowIfCancellationRequested();
             }
         }

@@ -14,6 +14,7 @@ using Divvy.Coordination.Steps;
 using Divvy.Coordination.Streams;
 using Divvy.Coordination.Telemetry;
 using Divvy.Coordination.Timing;
+using Divvy.Coordination.Values;
 using Divvy.Rpc;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
@@ -43,6 +44,7 @@ public sealed class CoordinationServer : IAsyncDisposable
     private readonly AdminEndpoints admin;
     private readonly NamespaceAdmin namespaces;
     private readonly ListingService listing;
+    private readonly ValueService values;
     private readonly CoordinationMetrics metrics = new();
     private readonly TimeProvider time;
     private readonly CancellationTokenSource stopping = new();
@@ -102,6 +104,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         admin = new AdminEndpoints(AdminServices);
         namespaces = new NamespaceAdmin(AdminServices);
         listing = new ListingService(listed, namespaces.EnsureAsync, mirror, metrics, options.ServerId);
+        values = new ValueService(store, layout, mirror, new HistoryTrimmer(store, options.CompactAfterBytes));
         ServerGauges.AddTo(metrics, mirror, hub, routing, controllers, health);
         mirror.Attach(Observe);
     }
@@ -119,6 +122,8 @@ public sealed class CoordinationServer : IAsyncDisposable
     public void MapTo(RpcServices services) => services
         .Duplex(ShardingMethods.Session, sessions.HandleAsync)
         .ServerStream(ShardingMethods.WatchRouting, routing.HandleAsync)
+        .Unary(ValueMethods.Write, values.WriteAsync)
+        .Unary(ValueMethods.Read, values.ReadAsync)
         .Unary(ShardingMethods.AddShards, listing.AddAsync)
         .Unary(ShardingMethods.ReadShards, listing.ReadAsync)
         .Unary(ShardingMethods.WriteShardState, listing.WriteAsync)

@@ -16,6 +16,13 @@ internal sealed class ServerChannelCache : IAsyncDisposable
             _ => new Lazy<ServerChannels>(() => ServerChannels.Connect(list))).Value;
     }
 
+    /// <summary>Has a server of this process reached without the network.</summary>
+    public ServerChannelCache With(Uri server, ServerChannels channels)
+    {
+        sets[server.AbsoluteUri] = new Lazy<ServerChannels>(channels);
+        return this;
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (var set in sets.Values.Where(set => set.IsValueCreated))

@@ -19,6 +19,8 @@ internal sealed class NamespaceRemoval(IEtcdClient store, StoreLayout layout, IL
                 EtcdOp.Delete(EtcdRange.Prefix(layout.StatusPrefix(space.Name))),
                 EtcdOp.Delete(EtcdRange.Prefix(layout.EventPrefix(space.Name))),
                 EtcdOp.Delete(EtcdRange.Prefix(layout.StatePrefix(space.Name))),
+                EtcdOp.Delete(EtcdRange.Prefix(layout.ValuePrefix(space.Name))),
+                EtcdOp.Delete(EtcdRange.Prefix(layout.StampPrefix(space.Name))),
                 EtcdOp.Delete(EtcdRange.Prefix(layout.ShardPrefix(space.Name))));
         if ((await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false)).Succeeded)
             logger.NamespaceDeleted(space.Name);

@@ -59,6 +59,12 @@ public sealed class StoreLayout
 
     public string StatePrefix(string name) => $"{Prefix}{StatesRoot}{name}/";
 
+    /// <summary>What owners keep by key; outside the range, as states are.</summary>
+    public string ValuePrefix(string name) => $"{Prefix}/values/{name}/";
+
+    /// <summary>Each shard's last write of values.</summary>
+    public string StampPrefix(string name) => $"{Prefix}/stamps/{name}/";
+
     public string EventPrefix(string name) => $"{Prefix}{EventsRoot}{name}/";
 
     /// <summary>Twenty digits sort as numbers do; the server's id keeps two servers' events of one microsecond

@@ -58,6 +58,10 @@ public sealed record CoordinationOptions
     /// <summary>Events kept per namespace. Default 1,000; 10 to 100,000.</summary>
     public int MaxEvents { get; init; } = 1_000;
 
+    /// <summary>After how many bytes of values written through this server the store's history is compacted. Default
+    /// null, never: a store that is shared is compacted by its operator.</summary>
+    public long? CompactAfterBytes { get; init; }
+
     /// <summary>Everything that is wrong, one sentence each; empty if nothing is.</summary>
     public IReadOnlyList<string> Validate()
     {

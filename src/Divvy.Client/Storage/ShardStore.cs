@@ -1,0 +1,135 @@
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using Divvy.Core.Keys;
+
+namespace Divvy.Client.Storage;
+
+/// <summary>Durable values by key, for the keys whose shards this instance owns. Reads come from memory. A write
+/// returns when most members of the store have it on disk; the store refuses that of a former owner. A singleton;
+/// thread-safe. What fails throws <see cref="ShardStoreException"/>. To cancel a write ends the waiting, not the write.
+/// </summary>
+public sealed class ShardStore
+{
+    [ThreadStatic]
+    private static bool isInTransaction;
+
+    private readonly OpenShards shards;
+    private readonly Func<bool> hasSession;
+
+    internal ShardStore(OpenShards shards, Func<bool> hasSession) =>
+        (this.shards, this.hasSession) = (shards, hasSession);
+
+    /// <summary>A copy of the stored value; the type's default if there is none.</summary>
+    public T? Get<T>(StateKey key) => Read<T>(ShardOf(key.Key).Read(key));
+
+    /// <summary>Whether a value is stored.</summary>
+    public bool Contains(StateKey key) => ShardOf(key.Key).Read(key) is not null;
+
+    /// <summary>The values that a key has, in the order of their names.</summary>
+    public IReadOnlyList<StateKey> List(string key) => ShardOf(key).List(key);
+
+    /// <summary>The values of all shards that are here, shard by shard.</summary>
+    public IReadOnlyList<StateKey> ListOwned() =>
+        MayAnswer() ? [.. shards.All.SelectMany(shard => shard.List(null))] : [];
+
+    /// <summary>Stores a value, for <paramref name="expiresIn"/> from now on, or for ever.</summary>
+    public Task SetAsync<T>(
+        StateKey key, T value, TimeSpan? expiresIn = null, CancellationToken cancellationToken = default) =>
+        TransactAsync(key.Key, transaction => Set(transaction, key, value, expiresIn), cancellationToken);
+
+    /// <summary>Stores and returns what <paramref name="update"/> makes of the value, or of the type's default if there
+    /// is none. It runs as the function of <see cref="TransactAsync"/> does.</summary>
+    public Task<T> UpdateAsync<T>(
+        StateKey key, Func<T?, T> update, TimeSpan? expiresIn = null, CancellationToken cancellationToken = default) =>
+        TransactAsync(
+            key.Key, transaction => Set(transaction, key, update(transaction.Get<T>(key)), expiresIn),
+            cancellationToken);
+
+    /// <summary>Deletes a value. False: there was none.</summary>
+    public Task<bool> DeleteAsync(StateKey key, CancellationToken cancellationToken = default) =>
+        TransactAsync(key.Key, transaction => transaction.Delete(key), cancellationToken);
+
+    /// <summary>Changes several values of a key's shard at once. <paramref name="body"/> runs once, while the rest of
+    /// the shard waits, so it must be quick. If it throws, nothing changes.</summary>
+    public async Task<T> TransactAsync<T>(
+        string key, Func<ShardTransaction, T> body, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(body);
+        cancellationToken.ThrowIfCancellationRequested();
+        var (result, batch) = ShardOf(key).Run(transaction => Guarded(body, transaction));
+        if (batch is null)
+            return result;
+        try
+        {
+            var refusal = await batch.Outcome.Task
+                .WaitAsync(shards.Options.WriteTimeout, shards.Time, cancellationToken).ConfigureAwait(false);
+            return refusal is null ? result : throw new ShardStoreException(refusal.Failure, refusal.Message);
+        }
+        catch (TimeoutException)
+        {
+            throw new ShardStoreException(
+                ShardStoreFailure.OutcomeUnknown,
+                $"The store has not confirmed the write of '{key}' in {shards.Options.WriteTimeout.TotalSeconds} s.");
+        }
+    }
+
+    /// <summary>The value now, then the newest one after each change; a slow reader skips some. Ends without an
+    /// exception when the shard has left or the token is cancelled. In a request pass <c>Shard.Leaving</c>: the shard
+    /// cannot leave before the request has.</summary>
+    public async IAsyncEnumerable<T?> WatchAsync<T>(
+        StateKey key, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var shard = ShardOf(key.Key);
+        var changed = Channel.CreateBounded<bool>(1);
+        Action wake = () => changed.Writer.TryWrite(true);
+        using var cancelled = cancellationToken.Register(wake);
+        shard.Watch(key, wake);
+        try
+        {
+            while (shard.IsOpen && !cancellationToken.IsCancellationRequested)
+            {
+                yield return Read<T>(shard.Read(key));
+                await changed.Reader.ReadAsync(CancellationToken.None).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            shard.Unwatch(key, wake);
+        }
+    }
+
+    private static T Set<T>(ShardTransaction transaction, StateKey key, T value, TimeSpan? expiresIn)
+    {
+        transaction.Set(key, value, expiresIn);
+        return value;
+    }
+
+    private static T Guarded<T>(Func<ShardTransaction, T> body, ShardTransaction transaction)
+    {
+        isInTransaction = true;
+        try
+        {
+            return body(transaction);
+        }
+        finally
+        {
+            isInTransaction = false;
+        }
+    }
+
+    private T? Read<T>(StoredValue? value) => value is null ? default : shards.Options.Serializer.Read<T>(value.Bytes);
+
+    // Two transactions that looked into each other's shards would wait for each other for ever.
+    private bool MayAnswer() => isInTransaction
+        ? throw new InvalidOperationException("Inside an update or transaction use the transaction, not the store.")
+        : hasSession();
+
+    private OpenShard ShardOf(string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return (MayAnswer() ? shards.Find(KeyHash.Of(key)) : null) ?? throw new ShardStoreException(
+            ShardStoreFailure.NotOwner,
+            $"This instance does not own the shard of '{key}'. Use a key in an endpoint with RequireShard for that"
+            + " key, or in the handler of a call to it.");
+    }
+}

@@ -1,0 +1,35 @@
+using Divvy.Client.Calls;
+using Divvy.Core.Keys;
+using Divvy.Rpc;
+
+namespace Divvy.Client.Storage;
+
+/// <summary>Settings of a <see cref="ShardStore"/>: the configuration's section <c>Divvy:Store</c>.</summary>
+public sealed class ShardStoreOptions
+{
+    /// <summary>Turns values into bytes and back; the same in all instances. Default: JSON.</summary>
+    public IShardCallSerializer Serializer { get; set; } = new JsonCallSerializer();
+
+    /// <summary>The largest value, up to 1,000,000. Default 256 KiB.</summary>
+    public int MaxValueBytes { get; set; } = 256 * 1024;
+
+    /// <summary>What the namespace may hold in all, from 1 MiB. A shard may hold its share by the width of its range,
+    /// and 1 MiB at least. Default 512 MiB, a quarter of the store's default quota.</summary>
+    public long MaxBytes { get; set; } = 512L * 1024 * 1024;
+
+    /// <summary>How long a write waits for the store, up to an hour. Default 10 s.</summary>
+    public TimeSpan WriteTimeout { get; set; } = TimeSpan.FromSeconds(10);
+
+    internal long ShareOf(HashRange range) =>
+        Math.Max(ValueMethods.MaxBytes, (long)((range.Width * (ulong)MaxBytes) >> 64));
+
+    internal IEnumerable<string> Errors()
+    {
+        if (MaxValueBytes is < 1 or > 1_000_000)
+            yield return $"{nameof(MaxValueBytes)} is {MaxValueBytes}; it must be 1 to 1000000.";
+        if (MaxBytes < ValueMethods.MaxBytes)
+            yield return $"{nameof(MaxBytes)} is {MaxBytes}; it must be at least {ValueMethods.MaxBytes}.";
+        if (WriteTimeout <= TimeSpan.Zero || WriteTimeout > TimeSpan.FromHours(1))
+            yield return $"{nameof(WriteTimeout)} is {WriteTimeout}; it must be up to an hour, such as 00:00:10.";
+    }
+}

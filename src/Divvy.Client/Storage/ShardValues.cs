@@ -1,0 +1,156 @@
+using Divvy.Rpc;
+
+namespace Divvy.Client.Storage;
+
+/// <summary>The values of one shard: what is stored, and the batches that are to be. Readers see the first alone.
+/// Writers see both, so that many updates of one key share one write; in return a batch that fails takes all later ones
+/// with it. Reads no clock, sends nothing, not thread-safe.</summary>
+internal sealed class ShardValues(string shard, long maxBytes)
+{
+    public const int MaxBatches = 64;
+
+    private readonly Dictionary<StateKey, StoredValue> stored = [];
+    private readonly SortedSet<StateKey> order = [];
+    private readonly SortedSet<(long AtMs, StateKey Key)> expiries = [];
+    private readonly List<WriteBatch> batches = [];
+    private long storedBytes;
+
+    /// <summary>By how much the batches will change <see cref="storedBytes"/>.</summary>
+    private long comingBytes;
+
+    public WriteBatch? Newest => batches.Count > 0 ? batches[^1] : null;
+
+    public StoredValue? Read(StateKey key, long nowMs) =>
+        stored.TryGetValue(key, out var value) && value.IsLive(nowMs) ? value : null;
+
+    /// <summary>The value as it will be, expired or not.</summary>
+    public StoredValue? ReadAhead(StateKey key)
+    {
+        for (var index = batches.Count - 1; index >= 0; index--)
+        {
+            if (batches[index].Changes.TryGetValue(key, out var value))
+                return value;
+        }
+
+        return stored.GetValueOrDefault(key);
+    }
+
+    /// <summary>The values of a key, or of all for null, in order.</summary>
+    public List<StateKey> List(string? key, long nowMs) =>
+    [
+        .. (key is null ? order : order.GetViewBetween(key, key + '\0'))
+            .Where(one => (key is null || one.Key == key) && stored[one].IsLive(nowMs)),
+    ];
+
+    /// <summary>Queues the changes of a transaction.</summary>
+    /// <exception cref="ShardStoreException">A limit is reached; nothing has changed.</exception>
+    public void Add(Dictionary<StateKey, StoredValue?> changes)
+    {
+        var (bytes, growth) = (0L, 0L);
+        foreach (var (key, value) in changes)
+        {
+            bytes += StoredValue.SizeOf(key, value);
+            growth += RoomOf(key, value) - RoomOf(key, ReadAhead(key));
+        }
+
+        if (!Fits(changes.Count, bytes))
+        {
+            throw new ShardStoreException(
+                ShardStoreFailure.TooLarge,
+                $"The transaction changes {changes.Count} values of {bytes} bytes; the limits are"
+                + $" {ValueMethods.MaxChanges} and {ValueMethods.MaxBytes}.");
+        }
+
+        if (growth > 0 && storedBytes + comingBytes + growth > maxBytes)
+        {
+            throw new ShardStoreException(
+                ShardStoreFailure.Full,
+                $"Shard {shard} would hold more than {maxBytes} bytes, its share of Divvy:Store:MaxBytes: delete"
+                + " values, or raise that.");
+        }
+
+        var batch = BatchFor(changes.Count, bytes);
+        foreach (var (key, value) in changes)
+            batch.Changes[key] = value;
+        batch.Bytes += bytes;
+        comingBytes += growth;
+    }
+
+    /// <summary>Queues the deletion of what has expired, and leaves most of the queue to writers.</summary>
+    public void Expire(long nowMs)
+    {
+        foreach (var (atMs, key) in expiries)
+        {
+            if (atMs > nowMs || batches.Count > MaxBatches / 4)
+                return;
+            if (ReadAhead(key)?.IsLive(nowMs) == false)
+                Add(new() { [key] = null });
+        }
+    }
+
+    /// <summary>The batch to send; null: there is none, or one is on its way.</summary>
+    public WriteBatch? TakeReady()
+    {
+        if (batches is not [{ IsSent: false } first, ..])
+            return null;
+        first.IsSent = true;
+        return first;
+    }
+
+    /// <summary>The store has the batch that was on its way.</summary>
+    public void Commit()
+    {
+        var before = storedBytes;
+        foreach (var (key, value) in batches[0].Changes)
+            Store(key, value);
+        comingBytes -= storedBytes - before;
+        batches.RemoveAt(0);
+    }
+
+    /// <summary>Forgets all batches, and returns them.</summary>
+    public List<WriteBatch> Abandon()
+    {
+        List<WriteBatch> all = [.. batches];
+        batches.Clear();
+        comingBytes = 0;
+        return all;
+    }
+
+    /// <summary>Notes what the store has.</summary>
+    public void Store(StateKey key, StoredValue? value)
+    {
+        if (stored.Remove(key, out var former) && former.ExpiresMs != 0)
+            expiries.Remove((former.ExpiresMs, key));
+        storedBytes += RoomOf(key, value) - RoomOf(key, former);
+        if (value is null)
+        {
+            order.Remove(key);
+            return;
+        }
+
+        stored[key] = value;
+        if (former is null)
+            order.Add(key);
+        if (value.ExpiresMs != 0)
+            expiries.Add((value.ExpiresMs, key));
+    }
+
+    private static int RoomOf(StateKey key, StoredValue? value) => value is null ? 0 : StoredValue.SizeOf(key, value);
+
+    private static bool Fits(int count, long bytes) =>
+        count <= ValueMethods.MaxChanges && bytes <= ValueMethods.MaxBytes;
+
+    private WriteBatch BatchFor(int count, long bytes)
+    {
+        if (Newest is { IsSent: false } open && Fits(open.Changes.Count + count, open.Bytes + bytes))
+            return open;
+        if (batches.Count == MaxBatches)
+        {
+            throw new ShardStoreException(
+                ShardStoreFailure.Overloaded, $"{MaxBatches} batches of shard {shard} wait for the store: try later.");
+        }
+
+        batches.Add(new WriteBatch());
+        return batches[^1];
+    }
+}

@@ -1,0 +1,40 @@
+using Divvy.Client.Hosting;
+
+namespace Divvy.Client.Storage;
+
+/// <summary>Has a shard's values there from before the application's handler takes it up until after it has given it
+/// away.</summary>
+internal sealed class StoringHandler(IShardHandler inner, OpenShards shards, Func<bool> isListed) : IShardHandler
+{
+    public ValueTask PrepareAddAsync(ShardContext shard, CancellationToken cancellationToken) => isListed()
+        ? throw new InvalidOperationException(
+            $"A ShardStore finds shards by keys, but namespace {shard.Namespace} lists its shards by name.")
+        : inner.PrepareAddAsync(shard, cancellationToken);
+
+    public async ValueTask AddAsync(ShardContext shard, HandOver? state, CancellationToken cancellationToken)
+    {
+        await shards.OpenAsync(shard, cancellationToken).ConfigureAwait(false);
+        await inner.AddAsync(shard, state, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async ValueTask InheritAsync(
+        ShardContext shard, IReadOnlyList<FormerShard> former, CancellationToken cancellationToken)
+    {
+        await shards.OpenAsync(shard, cancellationToken).ConfigureAwait(false);
+        await inner.InheritAsync(shard, former, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async ValueTask<HandOver?> PrepareDropAsync(ShardContext shard, CancellationToken cancellationToken)
+    {
+        var state = await inner.PrepareDropAsync(shard, cancellationToken).ConfigureAwait(false);
+        await shards.FlushAsync(shard, cancellationToken).ConfigureAwait(false);
+        shards.Close(shard);
+        return state;
+    }
+
+    public ValueTask DropAsync(ShardContext shard, CancellationToken cancellationToken)
+    {
+        shards.Close(shard);
+        return inner.DropAsync(shard, cancellationToken);
+    }
+}

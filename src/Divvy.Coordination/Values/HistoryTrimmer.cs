@@ -1,0 +1,35 @@
+using Divvy.Client.Etcd;
+
+namespace Divvy.Coordination.Values;
+
+/// <summary>The store keeps every version of a value until it is compacted, so one counter would fill it. This compacts
+/// as values are written, always up to the time before, which leaves watchers a stretch of history. Thread-safe.
+/// </summary>
+internal sealed class HistoryTrimmer(IEtcdClient store, long? afterBytes)
+{
+    /// <summary>About what the store needs for a version besides its key and value.</summary>
+    private const int VersionBytes = 128;
+
+    private readonly Lock gate = new();
+    private long written;
+    private long mark;
+
+    public void Wrote(int versions, int bytes, long revision)
+    {
+        long upTo;
+        lock (gate)
+        {
+            mark = mark == 0 ? revision : mark;
+            written += bytes + (versions * VersionBytes);
+            if (afterBytes is null || written < afterBytes)
+                return;
+            (upTo, mark, written) = (mark, revision, 0);
+        }
+
+        _ = CompactAsync(upTo);
+    }
+
+    // It fails when another server has compacted further, or the store is away; the next time makes up for it.
+    private async Task CompactAsync(long revision) =>
+        await store.CompactAsync(revision).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+}

@@ -1,0 +1,39 @@
+using System.Globalization;
+using System.Text;
+using Divvy.Core.Keys;
+using Divvy.Rpc.Sharding;
+using Google.Protobuf;
+
+namespace Divvy.Coordination.Values;
+
+/// <summary>A value in the store: <c>hash/key/name</c> holds <c>expiry:bytes</c>. The hash comes first, so a shard is
+/// one range of the store however shards are split and merged.</summary>
+internal static class ValueCodec
+{
+    public static string PathOf(KeyedValue value) =>
+        $"{KeyHash.Of(value.Key):x16}/{value.Key.Replace("%", "%25").Replace("/", "%2F")}/{value.Name}";
+
+    public static byte[] ContentOf(KeyedValue value) =>
+        [.. Encoding.ASCII.GetBytes($"{value.ExpiresMs}:"), .. value.Value.Span];
+
+    /// <summary>Stamps compare as bytes the way they do as numbers.</summary>
+    public static byte[] StampOf(long generation, long sequence) =>
+        Encoding.ASCII.GetBytes($"{generation:d19}/{sequence:d19}");
+
+    /// <summary>Null: somebody else has put it there.</summary>
+    public static KeyedValue? Read(string path, ReadOnlySpan<byte> content)
+    {
+        var colon = content.IndexOf((byte)':');
+        if (path.Split('/', 3) is not [_, var key, var name] || colon < 0
+            || !long.TryParse(content[..colon], NumberStyles.None, CultureInfo.InvariantCulture, out var expires))
+            return null;
+        var value = new KeyedValue
+        {
+            Key = key.Replace("%2F", "/").Replace("%25", "%"),
+            Name = name,
+            Value = ByteString.CopyFrom(content[(colon + 1)..]),
+            ExpiresMs = expires,
+        };
+        return PathOf(value) == path ? value : null;
+    }
+}

@@ -1,0 +1,133 @@
+using Divvy.Client.Etcd;
+using Divvy.Coordination.Layout;
+using Divvy.Coordination.Mirror;
+using Divvy.Core.Assignment;
+using Divvy.Core.Identity;
+using Divvy.Core.Keys;
+using Divvy.Rpc;
+using Divvy.Rpc.Sharding;
+
+namespace Divvy.Coordination.Values;
+
+/// <summary>Writes and reads the values of shards for their owners (R27). Thread-safe.</summary>
+/// <remarks>A write is one transaction with two compares. The shard's record is still the one that showed the writer's
+/// generation, so nothing of a former owner lands once the next one is named. And the shard's stamp, the generation and
+/// sequence of its last write, is below that of this one, so a write may be repeated until it is answered, and a copy
+/// that comes late changes nothing. The mirror only proposes the record: a writer is refused by the store's.</remarks>
+internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreMirror mirror, HistoryTrimmer history)
+{
+    private const int MaxAttempts = 5;
+    private const int PageSize = 500;
+
+    public async ValueTask<WriteValuesResponse> WriteAsync(WriteValuesRequest request, RpcServerContext context)
+    {
+        Require(StoreLayout.IsName(request.Namespace) && StoreLayout.IsName(request.Shard), "a namespace and a shard");
+        Require(request is { Generation: > 0, Sequence: > 0 }, "a generation and a sequence above 0");
+        Require(request.Changes.Count <= ValueMethods.MaxChanges, $"at most {ValueMethods.MaxChanges} changes");
+        Require(request.Changes.All(change => change.ExpiresMs >= 0), "times of expiry from 0 on");
+        try
+        {
+            var isWritten = await TryWriteAsync(request, context.CancellationToken).ConfigureAwait(false);
+            return new WriteValuesResponse { Fenced = !isWritten };
+        }
+        catch (EtcdException failure)
+        {
+            throw StatusOf(failure);
+        }
+    }
+
+    public async ValueTask<ReadValuesResponse> ReadAsync(ReadValuesRequest request, RpcServerContext context)
+    {
+        Require(StoreLayout.IsName(request.Namespace), "a namespace");
+        var prefix = layout.ValuePrefix(request.Namespace);
+        var from = request.From.Length > 0 ? request.From : $"{request.FirstHash:x16}";
+        try
+        {
+            // '0' follows the '/' behind a hash.
+            var range = EtcdRange.Between(prefix + from, $"{prefix}{request.LastHash:x16}0");
+            var found = await store.GetAsync(range, new GetOptions { Limit = PageSize }, context.CancellationToken)
+                .ConfigureAwait(false);
+            return PageOf(found, prefix);
+        }
+        catch (EtcdException failure)
+        {
+            throw StatusOf(failure);
+        }
+    }
+
+    private static ReadValuesResponse PageOf(RangeResult found, string prefix)
+    {
+        var (page, bytes) = (new ReadValuesResponse(), 0);
+        foreach (var item in found.Items.TakeWhile(_ => bytes < ValueMethods.MaxBytes))
+        {
+            page.Values.Add(ValueCodec.Read(item.Key[prefix.Length..], item.Value.Span) ?? throw new RpcException(
+                RpcStatusCode.DataLoss, $"{item.Key} was not written by a ShardStore: delete it"));
+            bytes += page.Values[^1].CalculateSize();
+        }
+
+        if (found.More || page.Values.Count < found.Items.Count)
+            page.Next = found.Items[page.Values.Count - 1].Key[prefix.Length..] + '\0';
+        return page;
+    }
+
+    private async Task<bool> TryWriteAsync(WriteValuesRequest request, CancellationToken cancellationToken)
+    {
+        var shard = new ShardId(request.Shard);
+        var (recordKey, stamps) = (layout.Shard(request.Namespace, shard), layout.StampPrefix(request.Namespace));
+        var (stampKey, stamp) = (stamps + shard, ValueCodec.StampOf(request.Generation, request.Sequence));
+        var known = mirror.Current.Get(request.Namespace).Shards.GetValueOrDefault(shard);
+        var isFirst = false;
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            EtcdOp[] look = [EtcdOp.Get(recordKey), EtcdOp.Get(stampKey)];
+            var writes = IsOwner(request, known.Record);
+            var txn = !writes ? EtcdTxn.If().Then(look) : EtcdTxn
+                .If(
+                    EtcdCompare.ModRevision(recordKey).Equal(known.Revision.Value),
+                    isFirst ? EtcdCompare.Missing(stampKey) : EtcdCompare.Value(stampKey).Less(stamp))
+                .Then([EtcdOp.Put(stampKey, stamp), .. ChangesOf(request, known.Record)])
+                .Else(look);
+            if (writes && isFirst)
+                txn = txn.Then(known.Record.Parents.Select(parent => EtcdOp.Delete(stamps + parent)));
+            var result = await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
+            if (writes && result.Succeeded)
+            {
+                history.Wrote(request.Changes.Count + 1, request.CalculateSize(), result.Revision);
+                return true;
+            }
+
+            var last = result.Range(1).First;
+            if (last?.Value.Span.SequenceCompareTo(stamp) is >= 0 and var order)
+                return order == 0;
+            if (result.Range(0).First is not { } stored
+                || !StoreCodec.TryDecode(stored.Value.Span, shard, out var record, out _) || !IsOwner(request, record))
+                return false;
+            (known, isFirst) = (new VersionedShard(record, new Revision(stored.ModRevision)), last is null);
+        }
+
+        throw new RpcException(RpcStatusCode.Unavailable, $"the record of shard {shard} keeps changing");
+    }
+
+    private static bool IsOwner(WriteValuesRequest request, ShardRecord? record) =>
+        record?.Generation.Value == request.Generation;
+
+    private IEnumerable<EtcdOp> ChangesOf(WriteValuesRequest request, ShardRecord record)
+    {
+        var prefix = layout.ValuePrefix(request.Namespace);
+        foreach (var change in request.Changes)
+        {
+            Require(record.Range.Contains(KeyHash.Of(change.Key)), "keys of its own shard");
+            var key = prefix + ValueCodec.PathOf(change);
+            yield return change.HasValue ? EtcdOp.Put(key, ValueCodec.ContentOf(change)) : EtcdOp.Delete(key);
+        }
+    }
+
+    private static void Require(bool holds, string what)
+    {
+        if (!holds)
+            throw new RpcException(RpcStatusCode.InvalidArgument, $"a request about values needs {what}");
+    }
+
+    private static RpcException StatusOf(EtcdException failure) =>
+        new(failure.OutcomeUnknown ? RpcStatusCode.Unavailable : failure.Code, failure.Message);
+}

@@ -1,0 +1,19 @@
+using Divvy.Rpc.Sharding;
+
+namespace Divvy.Rpc;
+
+/// <summary>The methods by which owners keep values (Protos/divvy/values.proto), and their limits.</summary>
+public static class ValueMethods
+{
+    /// <summary>Changes in one write; etcd takes 128 operations.</summary>
+    public const int MaxChanges = 100;
+
+    /// <summary>Bytes of keys and values in one write; etcd takes 1.5 MiB.</summary>
+    public const int MaxBytes = 1024 * 1024;
+
+    public static readonly RpcMethod<WriteValuesRequest, WriteValuesResponse> Write =
+        new("divvy.v1.Values", "WriteValues");
+
+    public static readonly RpcMethod<ReadValuesRequest, ReadValuesResponse> Read =
+        new("divvy.v1.Values", "ReadValues");
+}

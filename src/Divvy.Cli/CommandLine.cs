@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using Divvy.Cli.Admin;
 using Divvy.Cli.Gateways;
+using Divvy.Cli.Nodes;
 using Divvy.Cli.Serving;
 using Divvy.Cli.StoreAdmin;
 using Divvy.Cli.Streams;
@@ -75,6 +76,7 @@ internal static class CommandLine
         {
             UpCommand.Create(console),
             ServerCommand.Create(console),
+            NodeCommand.Create(console),
             GatewayCommand.Create(console),
             ClientCommand.Create(console),
             HotCommand.Create(console),

@@ -36,7 +36,8 @@ internal sealed class OwnStore : IAsyncDisposable
     {
         var settings = server.Store;
         var joined = await JoinAsync(settings, cancellationToken);
-        var options = settings.ToOptions(server.ClientUrl, server.Tls?.AuthorityPath is not null, joined);
+        var options = server.NodeStore
+            ?? settings.ToOptions(server.ClientUrl, server.Tls?.AuthorityPath is not null, joined);
         var store = Open(options, loggers);
         try
         {

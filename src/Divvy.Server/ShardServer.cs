@@ -10,8 +10,10 @@ using Divvy.Rpc.Listening;
 using Divvy.Rpc.Runtime;
 using Divvy.Rpc.Server;
 using Divvy.Server.Addresses;
+using Divvy.Store;
 using Divvy.Store.Front;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -29,13 +31,16 @@ public sealed class ShardServer : IAsyncDisposable
     /// <summary>How long requests in progress may take when the server stops.</summary>
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>See <see cref="CoordinationOptions.CompactAfterBytes"/>: some ten thousand small writes.</summary>
+    private const long CompactAfterBytes = 8 << 20;
+
     private readonly ShardServerOptions settings;
     private readonly WebApplication application;
     private readonly OwnStore? own;
     private readonly InProcessChannel? gateway;
     private readonly EtcdClient client;
     private readonly CoordinationServer coordination;
-    private readonly MetricsEndpoint metrics;
+    private readonly MetricsEndpoint? metrics;
     private readonly ILogger logger;
 
     private ShardServer(
@@ -50,6 +55,9 @@ public sealed class ShardServer : IAsyncDisposable
             : EtcdClient.InProcess(own.Channel, logger: loggers.CreateLogger<EtcdClient>());
         own?.Store.MapTo(services);
         coordination = new CoordinationServer(Options(settings), client, TimeProvider.System, loggers);
+        logger = loggers.CreateLogger<ShardServer>();
+        if (!settings.Listens)
+            return;
         coordination.MapTo(services);
         application.UseRpc(services, new RpcServerOptions { IsDirect = IsOfStore });
         metrics = new MetricsEndpoint(coordination.Meter, application);
@@ -67,11 +75,13 @@ public sealed class ShardServer : IAsyncDisposable
                 metrics.AnswerAsync);
         }
         coordination.MapAdmin(application);
-        logger = loggers.CreateLogger<ShardServer>();
     }
 
     /// <summary>Ends with the reason when the server cannot go on: its store's disk failed.</summary>
     public Task<Exception> Failed => own?.Store.Failed ?? new TaskCompletionSource<Exception>().Task;
+
+    /// <summary>The parts of a server on the embedded store, for the node that it is in.</summary>
+    internal (EmbeddedStore Store, CoordinationServer Coordination) Parts => (own!.Store, coordination);
 
     /// <summary>Opens the store, binds the ports, starts the loops and makes sure of the namespace, for which it waits
     /// as long as the store is away.
@@ -81,13 +91,9 @@ public sealed class ShardServer : IAsyncDisposable
         ShardServerOptions settings, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(settings);
-        Options(settings);
-        var application = Build(settings, loggers);
-        var own = settings.Etcd is null ? await OwnStore.OpenAsync(settings, loggers, cancellationToken) : null;
-        var host = new ShardServer(settings, application, own, loggers);
+        var host = await OpenAsync(settings, loggers, cancellationToken);
         try
         {
-            await host.ListenAsync(cancellationToken);
             await host.coordination.StartAsync(cancellationToken);
             await host.WaitForStoreAsync(cancellationToken);
             if (settings.Namespace is { } name)
@@ -98,6 +104,27 @@ public sealed class ShardServer : IAsyncDisposable
                 string.Join(" and ", host.application.Urls.Distinct()),
                 settings.Http.ToString(),
                 settings.Etcd?.ToString() ?? $"the embedded store ({settings.Store.DataDirectory ?? "in memory"})");
+            return host;
+        }
+        catch
+        {
+            await host.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Opens the store and binds the ports; starts no loop and waits for nobody.</summary>
+    internal static async Task<ShardServer> OpenAsync(
+        ShardServerOptions settings, ILoggerFactory loggers, CancellationToken cancellationToken)
+    {
+        Options(settings);
+        var application = Build(settings, loggers);
+        var own = settings.Etcd is null ? await OwnStore.OpenAsync(settings, loggers, cancellationToken) : null;
+        var host = new ShardServer(settings, application, own, loggers);
+        try
+        {
+            if (settings.Listens)
+                await host.ListenAsync(cancellationToken);
             return host;
         }
         catch
@@ -129,7 +156,7 @@ public sealed class ShardServer : IAsyncDisposable
         if (own is not null)
             await own.Store.DisposeAsync();
         await application.StopAsync();
-        metrics.Dispose();
+        metrics?.Dispose();
         await coordination.DisposeAsync();
         await client.DisposeAsync();
         if (gateway is not null)
@@ -170,9 +197,15 @@ public sealed class ShardServer : IAsyncDisposable
 
     private static WebApplication Build(ShardServerOptions settings, ILoggerFactory loggers)
     {
-        var builder = WebApplication.CreateSlimBuilder();
+        // The settings in the files and the environment of a node, its ports among them, are its application's.
+        var isOfNode = settings.NodeStore is not null;
+        var builder = isOfNode ? WebApplication.CreateEmptyBuilder(new()) : WebApplication.CreateSlimBuilder();
+        if (isOfNode)
+            builder.WebHost.UseKestrelCore().ConfigureServices(services => services.AddRoutingCore());
         builder.Services.AddSingleton(loggers);
-        builder.WebHost.ListenDual(EndPoint(settings.Listen), settings.Tls?.Load()).ListenDual(EndPoint(settings.Http));
+        builder.WebHost.ListenDual(EndPoint(settings.Listen), settings.Tls?.Load());
+        if (!isOfNode)
+            builder.WebHost.ListenDual(EndPoint(settings.Http));
         builder.Services.AddAdminApi();
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = ShutdownTimeout);
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();
@@ -187,6 +220,7 @@ public sealed class ShardServer : IAsyncDisposable
             Prefix = settings.Prefix,
             SessionTtl = settings.SessionTtl,
             ControllerTtl = settings.ControllerTtl,
+            CompactAfterBytes = settings.Etcd is null ? CompactAfterBytes : null,
         };
         if (settings.Namespace is { } name && !StoreLayout.IsName(name))
         {

@@ -1,5 +1,6 @@
 using Divvy.Coordination.Layout;
 using Divvy.Server.Addresses;
+using Divvy.Store;
 
 namespace Divvy.Server;
 
@@ -37,6 +38,12 @@ public sealed class ShardServerOptions
     public string? Namespace { get; set; }
 
     public NamespaceConfig NamespaceConfig { get; set; } = new();
+
+    /// <summary>The store of a node, in the place of <see cref="Store"/>; null: the server is no part of one.</summary>
+    internal EmbeddedStoreOptions? NodeStore { get; init; }
+
+    /// <summary>False: only its own process reaches the server.</summary>
+    internal bool Listens { get; init; } = true;
 
     /// <summary><see cref="Listen"/> as clients write it.</summary>
     internal string ClientUrl => $"{(Tls is null ? "http" : "https")}://{Listen}";

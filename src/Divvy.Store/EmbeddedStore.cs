@@ -141,6 +141,9 @@ public sealed class EmbeddedStore : IAsyncDisposable
 
     public ulong MemberId => identity.MemberId;
 
+    /// <summary>The members of its cluster, for a process that looks after them.</summary>
+    public StoreMembers Members => new(node);
+
     /// <summary>What it counts as it works.</summary>
     public StoreMetrics Metrics => options.Metrics;
 
@@ -178,7 +181,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
     {
         var headers = new HeaderFactory(identity, node);
         var callers = new CallerResolver(node, node.Tokens, trustsCertificates: false) { IsInternal = true };
-        var gated = new GatedServices(services, gate);
+        var gated = new GatedServices(services, gate, options.LearnerServesProcess);
         MapData(gated, callers, headers);
         new ClusterService(node, callers, headers, timeProvider).MapTo(gated);
         new MaintenanceService(node, callers, headers).MapTo(gated);
@@ -236,6 +239,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
             ListenUrls = peers.ListenUrls,
             AdvertiseUrls = [.. options.AdvertisePeerUrls.Select(url => new Uri(url))],
             Tls = peers.Tls,
+            Door = peers.Door,
             SnapshotFolder = disks.Snapshots!.Disk.Place,
             Information = information,
         };

@@ -22,6 +22,9 @@ public sealed record EmbeddedStoreOptions : MemberOptions
     /// apart.</summary>
     public string ClusterToken { get; init; } = "etcd-cluster";
 
+    /// <summary>Whether a learner answers its own process as a follower does. Default off.</summary>
+    public bool LearnerServesProcess { get; init; }
+
     /// <summary>How the log is laid out.</summary>
     public WalOptions Wal { get; init; } = new();
 

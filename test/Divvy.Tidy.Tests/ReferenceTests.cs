@@ -17,6 +17,7 @@ public sealed class ReferenceTests
         ["Divvy.Kinesis"] = ["Divvy.Streams.Core"],
         ["Divvy.Streams"] = ["Divvy.Client", "Divvy.Kinesis"],
         ["Divvy.Server"] = ["Divvy.Coordination", "Divvy.Store"],
+        ["Divvy.Node"] = ["Divvy.Client", "Divvy.Server"],
         ["Divvy.Commands"] = ["Divvy.Client", "Divvy.Server"],
         ["Divvy.Lab"] =
         [
@@ -26,7 +27,7 @@ public sealed class ReferenceTests
         ["Divvy.Cli"] =
         [
             "Divvy.Client", "Divvy.Commands", "Divvy.Coordination", "Divvy.Etcd", "Divvy.Gateway", "Divvy.Kinesis",
-            "Divvy.Lab", "Divvy.Server", "Divvy.Store",
+            "Divvy.Lab", "Divvy.Node", "Divvy.Server", "Divvy.Store",
             "Divvy.Streams",
         ],
     };

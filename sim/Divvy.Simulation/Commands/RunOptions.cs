@@ -10,7 +10,7 @@ internal sealed class RunOptions
 {
     private readonly Option<WorkloadKind?> workload = new("--workload")
     {
-        Description = "What to simulate: store, distributor or streams. Default: drawn from the seed.",
+        Description = "What to simulate: store, distributor, nodes or streams. Default: drawn from the seed.",
         CustomParser = ParseWorkload,
     };
 
@@ -118,10 +118,12 @@ internal sealed class RunOptions
                 return WorkloadKind.Store;
             case "distributor":
                 return WorkloadKind.Distributor;
+            case "nodes":
+                return WorkloadKind.Nodes;
             case "streams":
                 return WorkloadKind.Streams;
             default:
-                result.AddError($"--workload {text}: must be store, distributor or streams");
+                result.AddError($"--workload {text}: must be store, distributor, nodes or streams");
                 return null;
         }
     }

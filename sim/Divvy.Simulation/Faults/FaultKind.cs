@@ -117,4 +117,7 @@ internal enum FaultKind
     /// <summary>The server that plans stands still between its decision and its commit, until another one may lead, and
     /// goes on then; what operators say meanwhile has the other one plan something else.</summary>
     OldController,
+
+    /// <summary>A node dies, and comes back with an empty disk.</summary>
+    LostDisk,
 }

@@ -75,8 +75,9 @@ internal static class MutantFile
             {
                 "store" => WorkloadKind.Store,
                 "distributor" => WorkloadKind.Distributor,
+                "nodes" => WorkloadKind.Nodes,
                 "streams" => WorkloadKind.Streams,
-                var other => throw new FormatException($"{name}: workload {other}: must be store, distributor or streams"),
+                var other => throw new FormatException($"{name}: workload {other}: must be store, distributor, nodes or streams"),
             },
             Checkers = Take("checker").Split('|', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
             Seeds = ParseSeeds(name, Take("seeds")),

@@ -11,4 +11,7 @@ internal enum WorkloadKind
 
     /// <summary>Workers that share the shards of a stream by a lease table.</summary>
     Streams,
+
+    /// <summary>Nodes that find each other, look after their cluster and keep values.</summary>
+    Nodes,
 }

@@ -1,4 +1,5 @@
 using Divvy.Simulation.Distribution;
+using Divvy.Simulation.Nodes;
 using Divvy.Simulation.Stores;
 using Divvy.Simulation.Streams;
 
@@ -12,6 +13,7 @@ internal static class Workloads
         WorkloadKind.Store => new StoreWorkload(),
         WorkloadKind.Distributor => new DistributionWorkload(),
         WorkloadKind.Streams => new StreamWorkload(),
+        WorkloadKind.Nodes => new NodeWorkload(),
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "there is no such workload"),
     };
 }

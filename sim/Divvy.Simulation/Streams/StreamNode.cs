@@ -1,6 +1,5 @@
 using System.Globalization;
 using Divvy.Core.Streams;
-using Divvy.Simulation.Distribution;
 using Divvy.Simulation.World;
 using Divvy.Streams.Leases;
 using Divvy.Streams.Leases.Table;
@@ -9,7 +8,7 @@ namespace Divvy.Simulation.Streams;
 
 /// <summary>A worker: the production lease store over the simulated table, and a consumer that reads its shards.
 /// </summary>
-internal sealed class StreamNode : Node, ILeaseHolder
+internal sealed class StreamNode : Distribution.Node, ILeaseHolder
 {
     private readonly TableLeaseStore store;
     private readonly LeaseBook book;

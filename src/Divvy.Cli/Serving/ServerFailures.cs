@@ -21,7 +21,10 @@ internal static class ServerFailures
         [nameof(ServerStoreOptions.FailpointPresets)] = StoreOptions.PresetsVariable,
     };
 
-    public static CommandException ToCommand(ShardServerException failure) => new(
+    public static CommandException ToCommand(ShardServerException failure) => ToCommand(failure, options);
+
+    /// <summary>For a command with other <paramref name="names"/> of the settings.</summary>
+    public static CommandException ToCommand(ShardServerException failure, Dictionary<string, string> names) => new(
         failure.Problem switch
         {
             ServerProblem.Setting => ExitCode.Usage,
@@ -30,9 +33,9 @@ internal static class ServerFailures
             ServerProblem.Unreachable => ExitCode.Unreachable,
             _ => ExitCode.Failed,
         },
-        failure.Settings.Count == 0
+        !failure.Settings.Any(names.ContainsKey)
             ? failure.Message
             : $"{failure.Message.TrimEnd('.')}"
-                + $" (see {string.Join(", ", failure.Settings.Select(name => options[name]))})",
+                + $" (see {string.Join(", ", failure.Settings.Where(names.ContainsKey).Select(name => names[name]))})",
         failure);
 }

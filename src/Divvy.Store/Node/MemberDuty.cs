@@ -6,13 +6,10 @@ using Divvy.Store.Replication;
 namespace Divvy.Store.Node;
 
 /// <summary>What a leader does about changes of members: checks that they do no harm, and proposes them.</summary>
-internal sealed class MemberDuty(GuardedState state, Replica replica, RaftMetrics metrics)
+internal sealed class MemberDuty(GuardedState state, Replica replica, RaftMetrics metrics, int maxLearners)
 {
     /// <summary>Share of the leader's log that a learner must hold before it gets a vote; etcd's.</summary>
     private const double ReadyShare = 0.9;
-
-    /// <summary>Learners that a cluster may have at once; etcd's.</summary>
-    private const int MaxLearners = 1;
 
     /// <summary>Changes the members as a question asks. Null: this member leads no more.</summary>
     public async ValueTask<LeaderAnswer?> ChangeAsync(LeaderQuestion question)
@@ -57,7 +54,7 @@ internal sealed class MemberDuty(GuardedState state, Replica replica, RaftMetric
             if (question.Member is { } added)
             {
                 var tooMany = question.Operation == MembershipOperation.AddLearner
-                    && membership.Learners.Count >= MaxLearners;
+                    && membership.Learners.Count >= maxLearners;
                 return tooMany ? MemberOutcome.TooManyLearners : members.CheckAdd(added.Id, added.PeerUrls);
             }
 

@@ -36,6 +36,9 @@ public abstract record MemberOptions
     /// <summary>Most compares, and most operations of a branch, of a transaction. Default 128, as etcd's.</summary>
     public int MaxTxnOperations { get; init; } = RequestRules.DefaultMaxTxnOperations;
 
+    /// <summary>Learners that the cluster may have at once while this member leads. Default 1, as etcd's.</summary>
+    public int MaxLearners { get; init; } = 1;
+
     /// <summary>Bounds of watches. Default: etcd's numbers.</summary>
     public WatchLimits WatchLimits { get; init; } = new();
 

@@ -47,7 +47,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
         Snapshots = new SnapshotUpkeep(disks.Snapshots, Identity.ClusterId, State, replica, options, logger);
         arrival = new Arrival(id, State, replica, options, timeProvider);
         leaseDuty = new LeaseDuty(State, leaseKeeper, replica, options);
-        var memberDuty = new MemberDuty(State, replica, options.Metrics.Raft);
+        var memberDuty = new MemberDuty(State, replica, options.Metrics.Raft, options.MaxLearners);
         leader = new LeaderDesk(replica, leaseDuty, memberDuty, options.RequestTimeout, timeProvider);
         var leaseIds = new LeaseIds(id.Value, start.Options.Salt);
         Leases = new LeaseRequests(State, leaseKeeper, leaseIds, replica, leader, options.MinLeaseTtl);

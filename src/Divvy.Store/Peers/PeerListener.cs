@@ -13,19 +13,19 @@ internal sealed class PeerListener : IAsyncDisposable
     private readonly PeerRegistry registry;
     private readonly PeerLinkContext context;
     private readonly PeerTls? tls;
-    private readonly Socket socket;
+    private readonly Socket? socket;
     private readonly CancellationTokenSource stopping = new();
     private readonly CancellationToken stopped;
     private readonly Lock gate = new();
     private readonly HashSet<Task> serving = [];
     private readonly Task accepting;
 
-    private PeerListener(Socket socket, Uri url, PeerRegistry registry, PeerLinkContext context, PeerTls? tls)
+    private PeerListener(Socket? socket, Uri url, PeerRegistry registry, PeerLinkContext context, PeerTls? tls)
     {
         (this.socket, this.registry, this.context, this.tls) = (socket, registry, context, tls);
         stopped = stopping.Token;
         Url = url;
-        accepting = Task.Run(AcceptAsync);
+        accepting = socket is null ? Task.CompletedTask : Task.Run(AcceptAsync);
     }
 
     /// <summary>Where it listens, with the port it got.</summary>
@@ -56,10 +56,14 @@ internal sealed class PeerListener : IAsyncDisposable
         }
     }
 
+    /// <summary>One without a port, which is given its connections.</summary>
+    public static PeerListener Unbound(Uri url, PeerRegistry registry, PeerLinkContext context, PeerTls? tls) =>
+        new(null, url, registry, context, tls);
+
     public async ValueTask DisposeAsync()
     {
         await stopping.CancelAsync().ConfigureAwait(false);
-        socket.Dispose();
+        socket?.Dispose();
         await accepting.ConfigureAwait(false);
         Task[] all;
         lock (gate)
@@ -74,7 +78,7 @@ internal sealed class PeerListener : IAsyncDisposable
         {
             try
             {
-                var accepted = await socket.AcceptAsync(stopped).ConfigureAwait(false);
+                var accepted = await socket!.AcceptAsync(stopped).ConfigureAwait(false);
                 Serve(accepted);
             }
             catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
@@ -91,7 +95,7 @@ internal sealed class PeerListener : IAsyncDisposable
         }
     }
 
-    private void Serve(Socket accepted)
+    public void Serve(Socket accepted)
     {
         lock (gate)
         {

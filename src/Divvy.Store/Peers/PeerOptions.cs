@@ -7,6 +7,10 @@ public sealed record PeerOptions
     /// <see cref="Tls"/>.</summary>
     public required IReadOnlyList<Uri> ListenUrls { get; init; }
 
+    /// <summary>Where connections come from if the process listens at the first URL itself; null: the member
+    /// does.</summary>
+    public PeerDoor? Door { get; init; }
+
     /// <summary>Certificates of this member and of the authority that all members' come from; null: in clear.</summary>
     public PeerTlsOptions? Tls { get; init; }
 }

@@ -83,6 +83,13 @@ public sealed class PeerTransport : IPeerTransport
             AdvertisedUrls = () => options.AdvertiseUrls.Count > 0 ? options.AdvertiseUrls : ListenUrls,
         };
         registry = new PeerRegistry(context);
+        if (options.Door is { } door)
+        {
+            listeners.Add(PeerListener.Unbound(options.ListenUrls[0], registry, context, tls));
+            door.Open(listeners[0], registry);
+            return;
+        }
+
         foreach (var url in options.ListenUrls)
         {
             listeners.Add(PeerListener.Open(url, registry, context, tls));
@@ -95,7 +102,10 @@ public sealed class PeerTransport : IPeerTransport
     {
         if (peers.FirstOrDefault(peer => peer.Id == options.Self || peer.Id.IsNone) is { } odd)
             throw new ArgumentException($"{odd.Label} is not another member", nameof(peers));
-        Registry.SetPeers(peers);
+        if (options.Door is { } door)
+            door.SetPeers(peers);
+        else
+            Registry.SetPeers(peers);
     }
 
     /// <inheritdoc/>
@@ -129,6 +139,7 @@ public sealed class PeerTransport : IPeerTransport
     /// <summary>Closes every connection, ends transfers under way and waits until nothing runs any more.</summary>
     public async ValueTask DisposeAsync()
     {
+        options.Door?.Close();
         foreach (var listener in listeners)
             await listener.DisposeAsync().ConfigureAwait(false);
         if (registry is not null)

@@ -18,6 +18,9 @@ public sealed record PeerTransportOptions
     /// takes a free one.</summary>
     public required IReadOnlyList<Uri> ListenUrls { get; init; }
 
+    /// <summary>See <see cref="PeerOptions.Door"/>.</summary>
+    public PeerDoor? Door { get; init; }
+
     /// <summary>Where the others reach it. Default: where it listens.</summary>
     public IReadOnlyList<Uri> AdvertiseUrls { get; init; } = [];
 

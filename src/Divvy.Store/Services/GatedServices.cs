@@ -4,7 +4,7 @@ using Google.Protobuf;
 namespace Divvy.Store.Services;
 
 /// <summary>Binds methods behind the <see cref="MemberGate"/>.</summary>
-internal sealed class GatedServices(RpcServices services, MemberGate gate)
+internal sealed class GatedServices(RpcServices services, MemberGate gate, bool isForLearners = false)
 {
     public GatedServices Unary<TRequest, TResponse>(
         RpcMethod<TRequest, TResponse> method, Func<TRequest, RpcServerContext, ValueTask<TResponse>> handler)
@@ -13,7 +13,7 @@ internal sealed class GatedServices(RpcServices services, MemberGate gate)
     {
         services.Unary(
             method,
-            (request, context) => gate.Refuse(context, MemberGate.IsForLearners(request)) is { } refusal
+            (request, context) => Refuse(request, context) is { } refusal
                 ? ValueTask.FromException<TResponse>(refusal)
                 : handler(request, context));
         return this;
@@ -27,7 +27,7 @@ internal sealed class GatedServices(RpcServices services, MemberGate gate)
     {
         services.ServerStream(
             method,
-            (request, responses, context) => gate.Refuse(context, MemberGate.IsForLearners(request)) is { } refusal
+            (request, responses, context) => Refuse(request, context) is { } refusal
                 ? ValueTask.FromException(refusal)
                 : handler(request, responses, context));
         return this;
@@ -43,7 +43,7 @@ internal sealed class GatedServices(RpcServices services, MemberGate gate)
             method,
             (requests, responses, context) =>
             {
-                if (gate.Refuse(context, isForLearners: false) is { } refusal)
+                if (gate.Refuse(context, isForLearners) is { } refusal)
                     return ValueTask.FromException(refusal);
                 if (MemberGate.NeedsLeader(context))
                     requests = new LeaderBoundReader<TRequest>(requests, gate.LeaderLost);
@@ -51,4 +51,7 @@ internal sealed class GatedServices(RpcServices services, MemberGate gate)
             });
         return this;
     }
+
+    private RpcException? Refuse<TRequest>(TRequest request, RpcServerContext context) =>
+        gate.Refuse(context, isForLearners || MemberGate.IsForLearners(request));
 }

@@ -33,7 +33,17 @@ public sealed class SimulatorTests : IDisposable
         output.ShouldContain("500 of 500 seeds");
     }
 
-    [Theory, InlineData("store"), InlineData("distributor"), InlineData("streams")]
+    [Fact, Trait("Category", "Slow")]
+    public async Task Seeds_SixtyOfNodes_BreakNoRuleAndRepeat()
+    {
+        var (exitCode, output) = await SimulatorProcess.RunAsync(
+            TimeSpan.FromMinutes(30), "seeds", "1..60", "--workload", "nodes", "--jobs", "2", "--twice", "--keep-going");
+
+        exitCode.ShouldBe(0, output);
+        output.ShouldContain("60 of 60 seeds");
+    }
+
+    [Theory, InlineData("store"), InlineData("distributor"), InlineData("nodes"), InlineData("streams")]
     public async Task Run_OneSeed_DoesSomethingAndRepeats(string workload)
     {
         var (exitCode, output) = await SimulatorProcess.RunAsync(
@@ -72,7 +82,7 @@ public sealed class SimulatorTests : IDisposable
     }
 
     [Theory]
-    [InlineData("--workload x: must be store, distributor or streams", "run", "--seed", "1", "--workload", "x")]
+    [InlineData("--workload x: must be store, distributor, nodes or streams", "run", "--seed", "1", "--workload", "x")]
     [InlineData("--seconds 0: must be above 0", "run", "--seed", "1", "--seconds", "0")]
     [InlineData("Cannot parse argument 'x' for option '--seconds'", "run", "--seed", "1", "--seconds", "x")]
     [InlineData("Cannot parse argument 'x' for option '--members'", "run", "--seed", "1", "--members", "x")]

@@ -1,0 +1,224 @@
+#!/usr/bin/env python3
+"""Real `divvy node` processes on loopback under faults. Exits with 1 when a bar is missed.
+
+usage: bench/nodes/faults.py starts|kills|pauses|rolling|seven [ROUNDS]     (after a Release build of src/Divvy.Cli)
+"""
+import asyncio, collections, json, pathlib, random, shutil, signal, socket, statistics, subprocess, sys, tempfile, time
+import urllib.request
+
+DIVVY = pathlib.Path(__file__).resolve().parents[2] / "src/Divvy.Cli/bin/Release/net10.0/divvy"
+TTL, RATE, KEYS = 4, 500, [f"key-{number}" for number in range(100)]
+now = time.monotonic
+unused_ports = random.sample(range(10_000, 32_000), 22_000)
+
+
+def free_port():
+    while True:
+        with socket.socket() as probe:
+            try:
+                probe.bind(("127.0.0.1", unused_ports.pop()))
+                return probe.getsockname()[1]
+            except OSError:
+                pass
+
+
+class Node:
+    def __init__(self, name, folder):
+        self.name, self.folder, self.port, self.raft = name, folder, free_port(), free_port()
+        self.process, self.idle, self.flags, self.is_called = None, [], [], True
+
+    def start(self):
+        self.idle = []
+        with open(f"{self.folder}/{self.name}.log", "a") as log:
+            self.process = subprocess.Popen(
+                [DIVVY, "node", "--supervised", "--raft-id", self.name, "--raft-dir", f"{self.folder}/{self.name}",
+                 "--node-address", f"127.0.0.1:{self.port}", "--raft-address", f"127.0.0.1:{self.raft}", *self.flags],
+                stdin=subprocess.PIPE, stdout=log, stderr=log)
+
+    async def end(self, how=signal.SIGKILL):
+        if self.process:
+            self.process.send_signal(how)
+            await asyncio.to_thread(self.process.wait)
+
+    async def ask(self, method, path):
+        """The answer, or None if there is none or it is a failure."""
+        idle = self.idle
+        try:
+            reader, writer = idle.pop() if idle else await asyncio.open_connection("127.0.0.1", self.port)
+            writer.write(f"{method} {path} HTTP/1.1\r\nHost: node\r\nContent-Length: 0\r\n\r\n".encode())
+            if (await reader.readuntil(b"\r\n\r\n"))[9:12] != b"200":
+                return writer.close()
+            chunks = (await reader.readuntil(b"\r\n0\r\n\r\n")).split(b"\r\n")
+            idle.append((reader, writer))
+            return json.loads(b"".join(chunks[1::2]))
+        except (OSError, EOFError):
+            return None
+
+
+class Cluster(list):
+    def __init__(self, count, *flags):
+        self.folder = tempfile.mkdtemp(prefix="divvy-nodes-")
+        super().__init__(Node(f"node-{number}", self.folder) for number in range(count))
+        for node in self:
+            node.flags = ["--peer-addresses", ",".join(f"127.0.0.1:{peer.raft}" for peer in self), *flags]
+
+    async def __aenter__(self):
+        return self
+
+    async def __aexit__(self, failure, *_):
+        await asyncio.gather(*(node.end() for node in self))
+        print(f"logs are in {self.folder}") if failure else shutil.rmtree(self.folder)
+
+    async def start(self):
+        for node in self:
+            node.start()
+        await settled(self)
+
+
+async def settled(nodes):
+    """Waits until these are the members of one cluster, with as many voters as may be, and each owns a key."""
+    async with asyncio.timeout(120):
+        while True:
+            views = [await node.ask("GET", "/node") for node in nodes]
+            assert len({view["card"]["record"]["cluster"] for view in views if view} - {"0"}) < 2, "two clusters"
+            if all(view and len(view["members"]) == len(nodes)
+                   and sum(member["isVoter"] for member in view["members"]) == min(5, len(nodes)) for view in views):
+                answers = [await nodes[0].ask("GET", f"/messages/{key}") for key in KEYS]
+                if all(answers) and len({answer["node"] for answer in answers}) == len(nodes):
+                    return
+            await asyncio.sleep(0.25)
+
+
+class Load:
+    """Increments at a steady rate, at most two of a key at a time; none is sent twice."""
+
+    def __init__(self, nodes):
+        self.nodes, self.counts, self.failed = nodes, collections.defaultdict(list), collections.Counter()
+        self.busy, self.last_sent, self.calls, self.stale = collections.Counter(), {}, set(), 0
+        self.task = asyncio.create_task(self.run())
+
+    async def run(self):
+        due = now()
+        while True:
+            for key in KEYS:
+                due = max(due + 1 / RATE, now() - 0.1)
+                await asyncio.sleep(due - now())
+                if self.busy[key] < 2:
+                    self.calls.add(call := asyncio.create_task(self.increment(key)))
+                    call.add_done_callback(self.calls.discard)
+
+    async def increment(self, key):
+        sent, least = now(), max(self.counts[key][-2:], default=0)
+        self.busy[key] += 1
+        answer = await random.choice([node for node in self.nodes if node.is_called]).ask("POST", f"/messages/{key}")
+        self.busy[key] -= 1
+        if answer:
+            self.stale += answer["count"] <= least
+            self.counts[key].append(answer["count"])
+            self.last_sent[key] = max(sent, self.last_sent.get(key, 0))
+        else:
+            self.failed[key] += 1
+
+    async def answered_since(self, moment):
+        async with asyncio.timeout(60):
+            while any(self.last_sent.get(key, 0) < moment for key in KEYS):
+                await asyncio.sleep(0.01)
+        return now() - moment
+
+    async def judge(self):
+        self.task.cancel()
+        await asyncio.gather(*self.calls)
+        lost = twice = 0
+        for key, counts in self.counts.items():
+            final = (await self.nodes[0].ask("GET", f"/messages/{key}"))["count"]
+            lost += len(counts) - len({count for count in counts if count <= final})
+            twice += max(0, final - len(counts) - self.failed[key])
+        print(f"{sum(map(len, self.counts.values()))} acknowledged, {self.failed.total()} failed, {lost} lost,"
+              f" {twice} counted twice, {self.stale} stale")
+        assert lost == twice == self.stale == 0
+
+
+async def starts(rounds=200):
+    async def start(node, after):
+        await asyncio.sleep(after)
+        node.start()
+
+    for number in range(rounds):
+        async with Cluster(3) as nodes:
+            # In every other round one peer never comes.
+            some, spread = random.sample(nodes, 3 - number % 2), random.choice([0, 0.3, 3, 10])
+            await asyncio.gather(*(start(node, random.uniform(0, spread)) for node in some))
+            await settled(some)
+    print(f"one cluster in {rounds} of {rounds} starts")
+
+
+async def disturb(rounds, fault):
+    async with Cluster(3) as nodes:
+        admin = f"127.0.0.1:{free_port()}"
+        nodes[0].flags += ["--admin", admin]
+        await nodes.start()
+        # Otherwise each round waits for the shards that have just moved.
+        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(urllib.request.Request(
+            f"http://{admin}/api/v1/namespaces/default", b'{"moveCooldownMs": 1000}',
+            {"Content-Type": "application/json"}, method="PATCH"))
+        load, results = Load(nodes), []
+        for number in range(rounds):
+            await asyncio.sleep(random.uniform(1, 2))
+            node = nodes[number % 3]
+            node.is_called = False
+            results.append(await fault(node, load))
+            await settled(nodes)
+            node.is_called = True
+        await load.judge()
+        return results, load.failed.total()
+
+
+async def kills(rounds=100):
+    async def kill(node, load):
+        await node.end()
+        gap = await load.answered_since(now())
+        node.start()
+        return gap
+
+    gaps, _ = await disturb(rounds, kill)
+    late = sum(gap > TTL + 1 for gap in gaps)
+    print(f"{rounds} kills: all keys answer after {statistics.median(gaps):.2f} s (median), {max(gaps):.2f} s at most;"
+          f" {late} above TTL + 1 s")
+    assert not late
+
+
+async def pauses(rounds=10):
+    async def pause(node, _):
+        node.process.send_signal(signal.SIGSTOP)
+        await asyncio.sleep(TTL + 3)
+        node.process.send_signal(signal.SIGCONT)
+
+    await disturb(rounds, pause)
+
+
+async def rolling(rounds=10):
+    async def restart(node, _):
+        await node.end(signal.SIGTERM)
+        assert node.process.returncode == 0
+        node.start()
+
+    _, failed = await disturb(3 * rounds, restart)
+    assert not failed
+
+
+async def seven(rounds=2):
+    async with Cluster(7, "--dead-after", "5s") as nodes:
+        await nodes.start()
+        for _ in range(min(rounds, 4)):
+            voters = [member["name"] for member in (await nodes[0].ask("GET", "/node"))["members"] if member["isVoter"]]
+            node = random.choice([node for node in nodes if node.name in voters])
+            await node.end()
+            nodes.remove(node)
+            await settled(nodes)
+            print(f"a voter was killed: {len(nodes)} members, {min(5, len(nodes))} voters")
+
+
+scenarios = {scenario.__name__: scenario for scenario in (starts, kills, pauses, rolling, seven)}
+if len(sys.argv) not in (2, 3) or sys.argv[1] not in scenarios or not all(map(str.isdigit, sys.argv[2:])):
+    sys.exit(__doc__)
+asyncio.run(scenarios[sys.argv[1]](*map(int, sys.argv[2:])))

@@ -1,0 +1,51 @@
+#!/bin/bash
+# ShardStore on three nodes beside three Orleans silos, with memory storage and with one PostgreSQL that syncs its commits.
+# usage: [PORT=23400] [NO_BUILD=1] bench/nodes/store.sh [SECONDS [KIND...]]      needs PostgreSQL's server programs
+set -eu
+cd "$(dirname "$0")"
+seconds=${1:-15} port=${PORT:-23400} kinds=${*:2} pids=()
+[ -n "${NO_BUILD:-}" ] || dotnet build -c Release -v quiet --nologo
+bench=$PWD/bin/Release/net10.0/store-bench folder=$(mktemp -d)
+PATH=$PATH:$(echo /usr/lib/postgresql/*/bin | tr ' ' :)
+cd "$folder"
+
+database() { if [ "$(id -u)" = 0 ]; then runuser -u postgres -- "$@"; else "$@"; fi >/dev/null; }
+stop() {
+  [ ${#pids[@]} = 0 ] || { kill -9 "${pids[@]}"; wait; } 2>/dev/null || true
+  pids=()
+  [ ! -e db/postmaster.pid ] || database pg_ctl -D db stop -m immediate
+}
+trap 'stop; rm -rf "$folder"' EXIT
+
+# The least that Orleans's provider needs: one statement a write, by primary key.
+start_database() {
+  [ "$(id -u)" != 0 ] || chown postgres .
+  database initdb -D db -U bench -A trust
+  database pg_ctl -D db -l db/log -o "-k $folder -h '' -N 250" start
+  database psql -h "$folder" -U bench postgres <<'SQL'
+CREATE TABLE grains (id text PRIMARY KEY, payloadbinary bytea, version int);
+CREATE TABLE orleansquery (querykey text, querytext text);
+INSERT INTO orleansquery VALUES
+  ('WriteToStorageKey', 'INSERT INTO grains VALUES (@GrainIdExtensionString, @PayloadBinary, 1) ON CONFLICT (id) DO UPDATE
+     SET payloadbinary = @PayloadBinary, version = grains.version + 1 WHERE grains.version = @GrainStateVersion
+     RETURNING version AS NewGrainStateVersion'),
+  ('ReadFromStorageKey', 'SELECT payloadbinary, version FROM grains WHERE id = @GrainIdExtensionString'),
+  ('ClearStorageKey', 'DELETE FROM grains WHERE id = @GrainIdExtensionString RETURNING version + 1');
+SQL
+}
+
+for kind in ${kinds:-divvy orleans-memory orleans-postgres}; do
+  [ "$kind" != orleans-postgres ] || start_database
+  for number in 0 1; do
+    "$bench" "$kind" $number "$port" "$folder" "$seconds" >"$kind-$number.log" 2>&1 &
+    pids+=($!)
+    # A silo needs the first one to be there.
+    until [ "$kind" = divvy ] || grep -qs '^started' "$kind-$number.log"; do
+      kill -0 $! || { cat "$kind-$number.log"; exit 1; }
+      sleep 0.2
+    done
+  done
+  "$bench" "$kind" 2 "$port" "$folder" "$seconds" | grep -v '^started'
+  stop
+  port=$((port + 3))
+done

@@ -1,0 +1,41 @@
+using Divvy.Client.Hosting;
+using Divvy.Rpc.Sharding;
+using Divvy.Simulation.World;
+
+namespace Divvy.Simulation.Nodes;
+
+/// <summary>When a new owner is told of its shard, and before it has touched the store, writes in the generation before
+/// through every node, some of which have not heard of the change. None may be taken.</summary>
+internal sealed class FenceProbe(IShardHandler inner, NodeRun run, SimProcess process) : IShardHandler
+{
+    public async ValueTask AddAsync(ShardContext shard, HandOver? state, CancellationToken cancellationToken)
+    {
+        if (shard.Generation.Value > 1 && run.Random.Chance(0.5))
+        {
+            var write = new WriteValuesRequest
+            {
+                Namespace = shard.Namespace,
+                Shard = shard.Shard.Value,
+                Generation = shard.Generation.Value - 1,
+                Sequence = long.MaxValue,
+            };
+            run.Report.Count("writes of former owners");
+            foreach (var node in run.Running)
+                node.Process.Deliver(() => _ = UnsureChannel.SendAsync(node.Loop.Channel, write, Taken));
+            await Task.Delay(TimeSpan.FromMilliseconds(10), process.Clock, cancellationToken);
+        }
+
+        await inner.AddAsync(shard, state, cancellationToken);
+
+        void Taken() => run.Report.Violated("fenced writes", $"a write from before {shard} was taken");
+    }
+
+    public ValueTask InheritAsync(ShardContext shard, IReadOnlyList<FormerShard> former, CancellationToken cancellationToken) =>
+        inner.InheritAsync(shard, former, cancellationToken);
+
+    public ValueTask<HandOver?> PrepareDropAsync(ShardContext shard, CancellationToken cancellationToken) =>
+        inner.PrepareDropAsync(shard, cancellationToken);
+
+    public ValueTask DropAsync(ShardContext shard, CancellationToken cancellationToken) =>
+        inner.DropAsync(shard, cancellationToken);
+}

@@ -1,0 +1,39 @@
+using Divvy.Simulation.Disks;
+using Divvy.Simulation.World;
+
+namespace Divvy.Simulation.Nodes;
+
+/// <summary>The host of a node: disks that stay, and processes that come and go.</summary>
+internal sealed class NodeMachine(NodeRun run, string name)
+{
+    private NodeProcess? last;
+
+    public string Name => name;
+
+    public Platter RecordDisk { get; } = new(name, run.World.Fork($"record of {name}"));
+
+    public Platter MemberDisk { get; } = new(name, run.World.Fork($"disk of {name}"));
+
+    public NodeProcess? Running => last is { IsUp: true } ? last : null;
+
+    public void Start()
+    {
+        if (Running is not null)
+            return;
+        var process = run.World.Start(name, new ClockFault(TimeSpan.FromSeconds(run.Random.Between(-5, 5)), 0));
+        try
+        {
+            last = new NodeProcess(run, this, process);
+        }
+        catch (IOException) when (!process.IsAlive)
+        {
+            // It was made to die in its first write.
+        }
+    }
+
+    public void HealDisks()
+    {
+        RecordDisk.Faults.Heal();
+        MemberDisk.Faults.Heal();
+    }
+}

@@ -1,0 +1,103 @@
+using Divvy.Client.Hosting;
+using Divvy.Client.Servers;
+using Divvy.Client.Storage;
+using Divvy.Node.Life;
+using Divvy.Simulation.Network;
+using Divvy.Simulation.World;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Simulation.Nodes;
+
+/// <summary>One life of a node. Its application uses the store outside of any request, so that nothing but the store
+/// itself stands between it and a shard that has left.</summary>
+internal sealed class NodeProcess : Distribution.Node
+{
+    private readonly NodeRun run;
+    private readonly ShardHost host;
+    private readonly OpenShards shards;
+    private readonly ShardStore store;
+
+    public NodeProcess(NodeRun run, NodeMachine machine, SimProcess process)
+        : base(process)
+    {
+        this.run = run;
+        var world = new SimNodeWorld(run, machine, process);
+        Loop = new NodeLoop(run.ConfigOf(Name), world);
+        var channels = new ServerChannels([new UnsureChannel(Loop.Channel, process, run.Random)]);
+        shards = new OpenShards(channels, new ShardStoreOptions(), process.Clock);
+        var options = new ShardHostOptions
+        {
+            Namespace = NodeRun.Space,
+            InstanceId = Name,
+            Address = new Uri($"http://{Name}"),
+            DrainTimeout = TimeSpan.FromSeconds(5),
+            PeerHandler = new SimHttpHandler(run.Network, process, TimeSpan.FromSeconds(2)),
+        };
+        var handler = new FenceProbe(new StoringHandler(new NoHandler(), shards, () => false), run, process);
+        host = new ShardHost(options, handler, channels, process.Clock, new Logger<ShardHost>(world.Logs), world.Dice);
+        store = new ShardStore(shards, () => host.HasSession);
+        run.Network.Listen(process, Loop);
+        Loop.Start();
+        Watch(Loop.Running);
+        Watch(WorkAsync());
+    }
+
+    public NodeLoop Loop { get; }
+
+    public bool IsStopping { get; private set; }
+
+    /// <summary>Ends as the application does.</summary>
+    public async Task StopAsync(bool leaves)
+    {
+        IsStopping = true;
+        await RunAsync(async () =>
+        {
+            await host.DrainAsync();
+            await host.StopAsync();
+            await Loop.StopAsync(leaves);
+            Process.Exit();
+        });
+    }
+
+    /// <summary>Reports a task that fails.</summary>
+    public void Watch(Task task) => _ = WatchAsync(task);
+
+    private async Task WatchAsync(Task task)
+    {
+        await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (IsUp && task.Exception?.InnerException is { } failure)
+            run.Report.Failed(failure);
+    }
+
+    private async Task WorkAsync()
+    {
+        await Loop.Ready;
+        if (IsStopping)
+            return;
+        host.Start();
+        while (true)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(run.Random.Pick([1, 1, 40, 300])), Process.Clock);
+            var key = run.Random.Pick(WriteBook.Keys);
+            if (host.HasSession && shards.Find(Core.Keys.KeyHash.Of(key)) is not null)
+                Watch(UseAsync(key));
+        }
+    }
+
+    private async Task UseAsync(string key)
+    {
+        var write = 0;
+        try
+        {
+            run.Writes.Read(key, store.Get<int>(key), Name);
+            await store.UpdateAsync<int>(key, last => write = run.Writes.Begin(last));
+            run.Writes.Acknowledged(key, write, Name);
+        }
+        catch (ShardStoreException failure)
+        {
+            run.Report.Count($"writes failed: {failure.Failure}");
+            if (failure.Failure != ShardStoreFailure.OutcomeUnknown && write != 0)
+                run.Writes.Refused(write);
+        }
+    }
+}

@@ -1,0 +1,101 @@
+using Divvy.Client.Etcd;
+using Divvy.Consensus.Raft;
+using Divvy.Coordination;
+using Divvy.Node.Clustering;
+using Divvy.Node.Life;
+using Divvy.Rpc;
+using Divvy.Rpc.InProcess;
+using Divvy.Simulation.Distribution;
+using Divvy.Simulation.Network;
+using Divvy.Simulation.Stores;
+using Divvy.Simulation.World;
+using Divvy.Store;
+using Divvy.Store.Disk;
+using Divvy.Store.Node;
+using Divvy.Store.Wal;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Simulation.Nodes;
+
+/// <summary>The outside of one process of a node.</summary>
+internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess process) : INodeWorld
+{
+    public ProcessLogs Logs { get; } = new(process, run.Report);
+
+    public TimeProvider Time => process.Clock;
+
+    public Random Dice { get; } = Distribution.Dice.Of(process);
+
+    public ILogger Logger => Logs;
+
+    public IDisk Disk { get; } = machine.RecordDisk.Mount(process, "node");
+
+    public bool HoldsMember =>
+        machine.MemberDisk.Files(StoreMember.LogFolder).Any(file => WalSegment.Parse(file) is not null);
+
+    public void DiscardMember()
+    {
+        run.Report.Count("members discarded");
+        machine.MemberDisk.Replace();
+    }
+
+    public Task<NodeServer> OpenAsync(EmbeddedStoreOptions store, CancellationToken cancellationToken)
+    {
+        var member = Open(store with { Wal = new WalOptions { SegmentSize = 64 << 10 }, SnapshotBytes = 64 << 10 });
+        run.Opened(process.Name, member.ClusterId);
+        var services = new RpcServices();
+        member.MapInternalTo(services);
+        var reach = new EtcdClientOptions
+        {
+            Endpoints = [new Uri("http://store")],
+            Channels = _ => new InProcessChannel(services, Time),
+            Dice = Dice,
+        };
+        var client = new EtcdClient(reach, Time, Logs);
+        var options = new CoordinationOptions
+        {
+            ServerId = process.Name,
+            SessionTtl = TimeSpan.FromSeconds(4),
+            ControllerTtl = TimeSpan.FromSeconds(2),
+            CompactAfterBytes = 16 << 10,
+        };
+        var server = new CoordinationServer(options, client, Time, Logs);
+        return Task.FromResult(new NodeServer(member, server, async () =>
+        {
+            await server.StopAsync(CancellationToken.None);
+            await member.DisposeAsync();
+            await client.DisposeAsync();
+        }));
+    }
+
+    public Task<NodeAnswer?> GreetAsync(string address, NodeCard own, CancellationToken cancellationToken)
+    {
+        const int bytes = 500;
+        var answered = new TaskCompletionSource<NodeAnswer?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        run.Network.Send(process, address.Split(':')[0], bytes, Arrive, () => answered.TrySetResult(null));
+        return answered.Task.WaitAsync(cancellationToken);
+
+        void Arrive(SimProcess other)
+        {
+            var answer = run.Network.ListenerOf<NodeLoop>(other)?.Answer(own);
+            run.Network.Send(other, process.Name, bytes, _ => process.Deliver(() => answered.TrySetResult(answer)));
+        }
+    }
+
+    private EmbeddedStore Open(EmbeddedStoreOptions options)
+    {
+        var platter = machine.MemberDisk;
+        var snapshots = platter.Mount(process, StoreMember.SnapshotFolder);
+        return EmbeddedStore.OpenIn(options, new MemberEnvironment
+        {
+            Disks = MemberDisks.Of(platter.Mount(process, StoreMember.LogFolder), snapshots),
+            Transport = identity => new SimPeerTransport(
+                run.Network, process, new NodeId(identity.MemberId), snapshots, run.Raft.Sent),
+            Clock = Time,
+            Loops = new SimWorkLoops(
+                process, loop => loop == "divvy log" ? platter.SyncTime() : TimeSpan.FromMicroseconds(20)),
+            Salt = run.Random.Next(),
+            Observer = run.Raft.Observe(process.Name),
+        });
+    }
+}

@@ -1,0 +1,45 @@
+using Divvy.Rpc;
+using Divvy.Rpc.Sharding;
+using Divvy.Simulation.World;
+using Google.Protobuf;
+
+namespace Divvy.Simulation.Nodes;
+
+/// <summary>Fails some writes of values, and delivers them all the same, at once or much later: what the way to a
+/// server on another machine does.</summary>
+internal sealed class UnsureChannel(IRpcChannel inner, SimProcess process, SimRandom random) : IRpcChannel
+{
+    public string Target => inner.Target;
+
+    /// <summary>Sends a write from a process; <paramref name="taken"/> is called if the store takes it.</summary>
+    public static async Task SendAsync(IRpcChannel channel, WriteValuesRequest write, Action? taken = null)
+    {
+        try
+        {
+            if (!(await channel.UnaryAsync(ValueMethods.Write, write)).Fenced)
+                taken?.Invoke();
+        }
+        catch (RpcException)
+        {
+            // Nobody waits for it.
+        }
+    }
+
+    public RpcCall<TRequest, TResponse> Open<TRequest, TResponse>(
+        RpcMethod<TRequest, TResponse> method, RpcCallOptions? options, CancellationToken cancellationToken)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new() => inner.Open(method, options, cancellationToken);
+
+    public ValueTask<RpcCall<TRequest, TResponse>> OpenAsync<TRequest, TResponse>(
+        RpcMethod<TRequest, TResponse> method, TRequest request, RpcCallOptions? options, CancellationToken cancellationToken)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new()
+    {
+        if (request is not WriteValuesRequest write || !random.Chance(0.05))
+            return inner.OpenAsync(method, request, options, cancellationToken);
+        process.Schedule(random.Exponential(TimeSpan.FromSeconds(random.Pick([0.01, 2]))), () => _ = SendAsync(inner, write));
+        throw new RpcException(RpcStatusCode.Unavailable, "the connection broke");
+    }
+
+    public ValueTask DisposeAsync() => inner.DisposeAsync();
+}

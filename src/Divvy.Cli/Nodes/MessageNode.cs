@@ -1,0 +1,79 @@
+using System.Net;
+using System.Net.Sockets;
+using Divvy.Client.AspNetCore;
+using Divvy.Client.Storage;
+using Divvy.Commands.Logging;
+using Divvy.Commands.Output;
+using Divvy.Node;
+using Divvy.Server;
+using Divvy.Store.Disk;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Cli.Nodes;
+
+/// <summary>The service of <c>divvy node</c>: the owner of a key counts its messages and keeps the last.</summary>
+internal static class MessageNode
+{
+    private const int MaxMessageBytes = 32 * 1024;
+
+    public static async Task RunAsync(
+        Uri url, Action<ShardNodeOptions> configure, LogLevel level, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var addresses = await Dns.GetHostAddressesAsync(url.IdnHost, cancellationToken);
+            var builder = WebApplication.CreateSlimBuilder();
+            LogSetup.Configure(builder.Logging, level);
+            builder.WebHost.ConfigureKestrel(kestrel =>
+            {
+                kestrel.Listen(addresses.OrderBy(one => one.AddressFamily).First(), url.Port);
+                kestrel.Limits.MaxRequestBodySize = MaxMessageBytes;
+            });
+            builder.Services.AddSingleton<IHostLifetime, NoSignals>();
+            builder.AddShardNode("default", configure);
+            await using var application = builder.Build();
+            Map(application);
+            using var stopping = cancellationToken.Register(application.Lifetime.StopApplication);
+            await application.RunAsync();
+        }
+        catch (Exception failure) when (failure is SocketException or (IOException and not DiskException))
+        {
+            throw new CommandException(
+                ExitCode.Conflict,
+                $"cannot listen on {url.Authority}: {failure.Message} (see --node-address or NODE_ADDRESS)",
+                failure);
+        }
+    }
+
+    private static void Map(WebApplication application)
+    {
+        var node = application.Services.GetRequiredService<ShardNode>();
+        var store = application.Services.GetRequiredService<ShardStore>();
+        application.Map(ShardNode.GreetingPath, node.AnswerGreetingAsync);
+        application.MapGet("/messages/{key}", (string key, Shard shard) => Show(shard, store.Get<Inbox>(key)))
+            .RequireShard("key");
+        application.MapPost("/messages/{key}", async (string key, Shard shard, HttpRequest request) =>
+        {
+            using var reader = new StreamReader(request.Body);
+            var text = await reader.ReadToEndAsync(request.HttpContext.RequestAborted);
+            return Show(shard, await store.UpdateAsync<Inbox>(key, inbox => new Inbox(inbox.Count + 1, text)));
+        }).RequireShard("key");
+
+        object Show(Shard shard, Inbox inbox) => new
+        {
+            shard.Key,
+            inbox.Count,
+            inbox.Last,
+            Node = node.Name,
+            Shard = shard.Id.Value,
+            Generation = shard.Generation.Value,
+        };
+    }
+
+    private readonly record struct Inbox(long Count, string? Last);
+}

@@ -1,0 +1,60 @@
+namespace Divvy.Node.Clustering;
+
+/// <summary>Who founds the cluster when nobody has one. Pure.</summary>
+/// <remarks>
+/// <para>The oldest node does: by boot time, then by name. But nodes that see different siblings disagree on the
+/// oldest, and a restart changes it, so age only says who stands. A candidate founds with the pledges of a quorum. A
+/// pledge is on disk before it is shown, and holds until its candidate shows a later round, which one that founds never
+/// does. Two quorums share a node, so there is one founder, whatever is late, lost or restarted.</para>
+/// <para>The price: who has pledged to a candidate that dies waits for its return, for it may have founded. If it
+/// returns with an empty disk, the pledge ends once every node answers and none has a cluster.</para>
+/// </remarks>
+internal static class Bootstrap
+{
+    /// <summary>How long a node leaves for silent siblings to start, and for a running cluster to greet it.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    /// <summary>The node's next record, and what it waits for, for people. For a node that knows of no
+    /// cluster.</summary>
+    public static (NodeRecord Record, string Reason) Decide(NodeCard self, Electorate all, TimeSpan waited)
+    {
+        var own = self.Record;
+        if (!all.Cards.Any(card => card.Record.Disk == own.Disk))
+            return (own, "it is not among its peers, so it waits for one of them to have a cluster");
+        if (own.Pledge is { } pledge && !self.Stands)
+        {
+            var candidate = all.Cards.FirstOrDefault(card => card.Record.Disk == pledge.Disk);
+            var isFree = candidate is null
+                ? all.IsComplete && all.Cards.Any(card => card.Name == own.Candidate && card.Record.Disk != own.Disk)
+                : candidate.Record.Round > pledge.Round;
+            return isFree
+                ? (own with { Pledge = null }, "its candidate has given up")
+                : (own, $"it has pledged to {own.Candidate}{(candidate is null ? ", which must come back" : "")}");
+        }
+
+        if (self.Stands && all.Cards.Count(card => card.Record.Pledge == self.Candidacy) >= all.Quorum)
+            return (own with { Founds = true }, "it founds the cluster");
+        var oldest = OldestOf(all.Cards.Where(card => card.Stands || card.Record.Pledge is null).Append(self));
+        if (oldest.Record.Disk != own.Disk)
+            return Follow(self, oldest);
+        if (all.Cards.Count < all.Quorum)
+            return (own, $"{all.Cards.Count} of the {all.Quorum} nodes that it takes to found one answer");
+        return waited >= Patience || all is { IsComplete: true, Cards.Count: > 1 }
+            ? (own with { Pledge = self.Candidacy }, "it is the oldest that is free, and stands")
+            : (own, "it leaves others time to answer");
+    }
+
+    public static NodeCard OldestOf(IEnumerable<NodeCard> cards) => cards
+        .OrderBy(card => card.BootMs).ThenBy(card => card.Name, StringComparer.Ordinal).ThenBy(card => card.Record.Disk)
+        .First();
+
+    /// <summary>A node that has a better right to the name of one that seeks; null: none.</summary>
+    public static NodeCard? FindNamesake(NodeCard self, IEnumerable<NodeCard> others) => others.FirstOrDefault(
+        other => other.Name == self.Name && other.Address != self.Address
+            && (other.Record.Cluster != 0 || other.Record.Founds || OldestOf([self, other]) == other));
+
+    private static (NodeRecord, string) Follow(NodeCard self, NodeCard oldest) =>
+        self.Stands ? (self.Record with { Pledge = null, Round = self.Record.Round + 1 }, $"{oldest.Name} is older")
+        : !oldest.Stands ? (self.Record, $"{oldest.Name} is older")
+        : (self.Record with { Pledge = oldest.Candidacy, Candidate = oldest.Name }, $"it has pledged to {oldest.Name}");
+}

@@ -1,0 +1,78 @@
+using Divvy.Node.Clustering;
+
+namespace Divvy.Node.Life;
+
+/// <summary>Greets other nodes, round by round: all that nodes say to each other beside Raft. A greeting that comes
+/// only gets its sender greeted back; what counts is answers, which show that the way works. One round at a
+/// time.</summary>
+internal sealed class Greeter(NodeIdentity identity, INodeWorld world)
+{
+    private static readonly TimeSpan answerWithin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan greetBackFor = TimeSpan.FromSeconds(5);
+
+    private readonly Lock gate = new();
+    private readonly SortedDictionary<string, long> callers = new(StringComparer.Ordinal);
+    private readonly HashSet<string> reported = [];
+
+    /// <summary>Notes who has greeted. Thread-safe.</summary>
+    public void Note(NodeCard caller)
+    {
+        lock (gate)
+        {
+            if (IsKin(caller) && caller.Address != identity.Card.Address && callers.Count < PeerBook.MaxAddresses)
+                callers[caller.Address] = world.Time.GetTimestamp();
+        }
+    }
+
+    /// <summary>The answers of nodes that are, or may come to be, in this one's cluster.</summary>
+    public async Task<List<(string Asked, NodeAnswer Answer)>> GreetAsync(
+        IEnumerable<string> addresses, CancellationToken cancellationToken)
+    {
+        using var late = new CancellationTokenSource(answerWithin, world.Time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
+        string[] asked = [.. addresses.Union(Callers())];
+        var answers = await Task.WhenAll(asked.Select(address => GreetAsync(address, limit.Token)));
+        cancellationToken.ThrowIfCancellationRequested();
+        List<(string, NodeAnswer)> kin = [];
+        foreach (var (address, answer) in asked.Zip(answers))
+        {
+            if (answer is not null && IsKin(answer.Card))
+                kin.Add((address, answer));
+            else if (answer is not null && reported.Count < PeerBook.MaxAddresses && reported.Add(address))
+                world.Logger.Foreign(address, answer.Card.Record.Service, answer.Card.Record.Cluster);
+        }
+
+        return kin;
+    }
+
+    private async Task<NodeAnswer?> GreetAsync(string address, CancellationToken cancellationToken)
+    {
+        var own = identity.Card;
+        try
+        {
+            return address == own.Address
+                ? new NodeAnswer(own, [], false)
+                : await world.GreetAsync(address, own, cancellationToken);
+        }
+        catch (OperationCanceledException)
+        {
+            return null;
+        }
+    }
+
+    private bool IsKin(NodeCard card)
+    {
+        var (own, other) = (identity.Record, card.Record);
+        return own.Service == other.Service && (own.Cluster == other.Cluster || own.Cluster == 0 || other.Cluster == 0);
+    }
+
+    private List<string> Callers()
+    {
+        lock (gate)
+        {
+            foreach (var old in callers.Where(one => world.Time.GetElapsedTime(one.Value) > greetBackFor).ToList())
+                callers.Remove(old.Key);
+            return [.. callers.Keys];
+        }
+    }
+}

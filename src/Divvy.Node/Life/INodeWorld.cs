@@ -1,0 +1,31 @@
+using Divvy.Node.Clustering;
+using Divvy.Store;
+using Divvy.Store.Disk;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Node.Life;
+
+/// <summary>All that a node has of the outside: the seam where the simulator puts its own.</summary>
+internal interface INodeWorld
+{
+    TimeProvider Time { get; }
+
+    Random Dice { get; }
+
+    ILogger Logger { get; }
+
+    /// <summary>Where the node's record is.</summary>
+    IDisk Disk { get; }
+
+    /// <summary>Whether there is the data of a member of the store.</summary>
+    bool HoldsMember { get; }
+
+    /// <summary>Puts that data out of the way, all of it or none.</summary>
+    void DiscardMember();
+
+    /// <summary>Opens the store and makes a server on it, which is not started.</summary>
+    Task<NodeServer> OpenAsync(EmbeddedStoreOptions store, CancellationToken cancellationToken);
+
+    /// <summary>Null: no node answers there.</summary>
+    Task<NodeAnswer?> GreetAsync(string address, NodeCard own, CancellationToken cancellationToken);
+}

@@ -1,0 +1,27 @@
+using Divvy.Coordination.Layout;
+using Divvy.Node.Discovery;
+
+namespace Divvy.Node.Life;
+
+/// <summary>A node's settings, checked and complete.</summary>
+internal sealed record NodeConfig
+{
+    public required string Service { get; init; }
+
+    public required string Name { get; init; }
+
+    public required string Address { get; init; }
+
+    public required string DataDirectory { get; init; }
+
+    /// <summary>Null: the node has no peers, and founds alone.</summary>
+    public required INodeDiscovery? Discovery { get; init; }
+
+    public required int BootstrapExpect { get; init; }
+
+    public required TimeSpan DeadAfter { get; init; }
+
+    public required TimeSpan ElectionTimeout { get; init; }
+
+    public required NamespaceConfig Namespace { get; init; }
+}

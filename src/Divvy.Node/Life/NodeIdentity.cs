@@ -1,0 +1,76 @@
+using Divvy.Node.Clustering;
+using Divvy.Server;
+
+namespace Divvy.Node.Life;
+
+/// <summary>A node's card, whose record is on disk before it is shown. One writer, any readers.</summary>
+internal sealed class NodeIdentity
+{
+    private const string FileName = "node.json";
+    private const string NewFileName = "node.json.new";
+
+    private readonly INodeWorld world;
+    private volatile NodeCard card;
+
+    /// <exception cref="ShardServerException">The record is damaged, or of another service.</exception>
+    public NodeIdentity(NodeConfig config, INodeWorld world)
+    {
+        this.world = world;
+        var record = Load() ?? new NodeRecord(config.Service, DrawDisk());
+        if (record.Service != config.Service)
+        {
+            throw new ShardServerException(
+                ServerProblem.Setting,
+                $"{world.Disk.Place} holds a node of '{record.Service}', not of '{config.Service}': choose another.");
+        }
+
+        card = new NodeCard(config.Name, config.Address, world.Time.GetUtcNow().ToUnixTimeMilliseconds(), record);
+        Save(record);
+        if (record.Member != 0 && !world.HoldsMember)
+            Renew();
+    }
+
+    public NodeCard Card => card;
+
+    public NodeRecord Record => card.Record;
+
+    public void Enter(NodePhase phase) => card = card with { Phase = phase };
+
+    public void Keep(NodeRecord record)
+    {
+        if (record == Record)
+            return;
+        Save(record);
+        card = card with { Record = record };
+    }
+
+    /// <summary>Becomes a new node for the same cluster.</summary>
+    public void Renew() => Keep(Record with { Disk = DrawDisk(), Member = 0, Founds = false, Pledge = null });
+
+    private ulong DrawDisk() => (ulong)world.Dice.NextInt64(1, long.MaxValue);
+
+    private NodeRecord? Load()
+    {
+        if (!world.Disk.List().Contains(FileName))
+            return null;
+        using var file = world.Disk.Open(FileName);
+        var bytes = new byte[Math.Min(file.Length, NodeJson.MaxBytes)];
+        file.Read(0, bytes);
+        return NodeJson.ReadRecord(bytes) ?? throw new ShardServerException(
+            ServerProblem.Disk,
+            $"{Path.Combine(world.Disk.Place, FileName)} is damaged: delete that file, and start the node again while"
+            + " the others run.");
+    }
+
+    private void Save(NodeRecord record)
+    {
+        using (var file = world.Disk.Create(NewFileName, 0))
+        {
+            file.Write(0, NodeJson.Write(record));
+            file.Flush();
+        }
+
+        world.Disk.Rename(NewFileName, FileName);
+        world.Disk.SyncFolder();
+    }
+}

@@ -1,0 +1,39 @@
+using Divvy.Node.Clustering;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Node.Life;
+
+/// <summary>What a node says itself.</summary>
+internal static partial class NodeLog
+{
+    [LoggerMessage(LogLevel.Information, "Node {Node} at {Address} looks for its cluster: {Reason}")]
+    public static partial void Seeks(this ILogger logger, string node, string address, string reason);
+
+    [LoggerMessage(LogLevel.Information, "Node {Node} waits for most of its cluster: {Members}")]
+    public static partial void WaitsForMembers(this ILogger logger, string node, IEnumerable<string> members);
+
+    [LoggerMessage(LogLevel.Information, "Node is ready: {Node} at {Address} in cluster {Cluster:x}, data in {Folder}")]
+    public static partial void Ready(this ILogger logger, string node, string address, ulong cluster, string folder);
+
+    [LoggerMessage(LogLevel.Information, "Autopilot: {Action} {Node} at {Address}: {Reason}")]
+    public static partial void Piloted(
+        this ILogger logger, PilotAction action, string node, string address, string reason);
+
+    [LoggerMessage(LogLevel.Warning, "Node {Node} is no member any more; its data is set aside")]
+    public static partial void Removed(this ILogger logger, string node);
+
+    [LoggerMessage(LogLevel.Warning, "Node {Node} stays a member and keeps its data: the others cannot do without it")]
+    public static partial void Stays(this ILogger logger, string node);
+
+    [LoggerMessage(LogLevel.Warning, "Discovery fails, so the last list of peers stays: {Reason}")]
+    public static partial void DiscoveryFails(this ILogger logger, string reason);
+
+    [LoggerMessage(
+        LogLevel.Error,
+        "The node at {Address} is of another cluster (service {Service}, cluster {Cluster:x}) and is ignored: give"
+        + " each service ports of its own, or empty the data folder of the node that is wrong")]
+    public static partial void Foreign(this ILogger logger, string address, string service, ulong cluster);
+
+    [LoggerMessage(LogLevel.Critical, "The node cannot go on, so the application stops")]
+    public static partial void Failed(this ILogger logger, Exception failure);
+}

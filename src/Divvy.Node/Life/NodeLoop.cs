@@ -1,0 +1,160 @@
+using Divvy.Node.Clustering;
+using Divvy.Store;
+using Divvy.Store.Peers;
+
+namespace Divvy.Node.Life;
+
+/// <summary>The life of a node: it finds its cluster unless its disk knows it, is a member, and begins again as a new
+/// node when it learns that it was removed. Thread-safe.</summary>
+internal sealed class NodeLoop
+{
+    private static readonly TimeSpan leaveWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan lookEvery = TimeSpan.FromMilliseconds(50);
+
+    private readonly NodeConfig config;
+    private readonly INodeWorld world;
+    private readonly NodeIdentity identity;
+    private readonly PeerBook peers;
+    private readonly Greeter greeter;
+    private readonly TaskCompletionSource ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    // Not disposed: it has no timer.
+    private readonly CancellationTokenSource stopping = new();
+    private volatile NodeServer? server;
+    private volatile bool isLeaving;
+
+    public NodeLoop(NodeConfig config, INodeWorld world)
+    {
+        (this.config, this.world) = (config, world);
+        identity = new NodeIdentity(config, world);
+        peers = new PeerBook(config, world);
+        greeter = new Greeter(identity, world);
+        Channel = new OwnChannel(world.Time);
+    }
+
+    public OwnChannel Channel { get; }
+
+    public PeerDoor Door { get; } = new();
+
+    /// <summary>Completes when the server first answers on <see cref="Channel"/>.</summary>
+    public Task Ready => ready.Task;
+
+    /// <summary>Fails when the node cannot go on.</summary>
+    public Task Running { get; private set; } = Task.CompletedTask;
+
+    public NodeServer? Server => server;
+
+    public void Start() => Running = RunAsync();
+
+    /// <summary>Answers a greeting, or for null somebody who only looks.</summary>
+    public NodeAnswer Answer(NodeCard? caller)
+    {
+        if (caller is not null)
+            greeter.Note(caller);
+        var open = server;
+        var isRemoved = caller is not null && open?.Store.Members.WasRemoved(caller.Id) == true;
+        return new NodeAnswer(identity.Card, open?.Members ?? [], isRemoved);
+    }
+
+    /// <summary>Ends the node; if it <paramref name="leaves"/>, after the others have removed it.</summary>
+    public async Task StopAsync(bool leaves)
+    {
+        if (leaves && server is not null)
+        {
+            isLeaving = true;
+            var began = world.Time.GetTimestamp();
+            while (server?.Members.Any(member => member.Id != identity.Card.Id) == true
+                && world.Time.GetElapsedTime(began) < leaveWithin)
+                await Task.Delay(lookEvery, world.Time);
+            if (server is not null)
+                world.Logger.Stays(config.Name);
+        }
+
+        await stopping.CancelAsync();
+        await Running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task RunAsync()
+    {
+        var discovering = peers.RunAsync(stopping.Token);
+        try
+        {
+            while (!isLeaving)
+            {
+                var store = await FindStoreAsync();
+                identity.Enter(NodePhase.Starting);
+                await BeMemberAsync(await world.OpenAsync(store, stopping.Token), store.InitialCluster.Count > 0);
+                world.Logger.Removed(config.Name);
+                world.DiscardMember();
+                identity.Renew();
+            }
+        }
+        finally
+        {
+            await stopping.CancelAsync();
+            await discovering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task<EmbeddedStoreOptions> FindStoreAsync()
+    {
+        var url = NodeAddress.UrlOf(config.Address);
+        var store = new EmbeddedStoreOptions
+        {
+            Name = config.Name,
+            DataDirectory = config.DataDirectory,
+            Peers = new PeerOptions { ListenUrls = [new Uri(url)], Door = Door },
+            AdvertisePeerUrls = [url],
+            ElectionTimeout = config.ElectionTimeout,
+            HeartbeatInterval = config.ElectionTimeout / 10,
+            MaxLearners = Autopilot.MaxMembers,
+            LearnerServesProcess = true,
+        };
+        if (world.HoldsMember)
+            return store;
+        return await new ClusterSearch(config, identity, peers, greeter, world).RunAsync(stopping.Token) is { } joined
+            ? store with { Join = joined }
+            : store with { InitialCluster = [new(config.Name, [url])], ClusterToken = $"{identity.Record.Disk:x}" };
+    }
+
+    /// <summary>Returns when the node has been removed.</summary>
+    private async Task BeMemberAsync(NodeServer opened, bool hasFounded)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
+        var rounds = new MemberLoop(config, opened, identity, peers, greeter, world);
+        var serving = Task.CompletedTask;
+        try
+        {
+            identity.Keep(identity.Record with { Cluster = opened.Store.ClusterId, Member = opened.Store.MemberId });
+            server = opened;
+            serving = ServeAsync(opened, hasFounded, ended.Token);
+            await rounds.RunAsync(Door, () => isLeaving, ended.Token);
+            identity.Keep(identity.Record with { Known = [.. opened.Members.Select(member => member.Address)] });
+        }
+        finally
+        {
+            identity.Enter(NodePhase.Starting);
+            await ended.CancelAsync();
+            await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            server = null;
+            Channel.LeadTo(null);
+            await rounds.ResignAsync();
+            await opened.CloseAsync();
+        }
+    }
+
+    private async Task ServeAsync(NodeServer opened, bool hasFounded, CancellationToken cancellationToken)
+    {
+        world.Logger.WaitsForMembers(config.Name, opened.Members.Select(member => member.Name));
+        await opened.Store.Ready.WaitAsync(cancellationToken);
+        // A new cluster of several acknowledges nothing that is on its founder's disk alone.
+        while (opened.Members.Where(member => member.IsVoter).ToList() is [var only]
+            && (only.Id != opened.Store.MemberId || (hasFounded && peers.Listed.Count > 1)))
+            await Task.Delay(lookEvery, world.Time, cancellationToken);
+        await opened.Coordination.StartAsync(cancellationToken);
+        await opened.Coordination.EnsureNamespaceAsync(config.Service, config.Namespace, cancellationToken);
+        Channel.LeadTo(opened.Coordination);
+        world.Logger.Ready(config.Name, config.Address, opened.Store.ClusterId, world.Disk.Place);
+        ready.TrySetResult();
+    }
+}

@@ -1,0 +1,44 @@
+using Divvy.Node.Clustering;
+
+namespace Divvy.Node.Life;
+
+/// <summary>What discovery said last. It is asked in a loop of its own, so that a slow one holds nothing up.</summary>
+internal sealed class PeerBook(NodeConfig config, INodeWorld world)
+{
+    public const int MaxAddresses = 64;
+
+    private static readonly TimeSpan askEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan answerWithin = TimeSpan.FromSeconds(15);
+
+    private volatile string[] listed = [];
+
+    public IReadOnlyList<string> Listed => listed;
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        var port = new Uri(NodeAddress.UrlOf(config.Address)).Port;
+        string? problem = null;
+        while (config.Discovery is { } discovery)
+        {
+            using var late = new CancellationTokenSource(answerWithin, world.Time);
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
+            try
+            {
+                (listed, problem) = (Checked(await discovery.FindAsync(limit.Token), port), null);
+            }
+            catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+            {
+                if (problem != failure.Message)
+                    world.Logger.DiscoveryFails(problem = failure.Message);
+            }
+
+            await Task.Delay(askEvery, world.Time, cancellationToken);
+        }
+    }
+
+    // A part of a list would have another majority than the whole.
+    private static string[] Checked(IReadOnlyList<string> found, int port) => found.Count > MaxAddresses
+        ? throw new FormatException($"it names {found.Count} addresses; the limit is {MaxAddresses}")
+        : [.. found.Select(text => NodeAddress.Read(text, port)
+            ?? throw new FormatException($"'{text}' is no address: {NodeAddress.Forms}")).Distinct()];
+}

@@ -1,0 +1,79 @@
+using System.Net;
+using System.Net.Sockets;
+using Divvy.Server;
+using Divvy.Store.Peers;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+
+namespace Divvy.Node.Network;
+
+/// <summary>The port of a node, apart from the application's server and its settings.</summary>
+internal sealed class NodePort : IAsyncDisposable
+{
+    private readonly Socket socket;
+    private WebApplication? server;
+
+    private NodePort(Socket socket) => this.socket = socket;
+
+    public int Number => ((IPEndPoint)socket.LocalEndPoint!).Port;
+
+    /// <summary>Takes the first port that is free of <paramref name="count"/> in a row.</summary>
+    /// <exception cref="ShardServerException">None is, or the host is not this machine.</exception>
+    public static NodePort Take(string host, int first, int count)
+    {
+        for (var port = first; ; port++)
+        {
+            Socket? socket = null;
+            try
+            {
+                var address = IPAddress.TryParse(host, out var literal)
+                    ? literal
+                    : Dns.GetHostAddresses(host).OrderBy(one => one.AddressFamily).First();
+                socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+                socket.Bind(new IPEndPoint(address, port));
+                socket.Listen();
+                return new NodePort(socket);
+            }
+            catch (SocketException failure)
+            {
+                socket?.Dispose();
+                var isTaken = failure.SocketErrorCode == SocketError.AddressAlreadyInUse;
+                if (isTaken && port < Math.Min(first + count - 1, IPEndPoint.MaxPort))
+                    continue;
+                throw new ShardServerException(
+                    isTaken ? ServerProblem.InUse : ServerProblem.Setting,
+                    $"the node cannot listen on {host}:{port}: {failure.Message}. "
+                    + (isTaken ? "Choose another port." : "If that is not this machine's own address, set Listen."),
+                    failure,
+                    "Address");
+            }
+        }
+    }
+
+    public Task ServeAsync(PeerDoor door, RequestDelegate answer, CancellationToken cancellationToken)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(socket.LocalEndPoint!));
+        builder.Services.RemoveAll<IConnectionListenerFactory>()
+            .AddSingleton<IConnectionListenerFactory>(new SharedListener(socket, door))
+            .AddSingleton<IHostLifetime, NoSignals>();
+        server = builder.Build();
+        server.Run(answer);
+        return server.StartAsync(cancellationToken);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (server is not null)
+            await server.DisposeAsync();
+        socket.Dispose();
+    }
+
+    /// <summary>Gives back a port that never served.</summary>
+    public void Release() => socket.Dispose();
+}

@@ -1,0 +1,96 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Threading.Channels;
+using Divvy.Store.Peers;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Divvy.Node.Network;
+
+/// <summary>One listening socket for Raft and HTTP. It peeks at a connection's first bytes, and gives the socket itself
+/// to the store or to Kestrel, so that nothing stands between members afterwards.</summary>
+internal sealed class SharedListener(Socket socket, PeerDoor door) : IConnectionListenerFactory, IConnectionListener
+{
+    private const int MaxWaiting = 256;
+
+    private static readonly TimeSpan firstBytesWithin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan pause = TimeSpan.FromMilliseconds(20);
+
+    private readonly Channel<Socket> http = Channel.CreateBounded<Socket>(MaxWaiting);
+    private readonly SocketConnectionContextFactory contexts = new(new(), NullLogger.Instance);
+    private readonly SemaphoreSlim undecided = new(MaxWaiting);
+    private readonly CancellationTokenSource closing = new();
+    private Task pump = Task.CompletedTask;
+
+    public EndPoint EndPoint { get; } = socket.LocalEndPoint!;
+
+    public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+    {
+        pump = PumpAsync();
+        return new(this);
+    }
+
+    public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default) =>
+        await http.Reader.WaitToReadAsync(cancellationToken) && http.Reader.TryRead(out var next)
+            ? contexts.Create(next)
+            : null;
+
+    public async ValueTask UnbindAsync(CancellationToken cancellationToken = default)
+    {
+        await closing.CancelAsync();
+        await pump.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        http.Writer.TryComplete();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await UnbindAsync();
+        contexts.Dispose();
+    }
+
+    private async Task PumpAsync()
+    {
+        while (true)
+        {
+            await undecided.WaitAsync(closing.Token);
+            try
+            {
+                _ = RouteAsync(await socket.AcceptAsync(closing.Token));
+            }
+            catch (SocketException)
+            {
+                // The other side went away in between, or descriptors ran out: neither is for ever.
+                undecided.Release();
+                await Task.Delay(pause, closing.Token);
+            }
+        }
+    }
+
+    private async Task RouteAsync(Socket connection)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(closing.Token);
+        limit.CancelAfter(firstBytesWithin);
+        try
+        {
+            connection.NoDelay = true;
+            var first = new byte[PeerDoor.FirstBytes];
+            int count;
+            while ((count = await connection.ReceiveAsync(first, SocketFlags.Peek, limit.Token))
+                is > 0 and < PeerDoor.FirstBytes)
+                await Task.Delay(pause, limit.Token);
+            if (count > 0 && PeerDoor.IsPeer(first))
+                door.Accept(connection);
+            else if (count == 0 || !http.Writer.TryWrite(connection))
+                connection.Dispose();
+        }
+        catch (Exception failure) when (failure is SocketException or OperationCanceledException)
+        {
+            connection.Dispose();
+        }
+        finally
+        {
+            undecided.Release();
+        }
+    }
+}

@@ -1,0 +1,145 @@
+using Divvy.Coordination.Layout;
+using Divvy.Core.Keys;
+using Divvy.Node.Clustering;
+using Divvy.Node.Discovery;
+using Divvy.Node.Life;
+using Divvy.Node.Network;
+using Divvy.Server;
+using Divvy.Server.Addresses;
+
+namespace Divvy.Node;
+
+/// <summary>Checks a node's options, and fills in what they leave open. An empty text says nothing.</summary>
+internal sealed class NodeSettings
+{
+    private const string Loopback = "127.0.0.1";
+
+    /// <summary>Each may hold 1 MiB at least, and all together have to fit into the store.</summary>
+    private const int MaxShards = 500;
+
+    private readonly List<(string Setting, string Text)> errors = [];
+    private readonly string service;
+    private readonly ShardNodeOptions options;
+    private readonly ListenAddress? listen;
+    private readonly INodeDiscovery? discovery;
+
+    /// <summary>Null: one of several nodes on loopback that were told nothing.</summary>
+    private readonly Uri? address;
+
+    /// <exception cref="ShardServerException">Names all that is wrong.</exception>
+    public NodeSettings(string service, ShardNodeOptions options, string? podAddress)
+    {
+        (this.service, this.options) = (service, options);
+        listen = ReadListen(nameof(options.Listen), options.Listen);
+        Admin = ReadListen(nameof(options.Admin), options.Admin);
+        var isTold = Said(options.Peers) is not null || options.Discovery is not null || listen is not null;
+        if ((Said(options.Address) ?? (isTold ? Said(podAddress) : null)) is not { } text)
+            Require(!isTold, nameof(options.Address), "is missing: say where the other nodes reach this one.");
+        else if (NodeAddress.Read(text, listen?.Port ?? options.Port) is { } read)
+            address = new Uri(NodeAddress.UrlOf(read));
+        else
+            errors.Add((nameof(options.Address), $"'{text}' is not where others reach a node: {NodeAddress.Forms}."));
+        discovery = options.Discovery ?? ReadPeers();
+        CheckBootstrap();
+        CheckValues();
+        if (errors.Count > 0)
+        {
+            throw new ShardServerException(
+                ServerProblem.Setting,
+                $"the node's settings are wrong: {string.Join(' ', errors.Select(one => $"{one.Setting} {one.Text}"))}",
+                settings: [.. errors.Select(one => one.Setting).Distinct()]);
+        }
+    }
+
+    public ListenAddress? Admin { get; }
+
+    public NodePort TakePort() =>
+        listen is { } own ? NodePort.Take(own.Address.ToString(), own.Port, 1)
+        : address is not null ? NodePort.Take(address.IdnHost, address.Port, 1)
+        : NodePort.Take(Loopback, options.Port, Autopilot.MaxMembers);
+
+    public NodeConfig ToConfig(int takenPort)
+    {
+        var url = address ?? new Uri($"http://{Loopback}:{takenPort}");
+        var name = $"{(url.Host is Loopback or "localhost" ? "node" : url.IdnHost)}-{url.Port}";
+        return new NodeConfig
+        {
+            Service = service,
+            Name = Said(options.Name) ?? name[..Math.Min(name.Length, StoreLayout.MaxNameLength)],
+            Address = NodeAddress.Of(url),
+            DataDirectory = Said(options.DataDirectory) ?? Path.Combine("divvy-data", service, $"{url.Port}"),
+            // One process at a time holds the first port, so it alone founds.
+            Discovery = address is null ? new StaticDiscovery([$"{Loopback}:{options.Port}"]) : discovery,
+            BootstrapExpect = options.BootstrapExpect,
+            DeadAfter = options.DeadAfter,
+            ElectionTimeout = options.ElectionTimeout,
+            Namespace = new NamespaceConfig
+            {
+                Shards = options.Shards,
+                Layout = options.SplitHotShards ? NamespaceLayout.Ranges : NamespaceLayout.Fixed,
+            },
+        };
+    }
+
+    private static string? Said(string? text) => string.IsNullOrWhiteSpace(text) ? null : text.Trim();
+
+    private INodeDiscovery? ReadPeers()
+    {
+        try
+        {
+            return Said(options.Peers) is { } peers ? PeerSetting.Read(peers, address?.Port ?? options.Port) : null;
+        }
+        catch (FormatException failure)
+        {
+            errors.Add((nameof(options.Peers), failure.Message));
+            return null;
+        }
+    }
+
+    private ListenAddress? ReadListen(string setting, string? text)
+    {
+        if (Said(text) is not { } said)
+            return null;
+        Require(ListenAddress.TryParse(said, out var read, out var error) && read.Port > 0, setting, error);
+        return read.Port > 0 ? read : null;
+    }
+
+    private void CheckBootstrap()
+    {
+        const string setting = nameof(options.BootstrapExpect);
+        var (expect, listed) = (options.BootstrapExpect, (discovery as StaticDiscovery)?.Addresses.Count ?? 1);
+        Between(setting, expect, 0, Autopilot.MaxMembers);
+        Require(listed <= Autopilot.MaxMembers, nameof(options.Peers), $"names over {Autopilot.MaxMembers} nodes.");
+        Require(options.Discovery is null || Said(options.Peers) is null, nameof(options.Peers), "excludes Discovery.");
+        if (discovery is not (null or StaticDiscovery))
+            Require(expect != 0, setting, "is missing: discovery may show only a part, so say how many nodes start.");
+        else if (errors.Count == 0)
+            Require(expect <= listed, setting, $"is {expect}, but Peers does not name as many nodes.");
+    }
+
+    private void CheckValues()
+    {
+        var rule = $"is not 1 to {StoreLayout.MaxNameLength} letters, digits, '-', '_', '.', ':'.";
+        Require(StoreLayout.IsName(service), "Namespace", $"'{service}' {rule}");
+        if (Said(options.Name) is { } name)
+            Require(StoreLayout.IsName(name), nameof(options.Name), $"'{name}' {rule}");
+        Between(nameof(options.Port), options.Port, 1, ushort.MaxValue);
+        Between(nameof(options.SessionTtl), options.SessionTtl, TimeSpan.FromSeconds(2), TimeSpan.FromHours(1));
+        Between(nameof(options.DeadAfter), options.DeadAfter, TimeSpan.FromSeconds(2), TimeSpan.FromDays(1));
+        var longest = options.SessionTtl / 2;
+        Between(nameof(options.ElectionTimeout), options.ElectionTimeout, TimeSpan.FromMilliseconds(100), longest);
+        Between(nameof(options.Shards), options.Shards, 1, MaxShards);
+    }
+
+    private void Between<T>(string setting, T value, T least, T most)
+        where T : IComparable<T> => Require(
+        value.CompareTo(least) >= 0 && value.CompareTo(most) <= 0,
+        setting,
+        $"is {value}; it must be {least} to {most}.");
+
+    private void Require(bool holds, string setting, string text)
+    {
+        if (!holds)
+            errors.Add((setting, text));
+    }
+}

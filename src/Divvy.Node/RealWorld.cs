@@ -1,0 +1,62 @@
+using Divvy.Node.Clustering;
+using Divvy.Node.Life;
+using Divvy.Node.Network;
+using Divvy.Server;
+using Divvy.Server.Addresses;
+using Divvy.Store;
+using Divvy.Store.Disk;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Node;
+
+/// <summary>The machine that a node runs on. Holds the data folder against a second process.</summary>
+internal sealed class RealWorld(NodeConfig config, ListenAddress? admin, TimeSpan sessionTtl, ILoggerFactory loggers)
+    : INodeWorld, IDisposable
+{
+    private readonly GreetingClient greetings = new();
+
+    public TimeProvider Time => TimeProvider.System;
+
+    public Random Dice => Random.Shared;
+
+    public ILogger Logger { get; } = loggers.CreateLogger<ShardNode>();
+
+    public IDisk Disk { get; } = new PhysicalDisk(config.DataDirectory);
+
+    public bool HoldsMember => EmbeddedStore.HoldsMember(Disk.Place);
+
+    public void DiscardMember()
+    {
+        var aside = Path.Combine(Disk.Place, "member.removed");
+        if (Directory.Exists(aside))
+            Directory.Delete(aside, recursive: true);
+        Directory.Move(Path.Combine(Disk.Place, "member"), aside);
+        Disk.SyncFolder();
+    }
+
+    public async Task<NodeServer> OpenAsync(EmbeddedStoreOptions store, CancellationToken cancellationToken)
+    {
+        var options = new ShardServerOptions
+        {
+            Id = config.Name,
+            NodeStore = store with { AdvertiseClientUrls = admin is null ? [] : [$"http://{admin}"] },
+            Listens = admin is not null,
+            Listen = admin ?? ListenAddress.Loopback(0),
+            Http = admin ?? ListenAddress.Loopback(0),
+            SessionTtl = sessionTtl,
+            // A controller dies with a session, and the next one has to be there when that ends.
+            ControllerTtl = sessionTtl / 2,
+        };
+        var server = await ShardServer.OpenAsync(options, loggers, cancellationToken);
+        return new NodeServer(server.Parts.Store, server.Parts.Coordination, server.DisposeAsync);
+    }
+
+    public Task<NodeAnswer?> GreetAsync(string address, NodeCard own, CancellationToken cancellationToken) =>
+        greetings.GreetAsync(address, own, cancellationToken);
+
+    public void Dispose()
+    {
+        greetings.Dispose();
+        Disk.Dispose();
+    }
+}

@@ -1,0 +1,60 @@
+using Divvy.Coordination.Layout;
+using Divvy.Node.Discovery;
+
+namespace Divvy.Node;
+
+/// <summary>Settings of a node: the configuration's section <c>Divvy:Node</c>. Without any, the processes of one
+/// machine form a cluster on loopback. docs/nodes.md explains them.</summary>
+public sealed class ShardNodeOptions
+{
+    /// <summary>Names the node, and no other. Default: its host and port.</summary>
+    public string? Name { get; set; }
+
+    /// <summary>Where the other nodes reach this one: <c>HOST:PORT</c> or <c>HOST</c>. Default with peers:
+    /// <c>POD_IP</c>; without: the first free port of loopback from <see cref="Port"/> on.</summary>
+    public string? Address { get; set; }
+
+    /// <summary>The port of an <see cref="Address"/> that names none. Default 7400.</summary>
+    public int Port { get; set; } = 7400;
+
+    /// <summary>Where it listens, such as <c>0.0.0.0:7400</c>. Default: at <see cref="Address"/>.</summary>
+    public string? Listen { get; set; }
+
+    /// <summary>Where the nodes are: <c>HOST:PORT,HOST:PORT</c>, <c>file:PATH</c>, <c>dns:NAME</c>, <c>srv:NAME</c> or
+    /// <c>kubernetes:SELECTOR</c>. A node that is not among them only joins. Default: it founds alone.</summary>
+    public string? Peers { get; set; }
+
+    /// <summary>Finds the nodes in another way than <see cref="Peers"/>; stays the caller's.</summary>
+    public INodeDiscovery? Discovery { get; set; }
+
+    /// <summary>How many nodes it takes at least to found the cluster: more than half of all that start with it. Needed
+    /// unless the peers are a fixed list. Default 0: most of that list.</summary>
+    public int BootstrapExpect { get; set; }
+
+    /// <summary>Default: <c>divvy-data/NAMESPACE/PORT</c> in the current folder.</summary>
+    public string? DataDirectory { get; set; }
+
+    /// <summary>Where all that a server offers is: admin API, metrics, etcd's API, routing tables. A port alone is on
+    /// loopback. Default: nowhere.</summary>
+    public string? Admin { get; set; }
+
+    /// <summary>How long a node may be silent before its shards go to others; 2 s to 1 h. Default 4 s.</summary>
+    public TimeSpan SessionTtl { get; set; } = TimeSpan.FromSeconds(4);
+
+    /// <summary>How long members wait for a silent leader; from 100 ms to half of <see cref="SessionTtl"/>. Default
+    /// 500 ms.</summary>
+    public TimeSpan ElectionTimeout { get; set; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>How long a node may be silent before it is removed; 2 s to 1 day. Default 30 s.</summary>
+    public TimeSpan DeadAfter { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Whether a node that is stopped leaves for good. Default false: it is expected back.</summary>
+    public bool LeaveOnStop { get; set; }
+
+    /// <summary>How many shards a new cluster has, up to 500. Default 20.</summary>
+    public int Shards { get; set; } = NamespaceConfig.DefaultShards;
+
+    /// <summary>Whether a new cluster splits hot shards and merges cold ones, besides moving them. Default
+    /// false.</summary>
+    public bool SplitHotShards { get; set; }
+}

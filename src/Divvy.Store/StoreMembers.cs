@@ -1,0 +1,50 @@
+using Divvy.Consensus.Auth;
+using Divvy.Consensus.Raft;
+using Divvy.Consensus.State;
+using Divvy.Store.Node;
+using Divvy.Store.Peers;
+
+namespace Divvy.Store;
+
+/// <summary>The members of a store's cluster as one of them knows them, and changes to them. A change that gets no
+/// answer throws <see cref="Rpc.RpcException"/>. Thread-safe.</summary>
+public sealed class StoreMembers
+{
+    private readonly StoreNode node;
+
+    internal StoreMembers(StoreNode node) => this.node = node;
+
+    public IReadOnlyList<MemberInformation> All => node.Information().Members;
+
+    /// <summary>Whether this member believes that it leads.</summary>
+    public bool IsLeader => node.Leadership.IsLeader;
+
+    /// <summary>True is for ever.</summary>
+    public bool WasRemoved(ulong id)
+    {
+        lock (node.State.Gate)
+            return node.State.Machine.Members.WasRemoved(new NodeId(id));
+    }
+
+    /// <summary>Adds a learner under an id of the caller's choice.</summary>
+    public ValueTask<MemberOutcome> AddAsync(ulong id, string name, string url, CancellationToken cancellationToken) =>
+        node.Members.AddAsync(new MemberRecord(new NodeId(id), name, [url], []), asLearner: true, cancellationToken);
+
+    public ValueTask<MemberOutcome> PromoteAsync(ulong id, CancellationToken cancellationToken) =>
+        node.Members.PromoteAsync(new NodeId(id), cancellationToken);
+
+    public ValueTask<MemberOutcome> RemoveAsync(ulong id, CancellationToken cancellationToken) =>
+        node.Members.RemoveAsync(new NodeId(id), cancellationToken);
+
+    /// <summary>Gives a member another peer URL.</summary>
+    public async ValueTask<MemberOutcome> UpdateAsync(ulong id, string url, CancellationToken cancellationToken)
+    {
+        var command = new MemberUpdateCommand(new NodeId(id), [url]);
+        var result = await node.ProposeAsync(command, Caller.Internal, cancellationToken).ConfigureAwait(false);
+        return ((MemberResult)result).Outcome;
+    }
+
+    /// <summary>Hands this member's leadership to a voter, and waits until that has it.</summary>
+    public ValueTask MoveLeaderAsync(ulong id, CancellationToken cancellationToken) =>
+        node.Members.MoveLeaderAsync(new NodeId(id), cancellationToken);
+}

@@ -1,0 +1,83 @@
+using Divvy.Node.Clustering;
+
+namespace Divvy.Node.Tests.Clustering;
+
+public sealed class AutopilotTests
+{
+    /// <summary>A letter a node, the leader first. Voters: V well, D dead, G going, M moved, E back with an empty disk.
+    /// Learners: the same in lower case, and s starting. +: a newcomer.</summary>
+    [Theory]
+    [InlineData("V++", 0, "Add n2, Promote n2, Add n3, Promote n3")]
+    [InlineData("VVVV+++", 0, "Add n5, Promote n5, Add n6, Add n7")]
+    [InlineData("VVVVVvvvvvvvvvv+", 0, "")]
+    [InlineData("VVs", 99, "")]
+    [InlineData("VVVDDvv", 29, "")]
+    [InlineData("VVVDDvv", 30, "Remove n4, Promote n6, Remove n5, Promote n7")]
+    [InlineData("VVD", 99, "")]
+    [InlineData("VVD+", 99, "Add n4, Promote n4, Remove n3")]
+    [InlineData("VVVd", 30, "Remove n4")]
+    [InlineData("VVDDDd", 99, "")]
+    [InlineData("VVE", 1, "")]
+    [InlineData("VVE", 2, "Remove n3, Add n3, Promote n3")]
+    [InlineData("VVG", 0, "Remove n3")]
+    [InlineData("VDG", 0, "")]
+    [InlineData("GDV", 0, "MakeLeader n3")]
+    [InlineData("G", 0, "")]
+    [InlineData("VVM", 99, "Relocate n3")]
+    public void Steps_TakenOneByOne_AreThese(string nodes, int seconds, string expected)
+    {
+        var (members, cards) = Cluster(nodes);
+        var pilot = new Autopilot(1, TimeSpan.FromSeconds(30));
+        List<PilotStep> taken = [];
+        pilot.Observe(members, cards, TimeSpan.Zero);
+
+        while (taken is not [.., { Action: PilotAction.MakeLeader }] && taken.Count < 20)
+        {
+            pilot.Observe(members, cards, TimeSpan.FromSeconds(seconds));
+            if (pilot.Steps().FirstOrDefault() is not { } step)
+                break;
+            taken.Add(step);
+            members.RemoveAll(member => member.Id == step.Member.Id);
+            if (step.Action != PilotAction.Remove)
+                members.Add(step.Member with { IsVoter = step.Action != PilotAction.Add });
+            cards = cards.ConvertAll(card => card.Id == step.Member.Id ? card with { Phase = NodePhase.Ready } : card);
+        }
+
+        string.Join(", ", taken.Select(step => $"{step.Action} {step.Member.Name}")).ShouldBe(expected);
+    }
+
+    [Fact]
+    public void Steps_AfterItWasCutOffItself_CountsSilenceAnew()
+    {
+        var (members, cards) = Cluster("VVVVD");
+        var pilot = new Autopilot(1, TimeSpan.FromSeconds(30));
+
+        pilot.Observe(members, cards[..1], TimeSpan.Zero);
+        pilot.Observe(members, cards, TimeSpan.FromSeconds(99));
+
+        pilot.Steps().ShouldBeEmpty();
+    }
+
+    private static (List<ClusterMember> Members, List<NodeCard> Cards) Cluster(string nodes)
+    {
+        var (members, cards) = (new List<ClusterMember>(), new List<NodeCard>());
+        foreach (var (index, letter) in nodes.Index())
+        {
+            var card = BootstrapTests.Card(index + 1, 0);
+            if (letter != '+')
+                members.Add(new ClusterMember(card.Id, card.Name, card.Address, char.IsUpper(letter)));
+            cards.AddRange(char.ToUpperInvariant(letter) switch
+            {
+                'V' => [card with { Phase = NodePhase.Ready }],
+                'G' => [card with { Phase = NodePhase.Leaving }],
+                'S' => [card with { Phase = NodePhase.Starting }],
+                'M' => [card with { Phase = NodePhase.Ready, Address = "elsewhere:1" }],
+                'E' => [card with { Record = new NodeRecord("game", 99) }],
+                '+' => [card],
+                _ => Array.Empty<NodeCard>(),
+            });
+        }
+
+        return (members, cards);
+    }
+}

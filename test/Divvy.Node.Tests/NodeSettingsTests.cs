@@ -1,0 +1,48 @@
+using Divvy.Server;
+using Microsoft.Extensions.Configuration;
+
+namespace Divvy.Node.Tests;
+
+public sealed class NodeSettingsTests
+{
+    [Theory]
+    [InlineData("Peers=a,b", "Address is missing")]
+    [InlineData("Address=0.0.0.0:1", "not where others reach")]
+    [InlineData("Address=a Peers=consul:x", "kubernetes:SELECTOR")]
+    [InlineData("Address=a Peers=dns:game", "BootstrapExpect is missing")]
+    [InlineData("Address=a Peers=a,b BootstrapExpect=3", "does not name as many")]
+    [InlineData("Peer=a", "'Peer'")]
+    [InlineData("SessionTtl=4", "SessionTtl: '4' is not a duration")]
+    [InlineData("ElectionTimeout=3s", "ElectionTimeout is 00:00:03")]
+    [InlineData("Shards=many", "Shards")]
+    [InlineData("Name=a/b Shards=0", "':'. Shards is 0")]
+    [InlineData("Admin=here", "Admin 'here'")]
+    public void Settings_Wrong_NameTheCause(string settings, string expected) =>
+        Should.Throw<ShardServerException>(() => Read(settings, null)).Message.ShouldContain(expected);
+
+    [Fact]
+    public async Task Settings_InAPod_TakeItsAddress()
+    {
+        var config = Read("Peers:0=a Peers:1=b:1 DeadAfter=1m30s ElectionTimeout=00:00:01 Name=", "10.0.0.7").ToConfig(7400);
+
+        (config.Address, config.Name, config.DeadAfter.TotalSeconds).ShouldBe(("10.0.0.7:7400", "10.0.0.7-7400", 90));
+        (await config.Discovery!.FindAsync(default)).ShouldBe(["a:7400", "b:1"]);
+    }
+
+    [Fact]
+    public async Task Settings_None_JoinWhoHasTheFirstPortOfLoopback()
+    {
+        var config = Read("Peers=", "10.0.0.7").ToConfig(7402);
+
+        (config.Address, config.Name, config.DataDirectory).ShouldBe(("127.0.0.1:7402", "node-7402", "divvy-data/game/7402"));
+        (await config.Discovery!.FindAsync(default)).ShouldBe(["127.0.0.1:7400"]);
+    }
+
+    private static NodeSettings Read(string settings, string? pod)
+    {
+        var options = new ShardNodeOptions();
+        string[] arguments = [.. settings.Split(' ').Select(setting => $"Divvy:Node:{setting}")];
+        NodeSection.Bind(options, new ConfigurationBuilder().AddCommandLine(arguments).Build());
+        return new NodeSettings("game", options, pod);
+    }
+}

@@ -1,0 +1,90 @@
+using Divvy.Client.Etcd;
+using Divvy.Client.Hosting;
+using Divvy.Client.Servers;
+using Divvy.Client.Storage;
+using Divvy.Coordination;
+using Divvy.Coordination.Layout;
+using Divvy.Core.Assignment;
+using Divvy.Core.Identity;
+using Divvy.Core.Keys;
+using Divvy.Rpc;
+using Divvy.Rpc.InProcess;
+using Divvy.Rpc.Sharding;
+using Divvy.Store;
+using Divvy.TestKit;
+
+namespace Divvy.Node.Tests.Storage;
+
+/// <summary>A real server and store on a clock that stands still. The test writes the shard's record, so owners never
+/// learn that they are former ones.</summary>
+internal sealed class StoreBench : IAsyncDisposable
+{
+    private readonly EmbeddedStore store;
+    private readonly CoordinationServer server;
+
+    public StoreBench()
+    {
+        var (services, never) = (new RpcServices(), new ManualTimeProvider());
+        store = new EmbeddedStore(new EmbeddedStoreOptions(), never);
+        store.MapTo(services);
+        Server = new InProcessChannel(services, never);
+        Etcd = EtcdClient.InProcess(Server, timeProvider: never);
+        server = new CoordinationServer(new() { ServerId = "s", CompactAfterBytes = 100_000 }, Etcd, never);
+        server.MapTo(services);
+    }
+
+    public ManualTimeProvider Time { get; } = new();
+
+    public EtcdClient Etcd { get; }
+
+    public IRpcChannel Server { get; }
+
+    public long CompactedRevision => store.Snapshot().CompactedRevision;
+
+    /// <summary>Runs before a write reaches the server.</summary>
+    public Func<WriteValuesRequest, Task>? BeforeWrite { get; set; }
+
+    public async Task<ShardStore> OwnAsync(
+        long generation, HashRange range = default, ShardStoreOptions? options = null, CancellationToken ended = default) =>
+        await OwnAsync(Instance(options), generation, range, ended);
+
+    public OpenShards Instance(ShardStoreOptions? options = null)
+    {
+        var way = new RpcServices()
+            .Unary(ValueMethods.Read, (read, _) => Server.UnaryAsync(ValueMethods.Read, read))
+            .Unary(ValueMethods.Write, async (write, _) =>
+            {
+                await (BeforeWrite?.Invoke(write) ?? Task.CompletedTask);
+                return await Server.UnaryAsync(ValueMethods.Write, write);
+            });
+        var channel = new InProcessChannel(way, new ManualTimeProvider());
+        return new OpenShards(new ServerChannels([channel, channel]), options ?? new(), Time);
+    }
+
+    public async Task<ShardStore> OwnAsync(OpenShards instance, long generation, HashRange range = default, CancellationToken ended = default)
+    {
+        await RecordAsync(generation, range);
+        var shard = new ShardContext
+        {
+            Namespace = "game",
+            Shard = new ShardId("0"),
+            Range = range,
+            Generation = new Generation(generation),
+            Attempt = 1,
+            Reason = "",
+            OwnershipEnded = ended,
+        };
+        await instance.OpenAsync(shard, CancellationToken.None).WaitAsync(Patience.Limit, CancellationToken.None);
+        return new ShardStore(instance, () => true);
+    }
+
+    public Task RecordAsync(long generation, HashRange range = default) => Etcd.PutAsync(
+        "/shards/game/0", StoreCodec.Encode(new ShardRecord { Shard = new("0"), Range = range, Generation = new(generation) }));
+
+    public async ValueTask DisposeAsync()
+    {
+        await server.DisposeAsync();
+        await Etcd.DisposeAsync();
+        await store.DisposeAsync();
+    }
+}

@@ -44,8 +44,8 @@ internal sealed class DistributionWorkload : IWorkload
 
     public async Task RunAsync(SimWorld world, SimulationOptions options, FaultPlan faults, RunReport report)
     {
-        var settings = DistributionSettings.Draw(world.Fork("settings"), options.Shards)
-            with { HasCalls = world.Fork("calls").Chance(CallShare) };
+        var settings = DistributionSettings.Draw(world.Fork("settings"), options.Shards);
+        settings = settings with { HasCalls = world.Fork("calls").Chance(CallShare) };
         Enter(world, $"start: {settings}");
         var cluster = new DistributionCluster(world, options, settings, report);
         await ConvergeAsync(world, cluster, report, "after the start", startWithin).ConfigureAwait(false);

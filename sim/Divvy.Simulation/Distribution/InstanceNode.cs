@@ -210,7 +210,7 @@ internal sealed class InstanceNode : Node, IShardOwner
         book.Serves(this, shard.Shard, shard.Generation);
         var key = context.Request.Path.Value!.TrimStart('/');
         // A read takes its value first and its time after, so that writes can overtake it.
-        var value = values.Stored(key);
+        var value = values.Stored(key, shard.Generation);
         var calls = http is not null && context.Request.Path != NestedPath && random.Chance(settings.Nested);
         var callsFirst = calls && random.Chance(0.5);
         if (callsFirst)
@@ -224,7 +224,7 @@ internal sealed class InstanceNode : Node, IShardOwner
             await CallOwnShardAsync(http!, shard.Shard, context.RequestAborted).ConfigureAwait(false);
 
         if (context.Request.Headers[ValueHeader].FirstOrDefault() is { } written)
-            values.Store(key, value = long.Parse(written, CultureInfo.InvariantCulture));
+            values.Store(key, value = long.Parse(written, CultureInfo.InvariantCulture), shard.Generation);
         await context.Response.WriteAsync(value.ToString(CultureInfo.InvariantCulture), context.RequestAborted)
             .ConfigureAwait(false);
     }

@@ -1,3 +1,4 @@
+using Divvy.Core.Identity;
 using Divvy.Simulation.Runs;
 
 namespace Divvy.Simulation.Distribution;
@@ -13,12 +14,24 @@ internal sealed class ValueBook(RunReport report)
 
     private readonly Dictionary<string, long> written = new(StringComparer.Ordinal);
 
+    /// <summary>Of each key the newest generation that has read it.</summary>
+    private readonly Dictionary<string, long> fences = new(StringComparer.Ordinal);
+
     /// <summary>The number that the next writer of a key writes.</summary>
     public long Next(string key) => written[key] = written.GetValueOrDefault(key) + 1;
 
-    public long Stored(string key) => stored.GetValueOrDefault(key);
+    public long Stored(string key, Generation reader)
+    {
+        fences[key] = Math.Max(fences.GetValueOrDefault(key), reader.Value);
+        return stored.GetValueOrDefault(key);
+    }
 
-    public void Store(string key, long value) => stored[key] = Math.Max(Stored(key), value);
+    /// <summary>Refuses a former owner that wakes up inside a write, as the contract asks of every database.</summary>
+    public void Store(string key, long value, Generation writer)
+    {
+        if (writer.Value >= fences.GetValueOrDefault(key))
+            stored[key] = Math.Max(Stored(key, writer), value);
+    }
 
     /// <summary>A writer was told that his value is there.</summary>
     public void Acknowledged(string key, long value) => known[key] = Math.Max(Floor(key), value);

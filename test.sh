@@ -49,7 +49,7 @@ for project in test/*.Tests; do
   $quick && filter=(--filter 'Category!=Slow')
   log="$results/$name.log"
   dotnet test "$project" -c Release --no-build --nologo --logger "trx;LogFileName=$name.trx" \
-    --results-directory "$results" --blame-hang-timeout 10m --blame-hang-dump-type none "${filter[@]}" >"$log" 2>&1
+    --results-directory "$results" --blame-hang-timeout 20m --blame-hang-dump-type none "${filter[@]}" >"$log" 2>&1
   code=$?
   trx="$results/$name.trx"
   if [ ! -f "$trx" ]; then

@@ -143,7 +143,7 @@ internal sealed class ShardDoor(ShardHost host, ShardRouter? router = null)
             admission.Note(noted);
         Stamp(context.Response.Headers, admission);
         if (headers.IsRouted && !headers.Forwarded && context.Features.Get<DualPortFeature>() is not null)
-            context.Response.Headers[ShardHeaders.Http2] = host.Session.ToString();
+            context.Response.Headers[ShardHeaders.Http2] = "1";
         if (Activity.Current is { IsAllDataRequested: true } span)
             span.SetTag("key", key).SetTag("shard.id", admission.Shard.Value);
         context.Features.Set<IShardFeature>(new ShardFeature(admission));

@@ -141,7 +141,7 @@ public sealed class ShardCaller : IDisposable
     {
         if (here is not null && entry.Owner?.Instance == here.Host.InstanceId)
             return LocalCall.RunAsync(here, entry, key, request, call, LeftOf(call), cancellationToken);
-        return lines.Find(entry.Address!) is { } line
+        return lines.Find(entry.Address!) is { } line && (CallContract<TRequest>.IsRepeatable || !line.IsDoubtful)
             ? SendAsync(line, call, entry, key, request, cancellationToken)
             : ConnectAndSendAsync(call, entry, key, request, cancellationToken);
     }

@@ -37,7 +37,7 @@ public static class ShardHeaders
     /// <summary>Answer: the instance that gave it.</summary>
     public const string Instance = "Divvy-Instance";
 
-    /// <summary>Answer over HTTP/1.1 without TLS: the session, in hexadecimal, whose port speaks HTTP/2 too.</summary>
+    /// <summary>Answer over HTTP/1.1 without TLS: <c>1</c> says that this port speaks HTTP/2 too.</summary>
     public const string Http2 = "Divvy-Http2";
 
     /// <summary>421: the owner's instance id, as far as known.</summary>

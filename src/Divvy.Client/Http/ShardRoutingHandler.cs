@@ -1,7 +1,6 @@
 using System.Net;
 using Divvy.Client.Overload;
 using Divvy.Client.Routing;
-using Divvy.Core.Identity;
 using Divvy.Core.Routing;
 
 namespace Divvy.Client.Http;
@@ -118,7 +117,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
             if (!isLast && RetryRules.MayRetry(request, response, journey.IsResendable))
                 return TakeRefusal(journey, entry, response);
             isAnswered = true;
-            if (response.Version.Major == 1 && entry.Owner is { } owner && OffersHttp2(response, owner))
+            if (entry.Owner is { } owner && response.Headers.NonValidated.Contains(ShardHeaders.Http2))
                 instance.Http2Session = owner.Session;
             return response;
         }
@@ -163,11 +162,6 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         journey.LastReason = $"{address} is overloaded: {turn.UnderWay} requests are under way there";
         return journey.Late("cannot be answered", deadline);
     }
-
-    /// <summary>An answer that was passed on is another instance's.</summary>
-    private static bool OffersHttp2(HttpResponseMessage response, SessionRef owner) =>
-        response.Headers.NonValidated.TryGetValues(ShardHeaders.Http2, out var said)
-        && said.ToString() == owner.Session.ToString();
 
     private static void Cancel(object? source) => ((CancellationTokenSource)source!).Cancel();
 

@@ -17,6 +17,9 @@ internal sealed class CallLine : ITicked
     /// <summary>What is unused for longer may have been forgotten by a firewall.</summary>
     private const long IdleMs = 60_000;
 
+    /// <summary>After this another process may own shards at the address: the shortest session.</summary>
+    private const long DoubtMs = 1_000;
+
     private readonly Stream stream;
     private readonly LineWriter writer;
     private readonly FrameBuffer incoming;
@@ -24,6 +27,7 @@ internal sealed class CallLine : ITicked
     private readonly Lock gate = new();
     private readonly Dictionary<uint, PendingCall> calls = [];
     private readonly List<(uint Number, CallStatus Status)> due = [];
+    private TaskCompletionSource? probe;
     private uint last;
     private long heardMs;
     private long pingedMs;
@@ -50,6 +54,24 @@ internal sealed class CallLine : ITicked
     public bool IsOpen => !isClosed && !isLeaving && !IsStale;
 
     private bool IsStale => calls.Count == 0 && ticker.NowMs - Volatile.Read(ref heardMs) > IdleMs;
+
+    /// <summary>The other end may have gone without a word. A call that is sent to find out would have to be reported
+    /// as perhaps executed.</summary>
+    public bool IsDoubtful => ticker.NowMs - Volatile.Read(ref heardMs) > DoubtMs;
+
+    /// <summary>Completes when the instance has said that it is there, or the line has ended.</summary>
+    public Task ProbeAsync()
+    {
+        lock (gate)
+        {
+            if (!isClosed && probe is not { Task.IsCompleted: false })
+            {
+                probe = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                writer.Write(FrameKind.Ping, 0, default, default);
+            }
+            return probe?.Task ?? Task.CompletedTask;
+        }
+    }
 
     /// <summary>Sends a call. The status is its <see cref="PendingCall.Answered"/>.</summary>
     public ValueTask<CallStatus> SendAsync(
@@ -123,6 +145,7 @@ internal sealed class CallLine : ITicked
             isClosed = true;
             broken = [.. calls.Values];
             calls.Clear();
+            probe?.TrySetResult();
         }
         ticker.Remove(this);
         writer.Close();
@@ -220,6 +243,10 @@ internal sealed class CallLine : ITicked
                 break;
             case FrameKind.Piece:
                 incoming.Keep(number, body);
+                break;
+            case FrameKind.Pong:
+                lock (gate)
+                    probe?.TrySetResult();
                 break;
             case FrameKind.Goodbye:
                 Retire();

@@ -34,7 +34,24 @@ internal sealed class CallLines : IDisposable
     /// <exception cref="HttpRequestException">There is no connection; the message says why.</exception>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     /// <exception cref="ObjectDisposedException">The caller was disposed.</exception>
-    public Task<CallLine> ConnectAsync(string address, CancellationToken cancellationToken)
+    public async Task<CallLine> ConnectAsync(string address, CancellationToken cancellationToken)
+    {
+        if (Find(address) is { IsDoubtful: true } quiet)
+        {
+            try
+            {
+                await quiet.ProbeAsync().WaitAsync(options.ConnectTimeout, time, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            catch (TimeoutException)
+            {
+                quiet.Retire();
+            }
+        }
+        return await FindOrMakeAsync(address, cancellationToken).ConfigureAwait(false);
+    }
+
+    private Task<CallLine> FindOrMakeAsync(string address, CancellationToken cancellationToken)
     {
         ObjectDisposedException.ThrowIf(isDisposed, typeof(ShardCaller));
         while (true)

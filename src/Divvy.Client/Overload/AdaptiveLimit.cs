@@ -64,6 +64,8 @@ internal sealed class AdaptiveLimit
         (roundFromMs, answersInRound) = (nowMs, 0);
     }
 
+    public void LowerTo(long value) => Value = (int)Math.Min(Value, value);
+
     private static bool IsFarBelow(int underWay, int before) => 3L * underWay <= 2L * before;
 
     private void Learn(int underWay, long tookMs)

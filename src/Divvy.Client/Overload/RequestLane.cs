@@ -106,6 +106,16 @@ internal sealed class RequestLane(TimeProvider time)
         }
     }
 
+    /// <summary>A shard comes here from another lane. What overloads that one would flood this, and none of the flood
+    /// would be in time, so its limit comes along.</summary>
+    public void Inherit(RequestLane former)
+    {
+        if (former.Waiting == 0)
+            return;
+        lock (gate)
+            limit.LowerTo((long)former.limit.Value + underWay);
+    }
+
     /// <summary>A second attempt that is answered pays for two more, so that those who waited for an instance are all
     /// through soon after it is well.</summary>
     private void Earn(bool wasRetry)

@@ -22,6 +22,13 @@ internal sealed class InstanceLanes(TimeProvider time)
 
     public bool IsUnused => Requests.UnderWay == 0 && Calls.UnderWay == 0;
 
+    /// <inheritdoc cref="RequestLane.Inherit"/>
+    public void Inherit(InstanceLanes former)
+    {
+        Requests.Inherit(former.Requests);
+        Calls.Inherit(former.Calls);
+    }
+
     /// <inheritdoc cref="RequestLane.Abandon"/>
     public void Abandon()
     {

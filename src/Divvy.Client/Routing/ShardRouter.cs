@@ -190,6 +190,8 @@ public sealed class ShardRouter : IAsyncDisposable
             ClientMetrics.RoutingUpdates.Add(1, new KeyValuePair<string, object?>("namespace", options.Namespace));
             rotation.Succeeded();
             var before = Table;
+            foreach (var route in update.Routes)
+                PassLimits(before.Find(new ShardId(route.Shard))?.Address, route.Owner?.Address);
             Update(current => current.Apply(RoutingMessages.ToChange(update)));
             foreach (var address in RoutingMessages.LostOwners(update, before))
                 lanes.GetValueOrDefault(address)?.Abandon();
@@ -197,6 +199,12 @@ public sealed class ShardRouter : IAsyncDisposable
                 logger.TableReceived(options.Namespace, Table.Count, Table.Revision.Value, channel.Target);
             first.TrySetResult(Table);
         }
+    }
+
+    private void PassLimits(string? from, string? to)
+    {
+        if (from is not null && to is { Length: > 0 } && from != to && lanes.TryGetValue(from, out var former))
+            LanesTo(to).Inherit(former);
     }
 
     private void Update(Func<RoutingTable, RoutingTable> change)

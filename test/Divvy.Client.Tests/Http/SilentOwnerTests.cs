@@ -1,4 +1,5 @@
 using Divvy.Client.Http;
+using Divvy.Client.Overload;
 using Divvy.Client.Tests.Endpoints;
 using Divvy.Client.Tests.Routing;
 using Divvy.Client.Tests.Servers;
@@ -43,6 +44,21 @@ public sealed class SilentOwnerTests : IAsyncLifetime
         await routes.SendDeltaAsync(12, Wire.Route("s1", 12, "http://next", generation: 2));
         await Eventually.Until(() => fixture.Router.Table.Revision.Value == 12, "the move");
         abandoned.IsCancellationRequested.ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Move_FromAnOverloadedOwner_TakesItsLimitAlong()
+    {
+        var (lane, request) = (fixture.Router.LanesTo(FrozenOwner.Address).Requests, new LaneRequest(100, 10_000, 60_000));
+        var turns = Enumerable.Range(0, 101).Select(_ => lane.EnterAsync(request, default).AsTask()).ToList();
+        time.Advance(TimeSpan.FromSeconds(10));
+        lane.Leave(await turns[99], isAnswered: false);
+
+        await routes.SendDeltaAsync(11, Wire.Route("s1", 11, "http://next", generation: 2));
+        await Eventually.Until(() => fixture.Router.Table.Revision.Value == 11, "the move");
+
+        var next = fixture.Router.LanesTo("http://next").Requests;
+        turns.Count(_ => next.EnterAsync(request, default).AsTask().IsCompleted).ShouldBe(AdaptiveLimit.Least);
     }
 
     [Fact]

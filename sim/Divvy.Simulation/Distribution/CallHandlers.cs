@@ -19,6 +19,10 @@ internal sealed class CallHandlers(
 
     private readonly SimRandom random = instance.Process.World.Fork($"calls at {instance.Life}");
     private readonly SemaphoreSlim worker = new(1);
+    private readonly List<Task> connections = [];
+
+    /// <summary>What a web server waits for when it stops: calls that were sent on come back over them.</summary>
+    public Task ConnectionsEnded => Task.WhenAll(connections);
 
     public void Listen(ShardHost host, SimNetwork network, ILogger logger)
     {
@@ -26,7 +30,11 @@ internal sealed class CallHandlers(
             host, new ShardCallOptions { HttpHandler = new SimUpgradeHandler(network, instance.Process) },
             [new CallMethod<Change, Done>(this), new CallMethod<Look, Done>(this), new CallMethod<Toil, Done>(this)],
             logger);
-        network.Listen<RequestDelegate>(instance.Process, context => door.TakeAsync(context, host.Namespace));
+        network.Listen<RequestDelegate>(instance.Process, context =>
+        {
+            connections.Add(door.TakeAsync(context, host.Namespace));
+            return connections[^1];
+        });
     }
 
     public ValueTask<Done> HandleAsync(Shard shard, Change request, CancellationToken cancellationToken) =>

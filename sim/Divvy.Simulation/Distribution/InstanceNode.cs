@@ -32,6 +32,7 @@ internal sealed class InstanceNode : Node, IShardOwner
 
     private readonly ShardHost host;
     private readonly RecordingHandler handler;
+    private readonly CallHandlers callHandlers;
     private readonly OwnershipBook book;
     private readonly DistributionSettings settings;
     private readonly SimRandom random;
@@ -114,8 +115,8 @@ internal sealed class InstanceNode : Node, IShardOwner
         host.OwnershipChanged += OnOwnershipChanged;
         process.Crashed += () => book.Gone(this);
         network.Listen(process, new SimHttpServer(Pipeline()));
-        new CallHandlers(this, settings, book, requests.Calls)
-            .Listen(host, network, new Logger<ShardHost>(new ProcessLogs(process, report)));
+        callHandlers = new CallHandlers(this, settings, book, requests.Calls);
+        callHandlers.Listen(host, network, new Logger<ShardHost>(new ProcessLogs(process, report)));
     }
 
     /// <summary>Its shards are gone, and it is about to give its session back.</summary>
@@ -169,6 +170,7 @@ internal sealed class InstanceNode : Node, IShardOwner
             await drain().ConfigureAwait(false);
             Leaving?.Invoke();
             await host.StopAsync().ConfigureAwait(false);
+            await callHandlers.ConnectionsEnded.ConfigureAwait(false);
         }).ConfigureAwait(false);
         if (done)
             Process.Exit();

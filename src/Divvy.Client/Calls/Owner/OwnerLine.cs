@@ -44,8 +44,8 @@ internal sealed class OwnerLine : ITicked
     public async Task RunAsync()
     {
         StartReader();
-        await using var leaving = Host.Ended.UnsafeRegister(static state => ((OwnerLine)state!).Leave(), this)
-            .ConfigureAwait(false);
+        await using var leaving = Host.Ended.UnsafeRegister(
+            static state => _ = ((OwnerLine)state!).LeaveAsync(), this).ConfigureAwait(false);
         await ended.Task.ConfigureAwait(false);
     }
 
@@ -275,10 +275,22 @@ internal sealed class OwnerLine : ITicked
     }
 
     /// <summary>The host has stopped: the caller closes the line when its last answer has come.</summary>
-    private void Leave()
+    private async Task LeaveAsync()
     {
         writer.Write(FrameKind.Goodbye, 0, default, default);
-        _ = Task.Delay(Farewell, Door.Time).ContinueWith(_ => End(), TaskScheduler.Default);
+        do
+        {
+            await Task.Delay(Farewell, Door.Time).ConfigureAwait(false);
+        }
+        while (IsAwaited());
+        End();
+    }
+
+    /// <summary>A call that was sent on may take all of its deadline.</summary>
+    private bool IsAwaited()
+    {
+        lock (gate)
+            return calls.Values.Any(call => !call.IsCancelled);
     }
 
     /// <summary>Nobody waits for what is under way.</summary>

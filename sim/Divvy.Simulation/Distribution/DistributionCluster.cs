@@ -56,6 +56,7 @@ internal sealed class DistributionCluster
             var was = before.Record;
             if (was.Owner is { } former && former != after.Record.Owner && Records.IsLive(former))
                 Owners.Passes(was.Shard, former, was.Generation);
+            Records.Successions.Changed(after.Record);
             CheckPreparation(was, after.Record);
             words.Check(before, after.Record);
         };

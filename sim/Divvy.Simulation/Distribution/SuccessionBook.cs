@@ -27,6 +27,14 @@ internal sealed class SuccessionBook(RunReport report)
         heirs[first.Shard] = first.Generation;
     }
 
+    /// <summary>An owner that fails to take a shard up, and is told to pass it on, lets go of the parents: the shard
+    /// begins with what is stored, also if that move is called off.</summary>
+    public void Changed(ShardRecord record)
+    {
+        if (record is { Phase: ShardPhase.Yielding, IsFailing: true })
+            heirs.Remove(record.Shard);
+    }
+
     /// <summary>A transaction is over.</summary>
     public void Commit(long revision)
     {

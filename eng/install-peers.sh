@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the real peers that the tests talk to, where a package manager is at hand: etcd and etcdctl, Node and npm (for
-# @grpc/grpc-js and the emulators of Kinesis and DynamoDB), procps (for pkill). What stays missing is said, and the
-# tests that need it skip themselves.
+# @grpc/grpc-js and the emulators of Kinesis and DynamoDB), procps (for pkill), Patroni and the Python clients of etcd.
+# What stays missing is said, and the tests that need it skip themselves.
 set -u
 
 missing=()
@@ -11,6 +11,11 @@ need etcdctl etcd-client
 need node nodejs
 need npm npm
 need pkill procps
+need_module() { [ -d "/usr/lib/python3/dist-packages/$1" ] || missing+=("$2"); }
+need_module patroni patroni
+need_module etcd python3-etcd
+need_module etcd3 python3-etcd3
+need_module etcd3gw python3-etcd3gw
 
 if [ ${#missing[@]} -gt 0 ]; then
   if command -v apt-get >/dev/null && [ "$(id -u)" -eq 0 ]; then

@@ -25,9 +25,8 @@ namespace Divvy.Store;
 /// </summary>
 public sealed class EmbeddedStore : IAsyncDisposable
 {
-    /// <summary>The version that the store reports: the etcd whose behaviour it follows, and that it is not that
-    /// etcd.</summary>
-    public const string Version = StoreVersion.Own;
+    /// <summary>The version that the store reports: the etcd whose behaviour it follows.</summary>
+    public const string Version = ApiVersion.Text;
 
     private readonly EmbeddedStoreOptions options;
     private readonly StoreIdentity identity;
@@ -159,7 +158,11 @@ public sealed class EmbeddedStore : IAsyncDisposable
     public void MapTo(RpcServices services)
     {
         var headers = new HeaderFactory(identity, node);
-        var callers = new CallerResolver(node, node.Tokens, options.TrustClientCertificates);
+        var callers = new CallerResolver(node, node.Tokens, options.TrustClientCertificates)
+        {
+            Signed = options.SignedTokens,
+            Clock = timeProvider,
+        };
         var gated = new GatedServices(services, gate);
         MapData(gated, callers, headers);
         new ClusterService(node, callers, headers, timeProvider).MapTo(gated);
@@ -240,6 +243,8 @@ public sealed class EmbeddedStore : IAsyncDisposable
             AdvertiseUrls = [.. options.AdvertisePeerUrls.Select(url => new Uri(url))],
             Tls = peers.Tls,
             Door = peers.Door,
+            // Not by this member's own limit: it has to take what any other has let into the log.
+            Limits = new PeerLimits { FrameBytes = 4 * MemberOptions.LargestRequestBytes },
             SnapshotFolder = disks.Snapshots!.Disk.Place,
             Information = information,
         };
@@ -258,9 +263,10 @@ public sealed class EmbeddedStore : IAsyncDisposable
 
     private void MapData(GatedServices services, CallerResolver callers, HeaderFactory headers)
     {
-        new KvService(node, callers, headers, options).MapTo(services);
+        var limits = callers.IsInternal ? options.ClientLimits.ForOwnProcess() : options.ClientLimits;
+        new KvService(node, callers, headers, limits).MapTo(services);
         new WatchService(node.Watches, callers, headers, options, stopping.Token).MapTo(services);
-        new LeaseService(node, callers, headers, stopping.Token).MapTo(services);
+        new LeaseService(node, callers, headers, limits, stopping.Token).MapTo(services);
     }
 
     private async Task PollAsync(PeriodicTimer timer)

@@ -1,3 +1,4 @@
+using Divvy.Store.Auth;
 using Divvy.Store.Node;
 using Divvy.Store.Peers;
 using Divvy.Store.Wal;
@@ -63,6 +64,15 @@ public sealed record EmbeddedStoreOptions : MemberOptions
     /// says which user calls. A token goes before it. Default off.</summary>
     public bool TrustClientCertificates { get; init; }
 
+    /// <summary>JSON web tokens in the place of simple ones; all members need the same. Default: none.</summary>
+    public SignedTokens? SignedTokens { get; init; }
+
+    internal RequestLimits ClientLimits =>
+        new(MaxRequestBytes, MaxTxnOperations, (long)Math.Ceiling((MinLeaseTtl ?? ElectionAndAHalf).TotalSeconds));
+
+    /// <summary>In whole heartbeats, as etcd counts it.</summary>
+    private TimeSpan ElectionAndAHalf => HeartbeatInterval * (ElectionTimeout.Ticks / HeartbeatInterval.Ticks * 3 / 2);
+
     /// <summary>The member of the new cluster that these settings describe.</summary>
     internal StoreIdentity Identity => InitialCluster.Count == 0
         ? StoreIdentity.Alone(Name)
@@ -77,7 +87,7 @@ public sealed record EmbeddedStoreOptions : MemberOptions
         var errors = new List<string>();
         if (Name.Length == 0)
             errors.Add($"{nameof(Name)} is empty");
-        if (MinLeaseTtl < TimeSpan.FromSeconds(1) || MinLeaseTtl.Ticks % TimeSpan.TicksPerSecond != 0)
+        if (MinLeaseTtl < TimeSpan.FromSeconds(1) || MinLeaseTtl?.Ticks % TimeSpan.TicksPerSecond > 0)
             errors.Add($"{nameof(MinLeaseTtl)} is {MinLeaseTtl}: it must be whole seconds, at least one");
         if (PollInterval < TimeSpan.FromMilliseconds(1))
             errors.Add($"{nameof(PollInterval)} is {PollInterval}: it must be at least 1 ms");
@@ -97,8 +107,14 @@ public sealed record EmbeddedStoreOptions : MemberOptions
             errors.Add($"{nameof(Join)} and {nameof(InitialCluster)} exclude each other");
         if (SnapshotBytes < 4096)
             errors.Add($"{nameof(SnapshotBytes)} is {SnapshotBytes}: it must be at least 4,096");
-        if (MaxRequestBytes < 1)
-            errors.Add($"{nameof(MaxRequestBytes)} is {MaxRequestBytes}: it must be positive");
+        if (MaxRequestBytes is < 1 or > LargestRequestBytes)
+            errors.Add($"{nameof(MaxRequestBytes)} is {MaxRequestBytes}: it must be 1 to {LargestRequestBytes}");
+        if (TokenTtl <= TimeSpan.Zero)
+            errors.Add($"{nameof(TokenTtl)} is {TokenTtl}: it must be positive");
+        if (WatchLimits.ProgressInterval <= TimeSpan.Zero)
+            errors.Add($"{nameof(WatchLimits.ProgressInterval)} must be positive");
+        if (Math.Min(RetainedTime.Ticks, RetainedRevisions) != 0)
+            errors.Add($"of {nameof(RetainedTime)} and {nameof(RetainedRevisions)} one may be positive, none negative");
         if (MaxTxnOperations < 1)
             errors.Add($"{nameof(MaxTxnOperations)} is {MaxTxnOperations}: it must be positive");
         if (QuotaBytes < 1)

@@ -14,6 +14,26 @@ public sealed class LeaderLossTests
         new() { Metadata = RpcMetadata.Empty.With("hasleader", "true"), Timeout = TimeSpan.FromSeconds(30) };
 
     [Fact]
+    public async Task WithoutLeader_PatientCalls_FailAfterSevenSecondsAsEtcds()
+    {
+        await using var store = new ClockedStore(new());
+        var api = store.Client;
+        await api.CallAsync(EtcdMethods.MemberAdd, new MemberAddRequest { PeerURLs = { "http://127.0.0.1:1" } });
+        var taken = api.PutAsync("a", "");
+        store.Pass(3);
+        var put = api.PutAsync("a", "");
+        var range = api.GetAsync("a");
+
+        store.Pass(6.9);
+        put.IsCompleted.ShouldBeFalse();
+        store.Pass(0.1);
+
+        await put.ShouldBeRefusedAsync(RpcStatusCode.Unknown, "context deadline exceeded");
+        await taken.ShouldBeRefusedAsync(RpcStatusCode.Unavailable, "etcdserver: request timed out");
+        await range.ShouldBeRefusedAsync(RpcStatusCode.Unavailable, "etcdserver: request timed out");
+    }
+
+    [Fact]
     public async Task WithoutQuorum_CallsAndStreamsThatNeedALeader_Fail()
     {
         await using var cluster = await ServedCluster.StartAsync();

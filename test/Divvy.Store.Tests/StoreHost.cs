@@ -23,6 +23,14 @@ public sealed class StoreHost : IAsyncDisposable
         Address = address;
     }
 
+    /// <summary>The name and the times of the tests' etcd.</summary>
+    public static EmbeddedStoreOptions LikeEtcd => new()
+    {
+        Name = "test",
+        HeartbeatInterval = TimeSpan.FromMilliseconds(50),
+        ElectionTimeout = TimeSpan.FromMilliseconds(500),
+    };
+
     public EmbeddedStore Store { get; }
 
     public Uri Address { get; }

@@ -151,6 +151,8 @@ internal sealed class StoreMember(StoreCluster cluster, string name)
         AdvertiseClientUrls = [$"http://{name}:2379"],
         HeartbeatInterval = cluster.Shape.Heartbeat,
         ElectionTimeout = cluster.Shape.Election,
+        // As short as the sessions of a server on its own store may be.
+        MinLeaseTtl = TimeSpan.FromSeconds(1),
         SnapshotBytes = cluster.Shape.SnapshotBytes,
         TrailingEntries = cluster.Shape.Trailing,
         MaxAppendBytes = cluster.Shape.AppendBytes,

@@ -124,6 +124,8 @@ internal sealed class StoreClient(IReadOnlyList<Uri> endpoints, HttpChannelOptio
         var code = failure.Code switch
         {
             RpcStatusCode.Unavailable or RpcStatusCode.DeadlineExceeded => ExitCode.Unreachable,
+            // A write that found no leader.
+            RpcStatusCode.Unknown when failure.Detail == "context deadline exceeded" => ExitCode.Unreachable,
             RpcStatusCode.NotFound => ExitCode.NotFound,
             RpcStatusCode.InvalidArgument or RpcStatusCode.FailedPrecondition or RpcStatusCode.OutOfRange
                 or RpcStatusCode.PermissionDenied or RpcStatusCode.Unauthenticated

@@ -55,16 +55,21 @@ public static class RpcWebHostBuilderExtensions
     private static void ListenCleartext(KestrelServerOptions kestrel, IPEndPoint endPoint)
     {
         var socket = new DualSocket(endPoint);
-        kestrel.Listen(
-            new DualEndPoint(socket, HttpProtocols.Http1), listen => listen.Protocols = HttpProtocols.Http1);
-        kestrel.Listen(
-            new DualEndPoint(socket, HttpProtocols.Http2), listen => listen.Protocols = HttpProtocols.Http2);
+        foreach (var protocol in new[] { HttpProtocols.Http1, HttpProtocols.Http2 })
+        {
+            kestrel.Listen(new DualEndPoint(socket, protocol), listen =>
+            {
+                listen.Protocols = protocol;
+                listen.Use(OrderlyConnection.Around);
+            });
+        }
     }
 
     private static void ListenTls(KestrelServerOptions kestrel, IPEndPoint endPoint, RpcListenOptions options) =>
         kestrel.Listen(endPoint, listen =>
         {
             listen.Protocols = HttpProtocols.Http1AndHttp2;
+            listen.Use(OrderlyConnection.Around);
             listen.UseHttps(https =>
             {
                 https.ServerCertificate = options.ServerCertificate;

@@ -10,7 +10,8 @@ namespace Divvy.Store.Auth;
 /// framework does not have; hashes do not travel between the two. The count is kept with each hash, so raising it
 /// leaves the old ones valid.
 /// <para>A hash costs a good part of a second of one core by design. At most half of the cores hash at a time; the rest
-/// wait in line, each with the call that it belongs to.</para>
+/// wait in line, each with the call that it belongs to. A password that was right before costs neither the hash nor the
+/// wait; a wrong one always costs both.</para>
 /// </summary>
 internal sealed class PasswordHasher(int iterations) : IDisposable
 {
@@ -19,6 +20,11 @@ internal sealed class PasswordHasher(int iterations) : IDisposable
     private const int HashBytes = 32;
 
     private readonly SemaphoreSlim places = new(Math.Max(1, Environment.ProcessorCount / 2));
+    private readonly KnownPasswords known = new();
+    private int checks;
+
+    /// <summary>How many passwords were hashed to check them.</summary>
+    public int Checks => Volatile.Read(ref checks);
 
     public Task<string> HashAsync(string password, CancellationToken cancellationToken) =>
         InPlaceAsync(() => Hash(password, RandomNumberGenerator.GetBytes(SaltBytes)), cancellationToken);
@@ -26,7 +32,9 @@ internal sealed class PasswordHasher(int iterations) : IDisposable
     /// <summary>Whether this password was hashed to this.
     /// <exception cref="FormatException">The hash is of no kind that this version knows.</exception></summary>
     public Task<bool> VerifyAsync(string password, string hash, CancellationToken cancellationToken) =>
-        InPlaceAsync(() => Verify(password, hash), cancellationToken);
+        known.Contains(password, hash)
+            ? Task.FromResult(true)
+            : InPlaceAsync(() => VerifyOnce(password, hash), cancellationToken);
 
     public void Dispose() => places.Dispose();
 
@@ -45,6 +53,18 @@ internal sealed class PasswordHasher(int iterations) : IDisposable
     private static byte[] Derive(string password, byte[] salt, int iterations, int length) =>
         Rfc2898DeriveBytes.Pbkdf2(
             Encoding.UTF8.GetBytes(password), salt, iterations, HashAlgorithmName.SHA256, length);
+
+    /// <summary>Of many clients that log in together, the first in line pays for all.</summary>
+    private bool VerifyOnce(string password, string hash)
+    {
+        if (known.Contains(password, hash))
+            return true;
+        Interlocked.Increment(ref checks);
+        if (!Verify(password, hash))
+            return false;
+        known.Add(password, hash);
+        return true;
+    }
 
     private string Hash(string password, byte[] salt)
     {

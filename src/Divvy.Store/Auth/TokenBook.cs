@@ -5,10 +5,10 @@ namespace Divvy.Store.Auth;
 
 /// <summary>
 /// The tokens that the log gave out, as etcd's "simple" tokens: 16 random letters, a dot, and the index of the entry.
-/// Every member learns of each as it applies that entry, and each lets it end on its own: five minutes after its last
+/// Every member learns of each as it applies that entry, and each lets it end on its own: a set time after its last
 /// use here. A client whose token has ended authenticates again. Thread-safe.
 /// </summary>
-internal sealed class TokenBook(TimeProvider timeProvider)
+internal sealed class TokenBook(TimeProvider timeProvider, TimeSpan? timeToLive = null)
 {
     /// <summary>Most tokens kept; the one that was idle longest makes room.</summary>
     public const int MaxTokens = 100_000;
@@ -19,6 +19,7 @@ internal sealed class TokenBook(TimeProvider timeProvider)
     private const int PrefixLetters = 16;
     private const string Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
+    private readonly TimeSpan idleLimit = timeToLive ?? TimeToLive;
     private readonly Lock gate = new();
     private readonly Dictionary<string, LinkedListNode<Entry>> entries = new(StringComparer.Ordinal);
 
@@ -121,7 +122,7 @@ internal sealed class TokenBook(TimeProvider timeProvider)
 
     private void DropEnded()
     {
-        while (byUse.First is { } oldest && timeProvider.GetElapsedTime(oldest.Value.UsedAt) >= TimeToLive)
+        while (byUse.First is { } oldest && timeProvider.GetElapsedTime(oldest.Value.UsedAt) >= idleLimit)
             Remove(oldest);
     }
 

@@ -64,7 +64,7 @@ public sealed class EtcdFront
 
     private Task AnswerVersionAsync(HttpContext http)
     {
-        var body = $$"""{"etcdserver":"{{StoreVersion.Own}}","etcdcluster":"{{member.ClusterVersion}}"}""";
+        var body = $$"""{"etcdserver":"{{ApiVersion.Text}}","etcdcluster":"{{member.ClusterVersion}}"}""";
         return PlainText.AnswerAsync(http.Response, body, "application/json");
     }
 

@@ -20,7 +20,7 @@ internal sealed class LeaderDesk(
             if (answer is { IsFromLeader: true })
                 return answer;
             if (replica.Now > deadline)
-                throw replica.Leadership.HasLeader ? ReplicaErrors.TimedOut() : ReplicaErrors.LeaderLost();
+                throw replica.Leadership.HasLeader ? ReplicaErrors.TimedOut() : WithoutLeader(question);
             question = question with { IsRepeated = true };
             await Task.Delay(Retry, timeProvider, cancellationToken).ConfigureAwait(false);
         }
@@ -32,6 +32,12 @@ internal sealed class LeaderDesk(
         var answer = await AnswerHereAsync(LeaderQuestion.Decode(request), isForwarded: true).ConfigureAwait(false);
         return (answer ?? LeaderAnswer.NotLeader).Encode();
     }
+
+    /// <summary>"No leader" tells clients that they may repeat, which a change of members may not be.</summary>
+    private static Rpc.RpcException WithoutLeader(LeaderQuestion question) =>
+        question.Kind is LeaderQuestionKind.Renew or LeaderQuestionKind.LeaseState
+            ? ReplicaErrors.NoLeader()
+            : ReplicaErrors.LeaderLost();
 
     private async ValueTask<LeaderAnswer?> TryAskAsync(LeaderQuestion question, CancellationToken cancellationToken)
     {

@@ -8,11 +8,10 @@ namespace Divvy.Store.Node;
 
 /// <summary>What clients ask about leases, of whichever member: the log grants them, the leader renews them.</summary>
 internal sealed class LeaseRequests(
-    GuardedState state, LeaseKeeper keeper, LeaseIds ids, Replica replica, LeaderDesk leader, TimeSpan minTtl)
+    GuardedState state, LeaseKeeper keeper, LeaseIds ids, Replica replica, LeaderDesk leader)
 {
     /// <summary>Grants a lease under an id that no lease has when the client chose none.</summary>
-    public async ValueTask<StoreResult> GrantAsync(
-        long id, long ttlSeconds, Caller? caller, CancellationToken cancellationToken)
+    public async ValueTask<StoreResult> GrantAsync(long id, long ttlSeconds, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -24,9 +23,9 @@ internal sealed class LeaseRequests(
                     chosen = ids.Next();
             }
 
-            // Raised here, before the log: what the log says must not depend on a member's settings.
-            var command = new LeaseGrantCommand(chosen, Math.Max(ttlSeconds, (long)minTtl.TotalSeconds));
-            var result = await replica.ProposeAsync(command, caller).ConfigureAwait(false);
+            // In the member's own name: logs hold grants that were refused for want of a user, and must stay so.
+            var command = new LeaseGrantCommand(chosen, ttlSeconds);
+            var result = await replica.ProposeAsync(command, Caller.Internal).ConfigureAwait(false);
             if (id != 0 || result is not LeaseGrantResult { Outcome: MvccOutcome.LeaseExists })
                 return result;
         }

@@ -26,6 +26,14 @@ internal sealed class MemberDisks : IDisposable
     /// <exception cref="DiskException">A folder cannot be made or written, or another process holds it.</exception>
     public static MemberDisks Open(string dataDirectory)
     {
+        // etcd's folders have the same names, and its database would be swept away as an unfinished snapshot.
+        if (File.Exists(Path.Combine(dataDirectory, "member", "snap", "db")))
+        {
+            throw new DiskException(
+                $"{dataDirectory} holds the data of an etcd, which this store cannot read: choose another folder, and"
+                + " copy the keys with 'etcdctl make-mirror'");
+        }
+
         var wal = new PhysicalDisk(Path.Combine(dataDirectory, "member", "wal"));
         try
         {

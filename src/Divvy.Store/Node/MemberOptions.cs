@@ -1,5 +1,6 @@
 using Divvy.Consensus.Mvcc;
 using Divvy.Consensus.Mvcc.Watching;
+using Divvy.Store.Auth;
 using Divvy.Store.Failpoints;
 using Divvy.Store.Metrics;
 
@@ -8,6 +9,12 @@ namespace Divvy.Store.Node;
 /// <summary>Settings that a member goes by while it runs, however it began.</summary>
 public abstract record MemberOptions
 {
+    /// <summary>The most that <see cref="MaxRequestBytes"/> may be: a request travels between members in one
+    /// piece.</summary>
+    public const int LargestRequestBytes = 32 << 20;
+
+    internal const int DefaultRequestBytes = 1536 * 1024;
+
     /// <summary>The member's name in MemberList. Default <c>default</c>, as etcd's.</summary>
     public string Name { get; init; } = "default";
 
@@ -18,9 +25,18 @@ public abstract record MemberOptions
     /// to two of these. At least three heartbeats. Default one second, as etcd's.</summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Shorter leases are raised to this; whole seconds, at least one. Default one second: a single member
-    /// has no election that a lease would have to outlive.</summary>
-    public TimeSpan MinLeaseTtl { get; init; } = TimeSpan.FromSeconds(1);
+    /// <summary>Shorter leases of clients are raised to this; whole seconds, at least one. Null (default): one and a
+    /// half election timeouts, rounded up, as etcd's. The store's own process may always have one second.</summary>
+    public TimeSpan? MinLeaseTtl { get; init; }
+
+    /// <summary>How long a simple token lives after its last use. Default five minutes, as etcd's.</summary>
+    public TimeSpan TokenTtl { get; init; } = TokenBook.TimeToLive;
+
+    /// <summary>History older than this is compacted while this member leads. Zero (default): none is.</summary>
+    public TimeSpan RetainedTime { get; init; }
+
+    /// <summary>The same for all but so many revisions, in the place of <see cref="RetainedTime"/>.</summary>
+    public long RetainedRevisions { get; init; }
 
     /// <summary>Bytes of log after which a snapshot is written, or the size of the last snapshot if that is more.
     /// From 4,096. Default 64 MiB.</summary>
@@ -31,7 +47,7 @@ public abstract record MemberOptions
     public long QuotaBytes { get; init; } = 2L * 1024 * 1024 * 1024;
 
     /// <summary>Largest writing request, in bytes. Default 1.5 MiB, as etcd's.</summary>
-    public int MaxRequestBytes { get; init; } = 1536 * 1024;
+    public int MaxRequestBytes { get; init; } = DefaultRequestBytes;
 
     /// <summary>Most compares, and most operations of a branch, of a transaction. Default 128, as etcd's.</summary>
     public int MaxTxnOperations { get; init; } = RequestRules.DefaultMaxTxnOperations;

@@ -29,6 +29,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
     private readonly LeaseDuty leaseDuty;
     private readonly LeaderDesk leader;
     private readonly Arrival arrival;
+    private readonly RetentionDuty retention;
 
     public StoreNode(MemberStart start, MemberOptions options, TimeProvider timeProvider, ILogger logger)
     {
@@ -38,19 +39,20 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
             logger.LogRepaired(repair);
         var id = start.Options.Id;
         State = new GuardedState(start.State);
-        Tokens = new TokenBook(timeProvider);
+        Tokens = new TokenBook(timeProvider, options.TokenTtl);
         replica = new Replica(start.Options, start.Raft, start.Log, this, start.Transport, timeProvider);
         leaseKeeper = new LeaseKeeper(State, replica, options);
         Watches = new WatchSessions(State, replica);
         writer = new StateWriter(id, State, Tokens, leaseKeeper, Watches);
         Records = new RecordWalks(State, replica, options.Metrics);
         Snapshots = new SnapshotUpkeep(disks.Snapshots, Identity.ClusterId, State, replica, options, logger);
+        retention = new RetentionDuty(State, replica, options);
         arrival = new Arrival(id, State, replica, options, timeProvider);
         leaseDuty = new LeaseDuty(State, leaseKeeper, replica, options);
         var memberDuty = new MemberDuty(State, replica, options.Metrics.Raft, options.MaxLearners);
         leader = new LeaderDesk(replica, leaseDuty, memberDuty, options.RequestTimeout, timeProvider);
         var leaseIds = new LeaseIds(id.Value, start.Options.Salt);
-        Leases = new LeaseRequests(State, leaseKeeper, leaseIds, replica, leader, options.MinLeaseTtl);
+        Leases = new LeaseRequests(State, leaseKeeper, leaseIds, replica, leader);
         Members = new MemberRequests(State, replica, leader, options.RequestTimeout, timeProvider);
     }
 
@@ -150,6 +152,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
         replica.Poll();
         Watches.Poll();
         leaseDuty.Poll();
+        retention.Poll();
         Records.CompactWhenDue();
         Snapshots.WriteWhenDue();
     }

@@ -22,8 +22,8 @@ internal sealed partial class Replica
     private Term recoveryTerm;
 
     /// <summary>Proposes a command and waits until it was applied here.
-    /// <exception cref="Rpc.RpcException">Unavailable: no leader took it in time, or it is not known whether it was
-    /// applied. ResourceExhausted: too much is waiting already.</exception></summary>
+    /// <exception cref="Rpc.RpcException">Unknown: no leader took it in time. Unavailable: it is not known whether it
+    /// was applied. ResourceExhausted: too much is waiting already.</exception></summary>
     public ValueTask<StoreResult> ProposeAsync(StoreCommand command, Caller? caller)
     {
         var request = Interlocked.Increment(ref nextRequest);
@@ -280,16 +280,17 @@ internal sealed partial class Replica
                     continue;
                 pending.Remove(request);
                 Metrics.ProposalEnded(succeeded: false);
-                done.Add(proposal, Reason(isLost));
+                done.Add(proposal, Reason(proposal, isLost));
             }
         }
     }
 
-    private Exception Reason(bool connectionLost)
+    private Exception Reason(PendingProposal proposal, bool connectionLost)
     {
         if (connectionLost)
             return ReplicaErrors.ConnectionLost();
-        return leadership.HasLeader ? ReplicaErrors.TimedOut() : ReplicaErrors.LeaderLost();
+        var waitsForLeader = proposal.Term == Term.Zero && !leadership.HasLeader;
+        return waitsForLeader ? ReplicaErrors.NeverTaken() : ReplicaErrors.TimedOut();
     }
 
     private void FailAll(Exception reason)

@@ -116,7 +116,7 @@ internal sealed partial class Replica
         if (barrier is null || barrier.Deadline > now)
             return;
         Metrics.ReadIndexFailed();
-        done.Add(barrier.Done, leadership.HasLeader ? ReplicaErrors.TimedOut() : ReplicaErrors.LeaderLost());
+        done.Add(barrier.Done, ReplicaErrors.TimedOut());
         barrier = null;
     }
 

@@ -83,8 +83,8 @@ internal sealed class AuthService(
             return toResponse(header());
         });
 
-    /// <summary>The password is checked here and the token given by the log, which refuses if anything about users
-    /// changed in between.</summary>
+    /// <summary>The password is checked here and a simple token given by the log, which refuses if anything about
+    /// users changed in between.</summary>
     private async ValueTask<AuthenticateResponse> AuthenticateAsync(
         AuthenticateRequest request, RpcServerContext context)
     {
@@ -94,6 +94,8 @@ internal sealed class AuthService(
             var (revision, hash) = node.ReadAuth((auth, _) => (auth.Revision, FindHash(auth, request.Name)));
             if (!await hasher.VerifyAsync(request.Password, hash, context.CancellationToken).ConfigureAwait(false))
                 throw EtcdErrors.ToException(AuthOutcome.AuthenticationFailed);
+            if (callers.Sign(new Caller(request.Name, revision)) is { } signed)
+                return new AuthenticateResponse { Header = header(), Token = signed };
             var command = new AuthenticateCommand(request.Name, TokenBook.NewPrefix(), revision);
             var result = await node.ProposeAsync(command, null, context.CancellationToken).ConfigureAwait(false);
             var answer = (AuthResult)result;

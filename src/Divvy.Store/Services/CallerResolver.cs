@@ -23,6 +23,17 @@ internal sealed class CallerResolver(IAuthNode node, TokenBook tokens, bool trus
     /// no.</summary>
     public bool IsInternal { get; init; }
 
+    /// <summary>Tokens that count in the place of the simple ones. Default: none.</summary>
+    public SignedTokens? Signed { get; init; }
+
+    /// <summary>The clock by which they end.</summary>
+    public TimeProvider Clock { get; init; } = TimeProvider.System;
+
+    /// <summary>A signed token for one who has logged in; null: tokens are simple, and the log gives them out.
+    /// <exception cref="RpcException">This member has no private key.</exception></summary>
+    public string? Sign(Caller caller) =>
+        Signed is null ? null : Signed.Issue(caller, Clock.GetUtcNow()) ?? throw EtcdErrors.CannotSign();
+
     /// <summary>The caller, or null for one who does not say.
     /// <exception cref="RpcException">Unauthenticated: the token is not known, or not any more.</exception></summary>
     public ValueTask<Caller?> ResolveAsync(RpcServerContext context)
@@ -30,7 +41,12 @@ internal sealed class CallerResolver(IAuthNode node, TokenBook tokens, bool trus
         if (IsInternal)
             return ValueTask.FromResult<Caller?>(Caller.Internal);
         if ((context.FindMetadata("token") ?? context.FindMetadata("authorization")) is { } token)
-            return ByTokenAsync(token, context.CancellationToken);
+        {
+            return Signed is null
+                ? ByTokenAsync(token, context.CancellationToken)
+                : BySignatureAsync(Signed, token, context.CancellationToken);
+        }
+
         return ValueTask.FromResult(trustsCertificates ? ByCertificate(context) : null);
     }
 
@@ -53,7 +69,9 @@ internal sealed class CallerResolver(IAuthNode node, TokenBook tokens, bool trus
             var result = await run(caller, state).ConfigureAwait(false);
             if (result is not AuthResult answer)
                 return result;
-            if (answer.Outcome == AuthOutcome.OldRevision && attempt < MaxAttempts)
+            // A signed token stays as old as it is: its client has to log in again.
+            if (answer.Outcome == AuthOutcome.OldRevision && attempt < MaxAttempts
+                && await ResolveAsync(context).ConfigureAwait(false) != caller)
                 continue;
             EtcdErrors.ThrowIfRefused(answer.Outcome);
             return result;
@@ -94,6 +112,17 @@ internal sealed class CallerResolver(IAuthNode node, TokenBook tokens, bool trus
                 return new Caller(late, revision);
         }
         throw EtcdErrors.InvalidToken();
+    }
+
+    private async ValueTask<Caller?> BySignatureAsync(
+        SignedTokens signed, string token, CancellationToken cancellationToken)
+    {
+        var caller = await signed.ReadAsync(token, Clock.GetUtcNow()).ConfigureAwait(false)
+            ?? throw EtcdErrors.InvalidToken();
+        // The member that signed it knew of users or rights that are still on their way here.
+        if (caller.AuthRevision > node.AuthRevision)
+            await node.ReadBarrierAsync(cancellationToken).ConfigureAwait(false);
+        return caller;
     }
 
     private Caller? ByCertificate(RpcServerContext context)

@@ -11,6 +11,10 @@ namespace Divvy.Store.Services;
 internal sealed class ClusterService(
     StoreNode node, CallerResolver callers, HeaderFactory headers, TimeProvider timeProvider)
 {
+    /// <summary>Listed for a member that is alone and listens to no peers, as clients count on one; etcd's
+    /// default.</summary>
+    private const string NominalPeerUrl = "http://localhost:2380";
+
     public void MapTo(GatedServices services) => services
         .Unary(EtcdMethods.MemberList, ListAsync)
         .Unary(EtcdMethods.MemberAdd, AddAsync)
@@ -77,7 +81,7 @@ internal sealed class ClusterService(
         {
             ID = member.Id.Value,
             Name = member.Name,
-            PeerURLs = { member.PeerUrls },
+            PeerURLs = { member.PeerUrls.DefaultIfEmpty(NominalPeerUrl) },
             ClientURLs = { member.ClientUrls },
             IsLearner = membership.IsLearner(member.Id),
         });

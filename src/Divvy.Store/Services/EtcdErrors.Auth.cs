@@ -9,6 +9,9 @@ internal static partial class EtcdErrors
     public static RpcException InvalidToken() =>
         new(RpcStatusCode.Unauthenticated, "etcdserver: invalid auth token");
 
+    public static RpcException CannotSign() =>
+        new(RpcStatusCode.Unknown, "auth: token signing attempted with verify-only key");
+
     /// <summary>Throws unless the outcome is Ok.</summary>
     public static void ThrowIfRefused(AuthOutcome outcome)
     {

@@ -8,7 +8,7 @@ namespace Divvy.Store.Services;
 
 /// <summary>etcdserverpb.KV.</summary>
 internal sealed class KvService(
-    StoreNode node, CallerResolver callers, HeaderFactory headers, MemberOptions options)
+    StoreNode node, CallerResolver callers, HeaderFactory headers, RequestLimits limits)
 {
     public void MapTo(GatedServices services) => services
         .Unary(EtcdMethods.Range, RangeAsync)
@@ -79,7 +79,7 @@ internal sealed class KvService(
         IMessage request, MvccOperation operation, RpcServerContext context)
     {
         Check(operation);
-        if (request.CalculateSize() > options.MaxRequestBytes)
+        if (request.CalculateSize() > limits.MaxBytes)
             throw EtcdErrors.RequestTooLarge();
         if (operation is PutOperation or TxnOperation)
             await node.CheckRoomAsync().ConfigureAwait(false);
@@ -106,5 +106,5 @@ internal sealed class KvService(
     }
 
     private void Check(MvccOperation operation) =>
-        EtcdErrors.ThrowIfRefused(RequestRules.Check(operation, options.MaxTxnOperations));
+        EtcdErrors.ThrowIfRefused(RequestRules.Check(operation, limits.MaxTxnOperations));
 }

@@ -8,7 +8,7 @@ namespace Divvy.Store.Services;
 
 /// <summary>etcdserverpb.Lease.</summary>
 internal sealed class LeaseService(
-    StoreNode node, CallerResolver callers, HeaderFactory headers, CancellationToken stopping)
+    StoreNode node, CallerResolver callers, HeaderFactory headers, RequestLimits limits, CancellationToken stopping)
 {
     /// <summary>TTL in the answer about a lease that does not exist.</summary>
     private const long NoSuchLease = -1;
@@ -24,10 +24,12 @@ internal sealed class LeaseService(
         LeaseGrantRequest request, RpcServerContext context)
     {
         await node.CheckRoomAsync().ConfigureAwait(false);
-        var answer = (MvccResult)await callers.RunAsync(
-            static (caller, at) => at.leases.GrantAsync(at.request.ID, at.request.TTL, caller, at.CancellationToken),
-            (leases: node.Leases, request, context.CancellationToken),
-            context).ConfigureAwait(false);
+        // As in etcd, anybody may have a lease, but a token that is shown has to be good.
+        await callers.ResolveAsync(context).ConfigureAwait(false);
+        // Raised here, before the log: what the log says must not depend on a member's settings.
+        var ttl = Math.Max(request.TTL, limits.MinLeaseSeconds);
+        var answer = (MvccResult)await node.Leases.GrantAsync(request.ID, ttl, context.CancellationToken)
+            .ConfigureAwait(false);
         EtcdErrors.ThrowIfRefused(answer.Outcome);
         var result = (LeaseGrantResult)answer;
         return new LeaseGrantResponse { Header = headers.At(result.Revision), ID = result.Id, TTL = result.TtlSeconds };

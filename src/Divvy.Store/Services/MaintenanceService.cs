@@ -4,7 +4,6 @@ using Divvy.Consensus.Raft;
 using Divvy.Consensus.State;
 using Divvy.Rpc;
 using Divvy.Rpc.Etcd;
-using Divvy.Store.Metrics;
 using Divvy.Store.Node;
 using Divvy.Store.Snapshots;
 using Google.Protobuf;
@@ -34,7 +33,7 @@ internal sealed class MaintenanceService(StoreNode node, CallerResolver callers,
         return new StatusResponse
         {
             Header = headers.At(store.Revision),
-            Version = StoreVersion.Own,
+            Version = ApiVersion.Text,
             DbSize = node.AllocatedBytes,
             DbSizeInUse = store.Data.BytesInUse,
             Leader = raft.Leader.Value,
@@ -151,7 +150,7 @@ internal sealed class MaintenanceService(StoreNode node, CallerResolver callers,
                 Header = headers.Now(),
                 RemainingBytes = (ulong)remaining,
                 Blob = UnsafeByteOperations.UnsafeWrap(piece),
-                Version = StoreVersion.Own,
+                Version = ApiVersion.Text,
             },
             context.CancellationToken);
     }

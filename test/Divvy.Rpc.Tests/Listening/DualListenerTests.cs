@@ -103,6 +103,31 @@ public sealed class DualListenerTests : IAsyncLifetime
         received.ToArray().AsSpan().IndexOf(new byte[] { 0, 0, 8, 6, 0 }).ShouldBeGreaterThan(0);
     }
 
+    [Fact]
+    public async Task Connection_HalfClosedDuringACall_EndsWithoutAReset()
+    {
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, server.Address.Port);
+        var stream = client.GetStream();
+        var path = Encoding.ASCII.GetBytes(EchoMethods.Hang.Path);
+        // HPACK: POST, http, then the path, the authority and the content type as literals.
+        byte[] headers = [0x83, 0x86, 4, (byte)path.Length, .. path, 1, 1, .. "x"u8, 15, 16, 16, .. "application/grpc"u8];
+        byte[] frames =
+        [
+            .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, 0, 0, 0, 4, 0, 0, 0, 0, 0,
+            0, 0, (byte)headers.Length, 1, 4, 0, 0, 0, 1, .. headers,
+            0, 0, 5, 0, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0,
+        ];
+        await stream.WriteAsync(frames);
+        (await server.Service.Hanging.WaitAsync(TimeSpan.FromSeconds(60))).ShouldBeTrue();
+
+        client.Client.Shutdown(SocketShutdown.Send);
+
+        using var reader = new StreamReader(stream);
+        await Waiting.Or(reader.ReadToEndAsync(), "the end of the connection");
+        (await server.Service.Released.WaitAsync(TimeSpan.FromSeconds(60))).ShouldBeTrue();
+    }
+
     private static async Task<bool> ReadExactlyAsync(Stream stream, byte[] buffer)
     {
         await stream.ReadExactlyAsync(buffer);

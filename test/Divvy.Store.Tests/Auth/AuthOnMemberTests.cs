@@ -97,7 +97,8 @@ public sealed class AuthOnMemberTests : IDisposable
         var open = await watch.CreateAsync(new WatchCreateRequest { Key = Bytes("k"), RangeEnd = Bytes("\0") });
         open.CancelReason.ShouldEndWith(PermissionDenied);
         await anyone.Api.CompactAsync(1).ShouldBeRefusedAsync(RpcStatusCode.InvalidArgument, UserNameEmpty);
-        await anyone.Api.GrantAsync(60).ShouldBeRefusedAsync(RpcStatusCode.InvalidArgument, UserNameEmpty);
+        await anyone.CallAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = 1 })
+            .ShouldBeRefusedAsync(RpcStatusCode.InvalidArgument, UserNameEmpty);
     }
 
     private static async Task ShouldKnowItsUsersAsync(AuthApi anyone)

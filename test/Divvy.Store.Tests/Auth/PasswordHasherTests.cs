@@ -22,6 +22,23 @@ public sealed class PasswordHasherTests : IDisposable
     }
 
     [Fact]
+    public async Task Verify_ManyLogins_HashTheRightPasswordOnceAPlaceAndEveryWrongOne()
+    {
+        var hash = await hasher.HashAsync("secret", default);
+        var changed = await hasher.HashAsync("other", default);
+
+        var together = Enumerable.Range(0, 1000).Select(_ => hasher.VerifyAsync("secret", hash, default));
+        (await Task.WhenAll(together)).ShouldAllBe(holds => holds);
+        var checks = hasher.Checks;
+        checks.ShouldBeInRange(1, Environment.ProcessorCount);
+
+        (await hasher.VerifyAsync("wrong", hash, default)).ShouldBeFalse();
+        (await hasher.VerifyAsync("wrong", hash, default)).ShouldBeFalse();
+        (await hasher.VerifyAsync("secret", changed, default)).ShouldBeFalse();
+        hasher.Checks.ShouldBe(checks + 3);
+    }
+
+    [Fact]
     public async Task Hash_SamePasswordTwice_Differs() =>
         (await hasher.HashAsync("secret", default)).ShouldNotBe(await hasher.HashAsync("secret", default));
 

@@ -248,6 +248,16 @@ public abstract class AuthConformance<TServer> : IAsyncLifetime
     }
 
     [ConformanceFact]
+    public async Task Lease_WithoutAToken_IsGrantedButNotWithABadOne()
+    {
+        await Anyone.EnableAsync();
+
+        (await Anyone.Api.GrantAsync(60)).TTL.ShouldBe(60);
+        await Anyone.WithToken("bad.1").Api.GrantAsync(60)
+            .ShouldBeRefusedAsync(RpcStatusCode.Unauthenticated, AuthApi.InvalidToken);
+    }
+
+    [ConformanceFact]
     public async Task Lease_ThatIsOver_TakesItsKeysWithoutAnyUser()
     {
         var root = await Anyone.EnableAsync();

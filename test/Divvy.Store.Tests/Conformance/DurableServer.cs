@@ -19,7 +19,7 @@ public sealed class DurableServer : IStoreServer
 
     public async Task InitializeAsync()
     {
-        host = await StoreHost.StartAsync(new EmbeddedStoreOptions { Name = "test", DataDirectory = folder.Path });
+        host = await StoreHost.StartAsync(StoreHost.LikeEtcd with { DataDirectory = folder.Path });
         channel = new HttpChannel(host.Address);
     }
 

@@ -15,7 +15,7 @@ public sealed class StoreServer : IServer, IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        host = await StoreHost.StartAsync();
+        host = await StoreHost.StartAsync(StoreHost.LikeEtcd);
         channel = new HttpChannel(host.Address);
     }
 

@@ -3,8 +3,8 @@ using Google.Protobuf;
 
 namespace Divvy.Store.Tests.Conformance;
 
-/// <summary>Sends a token with every call.</summary>
-public sealed class TokenChannel(IRpcChannel inner, string token) : IRpcChannel
+/// <summary>Sends a token, or other metadata, with every call.</summary>
+public sealed class TokenChannel(IRpcChannel inner, string token, string name = "token") : IRpcChannel
 {
     public string Target => inner.Target;
 
@@ -31,6 +31,6 @@ public sealed class TokenChannel(IRpcChannel inner, string token) : IRpcChannel
     private RpcCallOptions WithToken(RpcCallOptions? options)
     {
         options ??= RpcCallOptions.Default;
-        return options with { Metadata = options.Metadata.With("token", token) };
+        return options with { Metadata = options.Metadata.With(name, token) };
     }
 }

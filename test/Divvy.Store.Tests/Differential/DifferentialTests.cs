@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using Divvy.TestKit.Etcd;
-using Google.Protobuf;
 using Xunit.Abstractions;
 
 namespace Divvy.Store.Tests.Differential;
@@ -10,20 +9,24 @@ namespace Divvy.Store.Tests.Differential;
 /// The same random requests to a fresh store and a fresh etcd, over gRPC: every answer must be the same, to the
 /// revision and the letter, and so must be what watches hear. The requests come in rounds, each with servers and a seed
 /// of its own; a round that finds a difference is replayed with ever fewer requests, and the shortest list that still
-/// shows one is printed.
+/// shows one is printed. Every other round has authentication on, and every fourth ends with the end of the shortest
+/// lease and a time without a leader.
 /// <para>Some 20,000 requests in a usual run, fewer where the machine is slow; as many as the environment variable
-/// DIVVY_DIFFERENTIAL says, however long they take, where it is set. DIVVY_DIFFERENTIAL_SEED sets the first seed.
-/// </para>
+/// DIVVY_DIFFERENTIAL says, however long they take, where it is set. DIVVY_DIFFERENTIAL_SEED sets the first seed,
+/// DIVVY_DIFFERENTIAL_REPLAYS how often a shorter list is tried.</para>
 /// </summary>
 public sealed class DifferentialTests(ITestOutputHelper output)
 {
     private const int RequestsOfARound = 5000;
     private const int UsualRequests = 20_000;
+    private const int RequestsWithoutLeader = 300;
 
     /// <summary>Replays, each with servers of its own.</summary>
     private const int ShrinkingAttempts = 150;
 
     private static readonly TimeSpan usualTime = TimeSpan.FromSeconds(30);
+
+    private readonly SortedDictionary<string, int> outcomes = new(StringComparer.Ordinal);
 
     [EtcdFact]
     public async Task RandomRequests_ToStoreAndEtcd_AreAnsweredAlike()
@@ -37,49 +40,74 @@ public sealed class DifferentialTests(ITestOutputHelper output)
         for (; asked < wanted && clock.Elapsed < limit; seed++)
         {
             var requests = Math.Min(RequestsOfARound, wanted.Value - asked);
-            asked += await RunRoundAsync(seed, requests, () => clock.Elapsed < limit);
+            asked += await RunRoundAsync(seed, requests, clock, limit);
         }
 
         output.WriteLine($"{asked} requests in {clock.Elapsed.TotalSeconds:F0} s, all answered alike");
+        foreach (var (outcome, count) in outcomes)
+            output.WriteLine($"{count,7} {outcome}");
         asked.ShouldBeGreaterThan(500);
     }
 
-    private async Task<int> RunRoundAsync(int seed, int requests, Func<bool> mayGoOn)
+    private async Task<int> RunRoundAsync(int seed, int requests, Stopwatch clock, TimeSpan limit)
     {
-        var generator = new RequestGenerator(seed);
-        var history = new List<IMessage>();
-        await using (var pair = await ServerPair.StartAsync())
+        var generator = new StepGenerator(seed, hasUsers: seed % 2 == 1);
+        var history = new List<Step>();
+        await using (var pair = await StartAsync(seed))
         {
             string? difference = null;
-            while (difference is null && history.Count < requests && mayGoOn())
+            while (difference is null && ((history.Count < requests && clock.Elapsed < limit) || !generator.IsSettled))
             {
                 history.Add(generator.Next(pair.Revision));
                 difference = await pair.FindDifferenceAsync(history[^1]);
             }
+
             if (difference is null)
+            {
+                // Waiting for timeouts takes nothing from the time of the requests.
+                clock.Stop();
+                if (seed % 4 == 1)
+                    await WaitForTimeoutsAsync(pair, generator, seed);
+                clock.Start();
+                foreach (var (outcome, count) in pair.Outcomes)
+                    outcomes[outcome] = outcomes.GetValueOrDefault(outcome) + count;
                 return history.Count;
-            output.WriteLine($"seed {seed}, request {history.Count}: {Describe(history[^1])}\n{difference}");
+            }
+
+            output.WriteLine($"seed {seed}, request {history.Count}: {difference}");
         }
 
         var shortest = await Shrinker.ShrinkAsync(
-            history, async shorter => await ReplayAsync(shorter) is not null, ShrinkingAttempts);
-        var last = await ReplayAsync(shortest) ?? "they agree when asked again: the difference is one of timing";
-        throw new InvalidOperationException(
-            $"seed {seed}: the servers part after\n{string.Join('\n', shortest.Select(Describe))}\n{last}");
+            history,
+            async shorter => await ReplayAsync(seed, shorter) is not null,
+            Number("DIVVY_DIFFERENTIAL_REPLAYS") ?? ShrinkingAttempts);
+        var last = await ReplayAsync(seed, shortest) ?? "they agree when asked again: the difference is one of timing";
+        throw new InvalidOperationException($"seed {seed}: the servers part after\n{string.Join('\n', shortest)}\n{last}");
     }
 
-    private static async Task<string?> ReplayAsync(IReadOnlyList<IMessage> requests)
+    private static async Task WaitForTimeoutsAsync(ServerPair pair, StepGenerator generator, int seed)
     {
-        await using var pair = await ServerPair.StartAsync();
-        foreach (var request in requests)
+        (await pair.OutliveLeaseAsync()).ShouldBeNull($"seed {seed}");
+        List<Step> steps =
+            [.. Enumerable.Range(0, RequestsWithoutLeader).Select(_ => generator.NextWithoutLeader(pair.Revision))];
+        (await pair.FindDifferencesWithoutLeaderAsync(steps)).ShouldBeEmpty($"seed {seed}, without a leader");
+    }
+
+    /// <summary>With shortest leases of 1, 2 and 3 seconds in turn.</summary>
+    private static Task<ServerPair> StartAsync(int seed) =>
+        ServerPair.StartAsync(electionMs: (seed % 3) switch { 0 => 650, 1 => 700, _ => 1400 });
+
+    private static async Task<string?> ReplayAsync(int seed, IReadOnlyList<Step> steps)
+    {
+        await using var pair = await StartAsync(seed);
+        foreach (var step in steps)
         {
-            if (await pair.FindDifferenceAsync(request) is { } difference)
-                return $"{Describe(request)}\n{difference}";
+            if (await pair.FindDifferenceAsync(step) is { } difference)
+                return difference;
         }
+
         return null;
     }
-
-    private static string Describe(IMessage request) => $"{request.Descriptor.Name} {request}";
 
     private static int? Number(string variable) =>
         Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text

@@ -16,6 +16,8 @@ internal sealed class RequestGenerator(int seed)
         revision = current;
         return dice.Next(1000) switch
         {
+            < 10 => new LeaseGrantRequest { ID = Peer.BriefLease, TTL = dice.Next(-1, 5) },
+            < 25 => new LeaseKeepAliveRequest { ID = NewLease() },
             < 350 => NewPut(),
             < 450 => NewDelete(),
             < 680 => NewRange(),

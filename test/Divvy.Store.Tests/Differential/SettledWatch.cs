@@ -8,7 +8,7 @@ namespace Divvy.Store.Tests.Differential;
 /// <summary>A watch on a stream of its own that is read when it must have heard everything: a key in its range is put
 /// and deleted, and it is read until that is heard. What it heard is then the same on every server, however the events
 /// were spread over messages.</summary>
-internal sealed class SettledWatch(Api api, WatchClient client, WatchCreateRequest request) : IAsyncDisposable
+internal sealed class SettledWatch(Func<Api> api, WatchClient client, WatchCreateRequest request) : IAsyncDisposable
 {
     private static readonly ByteString smallestKey = ByteString.CopyFrom(0);
 
@@ -36,9 +36,9 @@ internal sealed class SettledWatch(Api api, WatchClient client, WatchCreateReque
         long last;
         do
         {
-            last = (await api.PutAsync(new PutRequest { Key = Key, Value = ByteString.CopyFromUtf8("mark") }))
+            last = (await api().PutAsync(new PutRequest { Key = Key, Value = ByteString.CopyFromUtf8("mark") }))
                 .Header.Revision;
-            var deleted = await api.DeleteAsync(new DeleteRangeRequest { Key = Key });
+            var deleted = await api().DeleteAsync(new DeleteRangeRequest { Key = Key });
             if (HearsDeletions)
                 last = deleted.Header.Revision;
         }

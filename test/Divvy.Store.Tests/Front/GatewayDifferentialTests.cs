@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Divvy.Rpc.Client;
+using Divvy.Store.Tests.Conformance;
 using Divvy.TestKit.Etcd;
 
 namespace Divvy.Store.Tests.Front;
@@ -168,6 +170,10 @@ public sealed class GatewayDifferentialTests
     });
 
     [EtcdFact]
+    public async Task Tokens_InEveryHeader_CountAsWithEtcd() => await WithBothAsync(async (etcd, store) =>
+        (await PutWithTokensAsync(store)).ShouldBe(await PutWithTokensAsync(etcd)));
+
+    [EtcdFact]
     public async Task OldPrefix_IsTheSameApi() => await WithBothAsync(async (etcd, store) =>
     {
         var right = await HttpAnswer.PostAsync(etcd, "/v3beta/kv/put", """{"key":"Zm9v"}""");
@@ -203,6 +209,34 @@ public sealed class GatewayDifferentialTests
         }
 
         connections.ShouldBe(1);
+    }
+
+    private static async Task<List<HttpAnswer>> PutWithTokensAsync(HttpClient client)
+    {
+        await using var channel = new HttpChannel(client.BaseAddress!);
+        var anyone = new AuthApi(channel);
+        await anyone.EnableAsync();
+        var good = await anyone.LoginAsync("root", "root-password");
+        (string Name, string Value)[][] cases =
+        [
+            [], [("Authorization", good)], [("Grpc-Metadata-Token", good)], [("grpc-metadata-authorization", good)],
+            [("Grpc-Metadata-Token", "bad")], [("Authorization", "b\tad")], [("Token", good)],
+            [("Authorization", "bad"), ("Grpc-Metadata-Token", good)],
+            [("Authorization", good), ("Grpc-Metadata-Token", "bad")],
+        ];
+        var answers = new List<HttpAnswer>();
+        foreach (var headers in cases)
+        {
+            var request = new HttpRequestMessage(HttpMethod.Post, "/v3/kv/put")
+            {
+                Content = new StringContent("""{"key":"YQ=="}"""),
+            };
+            foreach (var (name, value) in headers)
+                request.Headers.TryAddWithoutValidation(name, value);
+            answers.Add(await HttpAnswer.SendAsync(client, request));
+        }
+
+        return answers;
     }
 
     private static async Task<string> WatchAsync(HttpClient client)

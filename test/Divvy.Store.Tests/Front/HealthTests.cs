@@ -31,7 +31,7 @@ public sealed class HealthTests
         using var client = new HttpClient { BaseAddress = host.Address };
 
         (await client.GetStringAsync("/version"))
-            .ShouldBe($$"""{"etcdserver":"{{EmbeddedStore.Version}}","etcdcluster":"3.4.0"}""");
+            .ShouldBe("""{"etcdserver":"3.4.23","etcdcluster":"3.4.0"}""");
     }
 
     [Fact]

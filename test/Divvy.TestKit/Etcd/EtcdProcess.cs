@@ -12,6 +12,7 @@ public sealed class EtcdProcess : IAsyncDisposable
     private readonly string peerUrl = $"http://127.0.0.1:{FreePort.Probe()}";
     private readonly string metricsUrl = $"http://127.0.0.1:{FreePort.Probe()}";
     private ChildProcess? process;
+    private string[] joining = [];
 
     private EtcdProcess(EtcdProcessOptions options)
     {
@@ -24,6 +25,9 @@ public sealed class EtcdProcess : IAsyncDisposable
     public string Endpoint { get; }
 
     public int Port { get; }
+
+    /// <summary>Where other members reach it.</summary>
+    public string PeerUrl => peerUrl;
 
     public bool IsRunning => process is { HasExited: false };
 
@@ -61,6 +65,13 @@ public sealed class EtcdProcess : IAsyncDisposable
         var binary = EtcdBinary.Server ?? throw new InvalidOperationException(EtcdBinary.SkipReason);
         process = ChildProcess.Start(binary, Arguments());
         await WaitUntilHealthyAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Starts it as the second member of the cluster of another, which has added its peer URL.</summary>
+    public Task JoinAsync(EtcdProcess first)
+    {
+        joining = ["--name=second", $"--initial-cluster=test={first.peerUrl},second={peerUrl}", "--initial-cluster-state=existing"];
+        return StartAsync();
     }
 
     /// <summary>SIGKILL: nothing is flushed, connections break.</summary>
@@ -107,7 +118,7 @@ public sealed class EtcdProcess : IAsyncDisposable
             arguments.AddRange([$"--cert-file={options.CertificateFile}", $"--key-file={options.KeyFile}"]);
         if (options.TrustedCaFile is not null)
             arguments.AddRange([$"--trusted-ca-file={options.TrustedCaFile}", "--client-cert-auth"]);
-        arguments.AddRange(options.Arguments);
+        arguments.AddRange([.. options.Arguments, .. joining]);
         return arguments;
     }
 

@@ -47,7 +47,7 @@ internal sealed class GatewayEndpoint<TRequest, TResponse>(
     {
         var request = await ReadAsync(body, RpcStatusCode.InvalidArgument, http.RequestAborted).ConfigureAwait(false);
         var answer = await channel
-            .UnaryAsync(handler.Method, request ?? new TRequest(), Options(http), http.RequestAborted)
+            .UnaryAsync(handler.Method, request ?? new TRequest(), GatewayMetadata.Of(http), http.RequestAborted)
             .ConfigureAwait(false);
         await response.AnswerAsync(answer).ConfigureAwait(false);
     }
@@ -57,7 +57,7 @@ internal sealed class GatewayEndpoint<TRequest, TResponse>(
         var isDuplex = handler.Type == RpcCallType.Duplex;
         var badRequest = isDuplex ? RpcStatusCode.Unknown : RpcStatusCode.InvalidArgument;
         var first = await ReadAsync(body, badRequest, http.RequestAborted).ConfigureAwait(false);
-        var call = channel.Open(handler.Method, Options(http), http.RequestAborted);
+        var call = channel.Open(handler.Method, GatewayMetadata.Of(http), http.RequestAborted);
         await using var owned = call.ConfigureAwait(false);
         using var answered = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
         var sending = isDuplex
@@ -115,14 +115,5 @@ internal sealed class GatewayEndpoint<TRequest, TResponse>(
         {
             throw error.ToRpcException(badRequest);
         }
-    }
-
-    /// <summary>The token of a user comes as it is, without a scheme before it.</summary>
-    private static RpcCallOptions Options(HttpContext http)
-    {
-        var authorization = http.Request.Headers.Authorization;
-        return authorization.Count == 0
-            ? RpcCallOptions.Default
-            : new RpcCallOptions { Metadata = RpcMetadata.Empty.With("token", authorization[0] ?? "") };
     }
 }

@@ -4,6 +4,7 @@ using Divvy.Cli.Admin;
 using Divvy.Cli.Gateways;
 using Divvy.Cli.Nodes;
 using Divvy.Cli.Serving;
+using Divvy.Cli.Serving.EtcdFlags;
 using Divvy.Cli.StoreAdmin;
 using Divvy.Cli.Streams;
 using Divvy.Cli.Up;
@@ -25,19 +26,24 @@ internal static class CommandLine
     public static async Task<int> RunAsync(
         IReadOnlyList<string> arguments, CommandConsole console, CancellationToken cancellationToken)
     {
+        var line = new Translation(arguments, console.Variable);
+        foreach (var remark in line.Notes.Concat(line.Errors))
+            await console.Error.WriteLineAsync($"divvy: {remark}");
+        if (line.Errors.Count > 0)
+            return (int)ExitCode.Usage;
         ParseResult parsed;
         try
         {
-            parsed = Build(console).Parse(arguments.Count == 0 ? ["--help"] : arguments);
+            parsed = Build(console).Parse(arguments.Count == 0 ? ["--help"] : line.Arguments);
         }
         catch (InvalidOperationException failure)
         {
             // A validator asked for the value of an option, and what was given is none.
-            await console.Error.WriteLineAsync($"divvy: {ParseErrors.Plain(failure.Message)}");
+            await console.Error.WriteLineAsync($"divvy: {line.AsTyped(ParseErrors.Plain(failure.Message))}");
             return (int)ExitCode.Usage;
         }
         if (parsed.Errors.Count > 0 && parsed.Action is not HelpAction)
-            return Refuse(parsed, console);
+            return Refuse(parsed, line, console);
         var configuration = new InvocationConfiguration
         {
             Output = console.Output,
@@ -52,7 +58,7 @@ internal static class CommandLine
         catch (Exception failure) when (failure is CommandException or ShardServerException)
         {
             var outcome = failure as CommandException ?? ServerFailures.ToCommand((ShardServerException)failure);
-            await console.Error.WriteLineAsync($"divvy: {outcome.Message}");
+            await console.Error.WriteLineAsync($"divvy: {line.AsTyped(outcome.Message)}");
             return (int)outcome.Code;
         }
         catch (OperationCanceledException)
@@ -105,10 +111,10 @@ internal static class CommandLine
         };
     }
 
-    private static int Refuse(ParseResult parsed, CommandConsole console)
+    private static int Refuse(ParseResult parsed, Translation line, CommandConsole console)
     {
         foreach (var error in parsed.Errors)
-            console.Error.WriteLine($"divvy: {ParseErrors.Plain(error.Message)}");
+            console.Error.WriteLine($"divvy: {line.AsTyped(ParseErrors.Plain(error.Message))}");
         var path = string.Join(' ', Names(parsed.CommandResult.Command).Reverse());
         console.Error.WriteLine($"Try '{path} --help'.");
         return (int)ExitCode.Usage;

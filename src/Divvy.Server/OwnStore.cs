@@ -37,7 +37,8 @@ internal sealed class OwnStore : IAsyncDisposable
         var settings = server.Store;
         var joined = await JoinAsync(settings, cancellationToken);
         var options = server.NodeStore
-            ?? settings.ToOptions(server.ClientUrl, server.Tls?.AuthorityPath is not null, joined);
+            ?? settings.ToOptions(
+                server.ClientUrl, server.Tls is { AuthorityPath: not null, NamesUsers: true }, joined);
         var store = Open(options, loggers);
         try
         {

@@ -1,5 +1,6 @@
 using Divvy.Server.Addresses;
 using Divvy.Store;
+using Divvy.Store.Auth;
 using Divvy.Store.Peers;
 
 namespace Divvy.Server;
@@ -26,7 +27,7 @@ public sealed class ServerStoreOptions
 
     public string ClusterToken { get; set; } = new EmbeddedStoreOptions().ClusterToken;
 
-    /// <summary>Where clients are told to connect; null: where the server listens.</summary>
+    /// <summary>Where clients are told to connect, several with commas; null: where the server listens.</summary>
     public string? ClientUrl { get; set; }
 
     public TimeSpan HeartbeatInterval { get; set; } = new EmbeddedStoreOptions().HeartbeatInterval;
@@ -36,6 +37,28 @@ public sealed class ServerStoreOptions
     public long QuotaBytes { get; set; } = new EmbeddedStoreOptions().QuotaBytes;
 
     public long SnapshotBytes { get; set; } = new EmbeddedStoreOptions().SnapshotBytes;
+
+    public int MaxRequestBytes { get; set; } = new EmbeddedStoreOptions().MaxRequestBytes;
+
+    public int MaxTxnOperations { get; set; } = new EmbeddedStoreOptions().MaxTxnOperations;
+
+    /// <summary>How often an idle watch that asked for it hears the revision.</summary>
+    public TimeSpan WatchProgressInterval { get; set; } = new EmbeddedStoreOptions().WatchLimits.ProgressInterval;
+
+    /// <summary>History older than this is compacted; zero: none is.</summary>
+    public TimeSpan RetainedTime { get; set; }
+
+    /// <summary>The same for all but so many revisions, in the place of <see cref="RetainedTime"/>.</summary>
+    public long RetainedRevisions { get; set; }
+
+    /// <summary>What a login gives; null: simple tokens.</summary>
+    public TokenChoice? Tokens { get; set; }
+
+    /// <summary>How long a simple token lives after its last use.</summary>
+    public TimeSpan TokenTtl { get; set; } = new EmbeddedStoreOptions().TokenTtl;
+
+    /// <summary>Ports with nothing but the store's metrics and health, in clear.</summary>
+    public IReadOnlyList<ListenAddress> MetricsListen { get; set; } = [];
 
     /// <summary>Where failpoints can be set over HTTP; null: nowhere.</summary>
     public ListenAddress? Failpoints { get; set; }
@@ -71,12 +94,33 @@ public sealed class ServerStoreOptions
             Peers = listen.Count == 0 ? null : new PeerOptions { ListenUrls = listen, Tls = PeerTls },
             ClusterToken = ClusterToken,
             AdvertisePeerUrls = own,
-            AdvertiseClientUrls = [ClientUrl ?? clientUrl],
+            AdvertiseClientUrls = (ClientUrl ?? clientUrl).Split(',', StringSplitOptions.TrimEntries),
             HeartbeatInterval = HeartbeatInterval,
             ElectionTimeout = ElectionTimeout,
             QuotaBytes = QuotaBytes,
             SnapshotBytes = SnapshotBytes,
             TrustClientCertificates = trustsCertificates,
+            MaxRequestBytes = MaxRequestBytes,
+            MaxTxnOperations = MaxTxnOperations,
+            WatchLimits = new() { ProgressInterval = WatchProgressInterval },
+            RetainedTime = RetainedTime,
+            RetainedRevisions = RetainedRevisions,
+            TokenTtl = TokenTtl,
+            SignedTokens = LoadTokens(),
         };
+    }
+
+    private SignedTokens? LoadTokens()
+    {
+        try
+        {
+            return Tokens is ({ } method, var privateKey, var publicKey, var ttl)
+                ? SignedTokens.Load(method, privateKey, publicKey, ttl ?? new EmbeddedStoreOptions().TokenTtl)
+                : null;
+        }
+        catch (ArgumentException failure)
+        {
+            throw new ShardServerException(ServerProblem.Setting, failure.Message, failure, nameof(Tokens));
+        }
     }
 }

@@ -17,6 +17,9 @@ public sealed class ServerTlsOptions
     /// none.</summary>
     public string? AuthorityPath { get; set; }
 
+    /// <summary>Whether the common name of a client's certificate is its user in the store. Default on.</summary>
+    public bool NamesUsers { get; set; } = true;
+
     /// <exception cref="ShardServerException">A file cannot be read, or the key is another certificate's.</exception>
     internal RpcListenOptions Load()
     {

@@ -34,6 +34,9 @@ public sealed class ShardServer : IAsyncDisposable
     /// <summary>See <see cref="CoordinationOptions.CompactAfterBytes"/>: some ten thousand small writes.</summary>
     private const long CompactAfterBytes = 8 << 20;
 
+    /// <summary>A request that is too large by no more than this is told so by the store, as in etcd.</summary>
+    private const int RequestMarginBytes = 512 << 10;
+
     private readonly ShardServerOptions settings;
     private readonly WebApplication application;
     private readonly OwnStore? own;
@@ -41,7 +44,9 @@ public sealed class ShardServer : IAsyncDisposable
     private readonly EtcdClient client;
     private readonly CoordinationServer coordination;
     private readonly MetricsEndpoint? metrics;
+    private readonly EtcdFront? front;
     private readonly ILogger logger;
+    private IAsyncDisposable? metricsPort;
 
     private ShardServer(
         ShardServerOptions settings, WebApplication application, OwnStore? own, ILoggerFactory loggers)
@@ -59,7 +64,10 @@ public sealed class ShardServer : IAsyncDisposable
         if (!settings.Listens)
             return;
         coordination.MapTo(services);
-        application.UseRpc(services, new RpcServerOptions { IsDirect = IsOfStore });
+        var rpc = new RpcServerOptions { IsDirect = IsOfStore };
+        rpc.MaxReceiveMessageSize =
+            Math.Max(rpc.MaxReceiveMessageSize, settings.Store.MaxRequestBytes + RequestMarginBytes);
+        application.UseRpc(services, rpc);
         metrics = new MetricsEndpoint(coordination.Meter, application);
         if (own is null)
         {
@@ -68,11 +76,12 @@ public sealed class ShardServer : IAsyncDisposable
         else
         {
             gateway = new InProcessChannel(services);
+            front = own.Store.CreateFront(services, gateway);
             // Both have /health: clients of etcd find etcd's where they connect, and operators theirs.
-            application.UseEtcdFront(
-                own.Store.CreateFront(services, gateway),
-                port => port == settings.Listen.Port && port != settings.Http.Port,
-                metrics.AnswerAsync);
+            var etcdPorts = settings.AlsoListen.Append(settings.Listen).Select(address => address.Port).ToHashSet();
+            if (settings.HasHttp)
+                etcdPorts.Remove(settings.Http.Port);
+            application.UseEtcdFront(front, etcdPorts.Contains, metrics.AnswerAsync);
         }
         coordination.MapAdmin(application);
     }
@@ -102,7 +111,7 @@ public sealed class ShardServer : IAsyncDisposable
             host.logger.Ready(
                 Options(settings).ServerId,
                 string.Join(" and ", host.application.Urls.Distinct()),
-                settings.Http.ToString(),
+                (settings.HasHttp ? settings.Http : settings.Listen).ToString(),
                 settings.Etcd?.ToString() ?? $"the embedded store ({settings.Store.DataDirectory ?? "in memory"})");
             return host;
         }
@@ -156,6 +165,8 @@ public sealed class ShardServer : IAsyncDisposable
         if (own is not null)
             await own.Store.DisposeAsync();
         await application.StopAsync();
+        if (metricsPort is not null)
+            await metricsPort.DisposeAsync();
         metrics?.Dispose();
         await coordination.DisposeAsync();
         await client.DisposeAsync();
@@ -182,12 +193,15 @@ public sealed class ShardServer : IAsyncDisposable
         try
         {
             await application.StartAsync(cancellationToken);
+            if (front is not null && settings.Store.MetricsListen is { Count: > 0 } addresses)
+                metricsPort = await MetricsPort.OpenAsync(addresses, front, metrics!.AnswerAsync, cancellationToken);
         }
         catch (Exception failure) when (failure is IOException or SocketException)
         {
+            var all = settings.AlsoListen.Prepend(settings.Listen).Concat(settings.HasHttp ? [settings.Http] : []);
             throw new ShardServerException(
                 ServerProblem.InUse,
-                $"cannot listen on {settings.Listen} and {settings.Http}: {failure.Message}"
+                $"cannot listen on {string.Join(" and ", all)}: {failure.Message}"
                     + " Stop what holds the port ('ss -ltnp' says who), or choose others.",
                 failure,
                 nameof(ShardServerOptions.Listen),
@@ -203,9 +217,11 @@ public sealed class ShardServer : IAsyncDisposable
         if (isOfNode)
             builder.WebHost.UseKestrelCore().ConfigureServices(services => services.AddRoutingCore());
         builder.Services.AddSingleton(loggers);
-        builder.WebHost.ListenDual(EndPoint(settings.Listen), settings.Tls?.Load());
-        if (!isOfNode)
-            builder.WebHost.ListenDual(EndPoint(settings.Http));
+        var clients = settings.Connections.ApplyTo(settings.Tls?.Load() ?? new());
+        foreach (var address in settings.AlsoListen.Prepend(settings.Listen).Distinct())
+            builder.WebHost.ListenDual(EndPoint(address), clients);
+        if (!isOfNode && settings.HasHttp)
+            builder.WebHost.ListenDual(EndPoint(settings.Http), settings.Connections.ApplyTo(new()));
         builder.Services.AddAdminApi();
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = ShutdownTimeout);
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();

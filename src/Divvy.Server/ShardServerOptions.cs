@@ -10,8 +10,16 @@ public sealed class ShardServerOptions
     /// <summary>Where instances and routers connect, and, on the embedded store, etcd clients.</summary>
     public ListenAddress Listen { get; set; } = ListenAddress.Loopback(2379);
 
+    /// <summary>More addresses that are served as <see cref="Listen"/> is.</summary>
+    public IReadOnlyList<ListenAddress> AlsoListen { get; set; } = [];
+
     /// <summary>Where the admin API, <c>/health</c>, <c>/ready</c> and <c>/metrics</c> are.</summary>
     public ListenAddress Http { get; set; } = ListenAddress.Loopback(8080);
+
+    /// <summary>False: <see cref="Http"/> is not opened.</summary>
+    public bool HasHttp { get; set; } = true;
+
+    public ConnectionOptions Connections { get; set; } = new();
 
     /// <summary>The etcd that keeps the state; null: the store in this process.</summary>
     public ServerList? Etcd { get; set; }

@@ -23,6 +23,9 @@ internal sealed class ServerCommand
         "Where instances and routers connect and, on the embedded store, etcd clients.");
     private readonly Option<ListenAddress> http = TypedOption.Listen(
         "--http", ListenAddress.Loopback(DefaultHttpPort), "Where the admin API, /health, /ready and /metrics are.");
+    private readonly Option<IReadOnlyList<ListenAddress>?> alsoListen = TypedOption.Of<IReadOnlyList<ListenAddress>>(
+        "--also-listen", "ADDR[,ADDR]", "More addresses that are served as --listen is.", ListenAddress.TryParseAll);
+    private readonly Option<bool> noHttp = TypedOption.Flag("--no-http", "Do not open the port of --http.");
     private readonly Option<ServerList?> etcd = TypedOption.Etcd(
         "--etcd", "Keep the state in this etcd instead of the embedded store.");
     private readonly Option<string?> name = new("--namespace", "-n")
@@ -31,6 +34,8 @@ internal sealed class ServerCommand
         HelpName = "NAME",
     };
     private readonly StoreOptions store = new();
+    private readonly ApiOptions api = new();
+    private readonly GrpcOptions grpc = new();
     private readonly Option<string?> certificate = TypedOption.Text(
         "--cert", "FILE", "Serve --listen with TLS, showing this certificate (PEM); needs --key.");
     private readonly Option<string?> key = TypedOption.Text("--key", "FILE", "Its private key (PEM).");
@@ -38,6 +43,11 @@ internal sealed class ServerCommand
         "--client-ca", "FILE",
         "Clients must show a certificate from this authority (PEM); its common name is their user when the store has "
             + "authentication on.");
+    private readonly Option<bool> namesUsers = new("--client-cert-auth")
+    {
+        Description = "With =false, a certificate of --client-ca lets a client in and names no user.",
+        DefaultValueFactory = _ => true,
+    };
     private readonly NamespaceOptions settings = new();
     private readonly Option<string> prefix = TypedOption.Text(
         "--prefix", "", "PREFIX", "Put before every key in the store, to share an etcd; begins with '/'.");
@@ -55,14 +65,21 @@ internal sealed class ServerCommand
     {
     }
 
-    public static Command Create(CommandConsole console)
+    public static Command Create(CommandConsole console) => Create(console, RunAsync);
+
+    /// <summary>The command, with what runs a server of some settings, at a log level, supervised or not.</summary>
+    public static Command Create(
+        CommandConsole console, Func<ShardServerOptions, LogLevel, bool, CancellationToken, Task<int>> run)
     {
         var server = new ServerCommand();
-        var command = new Command("server", "Run a server: on the embedded store, or with --etcd on an etcd.")
+        var command = new Command(
+            "server",
+            "Run a server: on the embedded store, or with --etcd on an etcd. Takes etcd's flags and ETCD_* too.")
         {
-            server.listen, server.http, server.certificate, server.key, server.authority, server.etcd,
+            server.listen, server.alsoListen, server.http, server.noHttp, server.certificate, server.key,
+            server.authority, server.namesUsers, server.etcd,
         };
-        foreach (var option in server.store.All)
+        foreach (var option in server.store.All.Concat(server.api.All).Concat(server.grpc.All))
             command.Add(option);
         command.Add(server.name);
         foreach (var option in server.settings.ForServer)
@@ -78,7 +95,7 @@ internal sealed class ServerCommand
                     is { } orphan)
                 result.AddError($"{orphan.Name} describes a namespace: name it with --namespace.");
         });
-        command.SetAction((parsed, cancellationToken) => RunAsync(
+        command.SetAction((parsed, cancellationToken) => run(
             server.Read(parsed, console.Variable),
             parsed.GetValue(server.logLevel),
             parsed.GetValue(server.supervised),
@@ -90,7 +107,7 @@ internal sealed class ServerCommand
     {
         if (StoreOptions.Given(result, etcd))
         {
-            foreach (var option in store.All.Where(option => StoreOptions.Given(result, option)))
+            foreach (var option in store.All.Concat(api.All).Where(option => StoreOptions.Given(result, option)))
                 result.AddError($"{option.Name} is about the embedded store; with --etcd there is none.");
         }
 
@@ -100,20 +117,26 @@ internal sealed class ServerCommand
             result.AddError("--cert and --key go together: one of them is missing.");
         if (StoreOptions.Given(result, authority) && !StoreOptions.Given(result, certificate))
             result.AddError("--client-ca needs --cert and --key: without TLS clients show no certificates.");
+        if (StoreOptions.Given(result, http) && result.GetValue(noHttp))
+            result.AddError("--http names a port and --no-http wants none: choose.");
     }
 
     private ShardServerOptions Read(ParseResult parsed, Func<string, string?> variable) => new()
     {
         Listen = parsed.GetValue(listen),
+        AlsoListen = parsed.GetValue(alsoListen) ?? [],
         Http = parsed.GetValue(http),
+        HasHttp = !parsed.GetValue(noHttp),
+        Connections = grpc.Read(parsed),
         Etcd = parsed.GetValue(etcd),
-        Store = store.Read(parsed, variable),
+        Store = api.ReadInto(store.Read(parsed, variable), parsed),
         Tls = parsed.GetValue(certificate) is { } file
             ? new ServerTlsOptions
             {
                 CertificatePath = file,
                 KeyPath = parsed.GetValue(key)!,
                 AuthorityPath = parsed.GetValue(authority),
+                NamesUsers = parsed.GetValue(namesUsers),
             }
             : null,
         Namespace = parsed.GetValue(name),

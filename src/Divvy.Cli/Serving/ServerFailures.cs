@@ -17,6 +17,8 @@ internal static class ServerFailures
         [nameof(ServerStoreOptions.Join)] = "--join",
         [nameof(ServerStoreOptions.PeerUrls)] = "--peer-url",
         [nameof(ServerStoreOptions.PeerListen)] = "--peer-listen",
+        [nameof(ServerStoreOptions.Tokens)] = "--auth-token",
+        [nameof(ServerStoreOptions.MetricsListen)] = "--metrics-listen",
         [nameof(ServerStoreOptions.Failpoints)] = "--failpoints",
         [nameof(ServerStoreOptions.FailpointPresets)] = StoreOptions.PresetsVariable,
     };

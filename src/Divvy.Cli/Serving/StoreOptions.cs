@@ -39,7 +39,7 @@ internal sealed class StoreOptions
         "--cluster-token", standard.ClusterToken, "TEXT",
         "Tells a new cluster apart from another one of the same addresses.");
     private readonly Option<string?> clientUrl = TypedOption.Text(
-        "--client-url", "URL", "Where clients are told to connect, if that is not where --listen is.");
+        "--client-url", "URL[,URL]", "Where clients are told to connect, if that is not where --listen is.");
     private readonly Option<Duration> heartbeat = TypedOption.Duration(
         "--heartbeat-interval", new Duration(standard.HeartbeatInterval), "How often a leader says that it is there.");
     private readonly Option<Duration> election = TypedOption.Duration(
@@ -53,6 +53,10 @@ internal sealed class StoreOptions
     private readonly Option<string?> metrics = TypedOption.Text(
         "--metrics", $"basic|{Extensive}", "extensive: with the time that each method takes.")
         .AcceptOnlyFromAmong("basic", Extensive);
+    private readonly Option<IReadOnlyList<ListenAddress>?> metricsListen =
+        TypedOption.Of<IReadOnlyList<ListenAddress>>(
+            "--metrics-listen", "ADDR[,ADDR]", "Ports with only /metrics and the store's health, without TLS.",
+            ListenAddress.TryParseAll);
     private readonly Option<string?> peerCert = TypedOption.Text(
         "--peer-cert", "FILE", "This member's certificate (PEM).");
     private readonly Option<string?> peerKey = TypedOption.Text("--peer-key", "FILE", "Its private key (PEM).");
@@ -82,7 +86,7 @@ internal sealed class StoreOptions
     public IReadOnlyList<Option> All =>
     [
         folder, name, peers, join, peerUrl, peerListen, token, clientUrl, heartbeat, election, quota, snapshot, metrics,
-        peerCert, peerKey, peerAuthority, failpoints,
+        metricsListen, peerCert, peerKey, peerAuthority, failpoints,
     ];
 
     /// <summary>Everything that contradicts itself, one sentence each.</summary>
@@ -133,6 +137,7 @@ internal sealed class StoreOptions
         QuotaBytes = parsed.GetValue(quota),
         SnapshotBytes = parsed.GetValue(snapshot),
         HasExtensiveMetrics = parsed.GetValue(metrics) == Extensive,
+        MetricsListen = parsed.GetValue(metricsListen) ?? [],
         Failpoints = parsed.GetValue(failpoints) ?? FailpointsFrom(variable),
         FailpointPresets = variable(PresetsVariable),
         PeerTls = parsed.GetValue(peerCert) is { } certificate

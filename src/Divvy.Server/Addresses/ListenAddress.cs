@@ -32,5 +32,21 @@ public readonly record struct ListenAddress(IPAddress Address, int Port) : IRead
         return true;
     }
 
+    /// <summary>Several, separated by commas.</summary>
+    public static bool TryParseAll(string text, out IReadOnlyList<ListenAddress>? addresses, out string error)
+    {
+        var all = new List<ListenAddress>();
+        (addresses, error) = (null, "");
+        foreach (var part in text.Split(',', StringSplitOptions.TrimEntries))
+        {
+            if (!TryParse(part, out var address, out error))
+                return false;
+            all.Add(address);
+        }
+
+        addresses = all;
+        return true;
+    }
+
     public override string ToString() => new IPEndPoint(Address, Port).ToString();
 }

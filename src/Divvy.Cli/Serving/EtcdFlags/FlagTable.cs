@@ -1,0 +1,115 @@
+namespace Divvy.Cli.Serving.EtcdFlags;
+
+/// <summary>Every flag of etcd 3.4.</summary>
+internal static class FlagTable
+{
+    private const string NoBackend = "the store has no bbolt";
+    private const string OneLog = "the log goes to the console, as text";
+    private const string NoDiscovery = "name the members with --initial-cluster";
+    private const string NoV2 = "there is no v2 API and no proxy for it";
+    private const string OwnCertificates = "the server makes no certificates: name their files";
+    private const string AuthorityOnly = "every certificate of the authority is let in";
+    private const string ByHand = "'divvy store hash' compares the members";
+    private const string Always = "it is always on";
+
+    public static readonly IReadOnlyList<Flag> All =
+    [
+        Same("name"),
+        Same("data-dir"),
+        Same("heartbeat-interval", value => WithUnit(value, "ms")),
+        Same("election-timeout", value => WithUnit(value, "ms")),
+        Same("metrics"),
+        Same("log-level", LogLevel),
+        Same("max-txn-ops"),
+        Same("max-request-bytes"),
+        Same("max-concurrent-streams", value => value == $"{uint.MaxValue}" ? null : value),
+        Same("auth-token"),
+        Same("auth-token-ttl", value => WithUnit(value, "s")),
+        Same("auto-compaction-mode"),
+        Same("auto-compaction-retention"),
+        Same("grpc-keepalive-interval", ZeroWithUnit),
+        Same("grpc-keepalive-timeout", ZeroWithUnit),
+        Same("watch-progress-notify-interval", ZeroWithUnit),
+        Same("initial-cluster-state"),
+        Same("client-cert-auth") with { IsSwitch = true },
+        new TakenFlag("experimental-watch-progress-notify-interval", "watch-progress-notify-interval", ZeroWithUnit),
+        new TakenFlag("listen-client-urls", "listen"),
+        new TakenFlag("listen-metrics-urls", "metrics-listen"),
+        new TakenFlag("advertise-client-urls", "client-url"),
+        new TakenFlag("listen-peer-urls", "peer-listen"),
+        new TakenFlag("initial-advertise-peer-urls", "peer-url"),
+        new TakenFlag("initial-cluster", "peers"),
+        new TakenFlag("initial-cluster-token", "cluster-token"),
+        new TakenFlag("quota-backend-bytes", "quota-bytes", Quota),
+        new TakenFlag("cert-file", "cert"),
+        new TakenFlag("key-file", "key"),
+        new TakenFlag("trusted-ca-file", "client-ca"),
+        new TakenFlag("peer-cert-file", "peer-cert"),
+        new TakenFlag("peer-key-file", "peer-key"),
+        new TakenFlag("peer-trusted-ca-file", "peer-ca"),
+        .. Idle("one snapshot is kept, as --snapshot-bytes says", "snapshot-count", "max-snapshots", "max-wals"),
+        .. Idle(NoBackend, "backend-batch-interval", "backend-batch-limit", "experimental-compaction-batch-limit"),
+        .. Idle(NoBackend, "experimental-backend-bbolt-freelist-type"),
+        .. Idle(OneLog, "logger", "log-output", "log-outputs", "log-package-levels"),
+        .. Idle("slow requests show in the metrics", "experimental-warning-apply-duration"),
+        .. Idle("clients may ping as often as they like", "grpc-keepalive-min-time"),
+        .. Idle("passwords are hashed with PBKDF2", "bcrypt-cost"),
+        .. Idle(ByHand, "experimental-corrupt-check-time"),
+        .. Idle(NoDiscovery, "discovery-fallback", "discovery-proxy", "discovery-srv-name"),
+        .. Idle(NoV2, "proxy-failure-wait", "proxy-refresh-interval", "proxy-dial-timeout"),
+        .. Idle(NoV2, "proxy-write-timeout", "proxy-read-timeout"),
+        .. Switches(Idle(Always, "pre-vote", "strict-reconfig-check", "experimental-enable-lease-checkpoint")),
+        .. Switches(Idle(ByHand, "experimental-initial-corrupt-check")),
+        .. Switches(Idle("the first election is like any other", "initial-election-tick-advance")),
+        .. Switches(Idle("members with TLS always show certificates", "peer-client-cert-auth")),
+        .. Switches(Idle(AuthorityOnly, "experimental-peer-skip-client-san-verification")),
+        .. Switches(Idle("profile with dotnet-trace", "enable-pprof")),
+        .. Switches(Idle("use --log-level debug", "debug")),
+        .. Switches(Idle("every write is synchronised", "unsafe-no-fsync")),
+        .. Refused("give its settings as flags or ETCD_* variables", "", "config-file"),
+        .. Refused("mount the log's disk at member/wal in --data-dir", "", "wal-dir"),
+        .. Refused(NoDiscovery, "", "discovery", "discovery-srv"),
+        .. Refused(NoV2, "", "experimental-enable-v2v3"),
+        .. Refused(NoV2, "off", "proxy"),
+        .. Refused(AuthorityOnly, "", "client-crl-file", "client-cert-allowed-hostname"),
+        .. Refused(AuthorityOnly, "", "peer-crl-file", "peer-cert-allowed-cn", "peer-cert-allowed-hostname"),
+        .. Refused("the system's settings of TLS choose them", "", "cipher-suites"),
+        .. Refused("every origin and host name is served", "*", "cors", "host-whitelist"),
+        .. Switches(Refused(NoV2, "false", "enable-v2")),
+        .. Switches(Refused(OwnCertificates, "false", "auto-tls", "peer-auto-tls")),
+        .. Switches(Refused("run 'divvy store recover' once", "false", "force-new-cluster")),
+        .. Switches(Refused(Always, "true", "enable-grpc-gateway")),
+    ];
+
+    /// <summary>The flag of a name. An option that a flag sets counts as one, so that both are not given.</summary>
+    public static Flag? Find(string name) =>
+        All.FirstOrDefault(flag => flag.Name == name)
+        ?? (All.OfType<TakenFlag>().Any(flag => flag.Option == name) ? Same(name) : null);
+
+    private static TakenFlag Same(string name, Func<string, string?>? convert = null) => new(name, name, convert);
+
+    private static IEnumerable<Flag> Idle(string why, params string[] names) =>
+        names.Select(name => new IdleFlag(name, why));
+
+    private static IEnumerable<Flag> Refused(string why, string harmless, params string[] names) =>
+        names.Select(name => new RefusedFlag(name, why, harmless));
+
+    private static IEnumerable<Flag> Switches(IEnumerable<Flag> flags) =>
+        flags.Select(flag => flag with { IsSwitch = true });
+
+    private static string WithUnit(string value, string unit) => uint.TryParse(value, out _) ? value + unit : value;
+
+    private static string ZeroWithUnit(string value) => value == "0" ? "0s" : value;
+
+    /// <summary>To etcd, 0 is its default and less is no limit.</summary>
+    private static string? Quota(string value) =>
+        !long.TryParse(value, out var bytes) || bytes > 0 ? value : bytes < 0 ? $"{long.MaxValue}" : null;
+
+    private static string LogLevel(string value) => value.ToLowerInvariant() switch
+    {
+        "info" => "information",
+        "warn" => "warning",
+        "panic" or "fatal" => "critical",
+        _ => value,
+    };
+}

@@ -1,0 +1,29 @@
+using System.CommandLine;
+using Divvy.Commands.Parsing;
+using Divvy.Server;
+
+namespace Divvy.Cli.Serving;
+
+/// <summary>The options of <c>divvy server</c> about its connections. Their names are etcd's.</summary>
+internal sealed class GrpcOptions
+{
+    private static readonly ConnectionOptions standard = new();
+
+    private readonly Option<Duration> interval = TypedOption.Duration(
+        "--grpc-keepalive-interval", new Duration(standard.KeepAliveInterval),
+        "How long a connection may be silent before it is pinged; 0: no pings.");
+    private readonly Option<Duration> timeout = TypedOption.Duration(
+        "--grpc-keepalive-timeout", new Duration(standard.KeepAliveTimeout),
+        "How long the answer to a ping may take before the connection is closed; 0: no pings.");
+    private readonly Option<int> streams = TypedOption.Number(
+        "--max-concurrent-streams", standard.MaxStreams, 1, int.MaxValue, "Calls at the same time on one connection.");
+
+    public IReadOnlyList<Option> All => [interval, timeout, streams];
+
+    public ConnectionOptions Read(ParseResult parsed) => new()
+    {
+        KeepAliveInterval = parsed.GetValue(interval).Value,
+        KeepAliveTimeout = parsed.GetValue(timeout).Value,
+        MaxStreams = parsed.GetValue(streams),
+    };
+}

@@ -8,7 +8,7 @@ using Divvy.Client.Storage;
 using Divvy.Node;
 
 var (kind, number, port, folder, seconds) = (args[0], int.Parse(args[1]), int.Parse(args[2]), args[3], int.Parse(args[4]));
-var builder = WebApplication.CreateSlimBuilder(["urls=http://127.0.0.1:0"]);
+var builder = WebApplication.CreateSlimBuilder(["urls=http://127.0.0.1:0", $"contentRoot={AppContext.BaseDirectory}"]);
 builder.Logging.SetMinimumLevel(LogLevel.Error);
 if (kind == "divvy")
 {
@@ -42,37 +42,59 @@ string[] keys = [.. Enumerable.Range(0, 1000).Select(key => $"key-{key}")];
 var (shards, grains) = (app.Services.GetService<ShardCaller>(), app.Services.GetService<IGrainFactory>());
 while (app.Services.GetService<ShardHost>()?.Shards.Count < 6)
     await Task.Delay(100);
-await MeasureAsync("writes", keys, key => CallAsync(key, 1));
-await MeasureAsync("reads by a call", keys, key => CallAsync(key, 0));
+await MeasureAsync("writes", 10, keys, key => CallAsync(key, 1));
+await MeasureAsync("reads by a call", 1, keys, key => CallAsync(key, 0));
 if (app.Services.GetService<ShardStore>() is { } store)
-    await MeasureAsync("reads at the owner", [.. store.ListOwned().Select(key => key.Key)], key => new(store.Get<long>(key)));
+    await MeasureAsync("reads at the owner", 0, [.. store.ListOwned().Select(key => key.Key)], key => new(store.Get<long>(key)));
 
 ValueTask<long> CallAsync(string key, int add) => shards?.CallAsync<int, long>(key, add) ?? grains!.GetGrain<ICounter>(key).Add(add);
 
-async Task MeasureAsync(string what, string[] among, Func<string, ValueTask<long>> call)
+async Task MeasureAsync(string what, int bursts, string[] among, Func<string, ValueTask<long>> call)
 {
-    // The first half warms up.
+    // The runtime optimises hot code in the background, and needs pauses for that on a small machine.
+    for (var burst = 0; burst < bursts; burst++)
+    {
+        await CountAsync(among, call);
+        await Task.Delay(2000);
+    }
+
+    var counts = new long[seconds];
+    for (var second = 0; second < seconds; second++)
+        counts[second] = await CountAsync(among, call);
+    Console.WriteLine($"{kind,-18}{what,-20}{counts.Average(),12:N0} /s  ({counts.Min():N0} to {counts.Max():N0})");
+}
+
+// The calls that are answered within one second.
+static async Task<long> CountAsync(string[] among, Func<string, ValueTask<long>> call)
+{
     var clock = Stopwatch.StartNew();
     var counts = await Task.WhenAll(Enumerable.Range(0, 64).Select(async _ =>
     {
         var counted = 0L;
-        for (var made = 0; clock.Elapsed.TotalSeconds < 2 * seconds; made++)
+        for (var made = 0; clock.ElapsedMilliseconds < 1000; made++)
         {
             if (made % 256 == 0)
                 await Task.Yield();
-            await call(among[Random.Shared.Next(among.Length)]);
-            counted += clock.Elapsed.TotalSeconds > seconds ? 1 : 0;
+            try
+            {
+                await call(among[Random.Shared.Next(among.Length)]);
+                counted += clock.ElapsedMilliseconds < 1000 ? 1 : 0;
+            }
+            catch (ShardStoreException moved) when (moved.Failure == ShardStoreFailure.NotOwner)
+            {
+                // The planner has moved the shard of a key that is read at its owner.
+            }
         }
 
         return counted;
     }));
-    Console.WriteLine($"{kind,-18}{what,-20}{counts.Sum() / seconds,12:N0} /s");
+    return counts.Sum();
 }
 
 public sealed class Counters(ShardStore store) : IShardCallHandler<int, long>
 {
     public ValueTask<long> HandleAsync(Shard shard, int add, CancellationToken cancellationToken) =>
-        add == 0 ? new(store.Get<long>(shard.Key!)) : new(store.UpdateAsync<long>(shard.Key!, count => count + add));
+        add == 0 ? new(store.Get<long>(shard.Key!)) : new(store.UpdateAsync<long>(shard.Key!, count => count + add, null, cancellationToken));
 }
 
 public interface ICounter : IGrainWithStringKey

@@ -3,7 +3,7 @@
 # usage: [PORT=23400] [NO_BUILD=1] bench/nodes/store.sh [SECONDS [KIND...]]      needs PostgreSQL's server programs
 set -eu
 cd "$(dirname "$0")"
-seconds=${1:-15} port=${PORT:-23400} kinds=${*:2} pids=()
+seconds=${1:-5} port=${PORT:-23400} kinds=${*:2} pids=()
 [ -n "${NO_BUILD:-}" ] || dotnet build -c Release -v quiet --nologo
 bench=$PWD/bin/Release/net10.0/store-bench folder=$(mktemp -d)
 PATH=$PATH:$(echo /usr/lib/postgresql/*/bin | tr ' ' :)
@@ -45,7 +45,7 @@ for kind in ${kinds:-divvy orleans-memory orleans-postgres}; do
       sleep 0.2
     done
   done
-  "$bench" "$kind" 2 "$port" "$folder" "$seconds" | grep -v '^started'
+  "$bench" "$kind" 2 "$port" "$folder" "$seconds" | grep --line-buffered -v '^started'
   stop
   port=$((port + 3))
 done

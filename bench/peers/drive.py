@@ -10,10 +10,14 @@ OUT = os.environ.get("PEERS", os.path.join(tempfile.gettempdir(), "divvy-peers")
 run = f"{OUT}/runs/{system}-{scenarios}-{tag}"
 shutil.rmtree(run, ignore_errors=True); os.makedirs(run)
 env = dict(os.environ, DOTNET_TieredPGO="1", DOTNET_EnableDiagnostics="0")
+web, system = system.startswith("web-"), system.removeprefix("web-")
 peer = "divvy" if system in ("calls", "h2c") else system
 exe = f"{peer}/{peer}-peer"
 base = {"orleans": 21000, "akka": 22000, "divvy": 24100, "bare": 24200}[peer]
 if system == "h2c": extra.append("--h2c")
+if web and peer == "divvy": extra.append("--embedded")
+forwards = web and system in ("divvy", "h2c")
+if forwards: base = 24200
 events, nodes, side = [], {}, []
 now = time.time_ns
 def event(name, **more):
@@ -27,6 +31,7 @@ def start(i, wait=True):
     id = f"n{i}"
     log = open(f"{run}/{id}.log", "ab")
     args = [f"{OUT}/{exe}", "node", "--id", id, "--port", str(base + i)] + extra
+    if web and not forwards: args += ["--front", str(24200 + i)]
     if "f" != scenarios: args += ["--journal", f"{run}/{id}.journal"]
     nodes[i] = subprocess.Popen(args, stdout=log, stderr=log, env=env, cwd=run)
     event("start", node=id, pid=nodes[i].pid)
@@ -73,7 +78,7 @@ try:
     if system == "orleans":
         side.append(("redis", subprocess.Popen(["redis-server", "--bind", "127.0.0.1", "--port", "16379", "--save", "", "--appendonly", "yes", "--dir", run], stdout=subprocess.DEVNULL)))
         time.sleep(0.5)
-    if peer == "divvy":
+    if peer == "divvy" and not web:
         side.append(("server", subprocess.Popen([os.path.join(os.environ["DIVVY"], "divvy"), "server", "--listen", "127.0.0.1:24379", "--http", "127.0.0.1:24000",
             "--namespace", "counters", "--shards", "60", "--data-dir", f"{run}/data", "--log-level", "warning"] + os.environ.get("SERVER", "").split(), stdout=open(f"{run}/server.log", "wb"), stderr=subprocess.STDOUT, env=env)))
         time.sleep(2)
@@ -84,6 +89,7 @@ try:
     # Divvy's handler retries by itself; the others get attempts of 1 s and retries around them (common/Load.cs).
     attempt = os.environ.get("ATTEMPT", "5000" if peer in ("divvy", "bare") else "1000")
     common = [f"{OUT}/{exe}", "load", "--attempt", attempt] + (["--calls"] if system == "calls" else [])
+    if web: common = [f"{OUT}/bare/bare-peer", "load", "--attempt", "5000", "--random"]
     def run_load(*more):
         global load
         load = subprocess.Popen(common + list(more), stdout=open(f"{run}/load.log", "ab"), stderr=subprocess.STDOUT, env=env, cwd=run)

@@ -1,4 +1,5 @@
 // The counter of ../divvy without Divvy: one HttpClient, a minimal API, and keys dealt to five fixed ports.
+// With --random the load asks any of them, whatever the key.
 using System.Collections.Concurrent;
 
 if (args[0] == "node")
@@ -23,9 +24,10 @@ else
 {
     using var client = new HttpClient();
     var nodes = Enumerable.Range(24201, 5).Select(port => $"http://127.0.0.1:{port}/counters/").ToArray();
+    var random = args.Contains("--random");
     await Load.Run(args, async (key, cancel) =>
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, nodes[key[^1] % nodes.Length] + key);
+        using var request = new HttpRequestMessage(HttpMethod.Post, nodes[(random ? Random.Shared.Next() : key[^1]) % nodes.Length] + key);
         using var response = await client.SendAsync(request, cancel);
         var text = await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(cancel);
         var space = text.IndexOf(' ');

@@ -9,6 +9,7 @@ using Divvy.Client.Hosting;
 using Divvy.Client.Http;
 using Divvy.Client.Routing;
 using Divvy.Core.Identity;
+using Divvy.Node;
 using Divvy.Rpc.Listening;
 
 Uri[] servers = [new(Args.Get(args, "server", "http://127.0.0.1:24000"))];
@@ -23,7 +24,9 @@ if (args[0] == "node")
     var port = int.Parse(Args.Get(args, "port", "24100"));
     if (args.Contains("--h2c")) builder.WebHost.ListenDual(new IPEndPoint(IPAddress.Loopback, port));
     else builder.WebHost.UseUrls($"http://127.0.0.1:{port}");
-    builder.Services.AddShardHost<CounterShards>("counters", options => { options.Servers = servers; options.InstanceId = id; });
+    var embedded = args.Contains("--embedded");
+    if (embedded) builder.AddShardNode<CounterShards>("counters", options => (options.Name, options.Port, options.Shards) = (id, 24300, 60));
+    else builder.Services.AddShardHost<CounterShards>("counters", options => { options.Servers = servers; options.InstanceId = id; });
     builder.Services.AddShardCalls("counters", options => options.Serializer = new JsonCallSerializer(CallJson.Default.Options));
     builder.Services.AddShardCallHandler<Increment, Answer>((shard, request, _) =>
     {
@@ -36,8 +39,8 @@ if (args[0] == "node")
     var app = builder.Build();
     counters = app.Services.GetRequiredService<CounterShards>();
     app.UseRouting();
-    app.UseShardHost(options => options.KeySelector = context => context.GetRouteValue("counter") as string);
-    app.MapPost("/counters/{counter}", (string counter, HttpContext context, CounterShards shards) =>
+    if (!embedded) app.UseShardHost(options => options.KeySelector = context => context.GetRouteValue("counter") as string);
+    var endpoint = app.MapPost("/counters/{counter}", (string counter, HttpContext context, CounterShards shards) =>
     {
         var shard = context.GetShard();
         var value = shards.Increment(shard.Shard, counter);
@@ -46,7 +49,10 @@ if (args[0] == "node")
         Journal.Add(counter, value, who);
         return $"{value} {who}";
     });
+    if (embedded) endpoint.RequireShard("counter");
     await app.StartAsync();
+    var shards = app.Services.GetRequiredService<ShardCaller>();
+    await Front.StartAsync(args, async key => { var a = await shards.CallAsync<Increment, Answer>(key, new Increment()); return (a.Value, a.Who); });
     var host = app.Services.GetRequiredService<ShardHost>();
     while (!host.HasSession) await Task.Delay(20);
     Console.WriteLine($"READY {Clock.Now}");

@@ -90,7 +90,8 @@ internal sealed class CallRunner(
         var pause = RetryBackoff.Pause(
             attempts / pool.Count, options.BackoffBase, options.BackoffMax, options.Dice.NextDouble());
         var left = options.Timeout - timeProvider.GetElapsedTime(start);
-        var room = left - leastAttempt;
+        // A delay of less than a millisecond is none, and attempts would follow each other without a pause.
+        var room = TimeSpan.FromMilliseconds(Math.Ceiling((left - leastAttempt).TotalMilliseconds));
         if (room > TimeSpan.Zero)
             await Task.Delay(Min(pause, room), timeProvider, cancellationToken).ConfigureAwait(false);
     }

@@ -71,6 +71,26 @@ public sealed class EtcdClientRetryTests
     }
 
     [Fact]
+    public async Task PutAsync_LessThanAMillisecondLeftToPause_IsNotRepeatedAtOnce()
+    {
+        var attempts = 0;
+        var channel = Failing(_ =>
+        {
+            if (++attempts > 1)
+                return null;
+            time.Advance(TimeSpan.FromMilliseconds(4_899.5));
+            return new RpcException(RpcStatusCode.Unavailable, "refused") { NeverSent = true };
+        });
+        await using var client = Client(channel);
+
+        var put = client.PutAsync("a", Bytes("1"));
+        await Task.WhenAny(put, time.WaitForTimerAsync(left => left <= TimeSpan.FromMilliseconds(1), "a pause"));
+        time.Advance(TimeSpan.FromMilliseconds(1));
+
+        await Should.ThrowAsync<EtcdException>(put);
+    }
+
+    [Fact]
     public async Task PutAsync_SecondEndpointWorks_GoesThereWithoutAPauseAndStays()
     {
         var dead = Failing(_ => new RpcException(RpcStatusCode.Unavailable, "refused") { NeverSent = true }, "dead");

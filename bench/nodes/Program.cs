@@ -42,7 +42,7 @@ string[] keys = [.. Enumerable.Range(0, 1000).Select(key => $"key-{key}")];
 var (shards, grains) = (app.Services.GetService<ShardCaller>(), app.Services.GetService<IGrainFactory>());
 while (app.Services.GetService<ShardHost>()?.Shards.Count < 6)
     await Task.Delay(100);
-await MeasureAsync("writes", 10, keys, key => CallAsync(key, 1));
+await MeasureAsync("writes", 13, keys, key => CallAsync(key, 1));
 await MeasureAsync("reads by a call", 1, keys, key => CallAsync(key, 0));
 if (app.Services.GetService<ShardStore>() is { } store)
     await MeasureAsync("reads at the owner", 0, [.. store.ListOwned().Select(key => key.Key)], key => new(store.Get<long>(key)));

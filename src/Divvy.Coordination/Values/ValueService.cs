@@ -19,6 +19,8 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
     private const int MaxAttempts = 5;
     private const int PageSize = 500;
 
+    private readonly JointWrites joint = new(store);
+
     public async ValueTask<WriteValuesResponse> WriteAsync(WriteValuesRequest request, RpcServerContext context)
     {
         Require(StoreLayout.IsName(request.Namespace) && StoreLayout.IsName(request.Shard), "a namespace and a shard");
@@ -76,25 +78,21 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
         var (recordKey, stamps) = (layout.Shard(request.Namespace, shard), layout.StampPrefix(request.Namespace));
         var (stampKey, stamp) = (stamps + shard, ValueCodec.StampOf(request.Generation, request.Sequence));
         var known = mirror.Current.Get(request.Namespace).Shards.GetValueOrDefault(shard);
-        var isFirst = false;
+        var (isFirst, bytes) = (false, request.CalculateSize());
+        // The write before a load has no changes, and is often the first of its shard.
+        if (request.Changes.Count > 0 && IsOwner(request, known.Record)
+            && await joint.TryAsync(Write(), bytes).ConfigureAwait(false) is { } revision)
+            return Wrote(revision);
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             EtcdOp[] look = [EtcdOp.Get(recordKey), EtcdOp.Get(stampKey)];
             var writes = IsOwner(request, known.Record);
-            var txn = !writes ? EtcdTxn.If().Then(look) : EtcdTxn
-                .If(
-                    EtcdCompare.ModRevision(recordKey).Equal(known.Revision.Value),
-                    isFirst ? EtcdCompare.Missing(stampKey) : EtcdCompare.Value(stampKey).Less(stamp))
-                .Then([EtcdOp.Put(stampKey, stamp), .. ChangesOf(request, known.Record)])
-                .Else(look);
+            var txn = writes ? Write().Else(look) : EtcdTxn.If().Then(look);
             if (writes && isFirst)
                 txn = txn.Then(known.Record.Parents.Select(parent => EtcdOp.Delete(stamps + parent)));
             var result = await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
             if (writes && result.Succeeded)
-            {
-                history.Wrote(request.Changes.Count + 1, request.CalculateSize(), result.Revision);
-                return true;
-            }
+                return Wrote(result.Revision);
 
             var last = result.Range(1).First;
             if (last?.Value.Span.SequenceCompareTo(stamp) is >= 0 and var order)
@@ -106,6 +104,18 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
         }
 
         throw new RpcException(RpcStatusCode.Unavailable, $"the record of shard {shard} keeps changing");
+
+        EtcdTxn Write() => EtcdTxn
+            .If(
+                EtcdCompare.ModRevision(recordKey).Equal(known.Revision.Value),
+                isFirst ? EtcdCompare.Missing(stampKey) : EtcdCompare.Value(stampKey).Less(stamp))
+            .Then([EtcdOp.Put(stampKey, stamp), .. ChangesOf(request, known.Record)]);
+
+        bool Wrote(long at)
+        {
+            history.Wrote(request.Changes.Count + 1, bytes, at);
+            return true;
+        }
     }
 
     private static bool IsOwner(WriteValuesRequest request, ShardRecord? record) =>

@@ -109,6 +109,8 @@ internal sealed class NodeLoop
             HeartbeatInterval = config.ElectionTimeout / 10,
             MaxLearners = Autopilot.MaxMembers,
             LearnerServesProcess = true,
+            // A node knows the new leader at once, and the old one's shards wait for the end of its lease.
+            ExtendsLeases = false,
         };
         if (world.HoldsMember)
             return store;

@@ -60,7 +60,8 @@ internal sealed class LeaseKeeper(GuardedState state, Replica replica, MemberOpt
     public void Begin()
     {
         // Alone, nobody could have renewed a lease elsewhere.
-        var extension = state.Machine.Membership.Voters.Count > 1 ? options.ElectionTimeout : TimeSpan.Zero;
+        var extends = options.ExtendsLeases && state.Machine.Membership.Voters.Count > 1;
+        var extension = extends ? options.ElectionTimeout : TimeSpan.Zero;
         Deadlines.Restart(state.Machine.Mvcc.Leases, replica.Now + extension);
         IsCounting = true;
     }

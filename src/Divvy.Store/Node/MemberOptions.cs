@@ -39,6 +39,10 @@ public abstract record MemberOptions
     /// <summary>Learners that the cluster may have at once while this member leads. Default 1, as etcd's.</summary>
     public int MaxLearners { get; init; } = 1;
 
+    /// <summary>A new leader gives every lease an election timeout more, for its holder to find that leader. Default
+    /// true, as in etcd.</summary>
+    public bool ExtendsLeases { get; init; } = true;
+
     /// <summary>Bounds of watches. Default: etcd's numbers.</summary>
     public WatchLimits WatchLimits { get; init; } = new();
 

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """Real `divvy node` processes on loopback under faults. Exits with 1 when a bar is missed.
 
-usage: bench/nodes/faults.py starts|kills|pauses|rolling|seven [ROUNDS]     (after a Release build of src/Divvy.Cli)
+usage: bench/nodes/faults.py starts|kills|pauses|minority|rolling|seven|hot [ROUNDS]  (after a Release build of src/Divvy.Cli)
 """
-import asyncio, collections, json, pathlib, random, shutil, signal, socket, statistics, subprocess, sys, tempfile, time
-import urllib.request
+import asyncio, collections, contextlib, json, pathlib, random, shutil, signal, socket, statistics, subprocess, sys
+import tempfile, time, urllib.request
 
 DIVVY = pathlib.Path(__file__).resolve().parents[2] / "src/Divvy.Cli/bin/Release/net10.0/divvy"
 TTL, RATE, KEYS = 4, 500, [f"key-{number}" for number in range(100)]
@@ -196,6 +196,45 @@ async def pauses(rounds=10):
     await disturb(rounds, pause)
 
 
+async def owners(node):
+    return {key: (await node.ask("GET", f"/messages/{key}"))["node"] for key in KEYS}
+
+
+async def minority(rounds=3):
+    """A node hears nothing of the two others, and is asked for a value that it has in memory."""
+    async def cut_off(node, load):
+        key = next(key for key, owner in (await owners(node)).items() if owner == node.name)
+        others = [other.process for other in load.nodes if other is not node]
+        for process in others:
+            process.send_signal(signal.SIGSTOP)
+        began = last = now()
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(TTL + 2):
+                while True:
+                    last = now() if await node.ask("GET", f"/messages/{key}") else last
+                    await asyncio.sleep(0.01)
+        for process in others:
+            process.send_signal(signal.SIGCONT)
+        return last - began
+
+    served, _ = await disturb(rounds, cut_off)
+    print(f"a node that was cut off answered for {min(served):.2f} to {max(served):.2f} s")
+    assert 0 < max(served) < TTL
+
+
+async def hot(rounds=1):
+    for _ in range(rounds):
+        async with Cluster(3) as nodes, asyncio.timeout(180):
+            await nodes.start()
+            await asyncio.sleep(3)
+            keys = [key for key, owner in (await owners(nodes[0])).items() if owner == nodes[0].name]
+            began, serving = now(), set()
+            while len(serving) < 3:
+                serving = {(await nodes[0].ask("POST", f"/messages/{key}"))["node"] for key in keys}
+                await asyncio.sleep(0.1)
+            print(f"only the keys of one node were asked for: after {now() - began:.1f} s they are on all three")
+
+
 async def rolling(rounds=10):
     async def restart(node, _):
         await node.end(signal.SIGTERM)
@@ -218,7 +257,7 @@ async def seven(rounds=2):
             print(f"a voter was killed: {len(nodes)} members, {min(5, len(nodes))} voters")
 
 
-scenarios = {scenario.__name__: scenario for scenario in (starts, kills, pauses, rolling, seven)}
+scenarios = {scenario.__name__: scenario for scenario in (starts, kills, pauses, minority, rolling, seven, hot)}
 if len(sys.argv) not in (2, 3) or sys.argv[1] not in scenarios or not all(map(str.isdigit, sys.argv[2:])):
     sys.exit(__doc__)
 asyncio.run(scenarios[sys.argv[1]](*map(int, sys.argv[2:])))

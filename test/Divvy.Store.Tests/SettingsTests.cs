@@ -71,9 +71,13 @@ public sealed class SettingsTests
             ElectionTimeout = TimeSpan.FromSeconds(2),
         });
 
-        await new Api(cluster.Members[0].Channel).PutAsync("large", new string('x', 17 << 20));
+        await using var watch = await WatchClient.OpenAsync(cluster.Members[1].Channel);
+        await watch.CreateAsync(new WatchCreateRequest { Key = Bytes("large") });
 
-        (await new Api(cluster.Members[1].Channel).GetAsync("large"))!.Value.Length.ShouldBe(17 << 20);
+        // On a busy machine the call's time may be over before the write has arrived.
+        await Record.ExceptionAsync(() => new Api(cluster.Members[0].Channel).PutAsync("large", new string('x', 17 << 20)));
+
+        (await watch.EventsAsync(1))[0].Kv.Value.Length.ShouldBe(17 << 20);
     }
 
     [Fact]

@@ -67,7 +67,7 @@ public sealed class DifferentialTests(ITestOutputHelper output)
                 // Waiting for timeouts takes nothing from the time of the requests.
                 clock.Stop();
                 if (seed % 4 == 1)
-                    await WaitForTimeoutsAsync(pair, generator, seed);
+                    await WaitForTimeoutsAsync(pair, seed);
                 clock.Start();
                 foreach (var (outcome, count) in pair.Outcomes)
                     outcomes[outcome] = outcomes.GetValueOrDefault(outcome) + count;
@@ -85,9 +85,11 @@ public sealed class DifferentialTests(ITestOutputHelper output)
         throw new InvalidOperationException($"seed {seed}: the servers part after\n{string.Join('\n', shortest)}\n{last}");
     }
 
-    private static async Task WaitForTimeoutsAsync(ServerPair pair, StepGenerator generator, int seed)
+    private static async Task WaitForTimeoutsAsync(ServerPair pair, int seed)
     {
         (await pair.OutliveLeaseAsync()).ShouldBeNull($"seed {seed}");
+        // Of their own, so that they are the same wherever a slow machine has ended the round.
+        var generator = new StepGenerator(seed, hasUsers: true);
         List<Step> steps =
             [.. Enumerable.Range(0, RequestsWithoutLeader).Select(_ => generator.NextWithoutLeader(pair.Revision))];
         (await pair.FindDifferencesWithoutLeaderAsync(steps)).ShouldBeEmpty($"seed {seed}, without a leader");

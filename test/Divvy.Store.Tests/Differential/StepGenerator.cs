@@ -46,15 +46,15 @@ internal sealed class StepGenerator
     }
 
     /// <summary>For a time without a leader: nothing that writes to see what a watch hears, and not what is
-    /// documented to differ: reads of users and roles, and transactions that only compare.</summary>
+    /// documented to differ: reads of users and roles, and transactions that only compare, or only read and are nested.</summary>
     public Step NextWithoutLeader(long revision)
     {
         while (true)
         {
             var step = Next(revision);
             if (step.Request is not (WatchCreateRequest or WatchCancelRequest or CompactionRequest or AuthUserGetRequest
-                or AuthUserListRequest or AuthRoleGetRequest or AuthRoleListRequest
-                or TxnRequest { Success.Count: 0, Failure.Count: 0 }))
+                or AuthUserListRequest or AuthRoleGetRequest or AuthRoleListRequest)
+                && (step.Request is not TxnRequest txn || NeedsLeaderAlike(txn)))
                 return step with { User = Step.Root, NeedsLeader = dice.Next(4) == 0 };
         }
     }
@@ -75,6 +75,13 @@ internal sealed class StepGenerator
         LeaseTimeToLiveRequest look => !look.Keys,
         _ => request is not (CompactionRequest or LeaseRevokeRequest or WatchCreateRequest or WatchCancelRequest),
     };
+
+    private static bool NeedsLeaderAlike(TxnRequest txn)
+    {
+        var operations = txn.Success.Concat(txn.Failure).ToList();
+        return operations.Exists(one => one is { RequestPut: not null } or { RequestDeleteRange: not null })
+            || (operations.Count > 0 && operations.TrueForAll(one => one.RequestTxn is null));
+    }
 
     private static bool CanHoldKeys(ByteString key, ByteString end) =>
         end.Span is [] or [0] || key.Span.SequenceCompareTo(end.Span) < 0;

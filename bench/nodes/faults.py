@@ -2,8 +2,9 @@
 """Real `divvy node` processes on loopback under faults. Exits with 1 when a bar is missed.
 
 usage: bench/nodes/faults.py starts|kills|pauses|minority|rolling|seven|hot [ROUNDS]  (after a Release build of src/Divvy.Cli)
+With REST=1 the load pauses while a killed node comes back, which halves the time.
 """
-import asyncio, collections, contextlib, json, pathlib, random, shutil, signal, socket, statistics, subprocess, sys
+import asyncio, collections, contextlib, json, os, pathlib, random, shutil, signal, socket, statistics, subprocess, sys
 import tempfile, time, urllib.request
 
 DIVVY = pathlib.Path(__file__).resolve().parents[2] / "src/Divvy.Cli/bin/Release/net10.0/divvy"
@@ -95,7 +96,7 @@ class Load:
     def __init__(self, nodes):
         self.nodes, self.counts, self.failed = nodes, collections.defaultdict(list), collections.Counter()
         self.busy, self.last_sent, self.calls, self.stale = collections.Counter(), {}, set(), 0
-        self.task = asyncio.create_task(self.run())
+        self.task, self.rests = asyncio.create_task(self.run()), False
 
     async def run(self):
         due = now()
@@ -103,7 +104,7 @@ class Load:
             for key in KEYS:
                 due = max(due + 1 / RATE, now() - 0.1)
                 await asyncio.sleep(due - now())
-                if self.busy[key] < 2:
+                if self.busy[key] < 2 and not self.rests:
                     self.calls.add(call := asyncio.create_task(self.increment(key)))
                     call.add_done_callback(self.calls.discard)
 
@@ -168,7 +169,7 @@ async def disturb(rounds, fault):
             node.is_called = False
             results.append(await fault(node, load))
             await settled(nodes)
-            node.is_called = True
+            node.is_called, load.rests = True, False
         await load.judge()
         return results, load.failed.total()
 
@@ -177,6 +178,7 @@ async def kills(rounds=100):
     async def kill(node, load):
         await node.end()
         gap = await load.answered_since(now())
+        load.rests = "REST" in os.environ
         node.start()
         return gap
 

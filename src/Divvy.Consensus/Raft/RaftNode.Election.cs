@@ -9,6 +9,9 @@ public sealed partial class RaftNode
     /// <summary>It ran before, and may have told a leader so just before it stopped.</summary>
     private readonly bool restarted;
 
+    /// <summary>The leader whose connection broke, and in how many more rounds its vote is not waited for.</summary>
+    private (NodeId Leader, int Rounds) missed;
+
     /// <summary>A leader was heard within the shortest election timeout, so votes are refused. A member that restarts
     /// does not know; where a leader reads by its lease it counts as having heard one, or a quick restart would break
     /// that lease.</summary>
@@ -48,9 +51,17 @@ public sealed partial class RaftNode
             return;
         }
 
+        missed = (Leader, Rounds: 2);
         BecomeFollower(Term, NodeId.None);
-        electionTimeout = 1 + random.Next(Math.Max(1, options.ElectionTicks / 2));
+        CampaignSoon();
     }
+
+    private void CampaignSoon() =>
+        electionTimeout = sinceElectionReset + 1 + random.Next(Math.Max(1, options.ElectionTicks / 2));
+
+    /// <summary>Those who miss their leader campaign at about the same time, and may split the vote.</summary>
+    private bool IsLostWithout(NodeId silent) => VoteResult.Lost == Membership.Quorum.Count(
+        node => votes.TryGetValue(node, out var vote) ? vote : node == silent ? false : null);
 
     private void Campaign(bool transfer)
     {
@@ -136,6 +147,10 @@ public sealed partial class RaftNode
                 break;
             case VoteResult.Lost:
                 BecomeFollower(Term, NodeId.None);
+                break;
+            case var _ when answer.Reject && missed.Rounds > 0 && IsLostWithout(missed.Leader):
+                missed.Rounds--;
+                CampaignSoon();
                 break;
         }
     }

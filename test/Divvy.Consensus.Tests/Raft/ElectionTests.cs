@@ -24,6 +24,24 @@ public sealed class ElectionTests
     }
 
     [Fact]
+    public void Campaign_VoteIsSplitWhileTheLeaderIsUnreachable_IsRepeatedBeforeTheTimeout()
+    {
+        var cluster = new SimulatedCluster(3);
+        cluster.Elect(1).Crash();
+        SimulatedMember[] others = [cluster[2], cluster[3]];
+        foreach (var other in others)
+        {
+            cluster.Act(other, member => member.Node.Unreachable(cluster[1].Id));
+            cluster.Act(other, member => member.Node.Campaign());
+        }
+
+        cluster.Settle();
+        others.ShouldAllBe(member => member.Node.Role == RaftRole.Candidate);
+        cluster.TickAll(9);
+        others.ShouldContain(member => member.Node.Role == RaftRole.Leader);
+    }
+
+    [Fact]
     public void RequestVote_ShorterLog_IsRefused()
     {
         var cluster = new SimulatedCluster(3);

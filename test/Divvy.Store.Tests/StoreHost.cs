@@ -41,7 +41,9 @@ public sealed class StoreHost : IAsyncDisposable
     /// <summary>A way past the port.</summary>
     public InProcessChannel Channel { get; }
 
-    public static async Task<StoreHost> StartAsync(EmbeddedStoreOptions? options = null)
+    /// <param name="options">Its settings.</param>
+    /// <param name="isDirect">Calls are answered before the pipeline, as a server answers those of its store.</param>
+    public static async Task<StoreHost> StartAsync(EmbeddedStoreOptions? options = null, bool isDirect = false)
     {
         var port = FreePort.Probe();
         var address = new Uri($"http://127.0.0.1:{port}");
@@ -56,7 +58,7 @@ public sealed class StoreHost : IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.WebHost.ListenDual(new IPEndPoint(IPAddress.Loopback, port));
         var app = builder.Build();
-        app.UseRpc(services);
+        app.UseRpc(services, new() { IsDirect = _ => isDirect });
         var channel = new InProcessChannel(services);
         app.UseEtcdFront(store.CreateFront(services, channel));
         await app.StartAsync();

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Divvy.Rpc.Protocol;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -19,6 +20,24 @@ internal static class ResponseStatus
     public static void WriteTrailersOnly(IFeatureCollection features, RpcStatus status) =>
         Write(features.GetRequiredFeature<IHttpResponseFeature>().Headers, status);
 
+    /// <summary>No more than a header needs: grpc-js leaves an escaped colon as it is, and clients match the
+    /// texts.</summary>
+    private static string Escape(string detail)
+    {
+        var bytes = Encoding.UTF8.GetBytes(detail);
+        var text = new StringBuilder(bytes.Length);
+        for (var i = 0; i < bytes.Length; i++)
+        {
+            var octet = (char)bytes[i];
+            if (octet is > ' ' and <= '~' and not '%' || (octet == ' ' && i > 0 && i < bytes.Length - 1))
+                text.Append(octet);
+            else
+                text.Append(Uri.HexEscape(octet));
+        }
+
+        return text.ToString();
+    }
+
     private static void Write(IHeaderDictionary headers, RpcStatus status)
     {
         if (ReferenceEquals(status, RpcStatus.Ok))
@@ -29,7 +48,7 @@ internal static class ResponseStatus
 
         headers.GrpcStatus = ((int)status.Code).ToString(CultureInfo.InvariantCulture);
         if (status.Detail.Length > 0)
-            headers.GrpcMessage = Uri.EscapeDataString(status.Detail);
+            headers.GrpcMessage = Escape(status.Detail);
         for (var i = 0; i < status.Trailers.Count; i++)
         {
             var (name, value) = status.Trailers[i];

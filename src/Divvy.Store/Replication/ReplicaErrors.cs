@@ -14,8 +14,8 @@ internal static class ReplicaErrors
     public static RpcException ConnectionLost() =>
         Unavailable("request timed out, possibly due to connection lost");
 
-    /// <summary>A write has waited all its time for a leader. Not Unavailable, which many clients repeat: in an
-    /// outage their callers would hear of it several timeouts later than with etcd.</summary>
+    /// <summary>A write has waited all its time for a leader. The code is etcd's too: clients choose by it whether
+    /// to repeat.</summary>
     public static RpcException NeverTaken() => new(RpcStatusCode.Unknown, "context deadline exceeded");
 
     public static RpcException NoLeader() => Unavailable("no leader");

@@ -27,6 +27,14 @@ public class MalformedRequestTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Status_WithPunctuation_EscapesOnlyWhatAHeaderCannotHold()
+    {
+        using var response = await PostAsync(
+            Frame(new Ping { Count = 5, Text = "a: b, c/d 1% ü\n" }), path: EchoMethods.Fail.Path);
+        response.Headers.GetValues("grpc-message").ShouldBe(["a: b, c/d 1%25 %C3%BC%0A"]);
+    }
+
+    [Fact]
     public async Task Body_OneFrame_IsAnsweredWithHeadersMessageAndTrailers()
     {
         using var response = await PostAsync(Frame(new Ping { Text = "hello" }));

@@ -15,7 +15,7 @@ public sealed class NodeClientTests
     public async Task Clients_OfADurableMember_EveryCheckPasses()
     {
         using var folder = new TempDirectory();
-        await using var host = await StoreHost.StartAsync(new EmbeddedStoreOptions { DataDirectory = folder.Path });
+        await using var host = await StoreHost.StartAsync(new() { DataDirectory = folder.Path }, isDirect: true);
         await RunAsync(host.Endpoint);
     }
 

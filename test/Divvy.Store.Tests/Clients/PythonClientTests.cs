@@ -18,7 +18,7 @@ public sealed class PythonClientTests
 
     private static async Task RunAsync(string client, params string[] checks)
     {
-        await using var host = await StoreHost.StartAsync();
+        await using var host = await StoreHost.StartAsync(isDirect: true);
         await new AuthApi(host.Channel).EnableAsync();
         var script = Path.Combine(AppContext.BaseDirectory, "python", $"{client}_checks.py");
 

@@ -14,12 +14,29 @@ internal sealed class Applier(Replica replica, IReplicatedState state)
     private readonly Queue<Item> queue = new();
     private readonly AppliedBatch batch = new();
     private readonly Queue<Completions> inline = new();
+    private ulong durable;
 
-    public void Enqueue(ImmutableArray<Entry> entries) => Add(new Item(entries, null, null, null));
+    /// <summary>Whether its committed entries wait until it is on disk itself. A member that forgot in a restart that
+    /// a removal is committed would ask for the vote of one that has gone, for ever.</summary>
+    public static bool WaitsForDisk(RaftReady ready) =>
+        ready.Committed.Any(static entry => entry.Kind == EntryKind.Membership);
+
+    public void Enqueue(RaftReady ready) =>
+        Add(new Item(ready.Committed, null, null, null, WaitsForDisk(ready) ? ready.Number : 0));
 
     public void Enqueue(LeadershipView leadership) => Add(new Item([], leadership, null, null));
 
     public void Enqueue(Snapshot snapshot, ReceivedSnapshot file) => Add(new Item([], null, snapshot, file));
+
+    /// <summary>The Ready of this number is on disk; true if the next item has waited for one.</summary>
+    public bool NoteDurable(ulong number)
+    {
+        lock (queue)
+        {
+            durable = number;
+            return queue.TryPeek(out var next) && next.AfterReady > 0;
+        }
+    }
 
     /// <summary>Applies what is there; false when nothing was.</summary>
     public bool RunOnce()
@@ -27,8 +44,9 @@ internal sealed class Applier(Replica replica, IReplicatedState state)
         Item item;
         lock (queue)
         {
-            if (!queue.TryDequeue(out item))
+            if (!queue.TryPeek(out item) || item.AfterReady > durable)
                 return false;
+            queue.Dequeue();
         }
 
         if (item.Leadership is { } leadership)
@@ -114,5 +132,6 @@ internal sealed class Applier(Replica replica, IReplicatedState state)
     }
 
     private readonly record struct Item(
-        ImmutableArray<Entry> Entries, LeadershipView? Leadership, Snapshot? Snapshot, ReceivedSnapshot? File);
+        ImmutableArray<Entry> Entries, LeadershipView? Leadership, Snapshot? Snapshot, ReceivedSnapshot? File,
+        ulong AfterReady = 0);
 }

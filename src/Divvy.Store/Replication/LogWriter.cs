@@ -41,7 +41,7 @@ internal sealed class LogWriter(Replica replica, ILogStore log)
             }
 
             log.Append(ready.HardState, ready.Entries);
-            sync |= ready.MustSync;
+            sync |= ready.MustSync || Applier.WaitsForDisk(ready);
             last = ready.Number;
             owed.AddRange(ready.MessagesAfterPersist);
             if (ready.Snapshot is { } snapshot)

@@ -260,6 +260,8 @@ internal sealed partial class Replica : IPeerReceiver, IAsyncDisposable
     /// leave.</summary>
     public void Persisted(ulong number, ImmutableArray<Message> messages)
     {
+        if (applier.NoteDurable(number))
+            applierLoop?.Wake();
         lock (gate)
         {
             raft.Persisted(number);
@@ -323,7 +325,7 @@ internal sealed partial class Replica : IPeerReceiver, IAsyncDisposable
         writerLoop?.Wake();
         if (ready.Committed.IsEmpty)
             return;
-        applier.Enqueue(ready.Committed);
+        applier.Enqueue(ready);
         applierLoop?.Wake();
     }
 

@@ -9,7 +9,9 @@ using Divvy.Cli.Streams;
 using Divvy.Cli.Up;
 using Divvy.Commands.Output;
 using Divvy.Lab.Benchmarking;
+using Divvy.Lab.Bridging;
 using Divvy.Lab.Demo;
+using Divvy.Lab.EtcdLab;
 using Divvy.Lab.Failover;
 using Divvy.Lab.HotPartition;
 using Divvy.Lab.Journals;
@@ -28,7 +30,8 @@ internal static class CommandLine
         ParseResult parsed;
         try
         {
-            parsed = Build(console).Parse(arguments.Count == 0 ? ["--help"] : arguments);
+            var root = Build(console);
+            parsed = root.Parse(arguments.Count == 0 ? ["--help"] : BenchArguments.Arrange(root, arguments));
         }
         catch (InvalidOperationException failure)
         {
@@ -100,8 +103,10 @@ internal static class CommandLine
             new Command("lab", "Experiments with real processes.")
             {
                 FailoverCommand.Create(console), HotPartitionCommand.Create(console), KclCommand.Create(console),
+                EtcdLabCommand.Create(console),
             },
             BenchCommand.Create(console),
+            BridgeCommand.Create(console),
         };
     }
 

@@ -1,10 +1,9 @@
 using System.CommandLine;
-using System.Security.Cryptography.X509Certificates;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
-using Divvy.Lab.Benchmarking.Channels;
+using Divvy.Lab.Benchmarking.Reports;
 using Divvy.Lab.Benchmarking.Sessions;
-using Divvy.Rpc.Tls;
+using Divvy.Lab.Options;
 using Divvy.Server.Addresses;
 
 namespace Divvy.Lab.Benchmarking;
@@ -22,20 +21,16 @@ internal sealed class BenchOptions
     private readonly Option<bool> sample = TypedOption.Flag(
         "--sample", "Also print latency and throughput second by second.");
     private readonly Option<bool> targetLeader = TypedOption.Flag("--target-leader", "Connect to the leader only.");
-    private readonly Option<string?> user = TypedOption.Text("--user", "NAME:PASSWORD", "Log in as this user.");
-    private readonly Option<Duration> dialTimeout = TypedOption.Duration(
-        "--dial-timeout", Duration.Seconds(5), "How long one attempt to connect may take.");
-    private readonly Option<string?> authorities = TypedOption.Text(
-        "--cacert", "FILE", "Trust server certificates of these authorities (PEM).");
-    private readonly Option<string?> certificate = TypedOption.Text(
-        "--cert", "FILE", "Show this client certificate (PEM); needs --key.");
-    private readonly Option<string?> key = TypedOption.Text("--key", "FILE", "Its private key (PEM).");
+    private readonly Option<Duration> autoSync = GoDuration.Option(
+        "--auto-sync-interval", default, "Ask for the members this often; a lost connection then tries them in turn.");
+    private readonly Option<bool> perfdash = TypedOption.Flag(
+        "--report-perfdash", "Also write the percentiles for perfdash, into $ARTIFACTS or _artifacts.");
+    private readonly AccessOptions access = new();
     private readonly Option<OutputFormat> format = OutputOption.Create();
 
     private IReadOnlyList<Option> All =>
     [
-        endpoints, conns, clients, precise, sample, targetLeader, user, dialTimeout, authorities, certificate, key,
-        format,
+        endpoints, conns, clients, precise, sample, targetLeader, autoSync, .. access.All, perfdash, format,
     ];
 
     /// <summary>The names of those that were typed.</summary>
@@ -53,48 +48,22 @@ internal sealed class BenchOptions
     }
 
     /// <exception cref="CommandException">They contradict each other, or a file cannot be read.</exception>
-    public BenchSettings Read(ParseResult parsed)
+    public BenchSettings Read(ParseResult parsed, CommandConsole console)
     {
-        if (parsed.GetValue(user) is { } login && !login.Contains(':', StringComparison.Ordinal))
-            throw new CommandException(ExitCode.Usage, "--user wants NAME:PASSWORD; there is no prompt.");
-        return new BenchSettings
+        LoadOptions.RefuseIf(
+            parsed.GetValue(targetLeader) && parsed.GetValue(autoSync) != default,
+            "--target-leader keeps to one member and --auto-sync-interval goes to any: choose.");
+        return access.Read(parsed, parsed.GetValue(endpoints)?.Servers ?? [new Uri("http://127.0.0.1:2379")]) with
         {
-            Endpoints = parsed.GetValue(endpoints)?.Servers ?? [new Uri("http://127.0.0.1:2379")],
             Connections = parsed.GetValue(conns),
             Clients = parsed.GetValue(clients),
             IsPrecise = parsed.GetValue(precise),
             KeepsSeconds = parsed.GetValue(sample),
             TargetsLeader = parsed.GetValue(targetLeader),
-            User = parsed.GetValue(user),
+            SyncInterval = parsed.GetValue(autoSync).Value,
             Format = parsed.GetValue(format),
-            Channels = new ChannelOptions
-            {
-                DialTimeout = parsed.GetValue(dialTimeout).Value,
-                Authorities = Authorities(parsed.GetValue(authorities)),
-                Certificate = Certificate(parsed.GetValue(certificate), parsed.GetValue(key)),
-            },
+            PerfdashFolder = parsed.GetValue(perfdash) ? PerfdashFile.Folder(console) : null,
+            Progress = console.IsErrorInteractive ? console.Error : null,
         };
-    }
-
-    private static X509Certificate2Collection? Authorities(string? file) =>
-        file is null ? null : Load(() => PemFiles.LoadAuthorities(file));
-
-    private static X509Certificate2? Certificate(string? file, string? keyFile)
-    {
-        if (file is null != keyFile is null)
-            throw new CommandException(ExitCode.Usage, "--cert and --key go together: one of them is missing.");
-        return file is null ? null : Load(() => PemFiles.LoadCertificate(file, keyFile!));
-    }
-
-    private static T Load<T>(Func<T> load)
-    {
-        try
-        {
-            return load();
-        }
-        catch (InvalidOperationException failure)
-        {
-            throw new CommandException(ExitCode.NotFound, failure.Message, failure);
-        }
     }
 }

@@ -21,10 +21,12 @@ internal sealed class BenchRunner(CommandConsole console, BenchOptions options)
         Func<ParseResult, Func<BenchSession, CancellationToken, Task<IReadOnlyList<BenchResult>>>> work) =>
         command.SetAction(async (parsed, cancellationToken) =>
         {
-            var settings = options.Read(parsed) with { Progress = Console.IsErrorInteractive ? Console.Error : null };
+            var settings = options.Read(parsed, Console);
             var run = work(parsed);
             using var stop = new StopSignal(isSupervised: false, cancellationToken);
             await using var session = await BenchSession.OpenAsync(settings, stop.Token);
+            await using var syncing = new Chore(
+                settings.SyncInterval, session.SyncMembersAsync, Warning("asking for the members"));
             try
             {
                 return (int)Print(command.Name, settings, await run(session, stop.Token));
@@ -36,7 +38,10 @@ internal sealed class BenchRunner(CommandConsole console, BenchOptions options)
             }
         });
 
-    private ExitCode Print(string command, BenchSettings settings, IReadOnlyList<BenchResult> results)
+    /// <summary>Tells that something beside the load failed, and why.</summary>
+    public Action<string> Warning(string what) => why => Console.Error.WriteLine($"divvy: {what} failed: {why}");
+
+    public ExitCode Print(string command, BenchSettings settings, IReadOnlyList<BenchResult> results)
     {
         if (settings.Format == OutputFormat.Json)
         {
@@ -49,6 +54,15 @@ internal sealed class BenchRunner(CommandConsole console, BenchOptions options)
                 if (results.Count > 1)
                     Console.Output.Write($"{result.Name} summary:\n");
                 BenchText.Write(Console.Output, result.Summary, settings.IsPrecise);
+            }
+        }
+
+        if (settings.PerfdashFolder is { } folder)
+        {
+            foreach (var result in results)
+            {
+                var part = results.Count > 1 ? $"-{result.Name.ToLowerInvariant().Replace(' ', '-')}" : "";
+                Console.Error.WriteLine($"perfdash: {PerfdashFile.Write(folder, command + part, result)}");
             }
         }
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Divvy.Lab.Benchmarking.Channels;
 using Divvy.Lab.Benchmarking.Loads;
+using Divvy.Lab.Benchmarking.Sessions;
 using Divvy.Rpc;
 using Divvy.Rpc.Etcd;
 using Google.Protobuf;
@@ -21,17 +21,11 @@ internal static class LeaseKeepAliveBench
             "lease-keepalive", $"Renew leases of {TtlSeconds} s, one a client; they are revoked afterwards.") { total };
         runner.Attach(command, parsed => async (session, stop) =>
         {
-            var clients = Enumerable.Range(0, session.Settings.Clients).ToArray();
-            var leases = await Task.WhenAll(clients.Select(async client => (await UnaryCall.MakeAsync(
-                session.SlotOf(client).Channel, EtcdMethods.LeaseGrant, new() { TTL = TtlSeconds }, stop)).ID));
+            await using var leases = await ClientLeases.GrantAsync(session, TtlSeconds, stop);
             var operation = new LoadOperation(
                 EtcdMethods.LeaseKeepAlive.Path,
                 client => new FixedMessage(new LeaseKeepAliveRequest { ID = leases[client] }.ToByteArray()));
-            var result = await session.LoadAsync("Lease keep-alive", operation, parsed.GetValue(total), rate: 0, stop);
-            await Task.WhenAll(clients.Select(client => UnaryCall.MakeAsync(
-                session.SlotOf(client).Channel, EtcdMethods.LeaseRevoke, new() { ID = leases[client] },
-                CancellationToken.None)));
-            return [result];
+            return [await session.LoadAsync("Lease keep-alive", operation, parsed.GetValue(total), rate: 0, stop)];
         });
         return command;
     }

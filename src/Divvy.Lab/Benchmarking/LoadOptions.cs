@@ -7,6 +7,8 @@ namespace Divvy.Lab.Benchmarking;
 /// <summary>Options that several benchmarks share, each with its own defaults: sizes, keys, rates.</summary>
 internal static class LoadOptions
 {
+    public const string Serializable = "s";
+
     /// <summary>etcd's own limit of a request is 1.5 MiB unless it was told otherwise.</summary>
     private const int LargestValue = 64 * 1024 * 1024;
 
@@ -29,6 +31,19 @@ internal static class LoadOptions
 
     public static Option<int> Rate() => TypedOption.Number(
         "--rate", 0, 0, 10_000_000, "Requests a second at most, of all clients together; 0: as fast as they come.");
+
+    public static Option<string> Consistency() => TypedOption.Text(
+        "--consistency", "l", "l|s", "l: linearizable. s: serializable, what the asked member has.")
+        .AcceptOnlyFromAmong("l", Serializable);
+
+    public static Option<int> Limit(int standard) =>
+        TypedOption.Number("--limit", standard, 0, int.MaxValue, "Keys at most in an answer; 0: all.");
+
+    public static void RefuseIf(bool isWrong, string why)
+    {
+        if (isWrong)
+            throw new CommandException(ExitCode.Usage, why);
+    }
 
     /// <summary>Turns what contradicts itself into a usage error.</summary>
     public static T Checked<T>(Func<T> make)

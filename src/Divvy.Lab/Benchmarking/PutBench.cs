@@ -1,21 +1,17 @@
 using System.CommandLine;
 using System.Security.Cryptography;
-using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
-using Divvy.Lab.Benchmarking.Channels;
 using Divvy.Lab.Benchmarking.Loads;
-using Divvy.Rpc.Etcd;
+using Divvy.Lab.Benchmarking.Reports;
+using Divvy.Lab.Benchmarking.Sessions;
+using Divvy.Lab.Options;
 using Divvy.Rpc;
-using Google.Protobuf;
 
 namespace Divvy.Lab.Benchmarking;
 
 /// <summary><c>divvy bench put</c>.</summary>
 internal static class PutBench
 {
-    /// <summary>The key that is read for the current revision, as etcd's tool does.</summary>
-    private const string RevisionKey = "foo";
-
     public static Command Create(BenchRunner runner)
     {
         var keySize = LoadOptions.KeySize(8);
@@ -24,7 +20,8 @@ internal static class PutBench
         var total = LoadOptions.Total();
         var keySpace = LoadOptions.KeySpaceSize();
         var sequential = LoadOptions.SequentialKeys();
-        var compactEvery = TypedOption.Duration(
+        var prefix = TypedOption.Text("--prefix", "TEXT", "Before every key.");
+        var compactEvery = GoDuration.Option(
             "--compact-interval", default, "Compact this often; without it, never.");
         var delta = TypedOption.Number(
             "--compact-index-delta", 1000, 0, int.MaxValue, "Revisions to keep when compacting.");
@@ -32,56 +29,30 @@ internal static class PutBench
             "--check-hashkv", "Compare the hashes of all endpoints after the load; exit code 1 if they differ.");
         var command = new Command("put", "Put keys.")
         {
-            keySize, valueSize, rate, total, keySpace, sequential, compactEvery, delta, check,
+            keySize, valueSize, rate, total, keySpace, sequential, prefix, compactEvery, delta, check,
         };
         runner.Attach(command, parsed =>
         {
             var keys = LoadOptions.Checked(() => new KeySpace(
                 parsed.GetValue(keySize), parsed.GetValue(keySpace), parsed.GetValue(sequential)));
             var value = RandomNumberGenerator.GetBytes(parsed.GetValue(valueSize));
-            var operation = new LoadOperation(EtcdMethods.Put.Path, _ => new PutMessage(keys, value));
+            var operation = new LoadOperation(
+                EtcdMethods.Put.Path, _ => new PutMessage(keys, value, parsed.GetValue(prefix) ?? ""));
             return async (session, stop) =>
             {
-                using var compacting = CancellationTokenSource.CreateLinkedTokenSource(stop);
-                var compactor = CompactAsync(
-                    session.Any, parsed.GetValue(compactEvery).Value, parsed.GetValue(delta), runner.Console,
-                    compacting.Token);
-                var result = await session.LoadAsync(
-                    "Put", operation, parsed.GetValue(total), parsed.GetValue(rate), stop);
-                await compacting.CancelAsync();
-                await compactor;
+                var compactor = new Compactor(session, parsed.GetValue(delta));
+                var interval = parsed.GetValue(compactEvery).Value;
+                BenchResult result;
+                await using (new Chore(interval, compactor.CompactAsync, runner.Warning("compacting")))
+                {
+                    result = await session.LoadAsync(
+                        "Put", operation, parsed.GetValue(total), parsed.GetValue(rate), stop);
+                }
                 if (parsed.GetValue(check))
                     await HashCheck.RunAsync(session, runner.Console, stop);
                 return [result];
             };
         });
         return command;
-    }
-
-    private static async Task CompactAsync(
-        CallChannel channel, TimeSpan interval, int delta, CommandConsole console, CancellationToken stop)
-    {
-        if (interval == TimeSpan.Zero)
-            return;
-        using var timer = new PeriodicTimer(interval);
-        try
-        {
-            while (await timer.WaitForNextTickAsync(stop))
-            {
-                var range = new RangeRequest { Key = ByteString.CopyFromUtf8(RevisionKey) };
-                var answer = await UnaryCall.MakeAsync(channel, EtcdMethods.Range, range, stop);
-                var request = new CompactionRequest { Revision = answer.Header.Revision - delta };
-                if (request.Revision > 0)
-                    await UnaryCall.MakeAsync(channel, EtcdMethods.Compact, request, stop);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The load is over.
-        }
-        catch (RpcException failure)
-        {
-            await console.Error.WriteLineAsync($"divvy: compacting ended: {failure.Detail}");
-        }
     }
 }

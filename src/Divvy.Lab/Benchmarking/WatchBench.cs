@@ -52,6 +52,7 @@ internal static class WatchBench
     public static Command Latency(BenchRunner runner)
     {
         var total = LoadOptions.Total("Puts to the watched key.");
+        total.Aliases.Add("--put-total");
         var putRate = PutRate(100);
         var keySize = LoadOptions.KeySize(32);
         var valueSize = LoadOptions.ValueSize(32);
@@ -87,13 +88,6 @@ internal static class WatchBench
     private static Option<int> PutRate(int standard) => TypedOption.Number(
         "--put-rate", standard, 0, 10_000_000, "Puts a second at most; 0: as fast as they go.");
 
-    private static List<byte[]> Keys(KeySpace space, int count, bool isSequential)
-    {
-        if (isSequential)
-            return [.. Enumerable.Range(0, count).Select(number => space.Key(number))];
-        var numbers = new HashSet<long>();
-        while (numbers.Count < count)
-            numbers.Add(Random.Shared.Next(space.Count));
-        return [.. numbers.Select(space.Key)];
-    }
+    private static List<byte[]> Keys(KeySpace space, int count, bool isSequential) =>
+        [.. isSequential ? Enumerable.Range(0, count).Select(number => space.Key(number)) : space.Draw(count)];
 }

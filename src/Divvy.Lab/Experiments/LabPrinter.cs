@@ -16,4 +16,16 @@ internal static class LabPrinter
         if (scenario.Failure is not null)
             writer.WriteLine($"  FAIL  not carried out: {scenario.Failure}");
     }
+
+    /// <summary>The last lines of a run; the folder is that of its <see cref="ReportPages"/>.</summary>
+    public static void PrintSum(TextWriter writer, IReadOnlyList<ScenarioReport> scenarios, bool passed, string? folder)
+    {
+        var bars = scenarios.SelectMany(scenario => scenario.Bars).ToList();
+        writer.WriteLine();
+        writer.WriteLine(
+            $"{(passed ? "PASS" : "FAIL")}: {scenarios.Count(scenario => scenario.Passed)} of"
+            + $" {scenarios.Count} scenarios, {bars.Count(bar => bar.Passed)} of {bars.Count} bars");
+        if (folder is not null)
+            writer.WriteLine($"report: {Path.Combine(folder, "report.html")}");
+    }
 }

@@ -16,6 +16,8 @@ internal sealed class LabProcesses(string folder) : IAsyncDisposable
 
     public string Folder { get; } = folder;
 
+    public IReadOnlyList<ChildProcess> Children => children;
+
     /// <summary>Starts <c>divvy</c> with these arguments and waits until it logs the line that says it is ready.
     /// <exception cref="CommandException">It did not; the message ends with its last lines.</exception></summary>
     public Task<ChildProcess> StartAsync(
@@ -73,6 +75,21 @@ internal sealed class LabProcesses(string folder) : IAsyncDisposable
     {
         Process = await StartAsync(server.Id, server.Arguments, ShardServer.ReadyPhrase, cancellationToken),
     };
+
+    /// <summary>Starts another program than <c>divvy</c>, and does not wait for it.</summary>
+    public ChildProcess StartOther(
+        string name, string program, IEnumerable<string> arguments, Dictionary<string, string>? environment = null)
+    {
+        var log = Log(name);
+        var child = ChildProcess.Start(name, program, arguments, log, log, environment);
+        children.Add(child);
+        return child;
+    }
+
+    /// <summary>Where a program is installed; null: nowhere.</summary>
+    public static string? OnPath(string name) =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+            .Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
 
     /// <summary>A child started elsewhere ends with the lab as well.</summary>
     public void Adopt(ChildProcess child) => children.Add(child);

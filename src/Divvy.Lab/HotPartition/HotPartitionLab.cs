@@ -58,7 +58,7 @@ internal sealed class HotPartitionLab(
         };
         var result = new HotReport(runner.Reports, shard.Capacity, report);
         if (report is not null)
-            HotReportFiles.Write(result, HotPictures.Draw(stage.Runs, watch.Loads, watch.Marks));
+            result.Pages(HotPictures.Draw(stage.Runs, watch.Loads, watch.Marks)).Write(report, result);
         return result;
     }
 

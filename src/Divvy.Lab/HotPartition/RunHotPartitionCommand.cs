@@ -42,7 +42,7 @@ internal static class RunHotPartitionCommand
                     settings,
                     parsed.GetValue(duration).Value,
                     TypedOption.Split(parsed.GetValue(only)),
-                    FolderOf(parsed.GetValue(report)),
+                    ReportPages.FolderOf(parsed.GetValue(report)),
                     console.Error,
                     scenario =>
                     {
@@ -65,19 +65,6 @@ internal static class RunHotPartitionCommand
         return command;
     }
 
-    private static string? FolderOf(string? given)
-    {
-        try
-        {
-            return given is null ? null : Directory.CreateDirectory(given).FullName;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            throw new CommandException(
-                ExitCode.Failed, $"cannot write to --report '{given}': {failure.Message}", failure);
-        }
-    }
-
     private static void Print(CommandConsole console, HotReport report, OutputFormat format)
     {
         if (format == OutputFormat.Json)
@@ -85,12 +72,6 @@ internal static class RunHotPartitionCommand
             console.WriteJson(report);
             return;
         }
-        var bars = report.Scenarios.SelectMany(scenario => scenario.Bars).ToList();
-        console.Output.WriteLine();
-        console.Output.WriteLine(
-            $"{(report.Passed ? "PASS" : "FAIL")}: {report.Scenarios.Count(scenario => scenario.Passed)} of"
-            + $" {report.Scenarios.Count} scenarios, {bars.Count(bar => bar.Passed)} of {bars.Count} bars");
-        if (report.Folder is not null)
-            console.Output.WriteLine($"report: {Path.Combine(report.Folder, "report.html")}");
+        LabPrinter.PrintSum(console.Output, report.Scenarios, report.Passed, report.Folder);
     }
 }

@@ -21,6 +21,14 @@ public sealed class BenchCommandTests
     [InlineData("KEY", "bench range")]
     [InlineData("'x'", "bench range a --consistency x")]
     [InlineData("--key-size", "bench watch --key-size 1 --watched-key-total 65")]
+    [InlineData("END and --prefix", "bench range a b --prefix")]
+    [InlineData("neither --limit", "bench range a --paginate --limit 5")]
+    [InlineData("needs --keys 2", "bench stm --keys-per-txn 2")]
+    [InlineData("from 0 to", "bench txn-mixed --rw-ratio 1:3")]
+    [InlineData("choose", "bench put --target-leader --auto-sync-interval 1s")]
+    [InlineData("no backend file", "bench mvcc --batch-limit 5 put")]
+    [InlineData("needs --txn", "bench mvcc put --txn-ops 2")]
+    [InlineData("--conns is not for mvcc", "bench mvcc put --conns 2")]
     [InlineData("nothing", "bench compare --cells nothing")]
     [InlineData("--clients is not for compare", "bench compare --clients 5")]
     [InlineData("--clients is not for streams", "bench streams --clients 5")]
@@ -155,6 +163,7 @@ public sealed class BenchCommandTests
         var file = authority.WriteCertificate("ca.pem", authority.Certificate);
 
         await RunAsync(etcd, $"put --total 200 --clients 20 --val-size 20000 --cacert {file}");
+        await RunAsync(etcd, "put --total 10 --insecure-skip-tls-verify");
 
         (await console.RunAsync("bench", "put", "--endpoints", etcd.Endpoint)).ShouldBe(ExitCode.Unreachable);
         console.Error.ShouldContain("certificate");
@@ -185,6 +194,10 @@ public sealed class BenchCommandTests
         await RunAsync(address, "txn-put --total 100");
         await RunAsync(address, "lease-keepalive --total 100");
         await RunAsync(address, "watch --streams 2 --watch-per-stream 5 --put-total 50");
+        await RunAsync(address, "watch-latency --put-total 5");
+        await RunAsync(address, "watch-get --watchers 50");
+        await RunAsync(address, "txn-mixed --total 50");
+        await RunAsync(address, "stm --total 30 --txn-wr-percent 100 --isolation ss --stm-locker lock-client");
         (await console.RunAsync(
             "bench", "txn-put", "--endpoints", address, "--total", "2", "--txn-ops", "200", "--key-space-size", "200"))
             .ShouldBe(ExitCode.Failed);

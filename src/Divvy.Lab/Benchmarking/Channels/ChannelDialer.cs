@@ -1,7 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 using Divvy.Lab.Benchmarking.Http2;
 
 namespace Divvy.Lab.Benchmarking.Channels;
@@ -78,23 +77,9 @@ internal sealed class ChannelDialer(ChannelOptions options) : IDisposable
     private async Task<SslStream> SecureAsync(Socket socket, Uri endpoint, CancellationToken cancellationToken)
     {
         var secure = new SslStream(new NetworkStream(socket, ownsSocket: true));
-        var settings = new SslClientAuthenticationOptions
-        {
-            TargetHost = endpoint.Host,
-            ApplicationProtocols = [SslApplicationProtocol.Http2],
-        };
-        if (Options.Certificate is { } certificate)
-            settings.ClientCertificateContext = SslStreamCertificateContext.Create(certificate, null, offline: true);
-        if (Options.Authorities is { } authorities)
-        {
-            settings.CertificateChainPolicy = new X509ChainPolicy
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-            };
-            settings.CertificateChainPolicy.CustomTrustStore.AddRange(authorities);
-        }
-
+        var settings = Options.Tls();
+        settings.TargetHost = endpoint.Host;
+        settings.ApplicationProtocols = [SslApplicationProtocol.Http2];
         try
         {
             await secure.AuthenticateAsClientAsync(settings, cancellationToken);

@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Divvy.Lab.Benchmarking.Http2;
 
@@ -17,4 +18,26 @@ internal sealed record ChannelOptions
 
     /// <summary>Headers of every call.</summary>
     public IReadOnlyList<HeaderField> Metadata { get; init; } = [];
+
+    public bool TrustsAnyServer { get; init; }
+
+    public SslClientAuthenticationOptions Tls()
+    {
+        var settings = new SslClientAuthenticationOptions();
+        if (TrustsAnyServer)
+            settings.RemoteCertificateValidationCallback = (_, _, _, _) => true;
+        if (Certificate is { } certificate)
+            settings.ClientCertificateContext = SslStreamCertificateContext.Create(certificate, null, offline: true);
+        if (Authorities is { } authorities)
+        {
+            settings.CertificateChainPolicy = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                RevocationMode = X509RevocationMode.NoCheck,
+            };
+            settings.CertificateChainPolicy.CustomTrustStore.AddRange(authorities);
+        }
+
+        return settings;
+    }
 }

@@ -43,7 +43,11 @@ internal sealed class UnaryCall : ICallReceiver
         var call = new UnaryCall();
         var stream = new ClientStream(call);
         if (!channel.Start(stream, path, request))
-            throw new RpcException(RpcStatusCode.Unavailable, $"{channel.Target}: the connection is closed");
+        {
+            var why = $"{channel.Target}: the connection is closed";
+            throw new RpcException(RpcStatusCode.Unavailable, why) { NeverSent = true };
+        }
+
         try
         {
             return await call.answer.Task.WaitAsync(cancellationToken);

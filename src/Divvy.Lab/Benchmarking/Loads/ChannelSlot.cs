@@ -21,7 +21,7 @@ internal sealed class ChannelSlot : IAsyncDisposable
     private readonly List<LoadClient> parked = [];
     private readonly CancellationTokenSource disposed = new();
     private readonly ChannelDialer dialer;
-    private readonly Uri endpoint;
+    private Uri endpoint;
     private CallChannel channel;
     private Task dialing = Task.CompletedTask;
     private bool isDialing;
@@ -35,6 +35,9 @@ internal sealed class ChannelSlot : IAsyncDisposable
     }
 
     public CallChannel Channel => Volatile.Read(ref channel);
+
+    /// <summary>Where else to try, in turn, when the endpoint cannot be dialled again.</summary>
+    public Uri[] Members { get; set; } = [];
 
     /// <exception cref="IOException">The endpoint cannot be reached.</exception>
     public static async Task<ChannelSlot> DialAsync(
@@ -93,11 +96,13 @@ internal sealed class ChannelSlot : IAsyncDisposable
                     if (isOver)
                         client.GiveUp(status);
                     else
-                        client.Refuse(status);
+                        client.OnEnd(status);
                 }
 
                 if (isOver)
                     return;
+                if (Members is { Length: > 0 } members)
+                    endpoint = members[(Array.IndexOf(members, endpoint) + 1) % members.Length];
                 await Task.Delay(pause, CancellationToken.None);
             }
         }

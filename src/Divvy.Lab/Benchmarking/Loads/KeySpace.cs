@@ -45,6 +45,16 @@ internal sealed class KeySpace
         return key;
     }
 
+    /// <summary>So many different keys, at random; no more than there are.</summary>
+    public IEnumerable<byte[]> Draw(int count)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, Count);
+        var numbers = new HashSet<long>();
+        while (numbers.Count < count)
+            numbers.Add(Random.Shared.Next(Count));
+        return numbers.Select(Key);
+    }
+
     private static int Encode(long number, Span<byte> output)
     {
         var rest = (ulong)((number << 1) ^ (number >> 63));

@@ -69,12 +69,25 @@ internal sealed class LatencyRecorder(bool keepsSeconds, TimeProvider time)
                     .. latencies.Buckets.Select(bucket => new LatencyBucket(Seconds(bucket.UpTo), bucket.Count)),
                 ],
                 Errors = errors.ToDictionary(entry => entry.Key.ToString(), entry => entry.Value),
-                Timeline = [.. seconds.Values],
+                Timeline = [.. EverySecond()],
             };
         }
     }
 
     private static double Seconds(double ticks) => ticks / Stopwatch.Frequency;
+
+    /// <summary>Those in which nothing ended as well: a stall is what one looks for.</summary>
+    private IEnumerable<SecondSample> EverySecond()
+    {
+        var next = seconds.Keys.FirstOrDefault();
+        foreach (var sample in seconds.Values)
+        {
+            for (; next < sample.UnixSecond; next++)
+                yield return new SecondSample(next, 0, 0, 0, 0);
+            next++;
+            yield return sample;
+        }
+    }
 
     private void CountError(CallStatus status)
     {

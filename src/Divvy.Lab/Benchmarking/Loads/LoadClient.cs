@@ -3,26 +3,16 @@ using Divvy.Lab.Benchmarking.Http2;
 
 namespace Divvy.Lab.Benchmarking.Loads;
 
-/// <summary>One client of a load: a call, and when it has ended the next. It owns what it sends from and never
-/// allocates on the way.</summary>
-internal sealed class LoadClient : ICallReceiver
+/// <summary>One client of a load: a request, and when it has ended the next.</summary>
+internal abstract class LoadClient(LoadRun run)
 {
-    private readonly LoadRun run;
-    private readonly ChannelSlot slot;
-    private readonly string path;
-    private readonly IRequestMessage message;
-    private readonly ClientStream stream;
     private long index;
-    private long started;
 
-    public LoadClient(LoadRun run, ChannelSlot slot, LoadOperation operation, int number)
-    {
-        this.run = run;
-        this.slot = slot;
-        path = operation.Path;
-        message = operation.MessageOf(number);
-        stream = new ClientStream(this);
-    }
+    /// <summary>The number of the request that was taken.</summary>
+    protected long Index => index;
+
+    /// <summary>When it was sent, as a <see cref="Stopwatch"/> timestamp.</summary>
+    protected long Started { get; set; }
 
     /// <summary>Takes the next request of the run, if there is one.</summary>
     public void Next()
@@ -36,36 +26,19 @@ internal sealed class LoadClient : ICallReceiver
     }
 
     /// <summary>Sends the request that was taken; waits for a connection if there is none.</summary>
-    public void Send()
-    {
-        var request = message.For(index);
-        started = Stopwatch.GetTimestamp();
-        if (!slot.Channel.Start(stream, path, request))
-            slot.Park(this);
-    }
-
-    /// <summary>The request that was taken ends without having been sent.</summary>
-    public void Refuse(CallStatus status)
-    {
-        started = Stopwatch.GetTimestamp();
-        OnEnd(status);
-    }
+    public abstract void Send();
 
     /// <summary>There is no way to the server any more; the request that was taken is lost.</summary>
     public void GiveUp(CallStatus status)
     {
-        run.Recorder.Record(started, started, status);
+        run.RecorderOf(index).Record(Started, Started, status);
         run.OnClientDone();
     }
 
-    public void OnMessage(ReadOnlySpan<byte> message)
-    {
-        // A load measures when answers come, not what is in them.
-    }
-
+    /// <summary>The request that was taken has ended, sent or not.</summary>
     public void OnEnd(CallStatus status)
     {
-        run.Recorder.Record(started, Stopwatch.GetTimestamp(), status);
+        run.RecorderOf(index).Record(Started, Stopwatch.GetTimestamp(), status);
         Next();
     }
 }

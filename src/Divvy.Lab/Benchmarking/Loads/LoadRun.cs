@@ -2,7 +2,7 @@ namespace Divvy.Lab.Benchmarking.Loads;
 
 /// <summary>A load that is running: hands out the requests, counts the clients that have none any more. Thread-safe.
 /// </summary>
-internal sealed class LoadRun(long total, LatencyRecorder recorder, Pacer? pacer = null)
+internal sealed class LoadRun(long total, Func<long, LatencyRecorder> recorderOf, Pacer? pacer = null)
 {
     /// <summary>How long calls under way are waited for when the run is stopped.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
@@ -12,7 +12,8 @@ internal sealed class LoadRun(long total, LatencyRecorder recorder, Pacer? pacer
     private int clients;
     private volatile bool isStopped;
 
-    public LatencyRecorder Recorder { get; } = recorder;
+    /// <summary>Where the request with a number is recorded.</summary>
+    public Func<long, LatencyRecorder> RecorderOf { get; } = recorderOf;
 
     public Pacer? Pacer { get; } = pacer;
 

@@ -12,14 +12,14 @@ internal sealed class PutMessage : IRequestMessage
     private readonly byte[] message;
     private readonly int keyOffset;
 
-    public PutMessage(KeySpace keys, byte[] value)
+    public PutMessage(KeySpace keys, byte[] value, string prefix = "")
     {
         this.keys = keys;
         using var buffer = new MemoryStream();
         using (var output = new CodedOutputStream(buffer, leaveOpen: true))
         {
             output.WriteTag(KeyField, WireFormat.WireType.LengthDelimited);
-            output.WriteBytes(UnsafeByteOperations.UnsafeWrap(new byte[keys.KeySize]));
+            output.WriteBytes(ByteString.CopyFromUtf8(prefix + new string('\0', keys.KeySize)));
             keyOffset = (int)output.Position - keys.KeySize;
             output.WriteTag(ValueField, WireFormat.WireType.LengthDelimited);
             output.WriteBytes(UnsafeByteOperations.UnsafeWrap(value));

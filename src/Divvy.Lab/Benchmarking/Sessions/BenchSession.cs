@@ -61,21 +61,62 @@ internal sealed class BenchSession : IAsyncDisposable
     public async Task<BenchResult> LoadAsync(
         string name, LoadOperation operation, long total, int rate, CancellationToken stop)
     {
-        var recorder = new LatencyRecorder(Settings.KeepsSeconds, TimeProvider.System);
-        var run = new LoadRun(total, recorder, rate == 0 ? null : new Pacer(rate));
-        LoadClient[] clients =
-        [
-            .. Enumerable.Range(0, Settings.Clients)
-                .Select(number => new LoadClient(run, SlotOf(number), operation, number)),
-        ];
+        return (await LoadAsync([name], _ => 0, Client, total, rate, stop))[0];
+
+        LoadClient Client(LoadRun run, int number) => new CallClient(run, SlotOf(number), operation, number);
+    }
+
+    /// <summary>The same for requests of several calls, made with a client's connection and number.</summary>
+    public async Task<BenchResult> LoadAsync(
+        string name, Func<CallChannel, int, Task> dialogue, long total, int rate, CancellationToken stop)
+    {
+        return (await LoadAsync([name], _ => 0, Client, total, rate, stop))[0];
+
+        LoadClient Client(LoadRun run, int number) =>
+            new DialogueClient(run, SlotOf(number), channel => dialogue(channel, number));
+    }
+
+    /// <summary>The same for several kinds of requests, told apart by their numbers: a result for each. This process's
+    /// work is shared out by their counts.</summary>
+    public async Task<IReadOnlyList<BenchResult>> LoadAsync(
+        IReadOnlyList<string> kinds,
+        Func<long, int> kindOf,
+        Func<LoadRun, int, LoadClient> client,
+        long total,
+        int rate,
+        CancellationToken stop)
+    {
+        var recorders = kinds.Select(_ => new LatencyRecorder(Settings.KeepsSeconds, TimeProvider.System)).ToArray();
+        var run = new LoadRun(total, index => recorders[kindOf(index)], rate == 0 ? null : new Pacer(rate));
+        LoadClient[] clients = [.. Enumerable.Range(0, Settings.Clients).Select(number => client(run, number))];
         var cpu = Environment.CpuUsage.TotalTime;
         var started = Stopwatch.GetTimestamp();
         var running = run.RunAsync(clients, stop);
         if (Settings.Progress is { } progress)
-            await ProgressLine.ShowAsync(progress, () => recorder.Ended, total, running);
+            await ProgressLine.ShowAsync(progress, Ended, total, running);
         await running;
         var elapsed = Stopwatch.GetElapsedTime(started);
-        return new BenchResult(name, recorder.Summarize(elapsed), Environment.CpuUsage.TotalTime - cpu);
+        cpu = Environment.CpuUsage.TotalTime - cpu;
+        return
+        [
+            .. kinds.Zip(recorders, (name, recorder) => new BenchResult(
+                name, recorder.Summarize(elapsed), cpu * ((double)recorder.Ended / Math.Max(1, Ended())))),
+        ];
+
+        long Ended() => recorders.Sum(recorder => recorder.Ended);
+    }
+
+    /// <summary>Tells every connection where the members are now.</summary>
+    public async Task SyncMembersAsync(CancellationToken cancellationToken)
+    {
+        var list = await UnaryCall.MakeAsync(Any, EtcdMethods.MemberList, new(), cancellationToken);
+        Uri[] members =
+        [
+            .. list.Members.Where(member => !member.IsLearner).SelectMany(member => member.ClientURLs)
+                .Select(url => new Uri(url)).Distinct(),
+        ];
+        foreach (var slot in Slots)
+            slot.Members = members;
     }
 
     public ChannelSlot SlotOf(int client) => Slots[client % Slots.Count];

@@ -23,6 +23,12 @@ internal sealed record BenchSettings
     /// <summary>Connect to the leader only.</summary>
     public bool TargetsLeader { get; init; }
 
+    /// <summary>How often the members are asked for; zero: never.</summary>
+    public TimeSpan SyncInterval { get; init; }
+
+    /// <summary>Where files for perfdash go; null: there are none.</summary>
+    public string? PerfdashFolder { get; init; }
+
     /// <summary>NAME:PASSWORD, or null.</summary>
     public string? User { get; init; }
 

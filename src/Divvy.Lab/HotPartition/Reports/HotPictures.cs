@@ -1,6 +1,7 @@
-using Divvy.Lab.HotPartition.Pictures;
+using Divvy.Lab.Experiments;
 using Divvy.Lab.HotPartition.Stages;
 using Divvy.Lab.Load.Profiles;
+using Divvy.Lab.Pictures;
 
 namespace Divvy.Lab.HotPartition.Reports;
 
@@ -9,12 +10,12 @@ internal static class HotPictures
 {
     private const int TopKeys = 5;
 
-    public static IReadOnlyList<(string Name, string Title, string Svg)> Draw(
+    public static IReadOnlyList<ReportPicture> Draw(
         IReadOnlyList<HotRun> runs,
         IReadOnlyList<(double Seconds, double[] PerSecond)> loads,
         IReadOnlyList<(double Seconds, string What)> marks)
     {
-        var pictures = new List<(string Name, string Title, string Svg)>();
+        var pictures = new List<ReportPicture>();
         Add("load", "Requests a second that reach each shard", title => LineChart.Draw(
             title,
             [
@@ -50,7 +51,7 @@ internal static class HotPictures
         }
         return pictures;
 
-        void Add(string name, string title, Func<string, string> draw) => pictures.Add((name, title, draw(title)));
+        void Add(string name, string title, Func<string, string> draw) => pictures.Add(new(name, title, draw(title)));
     }
 
     private static double PercentOf(long count, ProfileReport load) => 100.0 * count / load.Overall.Count;

@@ -9,4 +9,10 @@ namespace Divvy.Lab.HotPartition.Reports;
 internal sealed record HotReport(IReadOnlyList<ScenarioReport> Scenarios, string Capacity, string? Folder)
 {
     public bool Passed => Scenarios.Count > 0 && Scenarios.All(scenario => scenario.Passed);
+
+    public ReportPages Pages(IReadOnlyList<ReportPicture> pictures) => new(
+        "Hot partitions",
+        $"Four data shards behind a gateway. Each bears {Capacity}; beyond a full queue it refuses.",
+        Scenarios,
+        pictures);
 }

@@ -14,20 +14,20 @@ internal static class HotPrograms
     /// <summary>Prometheus with the lab's parts as its targets. Null: it is not on the PATH.</summary>
     public static ChildProcess? StartPrometheus(HotSettings settings, LabProcesses processes)
     {
-        if (OnPath(PrometheusName) is not { } program)
+        if (LabProcesses.OnPath(PrometheusName) is not { } program)
             return null;
         var configuration = Path.Combine(settings.Folder, "prometheus.yml");
         File.WriteAllText(configuration, PrometheusConfiguration(settings));
-        return Start(processes, PrometheusName, program, [
+        return processes.StartOther(PrometheusName, program, [
             $"--config.file={configuration}",
             $"--storage.tsdb.path={Path.Combine(settings.Folder, "prometheus")}",
             $"--web.listen-address=127.0.0.1:{settings.PrometheusPort}",
-        ], null);
+        ]);
     }
 
     /// <summary>The standalone Aspire dashboard. Null: it is not installed, see eng/trace-viewer.sh.</summary>
     public static ChildProcess? StartViewer(HotSettings settings, LabProcesses processes) =>
-        FindViewer() is not { } program ? null : Start(processes, "traces", program, [], new Dictionary<string, string>
+        FindViewer() is not { } viewer ? null : processes.StartOther("traces", viewer, [], new()
         {
             ["ASPNETCORE_URLS"] = HotSettings.At(settings.TracePort).ToString(),
             ["ASPIRE_DASHBOARD_OTLP_ENDPOINT_URL"] = HotSettings.At(settings.OtlpPort).ToString(),
@@ -49,19 +49,6 @@ internal static class HotPrograms
     private static string Job(string name, int port) =>
         $"  - job_name: {name}\n    static_configs:\n      - targets: ['127.0.0.1:{port}']\n";
 
-    private static ChildProcess Start(
-        LabProcesses processes,
-        string name,
-        string program,
-        IEnumerable<string> arguments,
-        IReadOnlyDictionary<string, string>? environment)
-    {
-        var log = processes.Log(name);
-        var child = ChildProcess.Start(name, program, arguments, log, log, environment);
-        processes.Adopt(child);
-        return child;
-    }
-
     /// <summary>Where the variable says, or in the checkout that this program was built in.</summary>
     private static string? FindViewer()
     {
@@ -75,8 +62,4 @@ internal static class HotPrograms
         }
         return null;
     }
-
-    private static string? OnPath(string name) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-            .Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
 }

@@ -10,6 +10,18 @@ public sealed class LatencyRecorderTests
     private readonly LatencyRecorder recorder = new(keepsSeconds: true, TimeProvider.System);
 
     [Fact]
+    public void Summarize_AStall_HasItsEmptySeconds()
+    {
+        var clock = new TestKit.ManualTimeProvider();
+        var stalled = new LatencyRecorder(keepsSeconds: true, clock);
+        stalled.Record(0, 1, CallStatus.Ok);
+        clock.Advance(TimeSpan.FromSeconds(3));
+        stalled.Record(0, 1, CallStatus.Ok);
+
+        stalled.Summarize(clock.Elapsed).Timeline.Select(second => second.Count).ShouldBe([1, 0, 0, 1]);
+    }
+
+    [Fact]
     public void Summarize_KnownLatencies_HasTheirMoments()
     {
         foreach (var milliseconds in (double[])[1, 2, 3, 4])

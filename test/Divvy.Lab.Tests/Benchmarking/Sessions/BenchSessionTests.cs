@@ -4,6 +4,7 @@ using System.Text.Json;
 using Divvy.Lab.Benchmarking.Channels;
 using Divvy.Lab.Benchmarking.Loads;
 using Divvy.Lab.Benchmarking.Sessions;
+using Divvy.Lab.Bridging;
 using Divvy.Rpc;
 using Divvy.TestKit.Etcd;
 
@@ -29,6 +30,22 @@ public sealed class BenchSessionTests
         var summary = await running;
         summary.Count.ShouldBeGreaterThan(10);
         summary.Errors.Keys.ShouldContain(error => error.Contains("Unavailable"));
+    }
+
+    [EtcdFact]
+    public async Task Run_EndpointGoneAfterASync_GoesOnAtAMember()
+    {
+        await using var etcd = await EtcdProcess.StartNewAsync();
+        var bridge = new Bridge(
+            new(new(IPAddress.Loopback, TestKit.FreePort.Probe()), new("127.0.0.1", etcd.Port)), TimeProvider.System, _ => { });
+        await using var session = await OpenAsync($"http://{bridge.Address}");
+        await session.SyncMembersAsync(default);
+
+        await bridge.DisposeAsync();
+        var result = await session.LoadAsync(
+            "Status", (channel, _) => UnaryCall.MakeAsync(channel, EtcdMethods.Status, new(), default), 100, 0, default);
+
+        result.Summary.Count.ShouldBePositive();
     }
 
     [EtcdFact]

@@ -53,7 +53,7 @@ internal sealed class NodeProbe(StoreNode node, MemberOptions options)
             CommittedIndex = (long)raft.CommittedIndex.Value,
             QuotaBytes = options.QuotaBytes,
             AllocatedBytes = node.AllocatedBytes,
-            InUseBytes = store.Data.BytesInUse,
+            InUseBytes = Math.Min(store.Data.Bytes, node.AllocatedBytes),
             AuthRevision = node.State.AuthRevision,
         };
     }

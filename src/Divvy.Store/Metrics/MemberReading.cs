@@ -22,7 +22,7 @@ internal sealed record MemberReading
     /// <summary>What the data folder takes, the log included.</summary>
     public required long AllocatedBytes { get; init; }
 
-    /// <summary>What of it the live records need.</summary>
+    /// <summary>What of it the records need that no compaction has removed.</summary>
     public required long InUseBytes { get; init; }
 
     /// <summary>Revision of users and roles.</summary>

@@ -63,8 +63,9 @@ internal sealed class DurableLog : ILogStore
     private void Sync()
     {
         points.BeforeSync.Hit();
-        points.BeforeDataSync.Hit();
         var began = Stopwatch.GetTimestamp();
+        // Within the measured time: it stands for a slow disk.
+        points.BeforeDataSync.Hit();
         wal.Commit(sync: true);
         metrics.Synced(Stopwatch.GetElapsedTime(began));
         points.AfterSync.Hit();

@@ -39,13 +39,13 @@ internal sealed partial class Replica
         return true;
     }
 
-    /// <summary>Every attempt has an id of its own: the answer to an earlier one may be from before the caller
-    /// asked.</summary>
+    /// <summary>Every attempt has an id of its own, and the answer to any of a barrier's attempts will do: all were
+    /// made after its last caller came, and a round trip may take longer than the pause between two.</summary>
     private void Ask(Barrier barrier)
     {
-        barrier.Request = Interlocked.Increment(ref nextRequest);
+        barrier.Requests.Add(Interlocked.Increment(ref nextRequest));
         barrier.AskedAt = Now;
-        raft.ReadIndex(barrier.Request);
+        raft.ReadIndex(barrier.Requests[^1]);
     }
 
     private void BarrierAnswered(ReadResult result)
@@ -58,7 +58,7 @@ internal sealed partial class Replica
             return;
         }
 
-        if (underWay?.Request != result.Request)
+        if (underWay is null || !underWay.Requests.Contains(result.Request))
             return;
         if (result.Index is not { } index)
         {
@@ -138,7 +138,7 @@ internal sealed partial class Replica
 
         public TimeSpan Deadline { get; } = deadline;
 
-        public ulong Request { get; set; }
+        public List<ulong> Requests { get; } = [];
 
         public TimeSpan AskedAt { get; set; }
 

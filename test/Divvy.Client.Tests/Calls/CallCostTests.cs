@@ -3,7 +3,7 @@ namespace Divvy.Client.Tests.Calls;
 /// <summary>Alone in the process while it runs: it counts what the whole process allocates.</summary>
 [Collection(nameof(CallCostTests))]
 [CollectionDefinition(nameof(CallCostTests), DisableParallelization = true)]
-public sealed class CallCostTests
+public sealed class CallCostTests(Xunit.Abstractions.ITestOutputHelper output)
 {
     private const int Calls = 20_000;
 
@@ -16,6 +16,7 @@ public sealed class CallCostTests
         var before = GC.GetTotalAllocatedBytes(precise: true);
         await RunAsync();
         var bytes = (GC.GetTotalAllocatedBytes(precise: true) - before) / Calls;
+        output.WriteLine($"{bytes} bytes a call");
         bytes.ShouldBeLessThan(1_000);
 
         async Task RunAsync()

@@ -202,7 +202,8 @@ internal sealed class DistributionCluster
     /// <summary>How long the store goes on to count a session, in true time. Its leader counts; a former one may still
     /// believe that it does, but it has heard of no renewals since.</summary>
     private TimeSpan? LeftOf(SessionId session) =>
-        Store.NewestLeader is { } leader && leader.Store!.LeftOf(session.Value) is { } left
+        Store.NewestLeader is { } leader && leader.Store!.RaftView.Term >= Store.Raft.LastElected
+        && leader.Store.LeftOf(session.Value) is { } left
             ? left / (1 + ((SimClock)leader.Process!.Clock).Drift)
             : null;
 

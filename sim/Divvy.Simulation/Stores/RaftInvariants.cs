@@ -26,6 +26,9 @@ internal sealed class RaftInvariants(Action<string> violated)
     /// <summary>Everything up to here is committed.</summary>
     public LogIndex HighestApplied { get; private set; }
 
+    /// <summary>The newest term that had a leader, though all who know of it may be down.</summary>
+    public Term LastElected { get; private set; }
+
     /// <summary>Leaders that were seen.</summary>
     public int Leaders => leaders.Count;
 
@@ -79,6 +82,7 @@ internal sealed class RaftInvariants(Action<string> violated)
 
     private void NoteElection(string name, Term term, EntryId last)
     {
+        LastElected = term > LastElected ? term : LastElected;
         if (last.Index < HighestApplied && term >= newestTerm)
         {
             violated($"leader completeness: {name} leads term {term} with a log up to {last}, but index"

@@ -16,24 +16,13 @@ internal sealed class HeartbeatPace
     private const long LateMs = 150;
 
     private long hurriedUntilMs = long.MinValue;
-    private long strainedUntilMs = long.MinValue;
-    private long lastLateMs;
 
     /// <summary>A heartbeat, or its answer, is so late.</summary>
     public void NoteDelay(long delayMs, long ttlMs, long nowMs)
     {
-        if (delayMs <= LateMs)
-            return;
-        // Several threads tell of one pause.
-        var isAnother = nowMs - delayMs >= Interlocked.Exchange(ref lastLateMs, nowMs);
-        var untilMs = nowMs + (HurriedForTtls * ttlMs);
-        if (isAnother && IsHurried(nowMs))
-            Volatile.Write(ref strainedUntilMs, untilMs);
-        Volatile.Write(ref hurriedUntilMs, untilMs);
+        if (delayMs > LateMs)
+            Volatile.Write(ref hurriedUntilMs, nowMs + (HurriedForTtls * ttlMs));
     }
-
-    /// <summary>Heartbeats have been late more than once.</summary>
-    public bool IsStrained(long nowMs) => nowMs < Volatile.Read(ref strainedUntilMs);
 
     public bool IsHurried(long nowMs) => nowMs < Volatile.Read(ref hurriedUntilMs);
 

@@ -217,7 +217,6 @@ internal sealed class SessionStream(
         // Timed when it is queued, before it is sent: the renewal it asks for cannot be older (R18).
         var (number, digest) = shell.Drive((machine, now) => (machine.HeartbeatSent(now), machine.Digest));
         var heartbeat = new Heartbeat { Session = session.Value, Number = number, RoleDigest = digest };
-        heartbeat.Strained = shell.Pace.IsStrained(shell.NowMs);
         heartbeat.Load.AddRange(loads.Take() ?? []);
         Send(new InstanceMessage { Heartbeat = heartbeat });
     }

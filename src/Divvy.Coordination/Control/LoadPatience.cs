@@ -22,9 +22,6 @@ internal sealed class LoadPatience
         return true;
     }
 
-    /// <summary>The wait begins anew.</summary>
-    public void Postpone(long nowMs) => sinceMs = IsWaiting ? nowMs : sinceMs;
-
     /// <summary>Whether a plan may go by loads.</summary>
     public bool MayTrust => isConfirmed;
 

@@ -154,9 +154,6 @@ internal sealed class NamespaceController(string space, ControllerServices servi
             var unwell = services.Health.TakeChanges(space);
             if (unwell || remainder?.Lasts(seen, nowMs) == false)
                 remainder = null;
-            // Starved instances report when they got to run, and none of them has room for a move.
-            if (patience.IsWaiting && FleetLoad.IsStrained(seen))
-                patience.Postpone(nowMs);
             fresh |= patience.TryConfirm(nowMs);
             var plan = remainder is null && occasion.TryTake(unwell || fresh, nowMs);
             var round = await RoundAsync(key, snapshot, deadlines, plan, cancellationToken).ConfigureAwait(false);

@@ -14,10 +14,6 @@ public sealed record SessionLoadRecord
     /// heartbeat carries it.</summary>
     public long Heartbeat { get; init; }
 
-    /// <summary>Its process is kept from running, so that its heartbeats are late.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool Strained { get; init; }
-
     /// <summary>By shard.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, ShardLoadRecord>? Heaviest { get; init; }

@@ -62,7 +62,7 @@ internal sealed class LoadBook(TimeProvider time)
         {
             if (Find(space, session) is not { } entry)
                 return;
-            (entry.Loads.Heartbeat, entry.Loads.IsStrained) = (heartbeat.Number, heartbeat.Strained);
+            entry.Loads.Heartbeat = heartbeat.Number;
             // An instance of an older version reports with its heartbeats alone, and nothing when there is nothing.
             if (heartbeat.Load.Count > 0 || entry.Loads.SilentForMs(clock.NowMs) >= SilentMs)
                 entry.Loads.Report(heartbeat.Load, clock.NowMs);
@@ -122,7 +122,6 @@ internal sealed class LoadBook(TimeProvider time)
             Instance = session.Instance.Value,
             Session = session.Session.ToString(),
             Heartbeat = (long)loads.Heartbeat,
-            Strained = loads.IsStrained,
             Heaviest = heaviest.Count > 0 ? heaviest : null,
             Others = ToRecord(others),
             OtherShards = count,

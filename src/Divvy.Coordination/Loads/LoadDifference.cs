@@ -13,8 +13,6 @@ internal static class LoadDifference
     {
         if (before is null || after is null)
             return before is not null || after is not null;
-        if (before.Sessions.Count(session => session.Strained) != after.Sessions.Count(session => session.Strained))
-            return true;
         var old = Loads(before);
         var now = Loads(after);
         if (old.Keys.Any(key => key.Shard.Length == 0 && !now.ContainsKey(key)))

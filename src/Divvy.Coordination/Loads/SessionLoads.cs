@@ -31,8 +31,6 @@ internal sealed class SessionLoads(bool isNew, long nowMs)
     /// <summary>The newest heartbeat: whichever server knows a newer one carries the session.</summary>
     public ulong Heartbeat { get; set; }
 
-    public bool IsStrained { get; set; }
-
     public IReadOnlyDictionary<string, SmoothedLoad> Shards => shards;
 
     /// <summary>A shard's load at this moment, if what was last reported goes on: sessions report at different moments,

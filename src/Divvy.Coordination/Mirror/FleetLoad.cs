@@ -27,17 +27,18 @@ internal sealed class FleetLoad
     {
         if (space.Loads.Count == 0)
             return None;
+        var newest = new SortedDictionary<string, SessionLoadRecord>(StringComparer.Ordinal);
+        foreach (var session in space.Loads.Values.SelectMany(record => record.Sessions))
+        {
+            if (!newest.TryGetValue(session.Session, out var other) || other.Heartbeat < session.Heartbeat)
+                newest[session.Session] = session;
+        }
         var load = new FleetLoad([], []);
         var heirs = HeirsOf(space);
-        foreach (var session in NewestOf(space))
+        foreach (var session in newest.Values)
             load.Add(session, space, heirs);
         return load;
     }
-
-    /// <summary>Most instances are kept from running.</summary>
-    public static bool IsStrained(NamespaceSnapshot space) =>
-        2 * NewestOf(space).Count(session => session.Strained && FindSession(session, space) is not null)
-        > space.Instances.Count;
 
     public ShardDemand Of(ShardId shard) => demands.GetValueOrDefault(shard);
 
@@ -54,17 +55,6 @@ internal sealed class FleetLoad
                 sum += Of(shard);
         }
         return sum;
-    }
-
-    private static IEnumerable<SessionLoadRecord> NewestOf(NamespaceSnapshot space)
-    {
-        var newest = new SortedDictionary<string, SessionLoadRecord>(StringComparer.Ordinal);
-        foreach (var session in space.Loads.Values.SelectMany(record => record.Sessions))
-        {
-            if (!newest.TryGetValue(session.Session, out var other) || other.Heartbeat < session.Heartbeat)
-                newest[session.Session] = session;
-        }
-        return newest.Values;
     }
 
     /// <summary>By shard that is no more: those that came of it.</summary>

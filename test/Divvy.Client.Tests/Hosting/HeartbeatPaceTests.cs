@@ -15,17 +15,4 @@ public sealed class HeartbeatPaceTests
         pace.NoteDelay(delayMs, ttlMs: 6_000, nowMs: 0);
         pace.Interval(6_000, nowMs).TotalMilliseconds.ShouldBe(expectedMs);
     }
-
-    [Theory]
-    [InlineData(1_010, false)]
-    [InlineData(2_000, true)]
-    [InlineData(60_000, false)]
-    public void IsStrained_AfterAnotherPauseSoon_ForAWhile(long againMs, bool expected)
-    {
-        var pace = new HeartbeatPace();
-        pace.NoteDelay(400, ttlMs: 6_000, nowMs: 1_000);
-        pace.NoteDelay(400, ttlMs: 6_000, againMs);
-        pace.IsStrained(againMs).ShouldBe(expected);
-        pace.IsStrained(againMs + 18_000).ShouldBeFalse();
-    }
 }

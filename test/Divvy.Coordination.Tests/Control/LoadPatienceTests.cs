@@ -22,18 +22,6 @@ public sealed class LoadPatienceTests
     }
 
     [Fact]
-    public void Postpone_WhileWaiting_BeginsTheWaitAnew()
-    {
-        patience.Postpone(0);
-        patience.IsWaiting.ShouldBeFalse();
-        patience.Note(isUneven: true, isMoving: false, 0);
-        patience.Postpone(9_000);
-
-        patience.TryConfirm(9_000 + LoadPatience.ConfirmMs - 1).ShouldBeFalse();
-        patience.TryConfirm(9_000 + LoadPatience.ConfirmMs).ShouldBeTrue();
-    }
-
-    [Fact]
     public void TryConfirm_WhileShardsMove_WaitsUntilTheyHaveArrived()
     {
         patience.Note(isUneven: true, isMoving: false, 0);

@@ -117,26 +117,6 @@ public sealed class FleetLoadTests
         book.Spaces.ShouldBeEmpty();
     }
 
-    [Fact]
-    public void IsStrained_MoreThanHalfSaySo_AndIsPublished()
-    {
-        var book = new LoadBook(time);
-        foreach (var session in new[] { a, b })
-        {
-            book.Begin("ns", session, isNew: false);
-            Report(book, session, ("0", 100));
-        }
-
-        book.Beat("ns", a, new Heartbeat { Strained = true });
-        var half = book.Summarize("ns")!;
-        book.Beat("ns", b, new Heartbeat { Strained = true });
-        var all = book.Summarize("ns")!;
-
-        FleetLoad.IsStrained(Space(("s1", half))).ShouldBeFalse();
-        FleetLoad.IsStrained(Space(("s1", all))).ShouldBeTrue();
-        LoadDifference.IsMaterial(all, half).ShouldBeTrue();
-    }
-
     private static void Report(LoadBook book, SessionRef session, params (string Shard, double Requests)[] loads) =>
         book.Report(
             "ns", session, loads.Select(load => new ShardLoad { Shard = load.Shard, RequestsPerSecond = load.Requests }));

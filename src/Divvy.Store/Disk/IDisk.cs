@@ -26,9 +26,6 @@ public interface IDisk : IDisposable
     /// <summary>Makes a file of a size, filled with zeros; replaces what had its name.</summary>
     IDiskFile Create(string name, long size);
 
-    /// <summary>Makes an empty file that is only appended to, and not read soon.</summary>
-    IDiskFile CreateSequential(string name) => Create(name, 0);
-
     void Rename(string from, string to);
 
     void Delete(string name);

@@ -36,10 +36,6 @@ public sealed partial class PhysicalDisk : IDisk
 
     public string Place { get; }
 
-    /// <summary>Whether sequential files are written past the system's cache where that can be done. Default: the
-    /// variable DIVVY_DIRECT_SNAPSHOTS is 1.</summary>
-    internal bool WritesDirectly { get; init; } = Environment.GetEnvironmentVariable("DIVVY_DIRECT_SNAPSHOTS") == "1";
-
     public IReadOnlyList<string> List() =>
     [
         .. Directory.EnumerateFiles(Place).Select(path => Path.GetFileName(path))
@@ -67,9 +63,6 @@ public sealed partial class PhysicalDisk : IDisk
             throw;
         }
     });
-
-    public IDiskFile CreateSequential(string name) =>
-        WritesDirectly ? DirectFile.Around(Create(name, 0), PathOf(name)) : Create(name, 0);
 
     public void Rename(string from, string to) => Try(
         $"rename {PathOf(from)} to {to}",

@@ -40,7 +40,7 @@ internal sealed class SnapshotFolder(IDisk disk)
     }
 
     /// <summary>Begins a file; it becomes a snapshot by <see cref="Finish"/>.</summary>
-    public IDiskFile Begin() => disk.CreateSequential(Unfinished);
+    public IDiskFile Begin() => disk.Create(Unfinished, 0);
 
     public string Finish(EntryId last)
     {

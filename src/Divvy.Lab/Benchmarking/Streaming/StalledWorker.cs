@@ -24,6 +24,9 @@ internal static class StalledWorker
         ["DOTNET_gcConcurrent"] = "0",
         ["DOTNET_GCGen0MaxBudget"] = "400000",
         ["DOTNET_GCHeapHardLimit"] = "4000000",
+        ["DOTNET_GCConserveMemory"] = "9",
+        ["DOTNET_EnableDiagnostics"] = "0",
+        ["MALLOC_ARENA_MAX"] = "1",
     };
 
     private static readonly TimeSpan patience = TimeSpan.FromSeconds(60);

@@ -1,4 +1,6 @@
 using System.Diagnostics.Metrics;
+using Divvy.Access.Audit;
+using Divvy.Access.Roles;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Admin;
 using Divvy.Coordination.Control;
@@ -115,6 +117,9 @@ public sealed class CoordinationServer : IAsyncDisposable
     /// <summary>What the admin API works with.</summary>
     internal AdminServices AdminServices { get; }
 
+    /// <summary>Who did what, at any server.</summary>
+    public AuditStore Audit => AdminServices.Audit;
+
     /// <summary>The meter of this server, for exporters.</summary>
     public Meter Meter => metrics.Meter;
 
@@ -135,7 +140,7 @@ public sealed class CoordinationServer : IAsyncDisposable
     public void MapAdmin(IEndpointRouteBuilder endpoints)
     {
         admin.Map(endpoints);
-        endpoints.MapOpenApi("/openapi/{documentName}.json");
+        endpoints.MapOpenApi("/openapi/{documentName}.json").WithMetadata(AccessRule.ViewAny);
     }
 
     /// <summary>Starts the loops and returns; it does not wait for the store, which may be down.</summary>
@@ -243,6 +248,7 @@ public sealed class CoordinationServer : IAsyncDisposable
             Sessions = hub,
             Routers = routing,
             Controllers = controllers,
+            Audit = new AuditStore(store, layout.AuditPrefix),
             Time = time,
         };
 

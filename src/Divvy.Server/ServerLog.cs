@@ -15,6 +15,29 @@ internal static partial class ServerLog
         Message = "Waiting for enough members of the store's cluster; this one is {Member:x} of cluster {Cluster:x}")]
     public static partial void WaitsForCluster(this ILogger logger, ulong member, ulong cluster);
 
+    [LoggerMessage(LogLevel.Information, "No users: every caller on loopback{Others} may do everything")]
+    public static partial void OpenOnLoopback(this ILogger logger, string others);
+
+    [LoggerMessage(LogLevel.Warning, "Whoever reaches this server has the roles {Roles}")]
+    public static partial void OpenToAnybody(this ILogger logger, string roles);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Instances, routers and operators of other machines are refused at {Addresses}. Give users with --users"
+            + " (Access:UsersFile), or open it to all with --anonymous admin (Access:Anonymous)")]
+    public static partial void ClosedBeyondLoopback(this ILogger logger, string addresses);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "etcd's API at {Addresses} lets anybody change every key unless 'etcdctl auth enable' was run")]
+    public static partial void StoreIsOpen(this ILogger logger, string addresses);
+
+    [LoggerMessage(LogLevel.Warning, "{Address} has no TLS: tokens can be read on their way there")]
+    public static partial void TokensInClear(this ILogger logger, string address);
+
+    [LoggerMessage(LogLevel.Error, "The certificates stay as they were: {Cause}")]
+    public static partial void CertificatesStay(this ILogger logger, string cause);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "Stopping")]
     public static partial void Stopping(this ILogger logger);
 }

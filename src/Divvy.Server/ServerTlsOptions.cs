@@ -1,10 +1,10 @@
-using System.Security.Cryptography.X509Certificates;
 using Divvy.Rpc.Listening;
 using Divvy.Rpc.Tls;
+using Microsoft.Extensions.Logging;
 
 namespace Divvy.Server;
 
-/// <summary>Certificates of the port that clients connect to.</summary>
+/// <summary>Certificates of a port; read again when their files change.</summary>
 public sealed class ServerTlsOptions
 {
     /// <summary>The server's certificate (PEM).</summary>
@@ -21,16 +21,14 @@ public sealed class ServerTlsOptions
     public bool NamesUsers { get; set; } = true;
 
     /// <exception cref="ShardServerException">A file cannot be read, or the key is another certificate's.</exception>
-    internal RpcListenOptions Load()
+    internal RpcListenOptions Load(ILogger logger)
     {
         try
         {
-            using var pem = PemFiles.LoadCertificate(CertificatePath, KeyPath);
             return new RpcListenOptions
             {
-                // Some platforms cannot use a key that exists in memory only.
-                ServerCertificate = X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), null),
-                ClientAuthorities = AuthorityPath is null ? null : PemFiles.LoadAuthorities(AuthorityPath),
+                Certificates =
+                    TlsMaterial.Watch(CertificatePath ?? "", KeyPath, AuthorityPath, logger.CertificatesStay),
             };
         }
         catch (InvalidOperationException failure)

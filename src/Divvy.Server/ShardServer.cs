@@ -1,9 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
+using Divvy.Access;
+using Divvy.Access.Audit;
 using Divvy.Client.Etcd;
 using Divvy.Coordination;
 using Divvy.Coordination.Admin;
 using Divvy.Coordination.Layout;
+using Divvy.Core.Identity;
 using Divvy.Rpc;
 using Divvy.Rpc.InProcess;
 using Divvy.Rpc.Listening;
@@ -49,7 +52,11 @@ public sealed class ShardServer : IAsyncDisposable
     private IAsyncDisposable? metricsPort;
 
     private ShardServer(
-        ShardServerOptions settings, WebApplication application, OwnStore? own, ILoggerFactory loggers)
+        ShardServerOptions settings,
+        WebApplication application,
+        OwnStore? own,
+        AccessControl control,
+        ILoggerFactory loggers)
     {
         (this.settings, this.application, this.own) = (settings, application, own);
         var services = new RpcServices();
@@ -63,8 +70,9 @@ public sealed class ShardServer : IAsyncDisposable
         logger = loggers.CreateLogger<ShardServer>();
         if (!settings.Listens)
             return;
-        coordination.MapTo(services);
-        var rpc = new RpcServerOptions { IsDirect = IsOfStore };
+        Door = Guard(services, control, loggers);
+        // Direct calls go past all middleware, and so past the door.
+        var rpc = new RpcServerOptions { IsDirect = handler => !control.HasUsers && IsOfStore(handler) };
         rpc.MaxReceiveMessageSize =
             Math.Max(rpc.MaxReceiveMessageSize, settings.Store.MaxRequestBytes + RequestMarginBytes);
         application.UseRpc(services, rpc);
@@ -88,6 +96,11 @@ public sealed class ShardServer : IAsyncDisposable
 
     /// <summary>Ends with the reason when the server cannot go on: its store's disk failed.</summary>
     public Task<Exception> Failed => own?.Store.Failed ?? new TaskCompletionSource<Exception>().Task;
+
+    /// <summary>Null: the server does not listen.</summary>
+    internal AccessDoor? Door { get; }
+
+    internal WebApplication Application => application;
 
     /// <summary>The parts of a server on the embedded store, for the node that it is in.</summary>
     internal (EmbeddedStore Store, CoordinationServer Coordination) Parts => (own!.Store, coordination);
@@ -127,9 +140,10 @@ public sealed class ShardServer : IAsyncDisposable
         ShardServerOptions settings, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         Options(settings);
+        var control = ServerAccess.Load(settings.Access, loggers);
         var application = Build(settings, loggers);
         var own = settings.Etcd is null ? await OwnStore.OpenAsync(settings, loggers, cancellationToken) : null;
-        var host = new ShardServer(settings, application, own, loggers);
+        var host = new ShardServer(settings, application, own, control, loggers);
         try
         {
             if (settings.Listens)
@@ -177,14 +191,30 @@ public sealed class ShardServer : IAsyncDisposable
         await application.DisposeAsync();
     }
 
+    /// <summary>Puts the door before everything, and binds the methods of instances and routers behind it.</summary>
+    private AccessDoor Guard(RpcServices services, AccessControl control, ILoggerFactory loggers)
+    {
+        var access = new ServerAccess(control, own?.Store);
+        var audit = new AuditLog(
+            Options(settings).ServerId, coordination.Audit, TimeProvider.System, loggers.CreateLogger<AuditLog>());
+        var door = new AccessDoor(control, audit) { RuleOfPath = access.RuleOf };
+        application.Use(door.InvokeAsync);
+        var (bare, guarded) = (new RpcServices(), new GuardedMethods(services, audit, MethodRules.Of));
+        coordination.MapTo(bare);
+        foreach (var handler in bare.Handlers.Values)
+            handler.Accept(guarded);
+        access.Describe(settings, logger);
+        return door;
+    }
+
     /// <summary>Members of a cluster start one by one: until most of them are there, nobody can be served.</summary>
     private async Task WaitForStoreAsync(CancellationToken cancellationToken)
     {
-        if (own?.Store is not { } store)
-            return;
-        if (settings.Store.OwnPeerUrls.Count > 0 && !store.Ready.IsCompleted)
+        if (own?.Store is { Ready.IsCompleted: false } store && settings.Store.OwnPeerUrls.Count > 0)
             logger.WaitsForCluster(store.MemberId, store.ClusterId);
-        await Task.WhenAny(store.Ready, store.Failed).WaitAsync(cancellationToken);
+        var read = coordination.Mirror.WaitUntilAsync(state => state.Revision != Revision.None, cancellationToken);
+        await Task.WhenAny(Task.WhenAll(read, own?.Store.Ready ?? read), Failed).WaitAsync(cancellationToken);
+        cancellationToken.ThrowIfCancellationRequested();
         ThrowIfFailed();
     }
 
@@ -198,7 +228,7 @@ public sealed class ShardServer : IAsyncDisposable
         }
         catch (Exception failure) when (failure is IOException or SocketException)
         {
-            var all = settings.AlsoListen.Prepend(settings.Listen).Concat(settings.HasHttp ? [settings.Http] : []);
+            var all = settings.Ports.Select(port => port.Address);
             throw new ShardServerException(
                 ServerProblem.InUse,
                 $"cannot listen on {string.Join(" and ", all)}: {failure.Message}"
@@ -217,11 +247,9 @@ public sealed class ShardServer : IAsyncDisposable
         if (isOfNode)
             builder.WebHost.UseKestrelCore().ConfigureServices(services => services.AddRoutingCore());
         builder.Services.AddSingleton(loggers);
-        var clients = settings.Connections.ApplyTo(settings.Tls?.Load() ?? new());
-        foreach (var address in settings.AlsoListen.Prepend(settings.Listen).Distinct())
-            builder.WebHost.ListenDual(EndPoint(address), clients);
-        if (!isOfNode && settings.HasHttp)
-            builder.WebHost.ListenDual(EndPoint(settings.Http), settings.Connections.ApplyTo(new()));
+        var logger = loggers.CreateLogger<ShardServer>();
+        foreach (var (address, tls) in settings.Ports)
+            builder.WebHost.ListenDual(EndPoint(address), settings.Connections.ApplyTo(tls?.Load(logger) ?? new()));
         builder.Services.AddAdminApi();
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = ShutdownTimeout);
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();

@@ -1,3 +1,4 @@
+using Divvy.Access;
 using Divvy.Coordination.Layout;
 using Divvy.Server.Addresses;
 using Divvy.Store;
@@ -30,6 +31,12 @@ public sealed class ShardServerOptions
     /// <summary>Certificates of <see cref="Listen"/>; null: in clear.</summary>
     public ServerTlsOptions? Tls { get; set; }
 
+    /// <summary>Certificates of <see cref="Http"/>; null: in clear.</summary>
+    public ServerTlsOptions? HttpTls { get; set; }
+
+    /// <summary>Who is let in, at every port.</summary>
+    public AccessOptions Access { get; set; } = new();
+
     /// <summary>Names the server; null: after the machine and the port it listens on.</summary>
     public string? Id { get; set; }
 
@@ -52,6 +59,11 @@ public sealed class ShardServerOptions
 
     /// <summary>False: only its own process reaches the server.</summary>
     internal bool Listens { get; init; } = true;
+
+    /// <summary>Where it listens; a node has one port for everything.</summary>
+    internal IEnumerable<(ListenAddress Address, ServerTlsOptions? Tls)> Ports =>
+        AlsoListen.Prepend(Listen).Distinct().Select(address => (address, Tls))
+            .Concat(HasHttp && NodeStore is null ? [(Http, HttpTls)] : []);
 
     /// <summary><see cref="Listen"/> as clients write it.</summary>
     internal string ClientUrl => $"{(Tls is null ? "http" : "https")}://{Listen}";

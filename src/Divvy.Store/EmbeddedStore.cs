@@ -140,6 +140,9 @@ public sealed class EmbeddedStore : IAsyncDisposable
 
     public ulong MemberId => identity.MemberId;
 
+    /// <summary>Whether etcd's own users are asked for, as far as this member has applied.</summary>
+    public bool HasAuth => node.State.ReadAuth(static (auth, _) => auth.IsEnabled);
+
     /// <summary>The members of its cluster, for a process that looks after them.</summary>
     public StoreMembers Members => new(node);
 

@@ -1,6 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Divvy.Access;
+using Divvy.Access.Audit;
+using Divvy.Access.Roles;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
 using Microsoft.AspNetCore.Builder;
@@ -25,35 +28,67 @@ internal sealed class AdminEndpoints(AdminServices services)
     {
         var api = endpoints.MapGroup("/api/v1").AddEndpointFilter(AnswerWithProblems);
         api.MapGet("/servers", () => Ok(server.View(), AdminJson.Default.ServerView))
-            .Describe<ServerView>("server", "This server, and who leads each namespace.");
+            .Describe<ServerView>(AccessRule.ViewAny, "server", "This server, and who leads each namespace.");
         api.MapPost("/sessions/{session}/renewals", async (string session, HttpContext context) =>
             {
-                var renewal = await RenewAsync(session, context.RequestAborted).ConfigureAwait(false);
+                var renewal = await RenewAsync(session, CallerOf(context), context.RequestAborted)
+                    .ConfigureAwait(false);
                 return Ok(renewal, AdminJson.Default.RenewalView);
             })
-            .Describe<RenewalView>("servers", "Renews an instance's session, as its heartbeats do.");
+            .Describe<RenewalView>(AdminRules.Renew, "servers", "Renews an instance's session, as its heartbeats do.");
+        MapUsers(api);
         MapNamespaces(api.MapGroup("/namespaces"));
         MapInstances(api.MapGroup("/namespaces/{ns}/instances"));
         MapShards(api.MapGroup("/namespaces/{ns}/shards"));
         MapRanges(api.MapGroup("/namespaces/{ns}/shards"));
         api.MapGet("/namespaces/{ns}/plan", (string ns) => Ok(namespaces.Preview(ns), AdminJson.Default.PlanView))
-            .Describe<PlanView>("plan", "What the planner would do now, without doing it.");
+            .Describe<PlanView>(AccessRule.View, "plan", "What the planner would do now, without doing it.");
         api.MapGet(
                 "/namespaces/{ns}/events",
                 (string ns, string? after, string? limit) => Ok(
                     events.List(ns, Number(after, "after"), Number(limit, "limit")), AdminJson.Default.EventPage))
-            .Describe<EventPage>("events", "The newest events, or with after= those that follow.");
+            .Describe<EventPage>(AccessRule.View, "events", "The newest events, or with after= those that follow.");
         api.MapFallback(context => Task.FromException(AdminException.NotFound(
                 $"{context.Request.Method} {context.Request.Path} is not part of the API: see /openapi/v1.json")))
-            .ExcludeFromDescription();
+            .WithMetadata(AccessRule.ViewAny).ExcludeFromDescription();
         MapHealth(endpoints);
     }
 
-    private async Task<RenewalView> RenewAsync(string session, CancellationToken cancellationToken)
+    /// <summary>An application that maps the API without a door has its own way to keep callers out.</summary>
+    private static Caller CallerOf(HttpContext context) =>
+        AccessDoor.CallerOf(context) ?? new Caller(Caller.AnonymousName, () => [new Grant(AccessRole.Admin)]);
+
+    private void MapUsers(RouteGroupBuilder api)
+    {
+        api.MapGet("/me", (HttpContext context) =>
+            {
+                var caller = CallerOf(context);
+                var roles = caller.Grants.Distinct().Select(grant => grant.ToString());
+                return Ok(new CallerView(caller.Name, [.. roles]), AdminJson.Default.CallerView);
+            })
+            .Describe<CallerView>(AccessRule.ViewAny, "users", "Who the caller is, and with which roles.");
+        api.MapGet("/audit", async (string? @namespace, string? limit, HttpContext context) =>
+            {
+                var most = Number(limit, "limit") ?? 100;
+                if (most < 1 || most > services.Audit.Kept)
+                    throw AdminException.BadRequest($"limit {most} is not from 1 to {services.Audit.Kept}");
+                var entries = await services.Audit
+                    .ReadAsync(CallerOf(context), @namespace, (int)most, context.RequestAborted).ConfigureAwait(false);
+                return Ok(entries, AdminJson.Default.IReadOnlyListAuditEntry);
+            })
+            .Describe<IReadOnlyList<AuditEntry>>(AdminRules.ReadAudit, "users", "Who did what, the newest first.");
+    }
+
+    private async Task<RenewalView> RenewAsync(string session, Caller caller, CancellationToken cancellationToken)
     {
         if (!long.TryParse(session, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var lease))
             throw new AdminException(400, "Not a session", $"'{session}' is no session: they are hexadecimal numbers");
-        var ttl = await services.Store.KeepAliveOnceAsync(lease, cancellationToken).ConfigureAwait(false);
+        var snapshot = services.Mirror.Current;
+        var isOwn = caller.May(AccessRole.Host, null) || snapshot.Names.Any(name => caller.May(AccessRole.Host, name)
+            && snapshot.Get(name).Instances.Values.Any(instance => instance.Ref.Session.Value == lease));
+        var ttl = isOwn
+            ? await services.Store.KeepAliveOnceAsync(lease, cancellationToken).ConfigureAwait(false)
+            : null;
         return ttl > TimeSpan.Zero
             ? new RenewalView((long)ttl.Value.TotalMilliseconds)
             : throw AdminException.NotFound($"there is no session {session}: it is over");
@@ -61,8 +96,10 @@ internal sealed class AdminEndpoints(AdminServices services)
 
     private void MapNamespaces(RouteGroupBuilder group)
     {
-        group.MapGet("", () => Ok(namespaces.List(), AdminJson.Default.IReadOnlyListNamespaceView))
-            .Describe<IReadOnlyList<NamespaceView>>("namespaces", "Every namespace.");
+        group.MapGet("", (HttpContext context) => Ok<IReadOnlyList<NamespaceView>>(
+                [.. namespaces.List().Where(view => CallerOf(context).May(AccessRole.View, view.Name))],
+                AdminJson.Default.IReadOnlyListNamespaceView))
+            .Describe<IReadOnlyList<NamespaceView>>(AccessRule.ViewAny, "namespaces", "Those the caller may view.");
         group.MapPost("", async (HttpContext context) =>
             {
                 var body = await ReadAsync(context, AdminJson.Default.NamespaceCreate).ConfigureAwait(false);
@@ -71,9 +108,10 @@ internal sealed class AdminEndpoints(AdminServices services)
                 return Results.Json(view, AdminJson.Default.NamespaceView, statusCode: StatusCodes.Status201Created);
             })
             .Accepts<NamespaceCreate>("application/json")
-            .Describe<NamespaceView>("namespaces", "Creates a namespace.", StatusCodes.Status201Created);
+            .Describe<NamespaceView>(
+                AdminRules.CreateNamespace, "namespaces", "Creates a namespace.", StatusCodes.Status201Created);
         group.MapGet("/{ns}", (string ns) => Ok(namespaces.Get(ns), AdminJson.Default.NamespaceView))
-            .Describe<NamespaceView>("namespaces", "One namespace.");
+            .Describe<NamespaceView>(AccessRule.View, "namespaces", "One namespace.");
         group.MapPatch("/{ns}", async (string ns, HttpContext context) =>
             {
                 var body = await ReadAsync(context, AdminJson.Default.NamespaceChange).ConfigureAwait(false);
@@ -81,13 +119,14 @@ internal sealed class AdminEndpoints(AdminServices services)
                 return Ok(view, AdminJson.Default.NamespaceView);
             })
             .Accepts<NamespaceChange>("application/json")
-            .Describe<NamespaceView>("namespaces", "Changes settings of a namespace.");
+            .Describe<NamespaceView>(AdminRules.ChangeNamespace, "namespaces", "Changes settings of a namespace.");
         group.MapDelete("/{ns}", async (string ns, HttpContext context) =>
             {
                 var view = await namespaces.DeleteAsync(ns, context.RequestAborted).ConfigureAwait(false);
                 return Results.Json(view, AdminJson.Default.NamespaceView, statusCode: StatusCodes.Status202Accepted);
             })
             .Describe<NamespaceView>(
+                AdminRules.DeleteNamespace,
                 "namespaces",
                 "Begins the removal: its shards close, then everything goes.",
                 StatusCodes.Status202Accepted);
@@ -96,23 +135,23 @@ internal sealed class AdminEndpoints(AdminServices services)
     private void MapInstances(RouteGroupBuilder group)
     {
         group.MapGet("", (string ns) => Ok(instances.List(ns), AdminJson.Default.IReadOnlyListInstanceView))
-            .Describe<IReadOnlyList<InstanceView>>("instances", "The instances of a namespace.");
+            .Describe<IReadOnlyList<InstanceView>>(AccessRule.View, "instances", "The instances of a namespace.");
         group.MapGet(
                 "/{instance}",
                 (string ns, string instance) => Ok(instances.Get(ns, instance), AdminJson.Default.InstanceView))
-            .Describe<InstanceView>("instances", "One instance.");
-        MapStatus(group, "cordon", OperatorStatus.Cordoned, "It keeps its shards and gets no new ones.");
-        MapStatus(group, "uncordon", null, "Takes back a cordon or a drain.");
-        MapStatus(group, "drain", OperatorStatus.Draining, "Its shards move away and it gets no new ones.");
+            .Describe<InstanceView>(AccessRule.View, "instances", "One instance.");
+        MapStatus(group, AdminRules.Cordon, OperatorStatus.Cordoned, "It keeps its shards and gets no new ones.");
+        MapStatus(group, AdminRules.Uncordon, null, "Takes back a cordon or a drain.");
+        MapStatus(group, AdminRules.Drain, OperatorStatus.Draining, "Its shards move away and it gets no new ones.");
     }
 
-    private void MapStatus(RouteGroupBuilder group, string verb, OperatorStatus? status, string summary) =>
-        group.MapPost($"/{{instance}}/{verb}", async (string ns, string instance, HttpContext context) =>
+    private void MapStatus(RouteGroupBuilder group, AccessRule rule, OperatorStatus? status, string summary) =>
+        group.MapPost($"/{{instance}}/{rule.Verb}", async (string ns, string instance, HttpContext context) =>
             {
                 var view = await instances.SayAsync(ns, instance, status, context.RequestAborted).ConfigureAwait(false);
                 return Ok(view, AdminJson.Default.InstanceView);
             })
-            .Describe<InstanceView>("instances", summary);
+            .Describe<InstanceView>(rule, "instances", summary);
 
     private void MapShards(RouteGroupBuilder group)
     {
@@ -120,7 +159,8 @@ internal sealed class AdminEndpoints(AdminServices services)
                 "",
                 (string ns, string? instance) =>
                     Ok(shards.List(ns, instance), AdminJson.Default.IReadOnlyListShardView))
-            .Describe<IReadOnlyList<ShardView>>("shards", "The shards of a namespace, or of one of its instances.");
+            .Describe<IReadOnlyList<ShardView>>(
+                AccessRule.View, "shards", "The shards of a namespace, or of one of its instances.");
         group.MapPost("", async (string ns, HttpContext context) =>
             {
                 var body = await ReadAsync(context, AdminJson.Default.ShardsAdd).ConfigureAwait(false);
@@ -128,18 +168,20 @@ internal sealed class AdminEndpoints(AdminServices services)
                 return Ok(added, AdminJson.Default.ShardsAdded);
             })
             .Accepts<ShardsAdd>("application/json")
-            .Describe<ShardsAdded>("shards", "Adds shards to a listed namespace; those that are there stay.");
+            .Describe<ShardsAdded>(
+                AdminRules.AddShards, "shards", "Adds shards to a listed namespace; those that are there stay.");
         group.MapPost("/{shard}/finish", async (string ns, string shard, HttpContext context) =>
                 Results.Json(
                     await shards.FinishAsync(ns, shard, context.RequestAborted).ConfigureAwait(false),
                     AdminJson.Default.ShardView,
                     statusCode: StatusCodes.Status202Accepted))
             .Describe<ShardView>(
+                AdminRules.FinishShard,
                 "shards",
                 "Finishes a shard of a listed namespace: its owner yields, then it goes.",
                 StatusCodes.Status202Accepted);
         group.MapGet("/{shard}", (string ns, string shard) => Ok(shards.Get(ns, shard), AdminJson.Default.ShardView))
-            .Describe<ShardView>("shards", "One shard.");
+            .Describe<ShardView>(AccessRule.View, "shards", "One shard.");
         group.MapPost("/{shard}/move", async (string ns, string shard, HttpContext context) =>
             {
                 var body = await ReadAsync(context, AdminJson.Default.MoveRequest).ConfigureAwait(false);
@@ -147,7 +189,7 @@ internal sealed class AdminEndpoints(AdminServices services)
                 return Ok(view, AdminJson.Default.ShardView);
             })
             .Accepts<MoveRequest>("application/json")
-            .Describe<ShardView>("shards", "Begins a planned move to an instance.");
+            .Describe<ShardView>(AdminRules.Move, "shards", "Begins a planned move to an instance.");
         group.MapPost("/{shard}/pin", async (string ns, string shard, HttpContext context) =>
             {
                 var body = await ReadAsync(context, AdminJson.Default.PinRequest).ConfigureAwait(false);
@@ -156,12 +198,12 @@ internal sealed class AdminEndpoints(AdminServices services)
                 return Ok(view, AdminJson.Default.ShardView);
             })
             .Accepts<PinRequest>("application/json")
-            .Describe<ShardView>("shards", "Pins a shard to an instance: it moves there and stays.");
+            .Describe<ShardView>(AdminRules.Pin, "shards", "Pins a shard to an instance: it moves there and stays.");
         group.MapPost("/{shard}/unpin", async (string ns, string shard, HttpContext context) =>
                 Ok(
                     await shards.UnpinAsync(ns, shard, context.RequestAborted).ConfigureAwait(false),
                     AdminJson.Default.ShardView))
-            .Describe<ShardView>("shards", "Takes back a pin.");
+            .Describe<ShardView>(AdminRules.Unpin, "shards", "Takes back a pin.");
     }
 
     private void MapRanges(RouteGroupBuilder group)
@@ -173,7 +215,8 @@ internal sealed class AdminEndpoints(AdminServices services)
                 return Ok(views, AdminJson.Default.IReadOnlyListShardView);
             })
             .Accepts<SplitRequest>("application/json")
-            .Describe<IReadOnlyList<ShardView>>("shards", "Splits a shard of layout ranges in two; they are answered.");
+            .Describe<IReadOnlyList<ShardView>>(
+                AdminRules.Split, "shards", "Splits a shard of layout ranges in two; they are answered.");
         group.MapPost("/{shard}/merge", async (string ns, string shard, HttpContext context) =>
             {
                 var body = await ReadAsync(context, AdminJson.Default.MergeRequest).ConfigureAwait(false);
@@ -181,12 +224,14 @@ internal sealed class AdminEndpoints(AdminServices services)
                 return Ok(views, AdminJson.Default.IReadOnlyListShardView);
             })
             .Accepts<MergeRequest>("application/json")
-            .Describe<IReadOnlyList<ShardView>>("shards", "Merges a shard with a neighbour that has the same owner.");
+            .Describe<IReadOnlyList<ShardView>>(
+                AdminRules.Merge, "shards", "Merges a shard with a neighbour that has the same owner.");
     }
 
     private void MapHealth(IEndpointRouteBuilder endpoints)
     {
         endpoints.MapGet("/health", () => Ok(new HealthView("ok", []), AdminJson.Default.HealthView))
+            .WithMetadata(AccessRule.Anybody)
             .WithTags("health").WithSummary("The process lives.").Produces<HealthView>();
         endpoints.MapGet("/ready", async (HttpContext context) =>
             {
@@ -197,6 +242,7 @@ internal sealed class AdminEndpoints(AdminServices services)
                         new HealthView("unavailable", missing), AdminJson.Default.HealthView,
                         statusCode: StatusCodes.Status503ServiceUnavailable);
             })
+            .WithMetadata(AccessRule.Anybody)
             .WithTags("health").WithSummary("The server can do its work; if not, what is missing.")
             .Produces<HealthView>().Produces<HealthView>(StatusCodes.Status503ServiceUnavailable);
     }

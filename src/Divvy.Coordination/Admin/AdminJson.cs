@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Divvy.Access.Audit;
 
 namespace Divvy.Coordination.Admin;
 
@@ -7,6 +8,8 @@ namespace Divvy.Coordination.Admin;
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow)]
+[JsonSerializable(typeof(CallerView))]
+[JsonSerializable(typeof(IReadOnlyList<AuditEntry>))]
 [JsonSerializable(typeof(RenewalView))]
 [JsonSerializable(typeof(NamespaceCreate))]
 [JsonSerializable(typeof(NamespaceChange))]

@@ -1,3 +1,4 @@
+using Divvy.Access.Audit;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Control;
 using Divvy.Coordination.Health;
@@ -34,6 +35,8 @@ internal sealed record AdminServices
     public required RoutingPublisher Routers { get; init; }
 
     public required ControllerHost Controllers { get; init; }
+
+    public required AuditStore Audit { get; init; }
 
     public required TimeProvider Time { get; init; }
 

@@ -65,6 +65,9 @@ public sealed class StoreLayout
     /// <summary>Each shard's last write of values.</summary>
     public string StampPrefix(string name) => $"{Prefix}/stamps/{name}/";
 
+    /// <summary>Who did what; outside the range.</summary>
+    public string AuditPrefix => $"{Prefix}/divvy-audit/";
+
     public string EventPrefix(string name) => $"{Prefix}{EventsRoot}{name}/";
 
     /// <summary>Twenty digits sort as numbers do; the server's id keeps two servers' events of one microsecond

@@ -12,6 +12,6 @@ internal static class UnknownNamespace
         var names = snapshot.Names.ToList();
         var known = names.Count == 0 ? "there is none yet" : $"there are: {string.Join(", ", names.Take(MaxNames))}";
         var more = names.Count > MaxNames ? $" and {names.Count - MaxNames} more" : "";
-        return $"the namespace '{name}' does not exist; {known}{more}. Create it with POST /api/v1/namespaces";
+        return $"the namespace '{name}' does not exist; {known}{more}. Create it with 'divvy ns create {name}'";
     }
 }

@@ -21,6 +21,10 @@ public abstract class RpcServerContext
     /// <summary>The client's certificate when the connection is mutual TLS.</summary>
     public abstract X509Certificate2? ClientCertificate { get; }
 
+    /// <summary>What middleware has put among the features of the request; null where none has run.</summary>
+    public virtual T? FindFeature<T>()
+        where T : class => null;
+
     /// <summary>Time left of the client's deadline; null: none.</summary>
     public abstract TimeSpan? TimeLeft { get; }
 

@@ -92,7 +92,8 @@ public sealed class RpcServices
         CallEnded?.Invoke(method, code, elapsed);
     }
 
-    private RpcServices Add(RpcHandler handler)
+    /// <summary>Binds a handler that was made of another one.</summary>
+    public RpcServices Add(RpcHandler handler)
     {
         if (!handlers.TryAdd(handler.Path, handler))
             throw new InvalidOperationException($"{handler.Path} has a handler already");

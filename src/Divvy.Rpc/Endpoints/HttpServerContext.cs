@@ -36,6 +36,9 @@ internal sealed class HttpServerContext : RpcServerContext
 
     public override X509Certificate2? ClientCertificate => http.Connection.ClientCertificate;
 
+    public override T? FindFeature<T>()
+        where T : class => http.Features.Get<T>();
+
     public override TimeSpan? TimeLeft => lifetime.TimeLeft;
 
     public override CancellationToken CancellationToken => lifetime.Token;

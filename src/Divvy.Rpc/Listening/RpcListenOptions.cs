@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Divvy.Rpc.Tls;
 
 namespace Divvy.Rpc.Listening;
 
@@ -11,6 +12,9 @@ public sealed class RpcListenOptions
     /// <summary>The authorities of client certificates. Null: clients are not asked for one; else each connection must
     /// show a certificate from one of them. Needs <see cref="ServerCertificate"/>.</summary>
     public X509Certificate2Collection? ClientAuthorities { get; set; }
+
+    /// <summary>In the place of the two above: certificates that follow their files.</summary>
+    public ReloadedFiles<TlsMaterial>? Certificates { get; set; }
 
     /// <summary>Calls and requests at the same time on one HTTP/2 connection. Default 10,000: etcd sets no limit, and
     /// its clients put every watch and every call on one connection.</summary>

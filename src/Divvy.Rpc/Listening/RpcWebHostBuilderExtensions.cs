@@ -1,7 +1,8 @@
 using Divvy.Rpc.Endpoints;
 using Divvy.Rpc.Server;
+using Divvy.Rpc.Tls;
 using System.Net;
-using System.Security.Cryptography.X509Certificates;
+using System.Net.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -34,7 +35,7 @@ public static class RpcWebHostBuilderExtensions
         return builder.ConfigureKestrel(kestrel =>
         {
             ApplyLimits(kestrel, options);
-            if (options.ServerCertificate is null)
+            if (options is { ServerCertificate: null, Certificates: null })
                 ListenCleartext(kestrel, endPoint);
             else
                 ListenTls(kestrel, endPoint, options);
@@ -70,23 +71,12 @@ public static class RpcWebHostBuilderExtensions
         {
             listen.Protocols = HttpProtocols.Http1AndHttp2;
             listen.Use(OrderlyConnection.Around);
-            listen.UseHttps(https =>
+            var given = options.ServerCertificate is { } own
+                ? new TlsMaterial(SslStreamCertificateContext.Create(own, null, true), options.ClientAuthorities)
+                : null;
+            listen.UseHttps(new TlsHandshakeCallbackOptions
             {
-                https.ServerCertificate = options.ServerCertificate;
-                if (options.ClientAuthorities is not { } authorities)
-                    return;
-                https.ClientCertificateMode = ClientCertificateMode.RequireCertificate;
-                https.ClientCertificateValidation = (certificate, _, _) => IsTrusted(certificate, authorities);
+                OnConnection = _ => new((given ?? options.Certificates!.Current).ForServer()),
             });
         });
-
-    private static bool IsTrusted(X509Certificate2 certificate, X509Certificate2Collection authorities)
-    {
-        using var chain = new X509Chain();
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        chain.ChainPolicy.CustomTrustStore.AddRange(authorities);
-        chain.ChainPolicy.ApplicationPolicy.Add(new("1.3.6.1.5.5.7.3.2")); // TLS client authentication
-        return chain.Build(certificate);
-    }
 }

@@ -1,0 +1,95 @@
+using System.Net;
+using System.Security.Cryptography.X509Certificates;
+using Divvy.Access.Browsers;
+using Divvy.Access.Roles;
+using Divvy.Access.Text;
+using Divvy.Access.Users;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Access;
+
+/// <summary>Finds out who makes a request: by its token, else its session, else its certificate. Thread-safe.</summary>
+public sealed partial class AccessControl
+{
+    /// <summary>Carries a token in calls of etcd's API, where <c>Authorization</c> is etcd's own.</summary>
+    public const string TokenHeader = "divvy-token";
+
+    private const string Bearer = "Bearer ";
+    private const string CommonName = "2.5.4.3";
+
+    private static readonly IReadOnlyList<Grant> everything = [new Grant(AccessRole.Admin)];
+
+    private readonly UserBook? users;
+
+    /// <exception cref="InvalidOperationException">A setting or the users file is wrong.</exception>
+    public AccessControl(AccessOptions options, TimeProvider time, ILogger<AccessControl> logger)
+    {
+        Sessions = new BrowserSessions(time);
+        if (options.UsersFile is { } path)
+            users = new UserBook(path, time, cause => NotReloaded(logger, SafeText.Visible(cause)));
+        try
+        {
+            Anonymous = Grant.ParseAll(options.Anonymous);
+        }
+        catch (FormatException failure)
+        {
+            throw new InvalidOperationException(failure.Message, failure);
+        }
+    }
+
+    /// <summary>Whether there is anybody to log in as.</summary>
+    public bool HasUsers => users is not null;
+
+    /// <summary>What everybody has.</summary>
+    public IReadOnlyList<Grant> Anonymous { get; }
+
+    internal BrowserSessions Sessions { get; }
+
+    /// <exception cref="AccessDeniedException">It shows a token that is not good.</exception>
+    internal async ValueTask<Caller> IdentifyAsync(HttpContext http)
+    {
+        // The listener has checked the certificate against its authority.
+        var certified = http.Connection.ClientCertificate is { } certificate ? NameIn(certificate) : null;
+        if (users is null)
+            return CallerOf(http, certified is null ? null : new Identity(certified, () => everything));
+        return CallerOf(http, TakeToken(http.Request.Headers) is { } token
+            ? await ByTokenAsync(token).ConfigureAwait(false)
+            : Sessions.Find(http) ?? users.ByCertificate(certified ?? ""));
+    }
+
+    internal ValueTask<Identity> ByTokenAsync(string token) =>
+        users?.ByTokenAsync(token.Trim()) ?? throw new AccessDeniedException("this server has no users", isUser: false);
+
+    internal Caller CallerOf(HttpContext http, Identity? user)
+    {
+        var address = http.Connection.RemoteIpAddress ?? IPAddress.None;
+        address = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+        var isAtHome = users is null && IPAddress.IsLoopback(address) && !CrossSite.IsOfForeignPage(http.Request);
+        return new Caller(user?.Name ?? Caller.AnonymousName, user?.Grants ?? (static () => null))
+        {
+            Address = address.ToString(),
+            Common = isAtHome ? everything : Anonymous,
+        };
+    }
+
+    /// <summary>Nothing behind the door sees the token, so nothing logs it or takes it for one of etcd.</summary>
+    private static string? TakeToken(IHeaderDictionary headers)
+    {
+        if (headers.Remove(TokenHeader, out var token))
+            return token;
+        var value = headers.Authorization.ToString();
+        if (!value.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase))
+            return null;
+        headers.Authorization = default;
+        return value[Bearer.Length..];
+    }
+
+    private static string NameIn(X509Certificate2 certificate) => certificate.SubjectName
+        .EnumerateRelativeDistinguishedNames()
+        .FirstOrDefault(part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonName)
+        ?.GetSingleElementValue() ?? "";
+
+    [LoggerMessage(LogLevel.Error, "The users stay as they were: {Cause}")]
+    private static partial void NotReloaded(ILogger logger, string cause);
+}

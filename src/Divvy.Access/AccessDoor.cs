@@ -1,0 +1,110 @@
+using Divvy.Access.Audit;
+using Divvy.Access.Browsers;
+using Divvy.Access.Roles;
+using Microsoft.AspNetCore.Http;
+
+namespace Divvy.Access;
+
+/// <summary>The middleware before everything that a port serves. It finds the request's <see cref="AccessRule"/> and
+/// its <see cref="Caller"/>, refuses or lets in, and records what has a verb. Whatever has no rule is for admins of all
+/// namespaces alone, so a forgotten rule opens nothing. Thread-safe.</summary>
+public sealed class AccessDoor(AccessControl control, AuditLog audit)
+{
+    private const string NamespaceValue = "ns";
+
+    private static readonly AccessRule unruled = new(AccessRole.Admin);
+
+    /// <summary>The rule of a path that is served by middleware or by a library; goes before an endpoint's.</summary>
+    public Func<string, AccessRule?> RuleOfPath { get; init; } = static _ => null;
+
+    /// <summary>The namespace of routes that name none, where a port serves only one.</summary>
+    public string? Namespace { get; init; }
+
+    public AccessControl Control => control;
+
+    public AuditLog Audit => audit;
+
+    /// <summary>Who was let in; null where the rule asks nobody, or no door stands before the handler.</summary>
+    public static Caller? CallerOf(HttpContext http) => http.Features.Get<Caller>();
+
+    /// <summary>Runs after routing.</summary>
+    public Task InvokeAsync(HttpContext http, RequestDelegate next)
+    {
+        var rule = RuleOfPath(http.Request.Path.Value ?? "") ?? http.GetEndpoint()?.Metadata.GetMetadata<AccessRule>();
+        return rule is { Role: null } ? next(http) : AdmitAsync(http, rule ?? unruled, next);
+    }
+
+    /// <summary>Answers the post of a login form with the cookie of a new session.</summary>
+    /// <exception cref="AccessDeniedException">The token is not good, or the form is another site's.</exception>
+    public async Task LogInAsync(HttpContext http, string token)
+    {
+        try
+        {
+            CrossSite.Check(http.Request);
+            var user = await control.ByTokenAsync(token).ConfigureAwait(false);
+            control.Sessions.Open(http, user);
+            audit.Log(control.CallerOf(http, user), "login", "done");
+        }
+        catch (AccessDeniedException denial)
+        {
+            audit.Denied(control.CallerOf(http, null), "login", denial.Message);
+            throw;
+        }
+    }
+
+    /// <summary>Ends the session of a post, for the pages that are open too.</summary>
+    /// <exception cref="AccessDeniedException">The form is another site's.</exception>
+    public void LogOut(HttpContext http)
+    {
+        CrossSite.Check(http.Request);
+        control.Sessions.Close(http);
+    }
+
+    private async Task AdmitAsync(HttpContext http, AccessRule rule, RequestDelegate next)
+    {
+        var space = http.Request.RouteValues[NamespaceValue] as string ?? Namespace;
+        Caller? caller = null;
+        try
+        {
+            caller = await control.IdentifyAsync(http).ConfigureAwait(false);
+            CrossSite.Check(http.Request);
+            caller.Demand(rule, space);
+            http.Features.Set(caller);
+            await (rule.Verb is { } verb ? RecordAsync(http, caller, verb, space, next) : next(http))
+                .ConfigureAwait(false);
+        }
+        catch (AccessDeniedException denial) when (!http.Response.HasStarted)
+        {
+            var action = $"{http.Request.Method} {http.Request.Path}";
+            audit.Denied(caller ?? control.CallerOf(http, null), action, denial.Message);
+            await Refusal.WriteAsync(http, denial, rule.LoginPath).ConfigureAwait(false);
+        }
+    }
+
+    private async Task RecordAsync(HttpContext http, Caller caller, string verb, string? space, RequestDelegate next)
+    {
+        var (detail, isDone) = (await DetailAsync(http.Request).ConfigureAwait(false), false);
+        try
+        {
+            await next(http).ConfigureAwait(false);
+            isDone = http.Response.StatusCode < StatusCodes.Status400BadRequest;
+        }
+        finally
+        {
+            await audit.RecordAsync(caller, verb, space, detail, isDone).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>What the route names, and the beginning of the body.</summary>
+    private static async Task<string> DetailAsync(HttpRequest request)
+    {
+        request.EnableBuffering();
+        var start = new char[4 * AuditLog.MaxTextLength];
+        using var reader = new StreamReader(request.Body, leaveOpen: true);
+        var length = await reader.ReadBlockAsync(start, request.HttpContext.RequestAborted).ConfigureAwait(false);
+        request.Body.Position = 0;
+        var words = new string(start, 0, length).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        var named = request.RouteValues.Where(one => one.Key != NamespaceValue).Select(one => one.Value);
+        return string.Join(' ', named.Concat(words));
+    }
+}

@@ -1,0 +1,17 @@
+namespace Divvy.Access.Roles;
+
+/// <summary>What somebody may do in a namespace. Every role may view; an admin may do everything.</summary>
+public enum AccessRole
+{
+    /// <summary>Looks, and follows the routing table.</summary>
+    View,
+
+    /// <summary>Moves shards and drains instances.</summary>
+    Operate,
+
+    /// <summary>Owns shards and their state.</summary>
+    Host,
+
+    /// <summary>Changes and deletes the namespace.</summary>
+    Admin,
+}

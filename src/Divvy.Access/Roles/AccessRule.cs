@@ -1,0 +1,20 @@
+namespace Divvy.Access.Roles;
+
+/// <summary>What a route asks of its callers; an endpoint has it among its metadata.</summary>
+/// <param name="Role">Needed in the namespace of the route value <c>ns</c>, without one in all namespaces; null: nobody
+/// is asked who they are.</param>
+/// <param name="Verb">Names what is done in the audit log; null: it is not recorded.</param>
+public sealed record AccessRule(AccessRole? Role, string? Verb = null)
+{
+    public static AccessRule Anybody { get; } = new(Role: null);
+
+    public static AccessRule View { get; } = new(AccessRole.View);
+
+    public static AccessRule ViewAny { get; } = new(AccessRole.View) { IsOfAnyNamespace = true };
+
+    /// <summary>The role in any namespace lets a caller in; the handler keeps it to its own.</summary>
+    public bool IsOfAnyNamespace { get; init; }
+
+    /// <summary>Where a browser without a user is sent, with <c>?next=</c>; null: it is refused.</summary>
+    public string? LoginPath { get; init; }
+}

@@ -1,0 +1,46 @@
+namespace Divvy.Access.Roles;
+
+/// <summary>Who makes a request. It may be kept as long as a stream or a page is open: every answer is of the moment,
+/// so that the end of a token or a session, and a change of the users file, count at once. Thread-safe.</summary>
+/// <param name="name">The user.</param>
+/// <param name="own">The user's grants now; null: the caller is no user, or none any more.</param>
+public sealed class Caller(string name, Func<IReadOnlyList<Grant>?> own)
+{
+    public const string AnonymousName = "anonymous";
+
+    public string Name => name;
+
+    /// <summary>Where the request came from.</summary>
+    public string Address { get; init; } = "";
+
+    /// <summary>What the caller has without being a user.</summary>
+    public IReadOnlyList<Grant> Common { get; init; } = [];
+
+    public bool IsUser => own() is not null;
+
+    public IEnumerable<Grant> Grants => Common.Concat(own() ?? []);
+
+    /// <summary>Whether it has a role in a namespace; with null, in all of them.</summary>
+    public bool May(AccessRole role, string? space) =>
+        Grants.Any(grant => grant.Includes(role) && (grant.Namespace is null || grant.Namespace == space));
+
+    public bool May(AccessRule rule, string? space) => rule.Role is not { } role
+        || (rule.IsOfAnyNamespace ? Grants.Any(grant => grant.Includes(role)) : May(role, space));
+
+    /// <exception cref="AccessDeniedException">It may not.</exception>
+    public void Demand(AccessRule rule, string? space)
+    {
+        if (May(rule, space))
+            return;
+        var needed = new Grant(rule.Role!.Value, space);
+        throw IsUser
+            ? new AccessDeniedException(
+                $"this needs the role {needed}, and {name} has "
+                    + (Grants.Any() ? string.Join(", ", Grants.Distinct()) : "none"),
+                isUser: true)
+            : new AccessDeniedException(
+                $"this needs a user with the role {needed}: run 'divvy login' or set DIVVY_TOKEN. A server without"
+                    + " --users or --anonymous lets in only its own machine, by a loopback address",
+                isUser: false);
+    }
+}

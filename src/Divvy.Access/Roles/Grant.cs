@@ -1,0 +1,31 @@
+namespace Divvy.Access.Roles;
+
+/// <summary>A role in one namespace, <c>operate:game</c>, or with null in all of them, <c>operate</c>.</summary>
+public readonly record struct Grant(AccessRole Role, string? Namespace = null)
+{
+    /// <summary>Reads grants between commas, semicolons or spaces; <c>none</c> stands for none.</summary>
+    /// <exception cref="FormatException">One is no grant.</exception>
+    public static IReadOnlyList<Grant> ParseAll(params IEnumerable<string?> lists) =>
+    [
+        .. lists.SelectMany(list => (list ?? "").Split([',', ';', ' ', '\t', '\r', '\n']))
+            .Where(word => word.Length > 0 && !word.Equals("none", StringComparison.OrdinalIgnoreCase))
+            .Select(Parse)
+            .Distinct(),
+    ];
+
+    public bool Includes(AccessRole role) => Role == role || Role == AccessRole.Admin || role == AccessRole.View;
+
+    public override string ToString() =>
+        Role.ToString().ToLowerInvariant() + (Namespace is null ? "" : $":{Namespace}");
+
+    private static Grant Parse(string text)
+    {
+        var parts = text.Split(':', 2);
+        var space = parts is [_, not "*" and var name] ? name : null;
+        return parts[0].All(char.IsAsciiLetter) && Enum.TryParse<AccessRole>(parts[0], ignoreCase: true, out var role)
+            && space != "" && (space ?? "").All(one => char.IsAsciiLetterOrDigit(one) || "-_.:".Contains(one))
+                ? new Grant(role, space)
+                : throw new FormatException(
+                    $"'{text}' is no role: write view, operate, host or admin, for one namespace as in operate:game");
+    }
+}

@@ -1,0 +1,15 @@
+namespace Divvy.Access.Users;
+
+/// <summary>A user in the users file.</summary>
+public sealed record UserEntry
+{
+    public required string Name { get; init; }
+
+    public IReadOnlyList<string> Roles { get; init; } = [];
+
+    /// <summary>Hashes, as <see cref="StaticToken.HashOf"/> writes them.</summary>
+    public IReadOnlyList<string> Tokens { get; init; } = [];
+
+    /// <summary>The common name of the user's client certificates.</summary>
+    public string? Certificate { get; init; }
+}

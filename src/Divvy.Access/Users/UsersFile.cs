@@ -1,0 +1,94 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Divvy.Access.Roles;
+using Divvy.Rpc.Tls;
+
+namespace Divvy.Access.Users;
+
+/// <summary>The content of a users file; docs/users.md has its form.</summary>
+public sealed record UsersFile
+{
+    public const int MaxNameLength = 256;
+
+    private static readonly JsonSerializerOptions json = new(JsonSerializerDefaults.Web)
+    {
+        AllowDuplicateProperties = false,
+        AllowTrailingCommas = true,
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+        ReadCommentHandling = JsonCommentHandling.Skip,
+        RespectNullableAnnotations = true,
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+        WriteIndented = true,
+    };
+
+    public IReadOnlyList<UserEntry> Users { get; init; } = [];
+
+    public IReadOnlyList<IssuerEntry> Issuers { get; init; } = [];
+
+    /// <exception cref="InvalidOperationException">It cannot be read, or is wrong.</exception>
+    public static UsersFile Read(string path)
+    {
+        try
+        {
+            return Parse(SmallFile.ReadText(path));
+        }
+        catch (FormatException failure)
+        {
+            throw new InvalidOperationException($"{path} is no users file: {failure.Message}", failure);
+        }
+    }
+
+    /// <exception cref="FormatException">It is wrong.</exception>
+    public static UsersFile Parse(string text)
+    {
+        try
+        {
+            return (JsonSerializer.Deserialize<UsersFile>(text, json) ?? new()).Checked();
+        }
+        catch (JsonException failure)
+        {
+            // The reader's own message may quote the text, and a file of secrets may have been named by mistake.
+            throw new FormatException($"line {failure.LineNumber + 1}: " + (failure.InnerException is JsonException
+                ? $"this is not JSON, at column {failure.BytePositionInLine + 1}"
+                : $"{failure.Path} is unknown, there twice, incomplete or of the wrong kind. \"users\" have name, roles"
+                    + " [], tokens [] and certificate; \"issuers\" have issuer, audience, roles {}, keys, nameClaim"
+                    + " and roleClaim"));
+        }
+    }
+
+    /// <exception cref="FormatException">It could not be read again.</exception>
+    public string ToJson() => JsonSerializer.Serialize(Checked(), json) + "\n";
+
+    private UsersFile Checked()
+    {
+        foreach (var user in Users)
+        {
+            if (string.IsNullOrWhiteSpace(user?.Name)
+                || user.Name is Caller.AnonymousName or { Length: > MaxNameLength })
+                throw new FormatException($"a user's name has 1 to {MaxNameLength} characters, and is not 'anonymous'");
+            Grant.ParseAll(user.Roles);
+            if (!user.Tokens.All(StaticToken.IsHash))
+                throw new FormatException($"a token of {user.Name} is not 'sha256:' and the 64 hex digits of its hash");
+        }
+        foreach (var issuer in Issuers)
+        {
+            if (string.IsNullOrWhiteSpace(issuer?.Issuer) || string.IsNullOrWhiteSpace(issuer.Audience))
+                throw new FormatException("an issuer needs \"issuer\" and \"audience\"");
+            Grant.ParseAll(issuer.Roles.Values.Select(roles => string.Join(',', roles ?? [])));
+            Uri.TryCreate(issuer.Issuer, UriKind.Absolute, out var url);
+            if (issuer.Keys is null && url is not ({ Scheme: "https" } or { Scheme: "http", IsLoopback: true }))
+                throw new FormatException($"the issuer {issuer.Issuer} is no https URL, so it needs \"keys\"");
+        }
+        Once("name", Users.Select(user => user.Name));
+        Once("token", Users.SelectMany(user => user.Tokens).Select(hash => hash.ToLowerInvariant()));
+        Once("certificate", Users.Select(user => user.Certificate).OfType<string>());
+        Once("issuer", Issuers.Select(issuer => issuer.Issuer));
+        return this;
+    }
+
+    private static void Once(string what, IEnumerable<string> all)
+    {
+        if (all.CountBy(one => one).FirstOrDefault(one => one.Value > 1).Key is { } twice)
+            throw new FormatException($"the {what} {(what == "token" ? twice[..15] + "..." : twice)} is there twice");
+    }
+}

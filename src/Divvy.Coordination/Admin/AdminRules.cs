@@ -1,0 +1,23 @@
+using Divvy.Access.Roles;
+
+namespace Divvy.Coordination.Admin;
+
+/// <summary>Who may use each verb, by the API or in the console.</summary>
+public static class AdminRules
+{
+    public static readonly AccessRule CreateNamespace = new(AccessRole.Admin, "ns create");
+    public static readonly AccessRule ChangeNamespace = new(AccessRole.Admin, "ns change");
+    public static readonly AccessRule DeleteNamespace = new(AccessRole.Admin, "ns delete");
+    public static readonly AccessRule AddShards = new(AccessRole.Admin, "shards add");
+    public static readonly AccessRule FinishShard = new(AccessRole.Admin, "shards finish");
+    public static readonly AccessRule Cordon = new(AccessRole.Operate, "cordon");
+    public static readonly AccessRule Uncordon = new(AccessRole.Operate, "uncordon");
+    public static readonly AccessRule Drain = new(AccessRole.Operate, "drain");
+    public static readonly AccessRule Move = new(AccessRole.Operate, "move");
+    public static readonly AccessRule Pin = new(AccessRole.Operate, "pin");
+    public static readonly AccessRule Unpin = new(AccessRole.Operate, "unpin");
+    public static readonly AccessRule Split = new(AccessRole.Operate, "split");
+    public static readonly AccessRule Merge = new(AccessRole.Operate, "merge");
+    public static readonly AccessRule Renew = new(AccessRole.Host) { IsOfAnyNamespace = true };
+    public static readonly AccessRule ReadAudit = new(AccessRole.Operate) { IsOfAnyNamespace = true };
+}

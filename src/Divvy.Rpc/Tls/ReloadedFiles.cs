@@ -1,0 +1,73 @@
+namespace Divvy.Rpc.Tls;
+
+/// <summary>What is made of some small files, made anew when their content has changed: whoever asks a second or more
+/// after the last look pays for the next. Content counts, since times and links say little in a mounted secret. While
+/// the files are half written or wrong, the last good value stays. Thread-safe.</summary>
+public sealed class ReloadedFiles<T>
+    where T : class
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly string[] paths;
+    private readonly Func<T> load;
+    private readonly TimeProvider time;
+    private readonly Lock gate = new();
+    private volatile T current;
+    private string content;
+    private long lookedAt;
+
+    /// <param name="paths">The files; null stands for none.</param>
+    /// <param name="load">Reads them, or throws <see cref="InvalidOperationException"/>, which the first time comes out
+    /// of this constructor.</param>
+    /// <param name="time">The system's when null.</param>
+    public ReloadedFiles(IEnumerable<string?> paths, Func<T> load, TimeProvider? time = null)
+    {
+        (this.paths, this.load, this.time) = ([.. paths.OfType<string>()], load, time ?? TimeProvider.System);
+        (lookedAt, content, current) = (this.time.GetTimestamp(), Content(), load());
+    }
+
+    /// <summary>Hears once why a changed content was not taken.</summary>
+    public Action<string>? Failed { get; init; }
+
+    public T Current
+    {
+        get
+        {
+            if (time.GetElapsedTime(Volatile.Read(ref lookedAt)) >= Interval)
+                Look();
+            return current;
+        }
+    }
+
+    private void Look()
+    {
+        lock (gate)
+        {
+            if (time.GetElapsedTime(lookedAt) < Interval)
+                return;
+            (var before, content) = (content, Content());
+            try
+            {
+                if (content != before)
+                    current = load();
+            }
+            catch (InvalidOperationException failure)
+            {
+                Failed?.Invoke(failure.Message);
+            }
+            Volatile.Write(ref lookedAt, time.GetTimestamp());
+        }
+    }
+
+    private string Content()
+    {
+        try
+        {
+            return string.Join('\0', paths.Select(SmallFile.ReadText));
+        }
+        catch (InvalidOperationException failure)
+        {
+            return failure.Message;
+        }
+    }
+}

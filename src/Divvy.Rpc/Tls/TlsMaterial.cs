@@ -1,0 +1,60 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Divvy.Rpc.Tls;
+
+/// <summary>What one end of a connection shows, and whom it trusts.</summary>
+/// <param name="Certificate">With its key and the intermediate certificates; null: none.</param>
+/// <param name="Authorities">Of the other end's certificate; null: a client trusts those of its machine, and a server
+/// asks for none.</param>
+public sealed record TlsMaterial(SslStreamCertificateContext? Certificate, X509Certificate2Collection? Authorities)
+{
+    /// <summary>From PEM files as they are whenever a connection is made.</summary>
+    /// <exception cref="InvalidOperationException">A file cannot be read, or the key is another certificate's.
+    /// </exception>
+    public static ReloadedFiles<TlsMaterial> Watch(
+        string? certificatePath, string? keyPath, string? authorityPath, Action<string>? failed = null) =>
+        new(
+            [certificatePath, keyPath, authorityPath],
+            () => new TlsMaterial(
+                certificatePath is null ? null : Load(certificatePath, keyPath ?? certificatePath),
+                authorityPath is null ? null : PemFiles.LoadAuthorities(authorityPath)))
+        {
+            Failed = failed,
+        };
+
+    public SslServerAuthenticationOptions ForServer() => new()
+    {
+        ServerCertificateContext = Certificate,
+        ClientCertificateRequired = Authorities is not null,
+        CertificateChainPolicy = Policy(),
+    };
+
+    public SslClientAuthenticationOptions ForClient() => new()
+    {
+        ClientCertificateContext = Certificate,
+        CertificateChainPolicy = Policy(),
+    };
+
+    private X509ChainPolicy? Policy()
+    {
+        if (Authorities is null)
+            return null;
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+            DisableCertificateDownloads = true,
+        };
+        policy.CustomTrustStore.AddRange(Authorities);
+        return policy;
+    }
+
+    private static SslStreamCertificateContext Load(string certificatePath, string keyPath)
+    {
+        using var pem = PemFiles.LoadCertificate(certificatePath, keyPath);
+        // Some platforms cannot use a key that exists in memory only.
+        var certificate = X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), null);
+        return SslStreamCertificateContext.Create(certificate, PemFiles.LoadAuthorities(certificatePath), true);
+    }
+}

@@ -1,0 +1,64 @@
+using System.Net;
+using Divvy.Access;
+using Divvy.Access.Roles;
+using Divvy.Store;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Server;
+
+/// <summary>Who may use those parts of a server that are no endpoints of its own.</summary>
+internal sealed class ServerAccess(AccessControl control, EmbeddedStore? store)
+{
+    private static readonly AccessRule ofStore = new(AccessRole.Admin);
+    private static readonly string[] storePaths =
+        ["/etcdserverpb.", "/v3lockpb.", "/v3electionpb.", "/v3/", "/v3beta/"];
+    private static readonly string[] openPaths = ["/livez/", "/readyz/", "/grpc.health.", "/grpc.reflection."];
+
+    /// <exception cref="ShardServerException">A setting or the users file is wrong.</exception>
+    public static AccessControl Load(AccessOptions options, ILoggerFactory loggers)
+    {
+        try
+        {
+            return new AccessControl(options, TimeProvider.System, loggers.CreateLogger<AccessControl>());
+        }
+        catch (InvalidOperationException failure)
+        {
+            var problem = failure.InnerException is IOException ? ServerProblem.NotFound : ServerProblem.Setting;
+            throw new ShardServerException(problem, failure.Message, failure, nameof(ShardServerOptions.Access));
+        }
+    }
+
+    public AccessRule? RuleOf(string path)
+    {
+        // Whoever writes to the store can do all that an admin can.
+        if (storePaths.Any(Begins))
+            return control.HasUsers && store is { HasAuth: false } ? ofStore : AccessRule.Anybody;
+        if (path is "/metrics" or "/health" or "/livez" or "/readyz" or "/version" || openPaths.Any(Begins))
+            return AccessRule.Anybody;
+        return Begins("/divvy.v1.") ? AccessRule.ViewAny : null;
+
+        bool Begins(string start) => path.StartsWith(start, StringComparison.Ordinal);
+    }
+
+    /// <summary>Says what is open, and who is kept out.</summary>
+    public void Describe(ShardServerOptions settings, ILogger logger)
+    {
+        var exposed = settings.Ports.Where(port => !IPAddress.IsLoopback(port.Address.Address)).ToList();
+        var reached = string.Join(" and ", exposed.Where(port => port.Tls?.AuthorityPath is null)
+            .Select(port => port.Address));
+        if (control.Anonymous.Count > 0)
+            logger.OpenToAnybody(string.Join(", ", control.Anonymous));
+        if (control.HasUsers)
+        {
+            foreach (var (address, _) in exposed.Where(port => port.Tls is null))
+                logger.TokensInClear(address.ToString());
+            return;
+        }
+        var certified = settings.Ports.Any(port => port.Tls?.AuthorityPath is not null);
+        logger.OpenOnLoopback(certified ? " or with a client certificate" : "");
+        if (reached.Length > 0 && control.Anonymous.Count == 0)
+            logger.ClosedBeyondLoopback(reached);
+        if (reached.Length > 0 && store is not null)
+            logger.StoreIsOpen(reached);
+    }
+}

@@ -8,7 +8,9 @@ using Divvy.Cli.Serving.EtcdFlags;
 using Divvy.Cli.StoreAdmin;
 using Divvy.Cli.Streams;
 using Divvy.Cli.Up;
+using Divvy.Cli.Users;
 using Divvy.Commands.Output;
+using Divvy.Commands.Parsing;
 using Divvy.Lab.Benchmarking;
 using Divvy.Lab.Bridging;
 using Divvy.Lab.Demo;
@@ -37,7 +39,8 @@ internal static class CommandLine
         try
         {
             var root = Build(console);
-            parsed = root.Parse(arguments.Count == 0 ? ["--help"] : BenchArguments.Arrange(root, line.Arguments));
+            var words = Verbs.WithList(root, BenchArguments.Arrange(root, line.Arguments));
+            parsed = root.Parse(arguments.Count == 0 ? ["--help"] : words);
         }
         catch (InvalidOperationException failure)
         {
@@ -80,7 +83,7 @@ internal static class CommandLine
     public static RootCommand Build(CommandConsole console)
     {
         var verb = new AdminVerb(console);
-        return new RootCommand(
+        var root = new RootCommand(
             "Divvy tells every instance of a sharded service which shards it owns, and moves them safely.")
         {
             UpCommand.Create(console),
@@ -103,6 +106,11 @@ internal static class CommandLine
             InstanceCommand.Cordon(verb),
             InstanceCommand.Uncordon(verb),
             InstanceCommand.Drain(verb),
+            UsersCommand.Create(console),
+            LoginCommand.Create(console),
+            LoginCommand.Logout(console),
+            LoginCommand.WhoAmI(verb),
+            AuditCommand.Create(verb),
             JournalCommand.Create(console),
             StoreCommand.Create(console),
             StreamCommand.Create(console),
@@ -114,20 +122,17 @@ internal static class CommandLine
             BenchCommand.Create(console),
             BridgeCommand.Create(console),
         };
+        NumberOptions.Teach(root);
+        return root;
     }
 
     private static int Refuse(ParseResult parsed, Translation line, CommandConsole console)
     {
         foreach (var error in parsed.Errors)
             console.Error.WriteLine($"divvy: {line.AsTyped(ParseErrors.Plain(error.Message))}");
-        var path = string.Join(' ', Names(parsed.CommandResult.Command).Reverse());
-        console.Error.WriteLine($"Try '{path} --help'.");
+        if (Verbs.Suggest(parsed) is { Count: > 0 } meant)
+            console.Error.WriteLine($"Did you mean '{string.Join("' or '", meant)}'?");
+        console.Error.WriteLine($"Try '{Verbs.PathOf(parsed.CommandResult.Command)} --help'.");
         return (int)ExitCode.Usage;
-    }
-
-    private static IEnumerable<string> Names(Command command)
-    {
-        for (var current = command; current is not null; current = current.Parents.OfType<Command>().FirstOrDefault())
-            yield return current is RootCommand ? "divvy" : current.Name;
     }
 }

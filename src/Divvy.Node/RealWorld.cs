@@ -5,15 +5,19 @@ using Divvy.Server;
 using Divvy.Server.Addresses;
 using Divvy.Store;
 using Divvy.Store.Disk;
+using Divvy.Store.Peers;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Node;
 
 /// <summary>The machine that a node runs on. Holds the data folder against a second process.</summary>
-internal sealed class RealWorld(NodeConfig config, ListenAddress? admin, TimeSpan sessionTtl, ILoggerFactory loggers)
-    : INodeWorld, IDisposable
+internal sealed class RealWorld(
+    NodeConfig config, ListenAddress? admin, ShardNodeOptions node, ILoggerFactory loggers) : INodeWorld, IDisposable
 {
-    private readonly GreetingClient greetings = new();
+    private readonly GreetingClient greetings = new(node.Tls)
+    {
+        Distrusted = loggers.CreateLogger<ShardNode>().Distrusted,
+    };
 
     public TimeProvider Time => TimeProvider.System;
 
@@ -39,13 +43,19 @@ internal sealed class RealWorld(NodeConfig config, ListenAddress? admin, TimeSpa
         var options = new ShardServerOptions
         {
             Id = config.Name,
-            NodeStore = store with { AdvertiseClientUrls = admin is null ? [] : [$"http://{admin}"] },
+            NodeStore = store with
+            {
+                AdvertiseClientUrls = admin is null ? [] : [$"{(node.AdminTls is null ? "http" : "https")}://{admin}"],
+                Peers = store.Peers! with { Tls = ForMembers(node.Tls) },
+            },
+            Access = node.Access,
+            Tls = node.AdminTls,
             Listens = admin is not null,
             Listen = admin ?? ListenAddress.Loopback(0),
             Http = admin ?? ListenAddress.Loopback(0),
-            SessionTtl = sessionTtl,
+            SessionTtl = node.SessionTtl,
             // A controller dies with a session, and the next one has to be there when that ends.
-            ControllerTtl = sessionTtl / 2,
+            ControllerTtl = node.SessionTtl / 2,
         };
         var server = await ShardServer.OpenAsync(options, loggers, cancellationToken);
         return new NodeServer(server.Parts.Store, server.Parts.Coordination, server.DisposeAsync);
@@ -59,4 +69,11 @@ internal sealed class RealWorld(NodeConfig config, ListenAddress? admin, TimeSpa
         greetings.Dispose();
         Disk.Dispose();
     }
+
+    private static PeerTlsOptions? ForMembers(ServerTlsOptions? tls) => tls is null ? null : new()
+    {
+        CertificatePath = tls.CertificatePath,
+        KeyPath = tls.KeyPath,
+        TrustedAuthorityPath = tls.AuthorityPath!,
+    };
 }

@@ -1,6 +1,7 @@
 using Divvy.Node.Clustering;
 using Divvy.Node.Life;
 using Divvy.Node.Network;
+using Divvy.Rpc.Tls;
 using Divvy.Server;
 using Divvy.Store.Disk;
 using Microsoft.AspNetCore.Http;
@@ -17,6 +18,7 @@ public sealed class ShardNode : IAsyncDisposable
     private readonly NodeConfig config;
     private readonly NodePort port;
     private readonly RealWorld world;
+    private readonly ReloadedFiles<TlsMaterial>? tls;
     private readonly bool ownsDiscovery;
     private readonly Lazy<Task> stopped;
 
@@ -25,12 +27,15 @@ public sealed class ShardNode : IAsyncDisposable
     {
         var settings = new NodeSettings(service, options, podAddress);
         (LeaveOnStop, ownsDiscovery, stopped) = (options.LeaveOnStop, options.Discovery is null, new(StopAsync));
+        tls = CheckSecurity(options, loggers);
         port = settings.TakePort();
         try
         {
             config = settings.ToConfig(port.Number);
-            world = new RealWorld(config, settings.Admin, options.SessionTtl, loggers);
+            world = new RealWorld(config, settings.Admin, options, loggers);
             Loop = new NodeLoop(config, world);
+            if (tls is null && !port.IsLoopback)
+                world.Logger.OpenPort(config.Address);
         }
         catch (Exception failure)
         {
@@ -61,15 +66,30 @@ public sealed class ShardNode : IAsyncDisposable
     internal NodeLoop Loop { get; }
 
     /// <summary>Answers at <see cref="GreetingPath"/>. Map it there if peers are listed by their applications' ports;
-    /// whoever reaches it can join the cluster.</summary>
-    public Task AnswerGreetingAsync(HttpContext http) => GreetingEndpoint.AnswerAsync(http, Loop.Answer);
+    /// whoever reaches it can join the cluster. With <see cref="ShardNodeOptions.Tls"/> it only shows the members.
+    /// </summary>
+    public Task AnswerGreetingAsync(HttpContext http) =>
+        GreetingEndpoint.AnswerAsync(http, caller => Loop.Answer(tls is null ? caller : null));
 
     public ValueTask DisposeAsync() => new(stopped.Value);
 
     internal async Task StartAsync(CancellationToken cancellationToken)
     {
-        await port.ServeAsync(Loop.Door, AnswerGreetingAsync, cancellationToken);
+        await port.ServeAsync(
+            Loop.Door, tls, http => GreetingEndpoint.AnswerAsync(http, Loop.Answer), cancellationToken);
         Loop.Start();
+    }
+
+    /// <summary>Before the node becomes a member: the server reads these files only then.</summary>
+    private static ReloadedFiles<TlsMaterial>? CheckSecurity(ShardNodeOptions options, ILoggerFactory loggers)
+    {
+        var logger = loggers.CreateLogger<ShardNode>();
+        ServerAccess.Load(options.Access, loggers);
+        options.AdminTls?.Load(logger);
+        return options.Tls is { AuthorityPath: null }
+            ? throw new ShardServerException(
+                ServerProblem.Setting, "Tls needs AuthorityPath: nodes check each other", settings: nameof(options.Tls))
+            : options.Tls?.Load(logger).Certificates;
     }
 
     private async Task StopAsync()

@@ -1,5 +1,7 @@
+using Divvy.Access;
 using Divvy.Coordination.Layout;
 using Divvy.Node.Discovery;
+using Divvy.Server;
 
 namespace Divvy.Node;
 
@@ -37,6 +39,16 @@ public sealed class ShardNodeOptions
     /// <summary>Where all that a server offers is: admin API, metrics, etcd's API, routing tables. A port alone is on
     /// loopback. Default: nowhere.</summary>
     public string? Admin { get; set; }
+
+    /// <summary>Who is let in at <see cref="Admin"/>.</summary>
+    public AccessOptions Access { get; set; } = new();
+
+    /// <summary>Certificates of <see cref="Admin"/>. Default: in clear.</summary>
+    public ServerTlsOptions? AdminTls { get; set; }
+
+    /// <summary>What nodes show each other, on all nodes or on none. Whoever has a certificate of the authority may
+    /// join; names in it do not count. Default: in clear, and whoever reaches the port may join.</summary>
+    public ServerTlsOptions? Tls { get; set; }
 
     /// <summary>How long a node may be silent before its shards go to others; 2 s to 1 h. Default 4 s.</summary>
     public TimeSpan SessionTtl { get; set; } = TimeSpan.FromSeconds(4);

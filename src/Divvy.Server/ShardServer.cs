@@ -62,7 +62,11 @@ public sealed class ShardServer : IAsyncDisposable
         var services = new RpcServices();
         client = own is null
             ? new EtcdClient(
-                new EtcdClientOptions { Endpoints = settings.Etcd!.Servers },
+                new EtcdClientOptions
+                {
+                    Endpoints = settings.Etcd!.Servers,
+                    Http = { Credentials = settings.EtcdCredentials },
+                },
                 logger: loggers.CreateLogger<EtcdClient>())
             : EtcdClient.InProcess(own.Channel, logger: loggers.CreateLogger<EtcdClient>());
         own?.Store.MapTo(services);
@@ -140,6 +144,8 @@ public sealed class ShardServer : IAsyncDisposable
         ShardServerOptions settings, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         Options(settings);
+        if (settings.EtcdCredentials?.FindFault() is { } fault)
+            throw new ShardServerException(ServerProblem.NotFound, fault);
         var control = ServerAccess.Load(settings.Access, loggers);
         var application = Build(settings, loggers);
         var own = settings.Etcd is null ? await OwnStore.OpenAsync(settings, loggers, cancellationToken) : null;

@@ -1,5 +1,6 @@
 using Divvy.Access;
 using Divvy.Coordination.Layout;
+using Divvy.Rpc.Client;
 using Divvy.Server.Addresses;
 using Divvy.Store;
 
@@ -24,6 +25,9 @@ public sealed class ShardServerOptions
 
     /// <summary>The etcd that keeps the state; null: the store in this process.</summary>
     public ServerList? Etcd { get; set; }
+
+    /// <summary>Certificates for <see cref="Etcd"/>; null: those of the machine are trusted, none is shown.</summary>
+    public ServerCredentials? EtcdCredentials { get; set; }
 
     /// <summary>The store in this process, if there is one.</summary>
     public ServerStoreOptions Store { get; set; } = new();

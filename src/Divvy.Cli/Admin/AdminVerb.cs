@@ -30,11 +30,13 @@ internal sealed class AdminVerb(CommandConsole console)
         Func<AdminCall, CancellationToken, Task> run)
     {
         var server = ServerListOption.Create();
+        var credentials = new CredentialOptions();
         var format = OutputOption.Create();
-        var command = CommandSymbols.Create(name, description, [.. symbols, server, format]);
+        var command = CommandSymbols.Create(name, description, [.. symbols, server, format, .. credentials.All]);
         command.SetAction(async (parsed, cancellationToken) =>
         {
-            using var client = new AdminClient(ServerListOption.Read(parsed.GetValue(server), console));
+            var servers = ServerListOption.Read(parsed.GetValue(server), console);
+            using var client = new AdminClient(servers, credentials.Read(parsed, console, servers));
             var call = new AdminCall(client, console, parsed, space(parsed), parsed.GetValue(format));
             await run(call, cancellationToken);
             return (int)ExitCode.Ok;

@@ -20,7 +20,9 @@ internal static class EventCommand
             if (call.Parsed.GetValue(limit) is { } most)
                 query.Add(string.Create(CultureInfo.InvariantCulture, $"limit={most}"));
             var path = query.Count == 0 ? call.Path("events") : $"{call.Path("events")}?{string.Join('&', query)}";
-            call.Show(await call.Client.GetAsync<EventPage>(path, cancel), Table);
+            call.Show(await call.Client.GetAsync<EventPage>(path, cancel), Table, call.Parsed.GetValue(after) > 0
+                ? $"Nothing has happened in {call.Namespace} after that event."
+                : $"No shard of {call.Namespace} has had an owner yet: see 'divvy instances -n {call.Namespace}'.");
         });
     }
 

@@ -10,8 +10,14 @@ internal static class InstanceCommand
 {
     public static Command Create(AdminVerb verb) => new("instances", "Instances: who is there, and with how much.")
     {
-        verb.InNamespace("list", "The instances of a namespace.", [], async (call, cancel) =>
-            call.Show(await call.Client.GetAsync<IReadOnlyList<InstanceView>>(call.Path("instances"), cancel), Table)),
+        Aliases = { "instance" },
+        Subcommands =
+        {
+            verb.InNamespace("list", "The instances of a namespace.", [], async (call, cancel) => call.Show(
+                await call.Client.GetAsync<IReadOnlyList<InstanceView>>(call.Path("instances"), cancel),
+                Table,
+                $"No instance of {call.Namespace} is running. 'divvy client -n {call.Namespace}' starts demo ones.")),
+        },
     };
 
     public static Command Cordon(AdminVerb verb) =>

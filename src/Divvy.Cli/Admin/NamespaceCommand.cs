@@ -16,11 +16,15 @@ internal static class NamespaceCommand
             List(verb), Show(verb), New(verb), Change(verb), Delete(verb),
         };
         command.Aliases.Add("namespace");
+        command.Aliases.Add("namespaces");
         return command;
     }
 
     private static Command List(AdminVerb verb) => verb.Global("list", "Every namespace.", [], async (call, cancel) =>
-        call.Show(await call.Client.GetAsync<IReadOnlyList<NamespaceView>>("namespaces", cancel), Table));
+        call.Show(
+            await call.Client.GetAsync<IReadOnlyList<NamespaceView>>("namespaces", cancel),
+            Table,
+            "There is no namespace, or none that you may view. 'divvy ns create NAME' makes one."));
 
     private static Command Show(AdminVerb verb)
     {

@@ -32,6 +32,8 @@ internal static class PlanCommand
                 instance.Id, instance.Status, instance.Capacity, instance.Before, instance.After, instance.Target,
                 instance.LoadBefore, instance.LoadAfter, instance.Health, instance.Trouble,
             ]).WriteTo(writer);
+        if (plan.Instances.Count == 0)
+            writer.WriteLine("No instance is running, so no shard can be placed.");
         if (plan.Changes.Count > 0)
         {
             writer.WriteLine();

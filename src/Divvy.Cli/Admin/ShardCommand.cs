@@ -52,7 +52,9 @@ internal static class ShardCommand
         {
             var query = call.Parsed.GetValue(instance) is { } id ? $"?instance={Uri.EscapeDataString(id)}" : "";
             var shards = await call.Client.GetAsync<IReadOnlyList<ShardView>>(call.Path("shards") + query, cancel);
-            call.Show(shards, Table);
+            call.Show(shards, Table, call.Parsed.GetValue(instance) is { } idle
+                ? $"{idle} has no shard. 'divvy instances -n {call.Namespace}' shows whether it runs and takes any."
+                : $"{call.Namespace} has no shard yet. If its layout is listed, 'divvy shards add' makes them.");
         });
     }
 

@@ -1,10 +1,13 @@
 using System.CommandLine;
+using Divvy.Cli.Serving;
 using Divvy.Commands.Admin;
 using Divvy.Commands.Logging;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Commands.Processes;
 using Divvy.Gateway;
+using Divvy.Rpc.Listening;
+using Divvy.Rpc.Tls;
 using Divvy.Server.Addresses;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -47,6 +50,9 @@ internal sealed class GatewayCommand
         "--deadline", Duration.Seconds(10), "How long a request may take until its answer begins.");
     private readonly Option<int?> keyLimit = TypedOption.OptionalNumber(
         "--key-limit", 1, int.MaxValue, "The most requests a second of one hot key that reach its owner.");
+    private readonly CredentialOptions credentials = new("--cert-key");
+    private readonly AccessFlags access = new();
+    private readonly TlsFlags httpTls = TlsFlags.OfHttp("--http");
     private readonly Option<LogLevel> logLevel = LogLevelOption.Create();
     private readonly Option<bool> supervised = SupervisedOption.Create();
 
@@ -62,7 +68,7 @@ internal sealed class GatewayCommand
         {
             gateway.key, gateway.space, gateway.servers, gateway.listen, gateway.http, gateway.cache, gateway.cacheTtl,
             gateway.cacheEntries, gateway.cacheBytes, gateway.deadline, gateway.keyLimit,
-            gateway.logLevel, gateway.supervised,
+            gateway.credentials.All, gateway.access.All, gateway.httpTls.All, gateway.logLevel, gateway.supervised,
         };
         command.SetAction((parsed, cancellationToken) => gateway.RunAsync(parsed, console, cancellationToken));
         return command;
@@ -77,18 +83,23 @@ internal sealed class GatewayCommand
         using var telemetry = TelemetryExport.Start();
         var name = parsed.GetRequiredValue(space);
         var builder = Builder(parsed.GetValue(listen), parsed.GetValue(logLevel));
+        var asked = ServerListOption.Read(parsed.GetValue(servers), console);
+        var shown = credentials.Read(parsed, console, asked);
         builder.Services.AddShardGateway(
             name,
             options => Read(parsed, options),
-            router => router.Servers = [.. ServerListOption.Read(parsed.GetValue(servers), console)]);
+            router => (router.Servers, router.Credentials) = ([.. asked], shown));
         await using var callers = builder.Build();
         var place = parsed.GetRequiredValue(key)!;
         callers.MapShardGateway(place.Pattern, place.Key);
         var path = place.Pattern.Replace($"/{KeyPlace.Rest}", "", StringComparison.Ordinal);
         callers.MapFallback(() => Results.Problem(
             $"This gateway takes requests below {path}.", statusCode: StatusCodes.Status404NotFound));
+        var tls = httpTls.Read(parsed)?.Load(callers.Logger).Certificates;
         await using var operators = OperatorPort.Build(
-            Builder(parsed.GetValue(http), parsed.GetValue(logLevel)), callers.Services);
+            Builder(parsed.GetValue(http), parsed.GetValue(logLevel), tls),
+            callers.Services,
+            access.Read(parsed, console.Variable));
         try
         {
             await operators.StartAsync(stop.Token);
@@ -107,7 +118,8 @@ internal sealed class GatewayCommand
         return (int)ExitCode.Ok;
     }
 
-    private static WebApplicationBuilder Builder(ListenAddress address, LogLevel level)
+    private static WebApplicationBuilder Builder(
+        ListenAddress address, LogLevel level, ReloadedFiles<TlsMaterial>? tls = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         LogSetup.Configure(builder.Logging, level);
@@ -122,7 +134,7 @@ internal sealed class GatewayCommand
         builder.WebHost.ConfigureKestrel(options =>
         {
             options.AddServerHeader = false;
-            options.Listen(address.Address, address.Port);
+            options.Listen(address.Address, address.Port, port => port.UseTls(tls));
         });
         return builder;
     }

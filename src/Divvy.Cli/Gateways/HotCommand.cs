@@ -23,16 +23,18 @@ internal static class HotCommand
         var cool = TypedOption.Text("--cool", "KEY", "Answer this key from memory again while it is hot.");
         var leave = TypedOption.Text("--leave", "KEY", "Do nothing about this key, hot or not.");
         var cache = TypedOption.Text("--cache", "auto|on|off", "Change which reads are answered from memory.");
+        var credentials = new CredentialOptions();
         var format = OutputOption.Create();
         var command = new Command(
             "hot", "Watch the hot keys and shards of a gateway, and switch what is done about them.")
         {
-            gateway, once, cool, leave, cache, format,
+            gateway, once, cool, leave, cache, format, credentials.All,
         };
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var stop = new StopSignal(false, cancellationToken);
-            using var client = new AdminClient(parsed.GetValue(gateway)?.Servers ?? [new Uri(Standard)])
+            var asked = parsed.GetValue(gateway)?.Servers ?? [new Uri(Standard)];
+            using var client = new AdminClient(asked, credentials.Read(parsed, console, asked))
             {
                 Advice = "Start one with 'divvy gateway', or say where its view is with --gateway.",
             };
@@ -82,9 +84,9 @@ internal static class HotCommand
             return;
         }
         call.Note(HotView.Summary(view));
-        HotView.Keys(view).WriteTo(call.Console.Output);
+        call.Show(view, HotView.Keys, "No key is asked for much more often than the others.");
         call.Note("");
-        HotView.Shards(view).WriteTo(call.Console.Output);
+        call.Show(view, HotView.Shards, "No request has come through this gateway lately.");
     }
 
     private sealed record HotCall(CommandConsole Console, ParseResult Parsed, OutputFormat Format)

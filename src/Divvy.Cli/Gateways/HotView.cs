@@ -1,4 +1,5 @@
 using System.Globalization;
+using Divvy.Access.Text;
 using Divvy.Commands.Output;
 using Divvy.Gateway.Admin;
 using Spectre.Console;
@@ -39,8 +40,8 @@ internal static class HotView
         foreach (var key in view.HotKeys)
         {
             keys.AddRow(
-                Markup.Escape(key.Key), Markup.Escape(key.Shard), Text(key.PerSecond), Percent(key.Share),
-                key.Mitigation,
+                Markup.Escape(SafeText.Visible(key.Key)), Markup.Escape(key.Shard), Text(key.PerSecond),
+                Percent(key.Share), key.Mitigation,
                 $"{Text(key.PredictedLoad)}, {Text(key.MeasuredLoad)}");
         }
         var most = Math.Max(1, view.Shards.Select(shard => shard.Demand).DefaultIfEmpty().Max());

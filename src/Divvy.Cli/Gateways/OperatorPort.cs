@@ -1,9 +1,15 @@
+using Divvy.Access;
+using Divvy.Access.Audit;
+using Divvy.Access.Roles;
 using Divvy.Client.Routing;
 using Divvy.Gateway;
 using Divvy.Gateway.Admin;
+using Divvy.Server;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using OpenTelemetry.Metrics;
 
 namespace Divvy.Cli.Gateways;
@@ -13,14 +19,28 @@ internal static class OperatorPort
 {
     /// <param name="builder">The application to be.</param>
     /// <param name="gateway">The services of the gateway's own application.</param>
-    public static WebApplication Build(WebApplicationBuilder builder, IServiceProvider gateway)
+    /// <param name="access">Who is let in.</param>
+    public static WebApplication Build(WebApplicationBuilder builder, IServiceProvider gateway, AccessOptions access)
     {
         builder.Services.AddOpenTelemetry().WithMetrics(static metrics => metrics
             .AddMeter("Divvy.*", "System.Runtime")
             .AddPrometheusExporter(static options => options.ScrapeResponseCacheDurationMilliseconds = 0));
         var app = builder.Build();
         var router = gateway.GetRequiredService<ShardRouter>();
-        app.MapShardGatewayAdmin(gateway.GetRequiredService<ShardGateway>());
+        var loggers = gateway.GetRequiredService<ILoggerFactory>();
+        var audit = new AuditLog("gateway", store: null, TimeProvider.System, loggers.CreateLogger<AuditLog>());
+        var door = new AccessDoor(ServerAccess.Load(access, loggers), audit)
+        {
+            Namespace = router.Namespace,
+            RuleOfPath = static path => path is "/health" or "/ready" or "/metrics" ? AccessRule.Anybody : null,
+        };
+        app.Use(door.InvokeAsync);
+        var api = app.MapGroup("");
+        api.MapShardGatewayAdmin(gateway.GetRequiredService<ShardGateway>());
+        ((IEndpointConventionBuilder)api).Finally(static endpoint => endpoint.Metadata.Add(
+            endpoint.Metadata.OfType<IHttpMethodMetadata>().Single().HttpMethods is ["GET"]
+                ? AccessRule.View
+                : new AccessRule(AccessRole.Operate, endpoint.DisplayName)));
         app.MapPrometheusScrapingEndpoint();
         app.MapGet("/health", () => "ok");
         app.MapGet("/ready", () => router.Table.Count > 0

@@ -24,6 +24,8 @@ internal sealed class NodeCommand(CommandConsole console)
         [nameof(defaults.BootstrapExpect)] = "--bootstrap-expect",
         [nameof(defaults.Admin)] = "--admin",
         [nameof(ShardServerOptions.Http)] = "--admin",
+        [nameof(defaults.Access)] = "--users, --anonymous",
+        [nameof(defaults.Tls)] = "--peer-ca",
         [nameof(defaults.SessionTtl)] = "--session-ttl",
         [nameof(defaults.DeadAfter)] = "--dead-after",
     };
@@ -57,6 +59,9 @@ internal sealed class NodeCommand(CommandConsole console)
         "--dead-after", new(defaults.DeadAfter), "How long a node may be silent before it is removed.");
 
     private readonly Option<bool> leave = TypedOption.Flag("--leave-on-stop", "Leave for good when it is stopped.");
+    private readonly AccessFlags access = new();
+    private readonly TlsFlags adminTls = TlsFlags.OfHttp("--admin");
+    private readonly TlsFlags peerTls = new("peer", "--peer-ca", "--raft-address");
     private readonly Option<LogLevel> logLevel = LogLevelOption.Create();
     private readonly Option<bool> supervised = SupervisedOption.Create();
 
@@ -73,6 +78,7 @@ internal sealed class NodeCommand(CommandConsole console)
             "node",
             "Run a node: store, server and a small sharded service of messages in one process.",
             [address, raft, id, folder, join, peers, expect, admin, shards, ttl, dead, leave, logLevel, supervised]);
+        command.Add([.. access.All, .. adminTls.All, .. peerTls.All]);
         command.SetAction(RunAsync);
         return command;
     }
@@ -116,6 +122,9 @@ internal sealed class NodeCommand(CommandConsole console)
         node.Peers = Read(parsed, peers) ?? Read(parsed, join);
         node.BootstrapExpect = parsed.GetValue(expect) ?? 0;
         node.Admin = parsed.GetValue(admin);
+        node.Access = access.Read(parsed, console.Variable, node.Access);
+        node.AdminTls = adminTls.Read(parsed) ?? node.AdminTls;
+        node.Tls = peerTls.Read(parsed) ?? node.Tls;
         node.Shards = parsed.GetValue(shards);
         node.SessionTtl = parsed.GetValue(ttl).Value;
         node.DeadAfter = parsed.GetValue(dead).Value;

@@ -48,6 +48,13 @@ internal sealed class ServerCommand
         Description = "With =false, a certificate of --client-ca lets a client in and names no user.",
         DefaultValueFactory = _ => true,
     };
+    private readonly TlsFlags httpTls = TlsFlags.OfHttp("--http");
+    private readonly AccessFlags access = new();
+    private readonly Option<string?> etcdAuthority = TypedOption.Text(
+        "--etcd-cacert", "FILE", "Trust these authorities (PEM) for --etcd.");
+    private readonly Option<string?> etcdCertificate = TypedOption.Text(
+        "--etcd-cert", "FILE", "Show this certificate (PEM) to --etcd.");
+    private readonly Option<string?> etcdKey = TypedOption.Text("--etcd-key", "FILE", "Its private key (PEM).");
     private readonly NamespaceOptions settings = new();
     private readonly Option<string> prefix = TypedOption.Text(
         "--prefix", "", "PREFIX", "Put before every key in the store, to share an etcd; begins with '/'.");
@@ -77,7 +84,8 @@ internal sealed class ServerCommand
             "Run a server: on the embedded store, or with --etcd on an etcd. Takes etcd's flags and ETCD_* too.")
         {
             server.listen, server.alsoListen, server.http, server.noHttp, server.certificate, server.key,
-            server.authority, server.namesUsers, server.etcd,
+            server.authority, server.namesUsers, server.httpTls.All, server.access.All, server.etcd,
+            server.etcdAuthority, server.etcdCertificate, server.etcdKey,
         };
         foreach (var option in server.store.All.Concat(server.api.All).Concat(server.grpc.All))
             command.Add(option);
@@ -139,6 +147,14 @@ internal sealed class ServerCommand
                 NamesUsers = parsed.GetValue(namesUsers),
             }
             : null,
+        HttpTls = httpTls.Read(parsed),
+        Access = access.Read(parsed, variable),
+        EtcdCredentials = new()
+        {
+            AuthorityPath = parsed.GetValue(etcdAuthority),
+            CertificatePath = parsed.GetValue(etcdCertificate),
+            KeyPath = parsed.GetValue(etcdKey),
+        },
         Namespace = parsed.GetValue(name),
         NamespaceConfig = settings.Config(parsed),
         Prefix = parsed.GetValue(prefix) ?? "",

@@ -11,6 +11,7 @@ internal static class ServerFailures
     {
         [nameof(ShardServerOptions.Listen)] = "--listen",
         [nameof(ShardServerOptions.Http)] = "--http",
+        [nameof(ShardServerOptions.Access)] = "--users, --anonymous",
         [nameof(ShardServerOptions.Namespace)] = "--namespace",
         [nameof(ServerStoreOptions.DataDirectory)] = "--data-dir",
         [nameof(ServerStoreOptions.Peers)] = "--peers",

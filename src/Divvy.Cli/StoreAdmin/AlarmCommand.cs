@@ -26,7 +26,8 @@ internal static class AlarmCommand
             call.Show(
                 [.. answer.Alarms.Select(alarm => new AlarmRow(StoreCall.Id(alarm.MemberID), NameOf(alarm.Alarm)))],
                 ["MEMBER", "ALARM"],
-                row => [row.Member, row.Alarm]);
+                row => [row.Member, row.Alarm],
+                "No member has raised an alarm.");
             return ExitCode.Ok;
         });
 

@@ -1,8 +1,10 @@
 using System.CommandLine;
+using Divvy.Access;
+using Divvy.Commands.Admin;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
+using Divvy.Rpc;
 using Divvy.Rpc.Client;
-using Divvy.Rpc.Tls;
 using Divvy.Server.Addresses;
 
 namespace Divvy.Cli.StoreAdmin;
@@ -16,36 +18,24 @@ internal sealed class EndpointOptions
     private readonly Option<ServerList?> endpoints = TypedOption.Etcd(
         "--endpoints", "Where the members listen to clients. Default 127.0.0.1:2379.");
     private readonly Option<string?> user = TypedOption.Text("--user", "NAME:PASSWORD", "Log in as this user.");
-    private readonly Option<string?> authorities = TypedOption.Text(
-        "--cacert", "FILE", "Trust server certificates of these authorities (PEM).");
-    private readonly Option<string?> certificate = TypedOption.Text(
-        "--cert", "FILE", "Show this client certificate (PEM); needs --key.");
-    private readonly Option<string?> key = TypedOption.Text("--key", "FILE", "Its private key (PEM).");
+    private readonly CredentialOptions credentials = new();
 
-    public IEnumerable<Option> All => [endpoints, user, authorities, certificate, key];
+    public IEnumerable<Option> All => [endpoints, user, .. credentials.All];
 
     /// <exception cref="CommandException">They contradict each other, or a file cannot be read.</exception>
-    public StoreClient Open(ParseResult parsed)
+    public StoreClient Open(ParseResult parsed, CommandConsole console)
     {
         var login = parsed.GetValue(user);
         if (login is not null && !login.Contains(':', StringComparison.Ordinal))
             throw new CommandException(ExitCode.Usage, "--user wants NAME:PASSWORD; there is no prompt.");
-        var file = parsed.GetValue(certificate);
-        var keyFile = parsed.GetValue(key);
-        if (file is null != keyFile is null)
-            throw new CommandException(ExitCode.Usage, "--cert and --key go together: one of them is missing.");
-        try
+        var members = parsed.GetValue(endpoints)?.Servers ?? [standard];
+        var shown = credentials.Read(parsed, console, members);
+        var http = new HttpChannelOptions { Credentials = shown with { Token = null, TokenFile = null } };
+        return new StoreClient(members, http, login)
         {
-            var http = new HttpChannelOptions
-            {
-                TrustedAuthorities = parsed.GetValue(authorities) is { } path ? PemFiles.LoadAuthorities(path) : null,
-                ClientCertificate = file is null ? null : PemFiles.LoadCertificate(file, keyFile!),
-            };
-            return new StoreClient(parsed.GetValue(endpoints)?.Servers ?? [standard], http, login);
-        }
-        catch (InvalidOperationException failure)
-        {
-            throw new CommandException(ExitCode.NotFound, failure.Message, failure);
-        }
+            Metadata = shown.ReadToken() is { } token
+                ? RpcMetadata.Empty.With(AccessControl.TokenHeader, token)
+                : RpcMetadata.Empty,
+        };
     }
 }

@@ -13,6 +13,6 @@ internal sealed record StoreCall(
     public static string Id(ulong id) => id.ToString("x", CultureInfo.InvariantCulture);
 
     /// <summary>Prints rows: as they are, or as a table.</summary>
-    public void Show<T>(IReadOnlyList<T> rows, string[] header, Func<T, object?[]> cells) =>
-        Show(rows, all => new TextTable(header).AddAll(all, cells));
+    public void Show<T>(IReadOnlyList<T> rows, string[] header, Func<T, object?[]> cells, string whyEmpty = "None.") =>
+        Show(rows, all => new TextTable(header).AddAll(all, cells), whyEmpty);
 }

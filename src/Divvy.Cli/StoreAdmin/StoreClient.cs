@@ -18,6 +18,9 @@ internal sealed class StoreClient(IReadOnlyList<Uri> endpoints, HttpChannelOptio
 
     public IReadOnlyList<Uri> Endpoints => endpoints;
 
+    /// <summary>Sent with every call.</summary>
+    public RpcMetadata Metadata { get; init; } = RpcMetadata.Empty;
+
     /// <summary>Asks the first member that can be reached; a change is sent to another one only when it surely did not
     /// leave.</summary>
     public async Task<TResponse> AnyAsync<TRequest, TResponse>(
@@ -108,7 +111,7 @@ internal sealed class StoreClient(IReadOnlyList<Uri> endpoints, HttpChannelOptio
         return new RpcCallOptions
         {
             Timeout = limit,
-            Metadata = token is null ? RpcMetadata.Empty : RpcMetadata.Empty.With("token", token),
+            Metadata = token is null ? Metadata : Metadata.With("token", token),
         };
     }
 
@@ -126,6 +129,8 @@ internal sealed class StoreClient(IReadOnlyList<Uri> endpoints, HttpChannelOptio
             RpcStatusCode.Unavailable or RpcStatusCode.DeadlineExceeded => ExitCode.Unreachable,
             // A write that found no leader.
             RpcStatusCode.Unknown when failure.Detail == "context deadline exceeded" => ExitCode.Unreachable,
+            _ when failure.IsDenial && !failure.Detail.StartsWith("etcdserver:", StringComparison.Ordinal) =>
+                ExitCode.Denied,
             RpcStatusCode.NotFound => ExitCode.NotFound,
             RpcStatusCode.InvalidArgument or RpcStatusCode.FailedPrecondition or RpcStatusCode.OutOfRange
                 or RpcStatusCode.PermissionDenied or RpcStatusCode.Unauthenticated

@@ -20,7 +20,7 @@ internal sealed class StoreVerb(CommandConsole console)
         var command = CommandSymbols.Create(name, description, [.. symbols, .. endpoints.All, format]);
         command.SetAction(async (parsed, cancellationToken) =>
         {
-            await using var client = endpoints.Open(parsed);
+            await using var client = endpoints.Open(parsed, console);
             var call = new StoreCall(client, console, parsed, parsed.GetValue(format));
             return (int)await run(call, cancellationToken);
         });

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Divvy.Cli.Serving;
 using Divvy.Commands.Logging;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
@@ -84,6 +85,7 @@ internal sealed class UpServers : IAsyncDisposable
                 Listen = settings.Listen,
                 Http = settings.Http,
                 Etcd = settings.Etcd,
+                Access = { Anonymous = Environment.GetEnvironmentVariable(AccessFlags.AnonymousVariable) },
                 Store = new ServerStoreOptions
                 {
                     DataDirectory = settings.KeepsState ? Path.Combine(settings.Folder, StoreFolder) : null,

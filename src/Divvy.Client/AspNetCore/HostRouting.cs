@@ -29,7 +29,7 @@ internal sealed class HostRouting : IAsyncDisposable
             ReconnectMax = options.ReconnectMax,
         };
         Router = own = new ShardRouter(
-            settings, services.GetRequiredService<ServerChannelCache>().Get(options.Servers),
+            settings, services.GetRequiredService<ServerChannelCache>().Get(options.Servers, options.Credentials),
             logger: services.GetService<ILogger<ShardRouter>>());
     }
 

@@ -37,6 +37,7 @@ internal sealed class SessionLoop(
     private bool draining;
     private bool leaving;
     private long grantedAt;
+    private int denials;
 
     /// <summary>Completes with the first session; fails when no server will ever accept the registration.</summary>
     public Task Granted => granted.Task;
@@ -59,9 +60,10 @@ internal sealed class SessionLoop(
     }
 
     /// <summary>What the servers said last, as an exception.</summary>
-    public ShardHostException Failure(string what) => new(
+    public ShardHostException Failure(string what, Exception? cause = null) => new(
         $"{options.InstanceId} {what} in namespace {options.Namespace}: {lastRefusal ?? "no server has answered"}",
-        idTaken);
+        idTaken,
+        cause);
 
     /// <summary>Completes when there is no use in waiting for the shards to move away.</summary>
     public Task NobodyTakesAsync(CancellationToken cancellationToken) => outlook.IsHopelessAsync(cancellationToken);
@@ -205,8 +207,10 @@ internal sealed class SessionLoop(
         if (idTaken && !mayBeGranted)
             return BeginSession();
         mayBeGranted |= !idTaken && !failure.NeverSent;
-        if (failure.Code == RpcStatusCode.InvalidArgument)
-            granted.TrySetException(Failure("was refused"));
+        // Servers hear of a new user one after another, so each is asked.
+        denials = failure.IsDenial ? denials + 1 : 0;
+        if (failure.Code == RpcStatusCode.InvalidArgument || denials >= servers.Count)
+            granted.TrySetException(Failure("was refused", failure));
         return null;
     }
 

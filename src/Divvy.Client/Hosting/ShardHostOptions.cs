@@ -1,4 +1,5 @@
 using System.Globalization;
+using Divvy.Rpc.Client;
 
 namespace Divvy.Client.Hosting;
 
@@ -10,6 +11,10 @@ public sealed class ShardHostOptions
 
     /// <summary>The servers, any of which will do; the next one is tried when one fails.</summary>
     public IList<Uri> Servers { get; set; } = [];
+
+    /// <summary>A token and certificates for the servers; <c>DIVVY_TOKEN</c> and its like fill what is not said.
+    /// </summary>
+    public ServerCredentials Credentials { get; set; } = new();
 
     /// <summary>Names the instance, for people and for pins: 1 to 128 letters, digits, '-', '_', '.', ':'. Only one
     /// process at a time can hold an id. Default: machine name and process id.</summary>

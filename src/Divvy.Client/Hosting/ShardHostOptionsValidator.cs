@@ -19,7 +19,7 @@ public sealed class ShardHostOptionsValidator : IValidateOptions<ShardHostOption
     public static IEnumerable<string> Errors(ShardHostOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return [.. ErrorsButServers(options), .. ServerList.Errors(options.Servers)];
+        return [.. ErrorsButServers(options), .. ServerList.Errors(options.Servers, options.Credentials)];
     }
 
     /// <summary>The same for a host that is given its channels and looks at no address of a server.</summary>

@@ -40,7 +40,8 @@ public static class ShardHostServiceCollectionExtensions
         services.AddSingleton(provider => new ShardHost(
             OptionsOf(provider),
             HandlerOf(provider),
-            provider.GetRequiredService<ServerChannelCache>().Get(OptionsOf(provider).Servers),
+            provider.GetRequiredService<ServerChannelCache>()
+                .Get(OptionsOf(provider).Servers, OptionsOf(provider).Credentials),
             BootTimeProvider.Instance,
             provider.GetRequiredService<ILogger<ShardHost>>()));
         services.AddShardEndpoints(provider => new HostRouting(provider, OptionsOf(provider)));

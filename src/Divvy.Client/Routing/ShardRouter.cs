@@ -57,6 +57,9 @@ public sealed class ShardRouter : IAsyncDisposable
 
     public string Namespace => options.Namespace;
 
+    /// <summary>Why no server keeps the table current; null: one does, or none was asked yet.</summary>
+    public RpcException? LastFailure { get; private set; }
+
     /// <summary>What is known now; empty before the first snapshot came.</summary>
     public RoutingTable Table => Volatile.Read(ref table);
 
@@ -148,20 +151,19 @@ public sealed class ShardRouter : IAsyncDisposable
     private async Task RunAsync(CancellationToken cancellationToken)
     {
         var rotation = new ServerRotation(servers, options.ReconnectMin, options.ReconnectMax, dice);
-        string? lastFailure = null;
         while (!cancellationToken.IsCancellationRequested)
         {
             var channel = rotation.Current;
             try
             {
                 await FollowAsync(channel, rotation, cancellationToken).ConfigureAwait(false);
-                lastFailure = null;
+                LastFailure = null;
             }
             catch (RpcException failure)
             {
-                if (lastFailure != failure.Detail)
+                if (LastFailure?.Detail != failure.Detail)
                     logger.StreamLost(options.Namespace, channel.Target, Table.Revision.Value, failure.Message);
-                lastFailure = failure.Detail;
+                LastFailure = failure;
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
@@ -189,6 +191,7 @@ public sealed class ShardRouter : IAsyncDisposable
         {
             ClientMetrics.RoutingUpdates.Add(1, new KeyValuePair<string, object?>("namespace", options.Namespace));
             rotation.Succeeded();
+            LastFailure = null;
             var before = Table;
             foreach (var route in update.Routes)
                 PassLimits(before.Find(new ShardId(route.Shard))?.Address, route.Owner?.Address);

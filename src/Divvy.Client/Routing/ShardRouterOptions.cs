@@ -1,3 +1,5 @@
+using Divvy.Rpc.Client;
+
 namespace Divvy.Client.Routing;
 
 /// <summary>How a router keeps its table.</summary>
@@ -8,6 +10,10 @@ public sealed class ShardRouterOptions
 
     /// <summary>The servers, any of which will do; the next one is tried when one fails.</summary>
     public IList<Uri> Servers { get; set; } = [];
+
+    /// <summary>A token and certificates for the servers; <c>DIVVY_TOKEN</c> and its like fill what is not said.
+    /// </summary>
+    public ServerCredentials Credentials { get; set; } = new();
 
     /// <summary>The pause after all servers failed once; doubles up to <see cref="ReconnectMax"/>. Default 50
     /// ms.</summary>

@@ -23,7 +23,7 @@ public sealed class ShardRouterOptionsValidator : IValidateOptions<ShardRouterOp
     {
         if (!Names.IsName(options.Namespace))
             yield return $"Namespace: '{options.Namespace}' is not {Names.Rule}.";
-        foreach (var error in ServerList.Errors(options.Servers))
+        foreach (var error in ServerList.Errors(options.Servers, options.Credentials))
             yield return error;
         if (options.ReconnectMin <= TimeSpan.Zero)
             yield return $"ReconnectMin: {options.ReconnectMin} is not above 0.";

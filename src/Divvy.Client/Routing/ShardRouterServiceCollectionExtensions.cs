@@ -34,7 +34,7 @@ public static class ShardRouterServiceCollectionExtensions
             var options = provider.GetRequiredService<IOptionsMonitor<ShardRouterOptions>>().Get(space);
             return new ShardRouter(
                 options,
-                provider.GetRequiredService<ServerChannelCache>().Get(options.Servers),
+                provider.GetRequiredService<ServerChannelCache>().Get(options.Servers, options.Credentials),
                 logger: provider.GetRequiredService<ILogger<ShardRouter>>());
         });
         services.TryAddSingleton(provider => provider.GetRequiredKeyedService<ShardRouter>(space));

@@ -26,9 +26,13 @@ public sealed class ServerChannels : IAsyncDisposable
 
     /// <summary>Channels over HTTP/2. Nothing connects until it is used.</summary>
     /// <param name="servers">Base addresses such as <c>http://127.0.0.1:2379</c>; at least one.</param>
-    /// <param name="options">TLS, limits and times; the defaults when null.</param>
-    public static ServerChannels Connect(IEnumerable<Uri> servers, HttpChannelOptions? options = null) =>
-        new([.. servers.Select(server => new HttpChannel(server, options))]);
+    /// <param name="options">TLS, limits and times; when null, the defaults, with the credentials of
+    /// <see cref="ServerCredentials.OrVariables"/>.</param>
+    public static ServerChannels Connect(IEnumerable<Uri> servers, HttpChannelOptions? options = null)
+    {
+        options ??= new() { Credentials = new ServerCredentials().OrVariables() };
+        return new([.. servers.Select(server => new HttpChannel(server, options))]);
+    }
 
     public async ValueTask DisposeAsync()
     {

@@ -1,10 +1,14 @@
+using Divvy.Rpc.Client;
+
 namespace Divvy.Client.Servers;
 
 /// <summary>What is wrong with a list of server addresses, in sentences for the person who configured it.</summary>
 internal static class ServerList
 {
-    public static IEnumerable<string> Errors(IEnumerable<Uri> servers)
+    public static IEnumerable<string> Errors(IEnumerable<Uri> servers, ServerCredentials? credentials = null)
     {
+        if (credentials?.FindFault() is { } fault)
+            yield return $"Credentials: {fault}.";
         var any = false;
         foreach (var server in servers)
         {

@@ -54,8 +54,8 @@ public static class ShardStoreServiceCollectionExtensions
         var options = provider.GetRequiredService<IOptions<ShardStoreOptions>>().Value;
         if (options.Errors().ToList() is { Count: > 0 } errors)
             throw new OptionsValidationException(nameof(ShardStoreOptions), typeof(ShardStoreOptions), errors);
-        var servers = provider.GetRequiredService<IOptions<ShardHostOptions>>().Value.Servers;
-        return new OpenShards(
-            provider.GetRequiredService<ServerChannelCache>().Get(servers), options, TimeProvider.System);
+        var host = provider.GetRequiredService<IOptions<ShardHostOptions>>().Value;
+        var servers = provider.GetRequiredService<ServerChannelCache>().Get(host.Servers, host.Credentials);
+        return new OpenShards(servers, options, TimeProvider.System);
     }
 }

@@ -106,8 +106,8 @@ internal sealed class ValueClient(ServerChannels servers, TimeProvider time)
         RpcStatusCode.ResourceExhausted when failure.Detail.Contains("space exceeded", StringComparison.Ordinal) =>
             new(ShardStoreFailure.Full, failure.Detail),
         RpcStatusCode.Unimplemented => new(ShardStoreFailure.Refused, "The servers keep no values: upgrade them."),
-        RpcStatusCode.InvalidArgument or RpcStatusCode.PermissionDenied or RpcStatusCode.DataLoss =>
-            new(ShardStoreFailure.Refused, failure.Detail),
+        RpcStatusCode.InvalidArgument or RpcStatusCode.PermissionDenied or RpcStatusCode.Unauthenticated
+            or RpcStatusCode.DataLoss => new(ShardStoreFailure.Refused, failure.Detail),
         _ => null,
     };
 }

@@ -2,7 +2,9 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Divvy.Access.Text;
 using Divvy.Commands.Output;
+using Divvy.Rpc.Client;
 
 namespace Divvy.Commands.Admin;
 
@@ -21,18 +23,23 @@ internal sealed class AdminClient : IDisposable
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
     };
 
-    private readonly HttpClient http = new(
-        new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(5), UseProxy = false })
-    {
-        Timeout = Timeout,
-    };
-
+    private readonly HttpClient http;
     private readonly IReadOnlyList<Uri> servers;
     private Uri server;
 
     /// <param name="servers">Any of them will do; asked in this order.</param>
     public AdminClient(params IReadOnlyList<Uri> servers)
+        : this(servers, new ServerCredentials())
     {
+    }
+
+    public AdminClient(IReadOnlyList<Uri> servers, ServerCredentials credentials)
+    {
+        http = new(new CredentialHandler(
+            credentials, static () => new() { ConnectTimeout = TimeSpan.FromSeconds(5), UseProxy = false }))
+        {
+            Timeout = Timeout,
+        };
         this.servers = servers;
         server = servers[0];
     }
@@ -104,7 +111,11 @@ internal sealed class AdminClient : IDisposable
             }
             catch (HttpRequestException failure)
             {
-                throw Unreachable($"{candidate} broke off: {failure.Message}", failure);
+                var hint = candidate.Scheme == Uri.UriSchemeHttp ? "if it has TLS, write https://"
+                    : failure.HttpRequestError == HttpRequestError.SecureConnectionError
+                        ? "give its authority with --cacert; if it has no TLS, write http://"
+                        : "if it wants a certificate, give --cert and --key";
+                throw Unreachable($"{candidate} broke off: {failure.GetBaseException().Message} ({hint})", failure);
             }
             catch (TaskCanceledException failure) when (!cancellationToken.IsCancellationRequested)
             {
@@ -123,12 +134,13 @@ internal sealed class AdminClient : IDisposable
         var status = response.StatusCode;
         var sentence = await ProblemAsync(response, cancellationToken)
             ?? $"{server} answered {(int)status} {response.ReasonPhrase} to {path}";
-        return new CommandException(CodeOf(status), sentence);
+        return new CommandException(CodeOf(status), SafeText.Visible(sentence));
     }
 
     private static ExitCode CodeOf(HttpStatusCode status) => status switch
     {
         HttpStatusCode.BadRequest or HttpStatusCode.UnprocessableEntity => ExitCode.Usage,
+        HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => ExitCode.Denied,
         HttpStatusCode.NotFound => ExitCode.NotFound,
         HttpStatusCode.Conflict or HttpStatusCode.PreconditionFailed => ExitCode.Conflict,
         HttpStatusCode.ServiceUnavailable or HttpStatusCode.BadGateway or HttpStatusCode.GatewayTimeout =>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Commands.Logging;
@@ -11,5 +12,24 @@ internal static class LogLevelOption
         Description = "The least important log lines to print: trace, debug, information, warning or error.",
         HelpName = "LEVEL",
         DefaultValueFactory = _ => standard,
+        CustomParser = Read,
     };
+
+    private static LogLevel Read(ArgumentResult result)
+    {
+        var typed = result.Tokens[0].Value;
+        var name = typed.Trim().ToLowerInvariant() switch
+        {
+            "verbose" => "trace",
+            "info" => "information",
+            "warn" => "warning",
+            "err" => "error",
+            "fatal" or "panic" or "crit" => "critical",
+            "off" => "none",
+            var other => other,
+        };
+        if (!Enum.TryParse<LogLevel>(name, ignoreCase: true, out var level) || !Enum.IsDefined(level))
+            result.AddError($"--log-level '{typed}' is no level: write trace, debug, info, warn or error.");
+        return level;
+    }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Divvy.Access.Text;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
@@ -6,7 +7,7 @@ using Microsoft.Extensions.Logging.Console;
 namespace Divvy.Commands.Logging;
 
 /// <summary>One line an entry: UTC time to the millisecond, level, message, category. Exceptions follow on their own
-/// lines.</summary>
+/// lines, indented, so that no text of a user can pass for an entry.</summary>
 internal sealed class LogLineFormatter(TimeProvider time) : ConsoleFormatter(FormatterName)
 {
     public const string FormatterName = "divvy";
@@ -21,12 +22,12 @@ internal sealed class LogLineFormatter(TimeProvider time) : ConsoleFormatter(For
         textWriter.Write(' ');
         textWriter.Write(Word(logEntry.LogLevel));
         textWriter.Write(' ');
-        textWriter.Write(message);
+        textWriter.Write(SafeText.Visible(message ?? ""));
         textWriter.Write("  (");
         textWriter.Write(logEntry.Category);
         textWriter.WriteLine(')');
-        if (logEntry.Exception is not null)
-            textWriter.WriteLine(logEntry.Exception);
+        foreach (var line in logEntry.Exception?.ToString().Split(Environment.NewLine) ?? [])
+            textWriter.WriteLine($"  {SafeText.Visible(line)}");
     }
 
     private static string Word(LogLevel level) => level switch

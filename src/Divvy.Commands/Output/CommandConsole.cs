@@ -22,13 +22,19 @@ internal sealed record CommandConsole(
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
     };
 
+    /// <summary>Reads a line of the standard input; a person is asked for it with these words.</summary>
+    public Func<string, string?> ReadSecret { get; init; } = static _ => null;
+
     /// <summary>The process's own.</summary>
     public static CommandConsole System() => new(
         Console.Out,
         Console.Error,
         !Console.IsOutputRedirected && !Console.IsErrorRedirected && Console.WindowWidth > 0,
         Environment.GetEnvironmentVariable,
-        IsErrorInteractive: !Console.IsErrorRedirected);
+        IsErrorInteractive: !Console.IsErrorRedirected)
+    {
+        ReadSecret = SecretPrompt.Read,
+    };
 
     public void WriteJson<T>(T value) => Output.WriteLine(JsonSerializer.Serialize(value, json));
 

@@ -22,6 +22,9 @@ internal enum ExitCode
     /// move.</summary>
     Conflict = 5,
 
+    /// <summary>The server wants a user, or another role.</summary>
+    Denied = 6,
+
     /// <summary>Ended by a second Ctrl-C, before it had finished draining (128 + SIGINT).</summary>
     Interrupted = 130,
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Divvy.Access.Text;
 
 namespace Divvy.Commands.Output;
 
@@ -10,6 +11,8 @@ internal sealed class TextTable(params string[] header)
     private const string ColumnGap = "  ";
 
     private readonly List<string[]> rows = [];
+
+    public bool IsEmpty => rows.Count == 0;
 
     public TextTable Add(params object?[] cells)
     {
@@ -57,7 +60,7 @@ internal sealed class TextTable(params string[] header)
         null => "-",
         "" => "-",
         IFormattable number => number.ToString(null, System.Globalization.CultureInfo.InvariantCulture),
-        _ => cell.ToString() ?? "-",
+        _ => SafeText.Visible(cell.ToString() ?? "-"),
     };
 
     private static bool IsNumber(string cell) =>

@@ -17,4 +17,11 @@ internal static class CommandSymbols
         }
         return command;
     }
+
+    /// <summary>Lets a group of options stand in a command's initializer.</summary>
+    public static void Add(this Command command, IEnumerable<Option> options)
+    {
+        foreach (var option in options)
+            command.Add(option);
+    }
 }

@@ -119,10 +119,10 @@ internal static class TypedOption
     /// <summary>Refuses whole numbers outside of the limits.</summary>
     public static Action<OptionResult> InRange(string name, int least, int most) => result =>
     {
-        if (result.Errors.Any() || result.Tokens.Count == 0 || !int.TryParse(result.Tokens[0].Value, out var value))
+        if (result.Errors.Any() || result.Tokens is not [var typed] || NumberText.Read(typed.Value) is not { } value)
             return;
         if (value < least || value > most)
-            result.AddError($"{name} {value} is out of range: {least} to {most}.");
+            result.AddError($"{name} {typed.Value} is out of range: {least} to {most}.");
     };
 
     /// <summary>The parts of a list with commas; none where nothing was typed.</summary>

@@ -50,6 +50,8 @@ internal sealed class ChildProcess : IAsyncDisposable
                 RedirectStandardError = true,
             },
         };
+        // The servers of a demo or a lab are asked without tokens.
+        process.StartInfo.Environment.Remove("DIVVY_USERS");
         foreach (var (variable, value) in environment ?? new Dictionary<string, string>())
             process.StartInfo.Environment[variable] = value;
         var child = new ChildProcess(name, process, onOutput, onError);

@@ -45,7 +45,7 @@ internal sealed record AdminServices
     {
         var snapshot = Mirror.Current;
         if (snapshot.Revision == Revision.None)
-            throw new AdminException(503, "Not ready", "this server has not read its store yet: see /ready");
+            throw new AdminException(503, "Not ready", "this server has not read its store yet; its log says why");
         return snapshot.Find(name) ?? throw AdminException.NotFound(UnknownNamespace.Message(name, snapshot));
     }
 

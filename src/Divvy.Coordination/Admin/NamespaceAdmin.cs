@@ -104,5 +104,5 @@ internal sealed class NamespaceAdmin(AdminServices services)
 
     private string Exists(string name) => services.Mirror.Current.Find(name)?.Config is { Deleting: true }
         ? $"the namespace {name} is still being deleted: wait until it is gone"
-        : $"the namespace {name} exists: change it with PATCH /api/v1/namespaces/{name}";
+        : $"the namespace {name} exists: change it with 'divvy ns change {name}'";
 }

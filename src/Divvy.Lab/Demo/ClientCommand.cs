@@ -13,6 +13,7 @@ namespace Divvy.Lab.Demo;
 internal sealed class ClientCommand
 {
     private readonly Option<ServerList?> servers = ServerListOption.Create();
+    private readonly CredentialOptions credentials = new();
     private readonly Option<string> space = NamespaceOption.Create();
     private readonly Option<string> id = TypedOption.Text(
         "--id", "instance", "ID", "Names the instances: ID-1 up, or ID alone if there is one.");
@@ -75,7 +76,7 @@ internal sealed class ClientCommand
         {
             client.servers, client.space, client.id, client.clients, client.capacity, client.zone, client.duration,
             client.failover, client.port, client.journal, client.prepareDelay, client.yieldDelay,
-            client.registerTimeout, client.drainTimeout, client.logLevel, client.supervised,
+            client.registerTimeout, client.drainTimeout, client.credentials.All, client.logLevel, client.supervised,
         };
         command.SetAction((parsed, cancellationToken) => RunAsync(client.Read(parsed, console), cancellationToken));
         return command;
@@ -84,6 +85,7 @@ internal sealed class ClientCommand
     private ClientSettings Read(ParseResult parsed, CommandConsole console) => new()
     {
         Servers = ServerListOption.Read(parsed.GetValue(servers), console),
+        Credentials = credentials.Read(parsed, console, ServerListOption.Read(parsed.GetValue(servers), console)),
         Namespace = parsed.GetRequiredValue(space),
         Id = parsed.GetRequiredValue(id),
         Clients = parsed.GetValue(clients),

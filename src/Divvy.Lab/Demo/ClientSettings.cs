@@ -1,3 +1,4 @@
+using Divvy.Rpc.Client;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Lab.Demo;
@@ -6,6 +7,8 @@ namespace Divvy.Lab.Demo;
 internal sealed record ClientSettings
 {
     public required IReadOnlyList<Uri> Servers { get; init; }
+
+    public ServerCredentials? Credentials { get; init; }
 
     public required string Namespace { get; init; }
 

@@ -28,7 +28,7 @@ internal sealed class DemoFleet : IAsyncDisposable
         var loggers = services.GetRequiredService<ILoggerFactory>();
         Logger = loggers.CreateLogger<DemoFleet>();
         ownership = new OwnershipLog(Logger, TimeProvider.System);
-        servers = ServerChannels.Connect(settings.Servers);
+        servers = ServerChannels.Connect(settings.Servers, new() { Credentials = settings.Credentials });
         var handler = new DemoHandler(settings.PrepareDelay, settings.YieldDelay);
         try
         {

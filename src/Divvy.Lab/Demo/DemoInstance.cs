@@ -3,6 +3,7 @@ using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
 using Divvy.Client.Servers;
 using Divvy.Commands.Output;
+using Divvy.Rpc;
 using Divvy.Server;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -72,8 +73,10 @@ internal sealed class DemoInstance : IAsyncDisposable
         }
         catch (ShardHostException failure)
         {
-            throw new CommandException(
-                failure.InstanceIdTaken ? ExitCode.Conflict : ExitCode.Unreachable, failure.Message, failure);
+            var code = failure.InstanceIdTaken ? ExitCode.Conflict
+                : failure.InnerException is RpcException { IsDenial: true } ? ExitCode.Denied
+                : ExitCode.Unreachable;
+            throw new CommandException(code, failure.Message, failure);
         }
     }
 

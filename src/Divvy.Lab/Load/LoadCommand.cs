@@ -20,7 +20,7 @@ internal static class LoadCommand
 
     public static Command Create(CommandConsole console)
     {
-        var servers = ServerListOption.Create();
+        var (servers, credentials) = (ServerListOption.Create(), new CredentialOptions());
         var space = NamespaceOption.Create();
         var rps = TypedOption.Number(
             "--rps", 100, 1, 100_000, "Requests per second; with --target, the profile's own if not said.");
@@ -42,7 +42,7 @@ internal static class LoadCommand
         var supervised = SupervisedOption.Create();
         var command = new Command("load", "Send requests through the router; exit code 1 if one failed.")
         {
-            servers, space, rps, duration, warmUp, keys, timeout, profile, target, format, supervised,
+            servers, space, rps, duration, warmUp, keys, timeout, profile, target, format, supervised, credentials.All,
         };
         command.Validators.Add(Refuse(target, profile, servers, space, warmUp, keys));
         command.SetAction(async (parsed, cancellationToken) =>
@@ -65,13 +65,10 @@ internal static class LoadCommand
                 Keys = parsed.GetValue(keys),
                 Timeout = parsed.GetValue(timeout).Value,
             };
-            var report = await RunAsync(
-                console,
-                settings,
-                ServerListOption.Read(parsed.GetValue(servers), console),
-                parsed.GetRequiredValue(space),
-                parsed.GetValue(format),
-                stop.Token);
+            var asked = ServerListOption.Read(parsed.GetValue(servers), console);
+            var routing = new ShardRouterOptions { Namespace = parsed.GetRequiredValue(space), Servers = [.. asked] };
+            routing.Credentials = credentials.Read(parsed, console, asked);
+            var report = await RunAsync(console, settings, routing, parsed.GetValue(format), stop.Token);
             if (parsed.GetValue(format) == OutputFormat.Json)
                 console.WriteJson(report);
             else
@@ -103,18 +100,17 @@ internal static class LoadCommand
     private static async Task<LoadReport> RunAsync(
         CommandConsole console,
         LoadSettings settings,
-        IReadOnlyList<Uri> servers,
-        string space,
+        ShardRouterOptions routing,
         OutputFormat format,
         CancellationToken stop)
     {
         // On a busy machine the pool adds no threads, and the load would measure its own queue.
         ThreadPool.GetMinThreads(out var workers, out var ports);
         ThreadPool.SetMinThreads(Math.Max(workers, 32), ports);
-        await using var channels = ServerChannels.Connect(servers);
-        await using var router = Router(new ShardRouterOptions { Namespace = space, Servers = [.. servers] }, channels);
+        await using var channels = ServerChannels.Connect(routing.Servers, new() { Credentials = routing.Credentials });
+        await using var router = Router(routing, channels);
         router.Start();
-        await WaitForTableAsync(router, servers, stop);
+        await WaitForTableAsync(router, routing.Servers, stop);
         using var client = new HttpClient(new ShardRoutingHandler(router) { InnerHandler = Connections() })
         {
             BaseAddress = new Uri("http://shards/"),
@@ -122,12 +118,22 @@ internal static class LoadCommand
         };
         var recorder = new LoadRecorder(settings.WarmUp);
         var runner = new LoadRunner(
-            settings, client, key => router.Find(key)?.Shard.Value, recorder, TimeProvider.System);
+            settings, client, key => router.Find(key)?.Shard.Value, recorder, TimeProvider.System)
+        {
+            Whereabouts = key => Whereabouts(router, key),
+        };
         var running = runner.RunAsync(stop);
         if (console.IsInteractive && format == OutputFormat.Table)
             await ShowAsync(recorder, runner.Total, running);
         return recorder.Report(await running);
     }
+
+    private static string Whereabouts(ShardRouter router, string key) => router.Find(key) switch
+    {
+        null => $"no shard of {router.Namespace} holds the key {key}",
+        { Owner: { } owner } route => $"{route.Shard} is at {owner.Instance}, {route.Address}",
+        var route => $"{route.Shard} has no owner: see 'divvy instances -n {router.Namespace}'",
+    };
 
     private static ShardRouter Router(ShardRouterOptions options, ServerChannels channels)
     {
@@ -149,20 +155,25 @@ internal static class LoadCommand
         PooledConnectionIdleTimeout = TimeSpan.FromSeconds(30),
     };
 
-    private static async Task WaitForTableAsync(ShardRouter router, IReadOnlyList<Uri> servers, CancellationToken stop)
+    private static async Task WaitForTableAsync(ShardRouter router, IList<Uri> servers, CancellationToken stop)
     {
-        try
+        var table = router.WaitForTableAsync(stop);
+        for (var waited = Refresh; await Task.WhenAny(table, Task.Delay(Refresh, stop)) != table; waited += Refresh)
         {
-            await router.WaitForTableAsync(stop).WaitAsync(TableTimeout, CancellationToken.None);
+            stop.ThrowIfCancellationRequested();
+            var failure = router.LastFailure;
+            if (failure is { IsDenial: true })
+                throw new CommandException(ExitCode.Denied, failure.Detail, failure);
+            if (waited >= TableTimeout)
+            {
+                throw new CommandException(
+                    ExitCode.Unreachable,
+                    $"no routing table of {router.Namespace} came from {string.Join(", ", servers)} within "
+                        + $"{TableTimeout.TotalSeconds:0} s: {failure?.Detail ?? "no server has answered"}",
+                    failure);
+            }
         }
-        catch (TimeoutException failure)
-        {
-            throw new CommandException(
-                ExitCode.Unreachable,
-                $"no routing table of {router.Namespace} came from {string.Join(", ", servers)} within "
-                    + $"{TableTimeout.TotalSeconds:0} s. Does the namespace exist ('divvy ns list')?",
-                failure);
-        }
+        await table;
     }
 
     private static Task ShowAsync(LoadRecorder recorder, long total, Task running) =>

@@ -1,3 +1,4 @@
+using Divvy.Access.Text;
 using Divvy.Commands.Output;
 
 namespace Divvy.Lab.Load;
@@ -11,7 +12,11 @@ internal static class LoadPrinter
             $"{report.Sent} requests in {report.ElapsedSeconds:0.0} s ({report.RequestsPerSecond:0} a second): "
             + $"{report.Ok} ok, {report.Failed} failed");
         foreach (var (kind, count) in report.Failures)
+        {
             writer.WriteLine($"  failed, {kind}: {count}");
+            if (report.Causes.TryGetValue(kind, out var cause))
+                writer.WriteLine($"    the first: {SafeText.Visible(cause)}");
+        }
         writer.WriteLine($"latency: p50 {report.P50Ms:0.0} ms, p99 {report.P99Ms:0.0} ms, max {report.MaxMs:0.0} ms");
         Print(writer, "of all shards", report.Shards);
         Print(writer, "of moved shards", report.Moved);

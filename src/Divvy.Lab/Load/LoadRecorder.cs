@@ -11,6 +11,7 @@ internal sealed class LoadRecorder(TimeSpan warmUp = default)
     private readonly Lock gate = new();
     private readonly LatencyHistogram latencies = new();
     private readonly SortedDictionary<string, long> failures = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> causes = [];
     private readonly Dictionary<string, ShardHistory> shards = new(StringComparer.Ordinal);
     private long sent;
     private long answered;
@@ -47,6 +48,13 @@ internal sealed class LoadRecorder(TimeSpan warmUp = default)
         }
     }
 
+    /// <summary>Keeps what went wrong with the first request that failed in this way.</summary>
+    public void Explain(string kind, string cause)
+    {
+        lock (gate)
+            causes.TryAdd(kind, cause);
+    }
+
     public LoadReport Report(TimeSpan elapsed)
     {
         lock (gate)
@@ -72,7 +80,10 @@ internal sealed class LoadRecorder(TimeSpan warmUp = default)
                 Shards: GapSummary.Of(gaps),
                 Moved: GapSummary.Of(moved),
                 LongestGaps: [.. gaps.Take(LoadReport.MaxListedGaps)],
-                MovedGaps: moved);
+                MovedGaps: moved)
+            {
+                Causes = causes.ToDictionary(),
+            };
         }
     }
 

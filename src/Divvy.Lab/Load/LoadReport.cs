@@ -34,4 +34,7 @@ internal sealed record LoadReport(
 {
     /// <summary>Shards listed by name in the report.</summary>
     public const int MaxListedGaps = 10;
+
+    /// <summary>Why the first request of each kind of failure failed.</summary>
+    public IReadOnlyDictionary<string, string> Causes { get; init; } = new Dictionary<string, string>();
 }

@@ -8,6 +8,8 @@ namespace Divvy.Lab.Load;
 internal sealed class LoadRunner(
     LoadSettings settings, HttpClient client, Func<string, string?> shardOf, LoadRecorder recorder, TimeProvider time)
 {
+    private const int MaxCauseLength = 400;
+
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(1);
 
     private readonly SemaphoreSlim places = new(LoadSettings.MaxInFlight, LoadSettings.MaxInFlight);
@@ -16,6 +18,9 @@ internal sealed class LoadRunner(
     private long start;
 
     public long Total => schedule.Total;
+
+    /// <summary>Says where a key is, for the report of a failure.</summary>
+    public Func<string, string>? Whereabouts { get; init; }
 
     /// <summary>Runs to the end of the schedule or until told to stop, waits for what is under way, and returns the
     /// time it took.</summary>
@@ -64,21 +69,31 @@ internal sealed class LoadRunner(
                 .SetShardKey(key).SetShardDeadline(settings.Timeout);
             using var response = await client.SendAsync(request, limit.Token);
             if (!response.IsSuccessStatusCode)
-                return ($"http {(int)response.StatusCode}", null, 0);
+            {
+                var body = await response.Content.ReadAsStringAsync(limit.Token);
+                return Failed($"http {(int)response.StatusCode}", $"GET /echo/{key}: {response.ReasonPhrase} {body}");
+            }
             return (null, Header(response, ShardHeaders.Shard), Generation(response));
         }
         catch (OperationCanceledException)
         {
-            return ("timeout", null, 0);
+            return Failed("timeout", $"no answer within {settings.Timeout.TotalSeconds} s");
         }
         catch (HttpRequestException failure)
         {
-            return (Kind(failure), null, 0);
+            return Failed(Kind(failure), failure.Message);
         }
         catch (Exception failure)
         {
             // Whatever it is, the request was not answered: a report must not say that none failed.
-            return ($"unexpected: {failure.GetType().Name}", null, 0);
+            return Failed($"unexpected: {failure.GetType().Name}", failure.Message);
+        }
+
+        (string, string?, long) Failed(string kind, string cause)
+        {
+            cause = cause[..Math.Min(cause.Length, MaxCauseLength)].TrimEnd(' ', '.');
+            recorder.Explain(kind, Whereabouts is null ? cause : $"{cause}; {Whereabouts(key)}");
+            return (kind, null, 0);
         }
     }
 

@@ -36,4 +36,10 @@ internal static partial class NodeLog
 
     [LoggerMessage(LogLevel.Critical, "The node cannot go on, so the application stops")]
     public static partial void Failed(this ILogger logger, Exception failure);
+
+    [LoggerMessage(LogLevel.Warning, "No TLS with the node at {Address}: {Cause}")]
+    public static partial void Distrusted(this ILogger logger, string address, string cause);
+
+    [LoggerMessage(LogLevel.Warning, "Whoever reaches {Address} can join and read all data: set Divvy:Node:Tls")]
+    public static partial void OpenPort(this ILogger logger, string address);
 }

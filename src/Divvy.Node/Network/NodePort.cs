@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using Divvy.Rpc.Listening;
+using Divvy.Rpc.Tls;
 using Divvy.Server;
 using Divvy.Store.Peers;
 using Microsoft.AspNetCore.Builder;
@@ -21,6 +23,8 @@ internal sealed class NodePort : IAsyncDisposable
     private NodePort(Socket socket) => this.socket = socket;
 
     public int Number => ((IPEndPoint)socket.LocalEndPoint!).Port;
+
+    public bool IsLoopback => IPAddress.IsLoopback(((IPEndPoint)socket.LocalEndPoint!).Address);
 
     /// <summary>Takes the first port that is free of <paramref name="count"/> in a row.</summary>
     /// <exception cref="ShardServerException">None is, or the host is not this machine.</exception>
@@ -55,10 +59,12 @@ internal sealed class NodePort : IAsyncDisposable
         }
     }
 
-    public Task ServeAsync(PeerDoor door, RequestDelegate answer, CancellationToken cancellationToken)
+    public Task ServeAsync(
+        PeerDoor door, ReloadedFiles<TlsMaterial>? tls, RequestDelegate answer, CancellationToken cancellationToken)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(socket.LocalEndPoint!));
+        builder.WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel => kestrel.Listen(socket.LocalEndPoint!, port => port.UseTls(tls)));
         builder.Services.RemoveAll<IConnectionListenerFactory>()
             .AddSingleton<IConnectionListenerFactory>(new SharedListener(socket, door))
             .AddSingleton<IHostLifetime, NoSignals>();

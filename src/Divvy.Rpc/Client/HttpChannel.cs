@@ -97,7 +97,9 @@ public sealed class HttpChannel : IRpcChannel
 
     private static HttpMessageHandler CreateNamedHandler(HttpChannelOptions options)
     {
-        var handler = CreateHandler(options);
+        HttpMessageHandler handler = options.Credentials is { } credentials && credentials != new ServerCredentials()
+            ? new CredentialHandler(credentials, () => CreateHandler(options))
+            : CreateHandler(options);
         return options.ServerName is { } name ? new NamedServerHandler(name, handler) : handler;
     }
 

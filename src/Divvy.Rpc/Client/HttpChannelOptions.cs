@@ -14,6 +14,9 @@ public sealed class HttpChannelOptions
     /// <summary>The certificate, with its private key, that the channel shows to servers that ask for one.</summary>
     public X509Certificate2? ClientCertificate { get; set; }
 
+    /// <summary>A token, and certificates in files for what the two above leave open; null: none.</summary>
+    public ServerCredentials? Credentials { get; set; }
+
     /// <summary>The name the server's certificate must carry, also sent as <c>:authority</c>; null: the host of the
     /// address.</summary>
     public string? ServerName { get; set; }

@@ -12,6 +12,9 @@ public sealed class RpcException : Exception
         Trailers = trailers ?? RpcMetadata.Empty;
     }
 
+    /// <summary>The caller is not known to the server, or may not do this.</summary>
+    public bool IsDenial => Code is RpcStatusCode.Unauthenticated or RpcStatusCode.PermissionDenied;
+
     public RpcStatusCode Code { get; }
 
     /// <summary>The status message as it goes over the wire, without the code.</summary>

@@ -42,6 +42,13 @@ public static class RpcWebHostBuilderExtensions
         });
     }
 
+    /// <summary>Serves any port with certificates that follow their files; with null, in clear.</summary>
+    public static void UseTls(this ListenOptions port, ReloadedFiles<TlsMaterial>? files)
+    {
+        if (files is not null)
+            port.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(files.Current.ForServer()) });
+    }
+
     private static void ApplyLimits(KestrelServerOptions kestrel, RpcListenOptions options)
     {
         kestrel.AddServerHeader = false;
@@ -71,12 +78,8 @@ public static class RpcWebHostBuilderExtensions
         {
             listen.Protocols = HttpProtocols.Http1AndHttp2;
             listen.Use(OrderlyConnection.Around);
-            var given = options.ServerCertificate is { } own
-                ? new TlsMaterial(SslStreamCertificateContext.Create(own, null, true), options.ClientAuthorities)
-                : null;
-            listen.UseHttps(new TlsHandshakeCallbackOptions
-            {
-                OnConnection = _ => new((given ?? options.Certificates!.Current).ForServer()),
-            });
+            listen.UseTls(options.Certificates ?? new([], () => new TlsMaterial(
+                SslStreamCertificateContext.Create(options.ServerCertificate!, null, offline: true),
+                options.ClientAuthorities)));
         });
 }

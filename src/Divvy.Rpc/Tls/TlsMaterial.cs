@@ -30,11 +30,11 @@ public sealed record TlsMaterial(SslStreamCertificateContext? Certificate, X509C
         CertificateChainPolicy = Policy(),
     };
 
-    public SslClientAuthenticationOptions ForClient() => new()
+    public void ApplyTo(SslClientAuthenticationOptions client)
     {
-        ClientCertificateContext = Certificate,
-        CertificateChainPolicy = Policy(),
-    };
+        client.ClientCertificateContext ??= Certificate;
+        client.CertificateChainPolicy ??= Policy();
+    }
 
     private X509ChainPolicy? Policy()
     {

@@ -59,7 +59,7 @@ internal sealed class PeerDialer(PeerTls? tls, TimeProvider time, TimeSpan timeo
         FrameReader? reader = null;
         try
         {
-            if (PeerUrls.IsTls(url))
+            if (PeerUrls.IsTls(url) || tls is { IsBehindDoor: true })
             {
                 socket.Stream = await tls!.SecureClientAsync(socket.Stream, url.IdnHost, cancellationToken)
                     .ConfigureAwait(false);

@@ -16,8 +16,9 @@ public sealed class PeerDoor
     private IReadOnlyList<PeerAddress> peers = [];
     private (PeerListener Listener, PeerRegistry Registry)? member;
 
-    /// <summary>Tells a member's connection, which begins with the length of a hello, from text.</summary>
-    public static bool IsPeer(ReadOnlySpan<byte> first) => first[FirstBytes - 1] == 0;
+    /// <summary>Tells a member's connection, which begins with the length of a hello or with zeros, from text and from
+    /// a record of TLS.</summary>
+    public static bool IsPeer(ReadOnlySpan<byte> first) => first is [_, _, _, 0, ..] and not [0x16, 3, > 0, ..];
 
     /// <summary>Takes a connection of which nothing was read; closes it while there is no member.</summary>
     public void Accept(Socket connection)

@@ -155,7 +155,7 @@ internal sealed class PeerListener : IAsyncDisposable
     {
         using var limit = new CancellationTokenSource(context.Options.DialTimeout, context.Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, stopped);
-        if (PeerUrls.IsTls(Url))
+        if (PeerUrls.IsTls(Url) || tls is { IsBehindDoor: true })
             socket.Stream = await tls!.SecureServerAsync(socket.Stream, both.Token).ConfigureAwait(false);
         using var reader = new FrameReader(socket.Stream) { MaxPayload = Hello.MaxBytes };
         var hello = await Handshake.ReceiveAsync(reader, FrameKind.Hello, Hello.Decode, both.Token)

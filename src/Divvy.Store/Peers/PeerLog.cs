@@ -50,4 +50,7 @@ internal static partial class PeerLog
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot accept connections at {Url}, trying on: {Failure}")]
     public static partial void AcceptFailed(this ILogger logger, Uri url, string failure);
+
+    [LoggerMessage(LogLevel.Error, "The certificates for members stay as they were: {Cause}")]
+    public static partial void CertificatesStay(ILogger logger, string cause);
 }

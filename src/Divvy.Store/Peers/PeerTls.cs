@@ -5,37 +5,38 @@ using Divvy.Rpc.Tls;
 
 namespace Divvy.Store.Peers;
 
-/// <summary>Mutual TLS on a connection between members. Thread-safe.</summary>
-internal sealed class PeerTls : IDisposable
+/// <summary>Mutual TLS on a connection between members, with the files as they are then. Thread-safe.</summary>
+/// <param name="options">The files.</param>
+/// <param name="failed">Hears why changed files were not taken.</param>
+/// <exception cref="InvalidOperationException">A file cannot be read; names it.</exception>
+internal sealed class PeerTls(PeerTlsOptions options, Action<string>? failed = null)
 {
     private const string ServerUse = "1.3.6.1.5.5.7.3.1";
     private const string ClientUse = "1.3.6.1.5.5.7.3.2";
 
-    private readonly X509Certificate2 certificate;
-    private readonly X509Certificate2Collection authorities;
-    private readonly SslStreamCertificateContext context;
+    private readonly ReloadedFiles<TlsMaterial> files =
+        TlsMaterial.Watch(options.CertificatePath, options.KeyPath, options.TrustedAuthorityPath, failed);
 
-    /// <exception cref="InvalidOperationException">A file cannot be read; names it.</exception>
-    public PeerTls(PeerTlsOptions options)
-    {
-        authorities = PemFiles.LoadAuthorities(options.TrustedAuthorityPath);
-        certificate = PemFiles.LoadCertificate(options.CertificatePath, options.KeyPath);
-        context = SslStreamCertificateContext.Create(certificate, null, offline: true);
-    }
+    /// <summary>The members are behind <see cref="PeerDoor"/>s. Their addresses change, so certificates need not name
+    /// them; all their connections have TLS, after some zeros that tell them from HTTPS.</summary>
+    public bool IsBehindDoor { get; init; }
 
     /// <summary>Secures a connection this member opened.
     /// <exception cref="AuthenticationException">The other side is not trusted; says why.</exception></summary>
     public async Task<Stream> SecureClientAsync(Stream stream, string host, CancellationToken cancellationToken)
     {
         string? complaint = null;
+        var excused = IsBehindDoor ? SslPolicyErrors.RemoteCertificateNameMismatch : SslPolicyErrors.None;
+        if (IsBehindDoor)
+            await stream.WriteAsync(new byte[PeerDoor.FirstBytes], cancellationToken).ConfigureAwait(false);
         var secured = new SslStream(stream, leaveInnerStreamOpen: false);
         await AuthenticateAsync(secured, () => complaint, secured.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions
             {
                 TargetHost = host,
-                ClientCertificateContext = context,
-                RemoteCertificateValidationCallback = (_, shown, _, errors) =>
-                    (complaint = Complaint(shown, errors, ServerUse)) is null,
+                ClientCertificateContext = files.Current.Certificate,
+                RemoteCertificateValidationCallback = (_, shown, sent, errors) =>
+                    (complaint = Complaint(shown, sent, errors & ~excused, ServerUse)) is null,
             },
             cancellationToken)).ConfigureAwait(false);
         return secured;
@@ -46,21 +47,21 @@ internal sealed class PeerTls : IDisposable
     public async Task<Stream> SecureServerAsync(Stream stream, CancellationToken cancellationToken)
     {
         string? complaint = null;
+        const SslPolicyErrors Excused = SslPolicyErrors.RemoteCertificateNameMismatch;
+        if (IsBehindDoor)
+            await stream.ReadExactlyAsync(new byte[PeerDoor.FirstBytes], cancellationToken).ConfigureAwait(false);
         var secured = new SslStream(stream, leaveInnerStreamOpen: false);
         await AuthenticateAsync(secured, () => complaint, secured.AuthenticateAsServerAsync(
             new SslServerAuthenticationOptions
             {
-                ServerCertificateContext = context,
+                ServerCertificateContext = files.Current.Certificate,
                 ClientCertificateRequired = true,
-                RemoteCertificateValidationCallback = (_, shown, _, errors) =>
-                    (complaint = Complaint(shown, errors & ~SslPolicyErrors.RemoteCertificateNameMismatch, ClientUse))
-                    is null,
+                RemoteCertificateValidationCallback = (_, shown, sent, errors) =>
+                    (complaint = Complaint(shown, sent, errors & ~Excused, ClientUse)) is null,
             },
             cancellationToken)).ConfigureAwait(false);
         return secured;
     }
-
-    public void Dispose() => certificate.Dispose();
 
     private static async Task AuthenticateAsync(SslStream secured, Func<string?> complaint, Task handshake)
     {
@@ -77,14 +78,15 @@ internal sealed class PeerTls : IDisposable
         }
     }
 
-    private string? Complaint(X509Certificate? shown, SslPolicyErrors errors, string use)
+    private string? Complaint(X509Certificate? shown, X509Chain? sent, SslPolicyErrors errors, string use)
     {
         if (shown is not X509Certificate2 certificate)
             return "it showed no certificate";
         using var chain = new X509Chain();
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        chain.ChainPolicy.CustomTrustStore.AddRange(authorities);
+        chain.ChainPolicy.CustomTrustStore.AddRange(files.Current.Authorities!);
+        chain.ChainPolicy.ExtraStore.AddRange(sent?.ChainPolicy.ExtraStore ?? []);
         chain.ChainPolicy.ApplicationPolicy.Add(new(use));
         if (!chain.Build(certificate))
         {

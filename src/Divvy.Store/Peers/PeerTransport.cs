@@ -52,7 +52,12 @@ public sealed class PeerTransport : IPeerTransport
         this.logger = logger ?? NullLogger<PeerTransport>.Instance;
         this.time = time ?? TimeProvider.System;
         this.observer = observer;
-        tls = options.Tls is { } files ? new PeerTls(files) : null;
+        tls = options.Tls is { } files
+            ? new PeerTls(files, cause => PeerLog.CertificatesStay(this.logger, cause))
+            {
+                IsBehindDoor = options.Door is not null,
+            }
+            : null;
     }
 
     /// <summary>Where this member listens, with the ports it got; empty before <see cref="Start"/>.</summary>
@@ -144,7 +149,6 @@ public sealed class PeerTransport : IPeerTransport
             await listener.DisposeAsync().ConfigureAwait(false);
         if (registry is not null)
             await registry.DisposeAsync().ConfigureAwait(false);
-        tls?.Dispose();
     }
 
     private void PrepareFolder()

@@ -19,7 +19,7 @@ internal static class FlagTable
         Same("heartbeat-interval", value => WithUnit(value, "ms")),
         Same("election-timeout", value => WithUnit(value, "ms")),
         Same("metrics"),
-        Same("log-level", LogLevel),
+        Same("log-level"),
         Same("max-txn-ops"),
         Same("max-request-bytes"),
         Same("max-concurrent-streams", value => value == $"{uint.MaxValue}" ? null : value),
@@ -104,12 +104,4 @@ internal static class FlagTable
     /// <summary>To etcd, 0 is its default and less is no limit.</summary>
     private static string? Quota(string value) =>
         !long.TryParse(value, out var bytes) || bytes > 0 ? value : bytes < 0 ? $"{long.MaxValue}" : null;
-
-    private static string LogLevel(string value) => value.ToLowerInvariant() switch
-    {
-        "info" => "information",
-        "warn" => "warning",
-        "panic" or "fatal" => "critical",
-        _ => value,
-    };
 }

@@ -1,3 +1,4 @@
+using Divvy.Access.Text;
 using Divvy.Commands.Output;
 
 namespace Divvy.Lab.Load.Profiles;
@@ -12,6 +13,8 @@ internal static class ProfilePrinter
             $"{profile.Name}: {all.Count} requests in {report.Elapsed.TotalSeconds:0.0} s"
             + $" ({all.Count / report.Elapsed.TotalSeconds:0} a second), {report.ErrorRate:P1} failed,"
             + $" {report.CacheHitRate:P1} from the gateway's memory");
+        foreach (var (cause, count) in report.Causes)
+            writer.WriteLine($"  failed, {SafeText.Visible(cause)}: {count}");
         var table = new TextTable("REQUESTS", "COUNT", "AVG MS", "P50 MS", "P95 MS", "P99 MS");
         Add("all", all);
         if (report.Streams.Count > 1)

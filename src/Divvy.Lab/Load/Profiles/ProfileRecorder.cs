@@ -12,6 +12,7 @@ internal sealed class ProfileRecorder(LoadProfile profile)
     private readonly Sum[] streams = [.. profile.Streams.Select(_ => new Sum())];
     private readonly Dictionary<string, long> keys = new(StringComparer.Ordinal);
     private readonly List<Second> seconds = [];
+    private readonly Dictionary<string, long> causes = [];
     private long hits;
 
     /// <summary>Requests that have ended, and how many of them failed.</summary>
@@ -39,6 +40,13 @@ internal sealed class ProfileRecorder(LoadProfile profile)
         }
     }
 
+    /// <summary>Counts why a request failed.</summary>
+    public void Explain(string cause)
+    {
+        lock (gate)
+            causes[cause] = causes.GetValueOrDefault(cause) + 1;
+    }
+
     public ProfileReport Report(TimeSpan elapsed)
     {
         lock (gate)
@@ -46,6 +54,7 @@ internal sealed class ProfileRecorder(LoadProfile profile)
             return new ProfileReport
             {
                 Profile = profile,
+                Causes = [.. causes.OrderByDescending(cause => cause.Value).Take(TopKeys)],
                 Overall = all.Latencies,
                 Streams = profile.Streams.Zip(streams).ToDictionary(
                     stream => stream.First.Name, stream => stream.Second.Latencies, StringComparer.Ordinal),

@@ -14,6 +14,9 @@ internal sealed record ProfileReport
 
     public required double ErrorRate { get; init; }
 
+    /// <summary>Why requests failed and how many, the most frequent first.</summary>
+    public IReadOnlyList<KeyValuePair<string, long>> Causes { get; init; } = [];
+
     /// <summary>The part of the answers that came from the gateway's memory.</summary>
     public required double CacheHitRate { get; init; }
 

@@ -91,12 +91,23 @@ internal sealed class ProfileRunner(
         {
             using var response = await client.GetAsync($"/data/{Uri.EscapeDataString(key)}");
             if (!response.IsSuccessStatusCode)
-                return (false, false);
+                return Failed($"http {(int)response.StatusCode} {response.ReasonPhrase}");
             var answer = await response.Content.ReadFromJsonAsync<JsonElement>();
             return (true, answer.TryGetProperty("cache_hit", out var hit) && hit.ValueKind == JsonValueKind.True);
         }
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException or JsonException)
         {
+            return Failed(failure switch
+            {
+                OperationCanceledException => $"no answer within {client.Timeout.TotalSeconds} s",
+                JsonException => "an answer that is not JSON",
+                _ => failure.GetBaseException().Message,
+            });
+        }
+
+        (bool, bool) Failed(string cause)
+        {
+            recorder.Explain(cause);
             return (false, false);
         }
     }

@@ -35,10 +35,11 @@ internal sealed class LeaseOptions
             + $"{EndpointVariable}, or {DefaultEndpoint} (the emulator's), if not said.");
 
     private readonly Option<ServerList?> servers = ServerListOption.Create();
+    private readonly CredentialOptions credentials = new();
 
     public LeaseOptions() => store.AcceptOnlyFromAmong(Table, Distributor);
 
-    public IReadOnlyList<Option> All => [store, application, endpoint, servers];
+    public IReadOnlyList<Option> All => [store, application, endpoint, servers, .. credentials.All];
 
     public string Application(ParseResult parsed) => parsed.GetRequiredValue(application);
 
@@ -54,7 +55,7 @@ internal sealed class LeaseOptions
         };
         options.Kinesis.Region = parsed.GetValue<string?>(KinesisOptions.RegionOption);
         if (options.LeaseStore == LeaseStoreKind.Distributor)
-            options.Distributor.Servers = [.. ServerListOption.Read(parsed.GetValue(servers), console)];
+            SetServers(options.Distributor, parsed, console);
         else
             SetTable(options, KinesisOptions.Address(
                 parsed.GetValue(endpoint), console, "DynamoDB", EndpointVariable, DefaultEndpoint));
@@ -70,5 +71,14 @@ internal sealed class LeaseOptions
         // Whatever listens on loopback is an emulator: it takes any credentials, and has no use for real ones.
         options.Table.Region = "us-east-1";
         options.Table.Credentials = new Amazon.Runtime.BasicAWSCredentials("emulator", "emulator");
+    }
+
+    private void SetServers(DistributorOptions options, ParseResult parsed, CommandConsole console)
+    {
+        var asked = ServerListOption.Read(parsed.GetValue(servers), console);
+        var shown = credentials.Read(parsed, console, asked);
+        (options.Servers, options.AuthorityPath) = ([.. asked], shown.AuthorityPath);
+        (options.Token, options.TokenFile) = (shown.Token, shown.TokenFile);
+        (options.CertificatePath, options.KeyPath) = (shown.CertificatePath, shown.KeyPath);
     }
 }

@@ -76,7 +76,8 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
         logger = this.loggers.CreateLogger<DistributedLeaseStore>();
         time = options.TimeProvider ?? TimeProvider.System;
         ownsServers = servers is null;
-        this.servers = servers ?? ServerChannels.Connect(options.Servers);
+        this.servers = servers
+            ?? ServerChannels.Connect(options.Servers, new() { Credentials = options.Credentials.OrVariables() });
         client = new ListedShardClient(options.Namespace, this.servers, time: time);
         keeper = new ShardKeeper(options, client, time, logger);
     }

@@ -1,5 +1,6 @@
 using Divvy.Client.Hosting;
 using Divvy.Core.Streams;
+using Divvy.Rpc.Client;
 using Divvy.Streams.Kinesis;
 
 namespace Divvy.Streams.Leases.Distributed;
@@ -10,6 +11,10 @@ public sealed class DistributedLeaseStoreOptions
     /// <summary>The Divvy servers, such as <c>http://127.0.0.1:2379</c>; any of them will do. Nothing else has to be
     /// reachable: where the servers keep their state is their business.</summary>
     public required IReadOnlyList<Uri> Servers { get; init; }
+
+    /// <summary>A token and certificates for the servers; <c>DIVVY_TOKEN</c> and its like fill what is not said.
+    /// </summary>
+    public ServerCredentials Credentials { get; init; } = new();
 
     /// <summary>The namespace whose shards are the leases: the application's name. Workers that should share shards
     /// have

@@ -19,6 +19,14 @@ internal sealed class LeaseStoreMaker : ILeaseStoreMaker
             new DistributedLeaseStoreOptions
             {
                 Servers = [.. options.Distributor.Servers],
+                Credentials = new()
+                {
+                    Token = options.Distributor.Token,
+                    TokenFile = options.Distributor.TokenFile,
+                    AuthorityPath = options.Distributor.AuthorityPath,
+                    CertificatePath = options.Distributor.CertificatePath,
+                    KeyPath = options.Distributor.KeyPath,
+                },
                 Namespace = options.ApplicationName,
                 WorkerId = options.WorkerId,
                 Streams = streams,

@@ -21,7 +21,7 @@ internal sealed class ListedShardAdmin(AdminServices services)
         {
             var additions = ListingRequests.Checked([.. asked.Select(Read)]);
             var result = await services.Listed.AddAsync(name, additions, cancellationToken).ConfigureAwait(false);
-            await services.SeeAsync(result.Revision, cancellationToken).ConfigureAwait(false);
+            await services.SeeAsync(result.Written, cancellationToken).ConfigureAwait(false);
             return new ShardsAdded
             {
                 Shards = [.. asked.Zip(result.Outcomes, (shard, outcome) =>

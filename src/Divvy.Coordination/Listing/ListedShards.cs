@@ -67,7 +67,7 @@ internal sealed class ListedShards(
     {
         var outcomes = new AdditionOutcome[shards.Count];
         var left = Enumerable.Range(0, shards.Count).ToList();
-        var revision = 0L;
+        var (revision, written) = (0L, 0L);
         for (var attempt = 0; attempt < MaxAttempts && left.Count > 0; attempt++)
         {
             var space = await FindAsync(name, cancellationToken).ConfigureAwait(false);
@@ -80,14 +80,14 @@ internal sealed class ListedShards(
             foreach (var (result, index) in results.Zip(left))
             {
                 if (result.Verdict == StepVerdict.Committed)
-                    outcomes[index] = AdditionOutcome.Added;
+                    (outcomes[index], written) = (AdditionOutcome.Added, Math.Max(written, result.Revision.Value));
                 else
                     conflicts.Add(index);
             }
             left = await ExplainAsync(space, shards, conflicts, outcomes, cancellationToken).ConfigureAwait(false);
         }
         return left.Count == 0
-            ? new AdditionResult(outcomes, revision)
+            ? new AdditionResult(outcomes, revision, written)
             : throw new RpcException(RpcStatusCode.Aborted, $"the configuration of {name} keeps changing: try again");
     }
 

@@ -13,6 +13,8 @@ internal sealed class CapturedConsole
 
     public string Error => error.ToString();
 
+    public string? Input { get; init; }
+
     public CapturedConsole With(string variable, string value)
     {
         variables[variable] = value;
@@ -21,6 +23,6 @@ internal sealed class CapturedConsole
 
     public async Task<ExitCode> RunAsync(params string[] arguments) => (ExitCode)await CommandLine.RunAsync(
         arguments,
-        new CommandConsole(output, error, IsInteractive: false, variables.GetValueOrDefault),
+        new CommandConsole(output, error, IsInteractive: false, variables.GetValueOrDefault) { ReadSecret = _ => Input },
         CancellationToken.None);
 }

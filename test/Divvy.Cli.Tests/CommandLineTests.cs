@@ -92,7 +92,7 @@ public sealed class CommandLineTests
     [InlineData("a b", "client --id 'a b' --clients 1")]
     [InlineData("--etcd", "server --etcd ftp://nowhere")]
     [InlineData("nonsense", "nonsense")]
-    [InlineData("divvy shards --help", "shards")]
+    [InlineData("divvy store --help", "store")]
     public async Task WrongUsage_SaysWhatIsWrongAndDoesNothing(string expected, string line)
     {
         string[] arguments = [.. System.CommandLine.Parsing.CommandLineParser.SplitCommandLine(line.Replace('\'', '"'))];

@@ -1,12 +1,20 @@
 using System.Net;
+using System.Text;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls;
 using Divvy.Client.Etcd;
 using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
+using Divvy.Rpc.Client;
 using Divvy.Server;
+using Divvy.Store.Peers;
+using Divvy.Store.Replication;
 using Divvy.TestKit;
+using Grpc.Core;
+using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -15,9 +23,13 @@ namespace Divvy.Node.Tests;
 /// <summary>What the simulator leaves out: sockets, files, the container. No session runs out in these tests.</summary>
 public sealed class ShardNodeTests : IAsyncLifetime
 {
+    private static readonly Marshaller<string> text = new(Encoding.UTF8.GetBytes, Encoding.UTF8.GetString);
+    private static readonly Method<string, string> add = new(MethodType.Unary, "game.Scores", "Add", text, text);
+
     private readonly TempDirectory folder = new();
     private readonly HttpClient http = new() { Timeout = Patience.Limit };
     private readonly List<WebApplication> applications = [];
+    private HttpProtocols protocols = HttpProtocols.Http1;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -72,6 +84,50 @@ public sealed class ShardNodeTests : IAsyncLifetime
         await instance.Services.GetRequiredService<ShardHost>().StopAsync();
     }
 
+    [Fact, Trait("Category", "Slow")]
+    public async Task Nodes_WithTls_TalkOnlyToTheirAuthoritysCertificates()
+    {
+        using TestAuthority authority = new(), another = new();
+        var (own, foreign) = (authority.Files("node"), another.Files("node"));
+        string[] tls = [$"Tls:CertificatePath={own.Certificate}", $"Tls:KeyPath={own.Key}", $"Tls:AuthorityPath={own.Authority}"];
+        await RefusedAsync(Node("a", FreePort.Probe(), tls[..2]), "needs AuthorityPath");
+        var nodes = await StartThreeAsync(tls);
+        (await ScoreAsync(nodes[0])).ShouldBe("1");
+        var address = NodeOf(nodes[0]).Address;
+
+        (await GetAsync($"https://{address}/node", own)).ShouldContain("n2");
+        await Should.ThrowAsync<HttpRequestException>(GetAsync($"https://{address}/node", foreign));
+        await Should.ThrowAsync<HttpRequestException>(GetAsync($"http://{address}/node", own));
+        // Raft's own greeting, in clear, gets no answer.
+        await Should.ThrowAsync<PeerUnavailableException>(JoinedCluster.AskAsync([new($"http://{address}")], [], null, default));
+
+        var admin = $"127.0.0.1:{FreePort.Probe()}";
+        await File.WriteAllTextAsync(folder.File("users"), """{"users":[{"name":"ann","certificate":"node","roles":["view"]}]}""");
+        await Node("b", FreePort.Probe(), [$"Admin={admin}", $"Access:UsersFile={folder.File("users")}", .. tls.Select(one => $"Admin{one}")]).StartAsync();
+        (await GetAsync($"https://{admin}/api/v1/me", own)).ShouldBe("""{"name":"ann","roles":["view"]}""");
+
+        async Task<string> GetAsync(string url, (string Certificate, string Key, string) shown)
+        {
+            using var client = new HttpClient(new CredentialHandler(
+                new() { CertificatePath = shown.Certificate, KeyPath = shown.Key, AuthorityPath = own.Authority }, () => new()));
+            return await client.GetStringAsync(url);
+        }
+    }
+
+    [Fact, Trait("Category", "Slow")]
+    public async Task GrpcCall_ToAnyNode_IsAnsweredByTheOwner()
+    {
+        protocols = HttpProtocols.Http2;
+        foreach (var (index, node) in (await StartThreeAsync()).Index())
+        {
+            using var channel = GrpcChannel.ForAddress(node.Urls.Single());
+
+            var score = await channel.CreateCallInvoker().AsyncUnaryCall(add, null, new(new() { { "key", "ann" } }), "ann");
+
+            score.ShouldBe($"{index + 1}");
+        }
+    }
+
     [Fact]
     public async Task Start_PortOrFolderCannotBeHad_SaysWhich()
     {
@@ -100,10 +156,10 @@ public sealed class ShardNodeTests : IAsyncLifetime
         return await answer.Content.ReadAsStringAsync();
     }
 
-    private async Task<WebApplication[]> StartThreeAsync()
+    private async Task<WebApplication[]> StartThreeAsync(params string[] more)
     {
         int[] ports = [FreePort.Probe(), FreePort.Probe(), FreePort.Probe()];
-        WebApplication[] nodes = [.. ports.Select((port, index) => Node($"n{index}", port, $"Peers={string.Join(',', ports)}"))];
+        WebApplication[] nodes = [.. ports.Select((port, index) => Node($"n{index}", port, [$"Peers={string.Join(',', ports)}", .. more]))];
         await Task.WhenAll(nodes.Select(node => node.StartAsync())).WaitAsync(Patience.Limit);
         await Patience.UntilAsync(
             () => nodes.All(node => node.Services.GetRequiredService<ShardHost>().HasSession
@@ -120,14 +176,20 @@ public sealed class ShardNodeTests : IAsyncLifetime
             .AddShardCallHandler<Scores>().Configure<ShardCallOptions>("game", calls => calls.Deadline = Patience.Limit));
     }
 
-    private WebApplication Build(string[] settings, Action<WebApplicationBuilder> add)
+    private WebApplication Build(string[] settings, Action<WebApplicationBuilder> configure)
     {
-        var builder = WebApplication.CreateSlimBuilder([.. settings, "urls=http://127.0.0.1:0", "Divvy:Store:WriteTimeout=00:02:00"]);
+        var builder = WebApplication.CreateSlimBuilder([.. settings, "urls=http://127.0.0.1:0", "Divvy:Store:WriteTimeout=00:02:00", "Divvy:ForwardTimeout=00:01:00"]);
         builder.Logging.ClearProviders();
-        add(builder);
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.ConfigureEndpointDefaults(port => port.Protocols = protocols));
+        builder.Services.AddGrpc();
+        configure(builder);
         var application = builder.Build();
         application.MapGet("/{key}", (string key, ShardStore store) => store.Get<long>(key)).RequireShard("key");
         application.MapPost("/{key}", (string key, ShardStore store) => store.UpdateAsync<long>(key, score => score + 1)).RequireShard("key");
+        application.MapGrpcService(ServerServiceDefinition.CreateBuilder()
+            .AddMethod(add, async (string key, ServerCallContext _) =>
+                $"{await application.Services.GetRequiredService<ShardStore>().UpdateAsync<long>(key, score => score + 1)}")
+            .Build()).RequireShard(ShardKey.Header("key"));
         applications.Add(application);
         return application;
     }

@@ -46,6 +46,13 @@ public sealed class TestAuthority : IDisposable
         return signed.CopyWithPrivateKey(key);
     }
 
+    /// <summary>Issues a certificate into files, with one of this authority.</summary>
+    public (string Certificate, string Key, string Authority) Files(string commonName, bool forClients = true)
+    {
+        using var issued = Issue(commonName, forClients);
+        return (WriteCertificate($"{commonName}.pem", issued), WriteKey($"{commonName}.key", issued), WriteCertificate($"{commonName}.ca", Certificate));
+    }
+
     /// <summary>Writes a certificate as PEM and returns the path.</summary>
     public string WriteCertificate(string name, X509Certificate2 certificate)
     {

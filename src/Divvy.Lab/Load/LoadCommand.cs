@@ -128,12 +128,10 @@ internal static class LoadCommand
         return recorder.Report(await running);
     }
 
-    private static string Whereabouts(ShardRouter router, string key) => router.Find(key) switch
-    {
-        null => $"no shard of {router.Namespace} holds the key {key}",
-        { Owner: { } owner } route => $"{route.Shard} is at {owner.Instance}, {route.Address}",
-        var route => $"{route.Shard} has no owner: see 'divvy instances -n {router.Namespace}'",
-    };
+    private static string Whereabouts(ShardRouter router, string key) =>
+        router.Find(key) is { Owner: { } owner } route
+            ? $"{route.Shard} is at {owner.Instance}, {route.Address}"
+            : $"{key} has no owner: see 'divvy instances -n {router.Namespace}'";
 
     private static ShardRouter Router(ShardRouterOptions options, ServerChannels channels)
     {

@@ -18,7 +18,7 @@ public sealed class EtcdFlagsTests
     [Theory]
     [InlineData("--listen 5 --shards 3 --name:a", "--listen=5 --name=a --shards 3")]
     [InlineData("-heartbeat-interval 250 --election-timeout=2s", "--election-timeout=2s --heartbeat-interval=250ms")]
-    [InlineData("--log-level warn --log-level info --logger zap --enable-v2=0 --cors *", "--log-level=information")]
+    [InlineData("--log-level warn --log-level info --logger zap --enable-v2=0 --cors *", "--log-level=info")]
     [InlineData("ETCD_NAME=a", "--data-dir=a.etcd --name=a")]
     [InlineData("ETCD_NAME=a ETCD_ENABLE_V2=true --name b --enable-v2=false", "--name=b")]
     [InlineData("ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:1 --listen 2", "--listen=2")]

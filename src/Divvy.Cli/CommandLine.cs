@@ -98,6 +98,8 @@ internal static class CommandLine
             InstanceCommand.Create(verb),
             EventCommand.Create(verb),
             PlanCommand.Create(verb),
+            ApproveCommand.Create(verb),
+            SafeCommand.Create(verb),
             ShardCommand.Move(verb),
             ShardCommand.Pin(verb),
             ShardCommand.Split(verb),

@@ -10,6 +10,7 @@ using Divvy.Coordination.Layout;
 using Divvy.Coordination.Listing;
 using Divvy.Coordination.Loads;
 using Divvy.Coordination.Mirror;
+using Divvy.Coordination.Reports;
 using Divvy.Coordination.Routing;
 using Divvy.Coordination.Sessions;
 using Divvy.Coordination.Steps;
@@ -43,6 +44,7 @@ public sealed class CoordinationServer : IAsyncDisposable
     private readonly RedistributionTracker redistributions;
     private readonly HealthWatch health;
     private readonly LoadPublisher publisher;
+    private readonly ReportBook reports;
     private readonly AdminEndpoints admin;
     private readonly NamespaceAdmin namespaces;
     private readonly ListingService listing;
@@ -84,6 +86,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         routing = new RoutingPublisher(mirror, lookup, sender, streams, options, time);
         var loads = new LoadBook(time);
         publisher = new LoadPublisher(store, layout, loads, lease, options.ServerId, time);
+        reports = new ReportBook(time);
         var sessionServices = new SessionServices
         {
             Store = store,
@@ -93,6 +96,7 @@ public sealed class CoordinationServer : IAsyncDisposable
             Steps = steps,
             Sender = sender,
             Loads = loads,
+            Reports = reports,
             Departures = new Departures(),
             Redistributions = redistributions,
             Metrics = metrics,
@@ -127,6 +131,7 @@ public sealed class CoordinationServer : IAsyncDisposable
     public void MapTo(RpcServices services) => services
         .Duplex(ShardingMethods.Session, sessions.HandleAsync)
         .ServerStream(ShardingMethods.WatchRouting, routing.HandleAsync)
+        .Unary(GatewayService.Method, new GatewayService(reports, mirror).ReportAsync)
         .Unary(ValueMethods.Write, values.WriteAsync)
         .Unary(ValueMethods.Read, values.ReadAsync)
         .Unary(ShardingMethods.AddShards, listing.AddAsync)
@@ -150,6 +155,7 @@ public sealed class CoordinationServer : IAsyncDisposable
             SuperviseAsync("mirror", mirror.RunAsync),
             SuperviseAsync("step queue", steps.RunAsync),
             SuperviseAsync("loads", publisher.RunAsync),
+            options.TakesReports ? SuperviseAsync("reports", AdminServices.Reports.RunAsync) : Task.CompletedTask,
             SuperviseAsync("controllers", controllers.RunAsync));
         logger.Started(options.ServerId);
         return Task.CompletedTask;
@@ -245,6 +251,7 @@ public sealed class CoordinationServer : IAsyncDisposable
             Committer = committer,
             Health = health,
             Listed = listed,
+            Reports = new ReportExchange(store, layout, mirror, reports, options.ServerId, time),
             Sessions = hub,
             Routers = routing,
             Controllers = controllers,

@@ -11,6 +11,7 @@ public static class MethodRules
     {
         WatchRoutingRequest request => (AccessRole.View, request.Namespace),
         ReadShardsRequest request => (AccessRole.View, request.Namespace),
+        GatewayReport report => (AccessRole.View, report.Namespace),
         InstanceMessage message => (AccessRole.Host, message.Register?.Namespace),
         AddShardsRequest request => (AccessRole.Host, request.Namespace),
         WriteShardStateRequest request => (AccessRole.Host, request.Namespace),

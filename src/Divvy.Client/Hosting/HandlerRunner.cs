@@ -18,6 +18,8 @@ internal sealed class HandlerRunner(
 {
     private const int MaxErrorLength = 500;
 
+    public HostReporter Reporter { get; } = new();
+
     /// <summary>Never throws: what the handler throws is its result.</summary>
     public async Task<HandlerResult> RunAsync(
         HandlerCall call, CancellationToken ownershipEnded, CancellationToken cancellationToken)
@@ -34,8 +36,10 @@ internal sealed class HandlerRunner(
             logger.HandlerFailed(failure, call.Kind.ToString(), call.Shard, call.Attempt);
             result = HandlerResult.Failure(Describe(failure));
         }
+        var took = time.GetElapsedTime(start);
+        Reporter.Note(call.Kind, took, result.Succeeded ? null : result.Error);
         ClientMetrics.HandlerDuration.Record(
-            time.GetElapsedTime(start).TotalSeconds,
+            took.TotalSeconds,
             new("namespace", options.Namespace),
             new("operation", call.Kind.ToString()),
             new("outcome", result.Succeeded ? "ok" : "failed"));

@@ -20,6 +20,7 @@ internal sealed class SessionLoop(
     HostShell shell,
     RoleDirectory directory,
     LoadMeter loads,
+    HostReporter reporter,
     ServerChannels servers,
     TimeProvider time,
     Random dice,
@@ -79,6 +80,7 @@ internal sealed class SessionLoop(
             var stream = new SessionStream(options, nonce, shell, directory, loads, time)
             {
                 OutlookChanged = nobodyTakes => outlook.Say(nobodyTakes),
+                Reporter = reporter,
             };
             try
             {

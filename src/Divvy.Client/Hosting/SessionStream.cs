@@ -26,6 +26,10 @@ internal sealed class SessionStream(
     private SessionId session;
     private long ttlMs;
     private bool beatAtOnce;
+    private bool takesReports;
+    private InstanceReport? reported;
+
+    public required HostReporter Reporter { get; init; }
 
     /// <summary>The registration named a session to carry on.</summary>
     public bool Resumes { get; private set; }
@@ -125,6 +129,7 @@ internal sealed class SessionStream(
     {
         session = new SessionId(registered.Session);
         ttlMs = registered.TtlMs;
+        takesReports = registered.TakesReports;
         if (registered.ActivationTimeoutMs > 0)
             shell.Drive((machine, _) => machine.LimitActivation(registered.ActivationTimeoutMs));
         if (!shell.Drive((machine, now) => machine.SessionGranted(session, registered.TtlMs, now)))
@@ -227,6 +232,8 @@ internal sealed class SessionStream(
         while (true)
         {
             await Task.Delay(loadInterval, time, cancellationToken).ConfigureAwait(false);
+            if (takesReports && Reporter.Take(session.Value) is var own && !own.Equals(reported))
+                Send(new InstanceMessage { Report = reported = own });
             if (loads.Take() is not { } news)
                 continue;
             var report = new LoadReport { Session = session.Value };

@@ -68,6 +68,7 @@ public sealed class ShardHost : IAsyncDisposable
         var runner = new HandlerRunner(
             options, handler, inbox, new HandOverInbox(long.MaxValue), new HandOverSender(options, Peers, clock.Time),
             clock.Time, this.logger);
+        Reporter = runner.Reporter;
         shell = new HostShell(options, clock, this.logger)
         {
             RunHandler = async (call, ownershipEnded, cancellationToken) =>
@@ -143,6 +144,8 @@ public sealed class ShardHost : IAsyncDisposable
     /// <summary>For requests to other instances.</summary>
     internal HttpMessageInvoker Peers { get; }
 
+    internal HostReporter Reporter { get; }
+
     internal ShardHostOptions Options => options;
 
     /// <summary>Whether the namespace lists its shards by name, so that no key leads to one; known with the
@@ -169,7 +172,7 @@ public sealed class ShardHost : IAsyncDisposable
                     $"{options.InstanceId} has no Address: set where callers and other instances reach it");
             }
             StartupHeap.Settle();
-            session = new SessionLoop(options, shell, directory, loads, servers, clock.Time, dice, logger);
+            session = new SessionLoop(options, shell, directory, loads, Reporter, servers, clock.Time, dice, logger);
             running = session.RunAsync(stopping.Token);
             new SpareRenewal(shell, servers, stopping.Token).Start();
         }

@@ -65,6 +65,8 @@ public sealed class ShardRouter : IAsyncDisposable
 
     internal TimeProvider Time => time;
 
+    internal ServerChannels Servers => servers;
+
     internal Random Dice => dice;
 
     /// <summary>Where a key is served; null when no shard is known to cover it.</summary>

@@ -6,6 +6,7 @@ using Divvy.Access.Audit;
 using Divvy.Access.Roles;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
+using Divvy.Coordination.Safety;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -37,6 +38,8 @@ internal sealed class AdminEndpoints(AdminServices services)
             })
             .Describe<RenewalView>(AdminRules.Renew, "servers", "Renews an instance's session, as its heartbeats do.");
         MapUsers(api);
+        MapSafety(api);
+        MapSwitches(api.MapGroup("/namespaces/{ns}"));
         MapNamespaces(api.MapGroup("/namespaces"));
         MapInstances(api.MapGroup("/namespaces/{ns}/instances"));
         MapShards(api.MapGroup("/namespaces/{ns}/shards"));
@@ -226,6 +229,41 @@ internal sealed class AdminEndpoints(AdminServices services)
             .Accepts<MergeRequest>("application/json")
             .Describe<IReadOnlyList<ShardView>>(
                 AdminRules.Merge, "shards", "Merges a shard with a neighbour that has the same owner.");
+    }
+
+    private void MapSafety(RouteGroupBuilder api)
+    {
+        api.MapGet("/safety", (HttpContext context, CancellationToken cancel) => JudgeAsync(null, context, cancel))
+            .Describe<DeployVerdict>(AccessRule.ViewAny, "safety", "Whether it is safe to deploy, and why.");
+        api.MapGet("/namespaces/{ns}/safety", JudgeAsync)
+            .Describe<DeployVerdict>(AccessRule.View, "safety", "The same by the store and one namespace.");
+    }
+
+    private async Task<IResult> JudgeAsync(string? ns, HttpContext context, CancellationToken cancellationToken) => Ok(
+        await new SafetyAdmin(services).JudgeAsync(CallerOf(context), ns, cancellationToken).ConfigureAwait(false),
+        AdminJson.Default.DeployVerdict);
+
+    private void MapSwitches(RouteGroupBuilder group)
+    {
+        var (approvals, cooling) = (new ApprovalAdmin(services), new CoolingAdmin(services));
+        group.MapGet("/approval", (string ns) => Ok(approvals.View(ns), AdminJson.Default.ApprovalView))
+            .Describe<ApprovalView>(AccessRule.View, "plan", "The moves that wait for an operator.");
+        group.MapPost("/approval", async (string ns, HttpContext context) =>
+            {
+                var body = await ReadAsync(context, AdminJson.Default.ApproveRequest).ConfigureAwait(false);
+                var view = await approvals.ApproveAsync(ns, body, context.RequestAborted).ConfigureAwait(false);
+                return Ok(view, AdminJson.Default.ApprovalView);
+            })
+            .Accepts<ApproveRequest>("application/json")
+            .Describe<ApprovalView>(AdminRules.Approve, "plan", "Approves moves that wait.");
+        group.MapPost("/cooling", async (string ns, HttpContext context) =>
+            {
+                var body = await ReadAsync(context, AdminJson.Default.CoolingChange).ConfigureAwait(false);
+                var view = await cooling.ChangeAsync(ns, body, context.RequestAborted).ConfigureAwait(false);
+                return Ok(view, AdminJson.Default.NamespaceView);
+            })
+            .Accepts<CoolingChange>("application/json")
+            .Describe<NamespaceView>(AdminRules.Cooling, "gateways", "Switches what all gateways do about hot keys.");
     }
 
     private void MapHealth(IEndpointRouteBuilder endpoints)

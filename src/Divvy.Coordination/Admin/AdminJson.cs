@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Divvy.Access.Audit;
+using Divvy.Coordination.Safety;
 
 namespace Divvy.Coordination.Admin;
 
@@ -20,6 +21,10 @@ namespace Divvy.Coordination.Admin;
 [JsonSerializable(typeof(ShardView))]
 [JsonSerializable(typeof(IReadOnlyList<ShardView>))]
 [JsonSerializable(typeof(PlanView))]
+[JsonSerializable(typeof(ApprovalView))]
+[JsonSerializable(typeof(ApproveRequest))]
+[JsonSerializable(typeof(CoolingChange))]
+[JsonSerializable(typeof(DeployVerdict))]
 [JsonSerializable(typeof(EventPage))]
 [JsonSerializable(typeof(ShardsAdd))]
 [JsonSerializable(typeof(ShardsAdded))]

@@ -18,6 +18,8 @@ public static class AdminRules
     public static readonly AccessRule Unpin = new(AccessRole.Operate, "unpin");
     public static readonly AccessRule Split = new(AccessRole.Operate, "split");
     public static readonly AccessRule Merge = new(AccessRole.Operate, "merge");
+    public static readonly AccessRule Approve = new(AccessRole.Operate, "approve");
+    public static readonly AccessRule Cooling = new(AccessRole.Operate, "cooling");
     public static readonly AccessRule Renew = new(AccessRole.Host) { IsOfAnyNamespace = true };
     public static readonly AccessRule ReadAudit = new(AccessRole.Operate) { IsOfAnyNamespace = true };
 }

@@ -5,6 +5,7 @@ using Divvy.Coordination.Health;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Listing;
 using Divvy.Coordination.Mirror;
+using Divvy.Coordination.Reports;
 using Divvy.Coordination.Routing;
 using Divvy.Coordination.Sessions;
 using Divvy.Coordination.Steps;
@@ -29,6 +30,8 @@ internal sealed record AdminServices
     public required HealthWatch Health { get; init; }
 
     public required ListedShards Listed { get; init; }
+
+    public required ReportExchange Reports { get; init; }
 
     public required SessionHub Sessions { get; init; }
 

@@ -31,7 +31,7 @@ internal sealed class EventAdmin(AdminServices services)
         return new EventPage(events, events.Count > 0 ? events[^1].Sequence : after ?? 0);
     }
 
-    private static IEnumerable<EventView> View(MirroredEvents entry) =>
+    public static IEnumerable<EventView> View(MirroredEvents entry) =>
         entry.Batch.Events.Select((one, index) => new EventView
         {
             Sequence = (entry.Revision.Value * PerRevision) + index,

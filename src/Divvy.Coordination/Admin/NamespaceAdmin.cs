@@ -1,5 +1,6 @@
 using System.Globalization;
 using Divvy.Client.Etcd;
+using Divvy.Coordination.Control;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
 using Divvy.Core.Planning;
@@ -66,7 +67,7 @@ internal sealed class NamespaceAdmin(AdminServices services)
     {
         var space = services.Find(name);
         var health = services.Health.At(name);
-        var input = PlanningView.Of(space, health);
+        var input = Approvals.Hold(PlanningView.Of(space, health), space);
         var result = Planner.Plan(input);
         return Views.Of(space, input, result, PlanChecker.Check(input, result.Plan), health) with
         {
@@ -75,7 +76,7 @@ internal sealed class NamespaceAdmin(AdminServices services)
         };
     }
 
-    private async Task<NamespaceView> UpdateAsync(
+    public async Task<NamespaceView> UpdateAsync(
         string name, Func<NamespaceConfig, NamespaceConfig> update, CancellationToken cancellationToken)
     {
         var key = services.Layout.Namespace(name);

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Divvy.Coordination.Admin;
 
 /// <summary>Body of <c>PATCH /api/v1/namespaces/{ns}</c>. What is absent stays as it is. Layout, shards and mode are
@@ -55,4 +57,8 @@ public sealed record NamespaceChange
 
     /// <summary>How long neighbours must have been cold before they are merged.</summary>
     public int? MergeAfterMs { get; init; }
+
+    /// <summary>Whether moves for the sake of balance wait for an operator. Older servers refuse the name.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Approval { get; init; }
 }

@@ -121,6 +121,8 @@ internal static class NamespaceSettings
             MoveCooldownMs = change.MoveCooldownMs ?? config.MoveCooldownMs,
             SplitAt = change.SplitAt ?? config.SplitAt,
             MergeAfterMs = change.MergeAfterMs ?? config.MergeAfterMs,
+            NeedsApproval = change.Approval ?? config.NeedsApproval,
+            Approved = change.Approval == false ? null : config.Approved,
         };
         CheckReplicas(changed, errors);
         var health = changed.ToHealth();

@@ -54,6 +54,9 @@ public sealed record NamespaceView
 
     public long? MergeAfterMs { get; init; }
 
+    /// <summary>Moves for the sake of balance wait for an operator.</summary>
+    public bool Approval { get; init; }
+
     /// <summary>It is being removed.</summary>
     public required bool Deleting { get; init; }
 

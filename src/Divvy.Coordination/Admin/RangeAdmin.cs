@@ -16,16 +16,7 @@ internal sealed class RangeAdmin(AdminServices services)
         string name, string shard, string? at, CancellationToken cancellationToken)
     {
         var (space, version) = Find(name, shard);
-        var range = version.Record.Range;
-        var boundary = at is null
-            ? ReshapeBook.Median(range, FleetLoad.Of(space).PartsOf(version.Record.Shard))
-                ?? range.Shorten(range.PartStart(1, 2))
-            : ParseHash(at);
-        if (boundary == range.Start || !range.Contains(boundary))
-        {
-            throw AdminException.BadRequest(
-                $"{boundary:x16} does not split shard {shard}, which has {range}: name a hash inside it");
-        }
+        var boundary = BoundaryOf(space, version.Record, at);
         return CommitAsync(
             space, version.Record, Succession.Split(version, boundary, "split by an operator"), cancellationToken);
     }
@@ -51,6 +42,22 @@ internal sealed class RangeAdmin(AdminServices services)
         }
         return CommitAsync(
             space, record, Succession.Merge(version, other, "merged by an operator"), cancellationToken);
+    }
+
+    /// <exception cref="AdminException">400: the hash does not split the shard.</exception>
+    public static ulong BoundaryOf(NamespaceSnapshot space, ShardRecord record, string? at)
+    {
+        var range = record.Range;
+        var boundary = at is null
+            ? ReshapeBook.Median(range, FleetLoad.Of(space).PartsOf(record.Shard))
+                ?? range.Shorten(range.PartStart(1, 2))
+            : ParseHash(at);
+        if (boundary == range.Start || !range.Contains(boundary))
+        {
+            throw AdminException.BadRequest(
+                $"{boundary:x16} does not split shard {record.Shard}, which has {range}: name a hash inside it");
+        }
+        return boundary;
     }
 
     private static ulong ParseHash(string text)

@@ -39,6 +39,7 @@ internal static class Views
             MoveCooldownMs = health.CooldownMs,
             SplitAt = config.Layout == NamespaceLayout.Ranges ? config.ToReshaping().SplitAt : null,
             MergeAfterMs = config.Layout == NamespaceLayout.Ranges ? config.ToReshaping().MergeAfterMs : null,
+            Approval = config.NeedsApproval,
             Deleting = config.Deleting,
             Leader = space.Leader,
             Instances = space.Instances.Count,

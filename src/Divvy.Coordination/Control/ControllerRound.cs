@@ -27,7 +27,7 @@ internal static class ControllerRound
         if (!config.Deleting)
         {
             var input = PlanningView.Of(space, health, joins) with { AreLoadsNew = areLoadsNew };
-            return Plan(space, revision, input, steps, waits);
+            return Approvals.AddTo(Plan(space, revision, Approvals.Hold(input, space), steps, waits), space, health);
         }
         Close(space, steps);
         return new RoundDecision([.. steps.Values], waits, null, []);

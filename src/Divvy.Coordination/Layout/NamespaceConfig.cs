@@ -94,6 +94,19 @@ public sealed record NamespaceConfig
     /// <summary>How long neighbours must have been cold before they are merged; null: the core's default.</summary>
     public int? MergeAfterMs { get; init; }
 
+    /// <summary>Moves for the sake of balance wait for an operator.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsApproval { get; init; }
+
+    /// <summary>The moves that were approved last, done or not.</summary>
+    public IReadOnlyList<ApprovedMove>? Approved { get; init; }
+
+    /// <summary>The mode that an operator wants of all gateways' caches; null: each has its own.</summary>
+    public string? GatewayCache { get; init; }
+
+    /// <summary>Keys about which gateways do nothing when they are hot.</summary>
+    public IReadOnlyList<string>? UncooledKeys { get; init; }
+
     /// <summary>The namespace is being removed: its shards close, then the configuration goes (R9).</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Deleting { get; init; }

@@ -26,4 +26,7 @@ public enum StoreKeyKind
 
     /// <summary>What one server's instances are asked for.</summary>
     Load,
+
+    /// <summary>Somebody looks at a namespace's reports through a server.</summary>
+    Viewer,
 }

@@ -18,6 +18,7 @@ public sealed class StoreLayout
     private const string LeadersRoot = "/shard-distributor/leaders/";
     private const string StatusRoot = "/shard-distributor/status/";
     private const string LoadsRoot = "/shard-distributor/loads/";
+    private const string ViewersRoot = "/shard-distributor/viewers/";
     private const string StatesRoot = "/states/";
     private const string EventsRoot = "/shard-distributor/events/";
 
@@ -47,6 +48,12 @@ public sealed class StoreLayout
 
     /// <summary>What a server's instances are asked for; hangs on the server's lease.</summary>
     public string Load(string name, string server) => $"{Prefix}{LoadsRoot}{name}/{server}";
+
+    /// <summary>Asks the other servers for their reports.</summary>
+    public string Viewer(string name, string server) => $"{Prefix}{ViewersRoot}{name}/{server}";
+
+    /// <summary>What instances and gateways have told each server; outside the range.</summary>
+    public string ReportPrefix(string name) => $"{Prefix}/divvy-reports/{name}/";
 
     public string ShardPrefix(string name) => $"{Prefix}{ShardsRoot}{name}/";
 
@@ -97,6 +104,8 @@ public sealed class StoreLayout
             return Split(StoreKeyKind.Leader, rest);
         if (TryTake(ref rest, LoadsRoot))
             return Split(StoreKeyKind.Load, rest);
+        if (TryTake(ref rest, ViewersRoot))
+            return Split(StoreKeyKind.Viewer, rest);
         if (TryTake(ref rest, StatusRoot))
             return Split(StoreKeyKind.Status, rest);
         return TryTake(ref rest, NamespacesRoot) && rest.Length > 0 && !rest.Contains('/')

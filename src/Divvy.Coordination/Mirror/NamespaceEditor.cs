@@ -33,6 +33,7 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
     private readonly SortedSet<InstanceId> touchedInstances = [];
     private NamespaceConfig? config = before.Config;
     private Revision configRevision = before.ConfigRevision;
+    private ImmutableSortedDictionary<string, long> viewers = before.Viewers;
     private int eventCount = before.EventCount;
 
     public void Put(in StoreKey key, Kv kv)
@@ -59,6 +60,9 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
             case StoreKeyKind.Load:
                 if (Read(kv, StoreCodec.TryDecode(kv.Value.Span, out LoadRecord? load, out error), error))
                     loads[key.Name] = load!;
+                break;
+            case StoreKeyKind.Viewer:
+                viewers = viewers.SetItem(key.Name, kv.Lease);
                 break;
             case StoreKeyKind.Event:
                 if (Read(kv, StoreCodec.TryDecode(kv.Value.Span, out EventBatch? batch, out error), error))
@@ -91,6 +95,9 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
             case StoreKeyKind.Load:
                 loads.Remove(key.Name);
                 break;
+            case StoreKeyKind.Viewer:
+                viewers = viewers.Remove(key.Name);
+                break;
             case StoreKeyKind.Event:
                 RemoveEvents(key.Name);
                 break;
@@ -111,6 +118,7 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
             Candidates = candidates.ToImmutable(),
             Events = events.ToImmutable(),
             Loads = loads.ToImmutable(),
+            Viewers = viewers,
             EventCount = eventCount,
             ShardsBySession = shardsBySession.ToImmutable(),
         };

@@ -44,6 +44,10 @@ public sealed record NamespaceSnapshot : ISessionDirectory
     public ImmutableSortedDictionary<string, LoadRecord> Loads { get; init; } =
         ImmutableSortedDictionary.Create<string, LoadRecord>(StringComparer.Ordinal);
 
+    /// <summary>The servers that ask for reports, each with the lease to hang them on.</summary>
+    internal ImmutableSortedDictionary<string, long> Viewers { get; init; } =
+        ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
+
     /// <summary>How many events the history has, over all its keys.</summary>
     internal int EventCount { get; init; }
 
@@ -61,7 +65,7 @@ public sealed record NamespaceSnapshot : ISessionDirectory
     /// <summary>Nothing but loads, which go by themselves, is no namespace.</summary>
     internal bool IsEmpty =>
         Config is null && Instances.Count == 0 && Statuses.Count == 0 && Shards.Count == 0
-        && Unreadable.Count == 0 && Candidates.Count == 0 && Events.Count == 0;
+        && Unreadable.Count == 0 && Candidates.Count == 0 && Events.Count == 0 && Viewers.Count == 0;
 
     public static NamespaceSnapshot Empty(string name) => new(name);
 

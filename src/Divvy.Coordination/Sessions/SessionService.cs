@@ -105,6 +105,7 @@ internal sealed class SessionService(
             Mode = RoleMessages.ToMessage(space.Config.Mode),
             Layout = RoleMessages.ToMessage(space.Config.Layout),
             ActivationTimeoutMs = space.Config.ToDeadlines().ActivationTimeoutMs,
+            TakesReports = options.TakesReports,
         };
         if (registration.Resumed)
         {

@@ -1,6 +1,7 @@
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Loads;
 using Divvy.Coordination.Mirror;
+using Divvy.Coordination.Reports;
 using Divvy.Coordination.Steps;
 using Divvy.Coordination.Streams;
 using Divvy.Coordination.Telemetry;
@@ -24,6 +25,8 @@ internal sealed record SessionServices
     public required StreamSender Sender { get; init; }
 
     public required LoadBook Loads { get; init; }
+
+    public required ReportBook Reports { get; init; }
 
     public required Departures Departures { get; init; }
 

@@ -55,6 +55,7 @@ internal sealed class SessionStream(string space, SessionRef session, SessionOut
         var first = await Task.WhenAny(loops).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        services.Reports.Forget(this);
         await first.ConfigureAwait(false);
     }
 
@@ -66,6 +67,9 @@ internal sealed class SessionStream(string space, SessionRef session, SessionOut
             {
                 case InstanceMessage.MessageOneofCase.Heartbeat when IsOurs(message.Heartbeat.Session):
                     OnHeartbeat(message.Heartbeat);
+                    break;
+                case InstanceMessage.MessageOneofCase.Report when IsOurs(message.Report.Session):
+                    services.Reports.Note(this, space, message.Report);
                     break;
                 case InstanceMessage.MessageOneofCase.LoadReport when IsOurs(message.LoadReport.Session):
                     services.Loads.Report(space, session, message.LoadReport.Load);

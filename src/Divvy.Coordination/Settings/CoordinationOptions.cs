@@ -62,6 +62,13 @@ public sealed record CoordinationOptions
     /// null, never: a store that is shared is compacted by its operator.</summary>
     public long? CompactAfterBytes { get; init; }
 
+    /// <summary>Whether instances are asked for their reports, which a console shows. Default: no.</summary>
+    public bool TakesReports { get; init; }
+
+    /// <summary>Where the store is a member in this process: its id, and those of the members it is connected to. Null:
+    /// each endpoint of the store is asked whether it is there.</summary>
+    public Func<IReadOnlySet<ulong>>? ReachedMembers { get; init; }
+
     /// <summary>Everything that is wrong, one sentence each; empty if nothing is.</summary>
     public IReadOnlyList<string> Validate()
     {

@@ -31,6 +31,9 @@ public sealed class PeerMetrics
         peer => $"{ExpositionWriter.Label("Local", Hex(local))},{ExpositionWriter.Label("Remote", Hex(peer))}",
         MetricKind.Gauge);
 
+    /// <summary>The peers to which there is a connection.</summary>
+    public IEnumerable<ulong> Active => active.AboveZero;
+
     /// <summary>Says which member this is, for the labels of connections.</summary>
     public void Identify(ulong memberId) => Volatile.Write(ref local, memberId);
 

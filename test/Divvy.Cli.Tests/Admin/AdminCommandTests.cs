@@ -63,6 +63,24 @@ public sealed class AdminCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Safe_WithAShardThatNobodyServes_Fails()
+    {
+        await console.RunAsync("ns", "create", "jobs", "--layout", "listed");
+        await console.RunAsync("shards", "add", "x", "-n", "jobs");
+
+        (await console.RunAsync("safe")).ShouldBe(ExitCode.Failed);
+        console.Output.ShouldContain("no: nobody serves 1 shard of jobs");
+        (await console.RunAsync("safe", "-n", "missing")).ShouldBe(ExitCode.NotFound);
+    }
+
+    [Fact]
+    public async Task Approve_Required_IsASettingOfTheNamespace()
+    {
+        (await JsonAsync("approve", "--require", "on", "--yes")).GetProperty("required").GetBoolean().ShouldBeTrue();
+        (await JsonAsync("ns", "show", "default")).GetProperty("approval").GetBoolean().ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task ListedShards_AddedAndFinished_ComeAndGo()
     {
         (await console.RunAsync("namespace", "create", "streams", "--layout", "listed")).ShouldBe(ExitCode.Ok, console.Error);

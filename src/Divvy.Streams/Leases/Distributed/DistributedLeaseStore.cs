@@ -4,6 +4,7 @@ using Divvy.Client.Listing;
 using Divvy.Client.Servers;
 using Divvy.Core.Identity;
 using Divvy.Core.Streams;
+using Divvy.Streams.Consuming;
 using Divvy.Streams.Kinesis;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -96,6 +97,8 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
             keeper.Compared = granter.RenewFormerAsync;
             host = started = new ShardHost(
                 options.ToHostOptions(), granter, servers, options.TimeProvider, loggers.CreateLogger<ShardHost>());
+            if (holder is StreamWorker worker)
+                host.Reporter.Leases = new LeaseReporter(worker, granter, time).Take;
         }
         try
         {

@@ -1,6 +1,8 @@
 using Divvy.Client.Routing;
+using Divvy.Gateway.Admin;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Yarp.ReverseProxy.Forwarder;
@@ -40,6 +42,8 @@ public static class ShardGatewayServiceCollectionExtensions
             provider.GetRequiredService<IHttpForwarder>(),
             logger: provider.GetService<ILogger<ShardGateway>>()));
         services.TryAddSingleton(provider => provider.GetRequiredKeyedService<ShardGateway>(space));
+        services.AddSingleton<IHostedService>(
+            provider => new GatewayReporter(provider.GetRequiredKeyedService<ShardGateway>(space)));
         return services;
     }
 }

@@ -1,0 +1,23 @@
+using Divvy.Coordination.Mirror;
+using Divvy.Rpc;
+using Divvy.Rpc.Sharding;
+
+namespace Divvy.Coordination.Reports;
+
+/// <summary>Takes a gateway's report, and answers with what operators want of it.</summary>
+internal sealed class GatewayService(ReportBook book, StoreMirror mirror)
+{
+    public static readonly RpcMethod<GatewayReport, GatewaySwitches> Method = new("divvy.v1.Sharding", "ReportGateway");
+
+    public ValueTask<GatewaySwitches> ReportAsync(GatewayReport report, RpcServerContext context)
+    {
+        var config = mirror.Current.Find(report.Namespace)?.Config
+            ?? throw new RpcException(RpcStatusCode.NotFound, "this server knows no such namespace");
+        book.Note(report);
+        return new(new GatewaySwitches
+        {
+            Cache = config.GatewayCache ?? "",
+            UncooledKeys = { config.UncooledKeys ?? [] },
+        });
+    }
+}

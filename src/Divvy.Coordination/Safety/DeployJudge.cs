@@ -1,0 +1,80 @@
+using System.Globalization;
+
+namespace Divvy.Coordination.Safety;
+
+/// <summary>Answers "is it safe to deploy?": could one more instance or server be stopped now, in order, without a
+/// shard going unserved or the store losing its majority? Pure.</summary>
+internal static class DeployJudge
+{
+    private const string Yes = DeployVerdict.Yes;
+    private const string Wait = DeployVerdict.Wait;
+    private const string No = DeployVerdict.No;
+
+    public static DeployVerdict Judge(StoreFacts store, IEnumerable<NamespaceFacts> spaces)
+    {
+        var reasons = Of(store).Concat(spaces.SelectMany(Of))
+            .OrderBy(reason => reason.Answer switch { No => 0, Wait => 1, _ => 2 }).ToList();
+        var answer = reasons.FirstOrDefault()?.Answer ?? Yes;
+        var sentence = answer switch
+        {
+            No => $"Not safe to deploy: {reasons[0].Text.Split(" (")[0]}.",
+            Wait => $"Wait before you deploy: {reasons[0].Text}.",
+            _ => "Safe to deploy: every shard is served, nothing is moving, and the store answers.",
+        };
+        return new DeployVerdict(answer, sentence, reasons);
+    }
+
+    private static IEnumerable<DeployReason> Of(StoreFacts store)
+    {
+        if (store.Failure is { } failure)
+            yield return new(No, $"the store does not answer ({failure})");
+        foreach (var alarm in store.Alarms)
+            yield return new(No, $"the store has an alarm ({alarm})");
+        var voters = store.Members.Count(member => !member.IsLearner);
+        var hasSpare = voters - store.Absent.Count - 1 > voters / 2;
+        if (store.Absent.Count > 0)
+        {
+            yield return new(
+                hasSpare ? Yes : No,
+                $"the store is without {string.Join(" and ", store.Absent)}, and "
+                    + (hasSpare ? "can" : "cannot") + " spare another member");
+        }
+        else if (voters > 0 && !hasSpare)
+        {
+            yield return new(Yes, $"the store has {Count(voters, "member")}: it stops while a member restarts");
+        }
+    }
+
+    private static IEnumerable<DeployReason> Of(NamespaceFacts space)
+    {
+        var name = space.Name;
+        if (space.IsDeleting || space is { Instances: 0, Shards: 0, Failing: 0 })
+        {
+            yield return new(Yes, space.IsDeleting ? $"{name} is being deleted" : $"{name} has no instances yet", name);
+            yield break;
+        }
+        if (space.Unowned + space.Failing is > 0 and var unserved)
+        {
+            var isTakenOver = space is { Failing: 0, Takers: > 0 };
+            yield return new(isTakenOver ? Wait : No, $"nobody serves {Count(unserved, "shard")} of {name}", name);
+        }
+        foreach (var (instance, error) in space.Sick)
+            yield return new(No, $"the handlers of {instance} in {name} fail ({error})", name, instance);
+        if (space is { Takers: < 2, Shards: > 0 })
+        {
+            var who = space.Takers == 0 ? "no instance" : "only one instance";
+            yield return new(No, $"{who} of {name} takes shards, so start or uncordon another first", name);
+        }
+        if (!space.HasLeader)
+            yield return new(Wait, $"no server leads {name}", name);
+        foreach (var instance in space.Draining)
+            yield return new(Wait, $"{instance} in {name} is still draining", name, instance);
+        if (space.Moving > 0)
+            yield return new(Wait, $"{name} has {Count(space.Moving, "shard")} on the move", name);
+        if (space.NeedsApproval)
+            yield return new(Yes, $"in {name} a restarted instance gets its share only after an approval", name);
+    }
+
+    private static string Count(int number, string noun) =>
+        string.Create(CultureInfo.InvariantCulture, $"{number:N0} {noun}{(number == 1 ? "" : "s")}");
+}

@@ -1,0 +1,76 @@
+using Divvy.Coordination.Mirror;
+using Divvy.Core.Assignment;
+using Divvy.Core.Health;
+using Divvy.Core.Planning;
+
+namespace Divvy.Coordination.Safety;
+
+/// <summary>What of a namespace bears on a deploy.</summary>
+internal sealed record NamespaceFacts(string Name)
+{
+    public bool HasLeader { get; init; }
+
+    public bool IsDeleting { get; init; }
+
+    public bool NeedsApproval { get; init; }
+
+    public int Shards { get; init; }
+
+    /// <summary>Without an owner that lives.</summary>
+    public int Unowned { get; init; }
+
+    /// <summary>Their owner cannot begin to serve them, or their record cannot be read.</summary>
+    public int Failing { get; init; }
+
+    /// <summary>In a move, or yet to be laid out.</summary>
+    public int Moving { get; init; }
+
+    public int Instances { get; init; }
+
+    /// <summary>Instances that are neither cordoned nor draining.</summary>
+    public int Takers { get; init; }
+
+    /// <summary>Instances that drain and still own shards.</summary>
+    public IReadOnlyList<string> Draining { get; init; } = [];
+
+    public IReadOnlyList<(string Instance, string Error)> Sick { get; init; } = [];
+
+    /// <summary>Costs what the instances and the shards that are not at rest cost.</summary>
+    public static NamespaceFacts Of(NamespaceSnapshot space, FleetHealth health)
+    {
+        var unsettled = space.Unsettled.Select(shard => space.Shards[shard].Record).ToList();
+        var statuses = space.Instances.Values.ToLookup(one => PlanningView.StatusOf(one, space), one => one.Ref);
+        var config = space.Config!;
+        var missing = config.LaidOut || space.Instances.IsEmpty
+            ? 0
+            : Math.Max(0, config.Shards - space.Shards.Count - space.Unreadable.Count);
+        return new NamespaceFacts(space.Name)
+        {
+            HasLeader = space.Leader is not null,
+            IsDeleting = config.Deleting,
+            NeedsApproval = config.NeedsApproval,
+            Shards = space.Shards.Count,
+            Unowned = space.CountUnowned(),
+            Failing = space.Unreadable.Count
+                + unsettled.Count(record => record.IsFailing && space.IsLive(record.Owner!.Value)),
+            Moving = missing + unsettled.Count(record => record is { Phase: not ShardPhase.Stable, IsFailing: false }),
+            Instances = space.Instances.Count,
+            Takers = statuses[InstanceStatus.Active].Count(),
+            Draining =
+            [
+                .. from session in statuses[InstanceStatus.Draining]
+                   where space.ShardsOf(session.Session).Any(shard => space.Shards[shard].Record.Owner == session)
+                   select session.Instance.Value,
+            ],
+            Sick =
+            [
+                // One that an operator has taken out is never tried again, and so would stay sick for ever.
+                .. from one in space.Instances.Values
+                   let state = health.Of(one.Ref)
+                   where state.Takes != HealthState.Well || state.Gives != HealthState.Well
+                   where !space.Statuses.ContainsKey(one.Ref.Instance) || !space.ShardsOf(one.Ref.Session).IsEmpty
+                   select (one.Ref.Instance.Value, state.Error),
+            ],
+        };
+    }
+}

@@ -1,0 +1,52 @@
+using Divvy.Client.Etcd;
+using Divvy.Coordination.Layout;
+
+namespace Divvy.Coordination.Safety;
+
+/// <summary>Asks the store how it is.</summary>
+internal sealed class StoreProbe(IEtcdClient store, CoordinationOptions options, TimeProvider time)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    public async Task<StoreFacts> ReadAsync(CancellationToken cancellationToken)
+    {
+        var key = EtcdRange.Key(new StoreLayout(options.Prefix).RangeStart);
+        var reading = TryAsync(cancel => store.GetAsync(key, null, cancel), cancellationToken);
+        var listing = TryAsync(store.MembersAsync, cancellationToken);
+        var statuses = await Task.WhenAll(store.Endpoints.Select(
+            endpoint => TryAsync(cancel => store.StatusAsync(endpoint, cancel), cancellationToken)))
+            .ConfigureAwait(false);
+        var members = (await listing.ConfigureAwait(false)).Answer ?? [];
+        var absent = options.ReachedMembers?.Invoke() is { } reached
+            ? members.Where(member => !member.IsLearner && !reached.Contains(member.Id))
+                .Select(member => member.Name.Length > 0 ? member.Name : $"{member.Id:x}")
+            : store.Endpoints.Where((_, index) => statuses[index].Answer is null);
+        return new StoreFacts
+        {
+            Failure = (await reading.ConfigureAwait(false)).Failure,
+            Members = members,
+            Absent = [.. absent],
+            Alarms = [.. statuses.SelectMany(status => status.Answer?.Errors ?? []).Distinct()],
+        };
+    }
+
+    private async Task<(T? Answer, string? Failure)> TryAsync<T>(
+        Func<CancellationToken, Task<T>> ask, CancellationToken cancellationToken)
+        where T : class
+    {
+        using var late = new CancellationTokenSource(Timeout, time);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
+        try
+        {
+            return (await ask(both.Token).ConfigureAwait(false), null);
+        }
+        catch (EtcdException failure)
+        {
+            return (null, failure.Message);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return (null, $"a read took more than {Timeout.TotalSeconds} s");
+        }
+    }
+}

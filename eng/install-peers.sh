@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the real peers that the tests talk to, where a package manager is at hand: etcd and etcdctl, Node and npm (for
-# @grpc/grpc-js and the emulators of Kinesis and DynamoDB), procps (for pkill), Patroni and the Python clients of etcd.
+# @grpc/grpc-js and the emulators of Kinesis and DynamoDB), procps (for pkill), Chromium, Patroni and the Python clients of etcd.
 # What stays missing is said, and the tests that need it skip themselves.
 set -u
 
@@ -11,6 +11,7 @@ need etcdctl etcd-client
 need node nodejs
 need npm npm
 need pkill procps
+need chromium chromium
 need_module() { [ -d "/usr/lib/python3/dist-packages/$1" ] || missing+=("$2"); }
 need_module patroni patroni
 need_module etcd python3-etcd
@@ -36,7 +37,7 @@ if [ ${#missing[@]} -gt 0 ]; then
   fi
 fi
 
-for peer in etcd etcdctl node npm; do
+for peer in etcd etcdctl node npm chromium; do
   command -v "$peer" >/dev/null || echo "!! $peer is not on PATH: the tests that need it are skipped"
 done
 

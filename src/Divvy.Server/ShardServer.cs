@@ -48,6 +48,7 @@ public sealed class ShardServer : IAsyncDisposable
     private readonly CoordinationServer coordination;
     private readonly MetricsEndpoint? metrics;
     private readonly EtcdFront? front;
+    private readonly IAsyncDisposable? console;
     private readonly ILogger logger;
     private IAsyncDisposable? metricsPort;
 
@@ -70,7 +71,8 @@ public sealed class ShardServer : IAsyncDisposable
                 logger: loggers.CreateLogger<EtcdClient>())
             : EtcdClient.InProcess(own.Channel, logger: loggers.CreateLogger<EtcdClient>());
         own?.Store.MapTo(services);
-        coordination = new CoordinationServer(Options(settings), client, TimeProvider.System, loggers);
+        var options = ServerConsole.Inform(Options(settings), own?.Store);
+        coordination = new CoordinationServer(options, client, TimeProvider.System, loggers);
         logger = loggers.CreateLogger<ShardServer>();
         if (!settings.Listens)
             return;
@@ -96,6 +98,7 @@ public sealed class ShardServer : IAsyncDisposable
             application.UseEtcdFront(front, etcdPorts.Contains, metrics.AnswerAsync);
         }
         coordination.MapAdmin(application);
+        console = ServerConsole.Map(application, coordination, Door, settings, (own?.Store, front));
     }
 
     /// <summary>Ends with the reason when the server cannot go on: its store's disk failed.</summary>
@@ -182,6 +185,8 @@ public sealed class ShardServer : IAsyncDisposable
     {
         logger.Stopping();
         await coordination.StopAsync();
+        if (console is not null)
+            await console.DisposeAsync();
         if (own is not null)
             await own.Store.DisposeAsync();
         await application.StopAsync();

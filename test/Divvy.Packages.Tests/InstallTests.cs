@@ -30,6 +30,8 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators)
             using var answer = await client.PostAsync("/counters/apples", null);
             (await answer.Content.ReadAsStringAsync()).ShouldBe($"{count}", application.Tail());
         }
+        await CheckConsoleAsync($"127.0.0.1:{http}", "counters");
+        File.ReadAllText(feed.Place("Games/obj/project.assets.json")).ShouldNotMatch("FluentUI|App.Internal.Assets");
     }
 
     [EmulatorFact]
@@ -65,6 +67,7 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators)
         var shards = await feed.RunAsync(
             Path.Combine(tools, "divvy"), "shards", "list", "--server", http, "--namespace", "default");
         shards.ShouldContain("instance-1", Case.Sensitive, up.Tail());
+        await CheckConsoleAsync(http, "default");
     }
 
     [Fact]
@@ -90,6 +93,13 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators)
             public sealed class Carts : IShardHandler;
             """);
         (await feed.RunAsync("dotnet", "run", "--project", feed.Place("Carts"))).ShouldContain("built");
+    }
+
+    private static async Task CheckConsoleAsync(string address, string space)
+    {
+        using var client = new HttpClient { BaseAddress = new Uri($"http://{address}") };
+        (await client.GetStringAsync("/")).ShouldContain($"/console/map?ns={space}");
+        (await client.GetStringAsync("/console/assets/blazor.js")).ShouldContain("Blazor");
     }
 
     private ChildProcess Run(string application, Dictionary<string, string?> settings, params string[] arguments)

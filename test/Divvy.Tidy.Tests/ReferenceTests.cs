@@ -17,7 +17,8 @@ public sealed class ReferenceTests
         ["Divvy.Gateway"] = ["Divvy.Client", "Divvy.Core"],
         ["Divvy.Kinesis"] = ["Divvy.Streams.Core"],
         ["Divvy.Streams"] = ["Divvy.Client", "Divvy.Kinesis"],
-        ["Divvy.Server"] = ["Divvy.Coordination", "Divvy.Store"],
+        ["Divvy.WebConsole"] = ["Divvy.Coordination"],
+        ["Divvy.Server"] = ["Divvy.Coordination", "Divvy.Store", "Divvy.WebConsole"],
         ["Divvy.Node"] = ["Divvy.Client", "Divvy.Server"],
         ["Divvy.Commands"] = ["Divvy.Client", "Divvy.Server"],
         ["Divvy.Lab"] =

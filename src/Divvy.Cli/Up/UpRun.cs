@@ -99,6 +99,7 @@ internal sealed class UpRun(UpSettings settings, CommandConsole console)
             $"etcdctl --endpoints {endpoints} get --prefix /shards",
             $"curl http://{settings.Http}/api/v1/namespaces/{UpSettings.Namespace}/instances",
             $"{OwnBinary.CommandName} shards list --server {settings.Http}",
+            $"the console: http://{settings.Http}/console/",
             $"journals and logs: {settings.Folder}",
         ];
         if (firstPort > 0)

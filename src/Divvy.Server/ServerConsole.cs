@@ -1,0 +1,61 @@
+using System.Net.Security;
+using Divvy.Access;
+using Divvy.Coordination;
+using Divvy.Rpc.Tls;
+using Divvy.Store;
+using Divvy.Store.Front;
+using Divvy.WebConsole;
+using Divvy.WebConsole.Metrics;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Server;
+
+/// <summary>Gives the console what only a server knows: its own member of the store, and its certificates.</summary>
+internal static class ServerConsole
+{
+    /// <summary>Also for a server without a port, whose instances are looked at through another.</summary>
+    public static CoordinationOptions Inform(CoordinationOptions options, EmbeddedStore? store) => options with
+    {
+        TakesReports = true,
+        ReachedMembers = store is null ? null : () => store.Metrics.Peers.Active.Append(store.MemberId).ToHashSet(),
+    };
+
+    /// <summary>Until this is called the console's assembly is not loaded.</summary>
+    public static IAsyncDisposable Map(
+        WebApplication application,
+        CoordinationServer coordination,
+        AccessDoor door,
+        ShardServerOptions settings,
+        (EmbeddedStore? Store, EtcdFront? Front) own)
+    {
+        var members = new MemberSource
+        {
+            Own = own is ({ } store, { } front) ? (store.MemberId, front.RenderMetrics) : null,
+            Tls = client => Trust(settings, client),
+        };
+        var loggers = application.Services.GetRequiredService<ILoggerFactory>();
+        var site = new ConsoleSite(coordination, door, members, loggers);
+        site.Map(application);
+        return site;
+    }
+
+    private static void Trust(ShardServerOptions settings, SslClientAuthenticationOptions client)
+    {
+        var (etcd, tls) = (settings.EtcdCredentials, settings.Tls);
+        var authority = tls?.AuthorityPath
+            ?? (settings.NodeStore?.Peers?.Tls ?? settings.Store.PeerTls)?.TrustedAuthorityPath;
+        try
+        {
+            var files = settings.Etcd is null
+                ? TlsMaterial.Watch(tls?.CertificatePath, tls?.KeyPath, authority)
+                : TlsMaterial.Watch(etcd?.CertificatePath, etcd?.KeyPath, etcd?.AuthorityPath);
+            files.Current.ApplyTo(client);
+        }
+        catch (InvalidOperationException)
+        {
+            // The files are being replaced: the page shows the handshake that fails, and they are read again.
+        }
+    }
+}

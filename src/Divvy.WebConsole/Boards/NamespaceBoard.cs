@@ -1,0 +1,96 @@
+using Divvy.Client.Etcd;
+using Divvy.Coordination.Admin;
+using Divvy.Coordination.Mirror;
+using Divvy.Coordination.Safety;
+using Divvy.Rpc.Sharding;
+
+namespace Divvy.WebConsole.Boards;
+
+/// <summary>The shared views of one namespace. What takes a pass over all shards is made the less often the more there
+/// are, so that its cost stays a few percent of a core. Thread-safe.</summary>
+internal sealed class NamespaceBoard
+{
+    /// <summary>A little less than a page waits between two looks.</summary>
+    private const double ShortestLifeSeconds = 0.9;
+
+    private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly string name;
+    private readonly AdminServices services;
+
+    public NamespaceBoard(string name, AdminServices services)
+    {
+        (this.name, this.services) = (name, services);
+        var time = services.Time;
+        var load = Paced<FleetLoad>(10_000, _ => Task.FromResult(FleetLoad.Of(Space)));
+        Facts = Paced<NamespaceFacts>(100_000, _ =>
+            Task.FromResult(NamespaceFacts.Of(Space, services.Health.At(name))));
+        Shards = Paced<ShardDigest>(35_000, async before =>
+            new(Space, await load.GetAsync(), services.Health.At(name), before, time.GetUtcNow()));
+        Plan = Paced<PlanDigest>(3_000, _ => Task.FromResult(PlanDigest.Of(Space, services.Health.At(name))));
+        Settings = Paced<NamespaceView>(20_000, _ => Task.FromResult(Views.Of(Space, services.Options)));
+        Events = Paced<IReadOnlyList<EventView>>(100_000, _ =>
+            Task.FromResult(Timeline.Of(Space, services.Options.MaxEvents)));
+        Reports = Paced<ReportDigest>(50_000, async before =>
+            new(await ReadReportsAsync(), Space, before, time.GetUtcNow()));
+        Leases = Paced<IReadOnlyList<LeaseRow>>(1_000, async _ =>
+            LeaseRow.AllOf(await AskAsync(cancel => services.Listed.ReadAsync(name, null, cancel))));
+    }
+
+    /// <exception cref="AdminException">It is gone.</exception>
+    public NamespaceSnapshot Space => services.Find(name);
+
+    public SharedView<NamespaceFacts> Facts { get; }
+
+    public SharedView<ShardDigest> Shards { get; }
+
+    public SharedView<PlanDigest> Plan { get; }
+
+    public SharedView<NamespaceView> Settings { get; }
+
+    public SharedView<IReadOnlyList<EventView>> Events { get; }
+
+    public SharedView<ReportDigest> Reports { get; }
+
+    public SharedView<IReadOnlyList<LeaseRow>> Leases { get; }
+
+    public void Void()
+    {
+        Facts.Void();
+        Shards.Void();
+        Plan.Void();
+        Settings.Void();
+        Events.Void();
+        Leases.Void();
+    }
+
+    private SharedView<T> Paced<T>(double shardsPerSecond, Func<T?, Task<T>> make)
+        where T : class => new(
+        services.Time,
+        () => TimeSpan.FromSeconds(Math.Max(ShortestLifeSeconds, Size / shardsPerSecond)),
+        make);
+
+    /// <summary>The planner also works on shards that have no record yet.</summary>
+    private int Size => services.Mirror.Current.Find(name) is { } space
+        ? Math.Max(space.Shards.Count, space.Config!.Shards)
+        : 0;
+
+    private async Task<T> AskAsync<T>(Func<CancellationToken, Task<T>> ask)
+    {
+        using var late = new CancellationTokenSource(StoreTimeout, services.Time);
+        return await ask(late.Token);
+    }
+
+    /// <summary>Without the store there is still what this server was told.</summary>
+    private async Task<ReportSet> ReadReportsAsync()
+    {
+        try
+        {
+            return await AskAsync(cancel => services.Reports.ReadAsync(Space, cancel));
+        }
+        catch (Exception failure) when (failure is EtcdException or OperationCanceledException)
+        {
+            return await services.Reports.ReadAsync(NamespaceSnapshot.Empty(name), CancellationToken.None);
+        }
+    }
+}

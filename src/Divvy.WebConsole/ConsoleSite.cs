@@ -1,0 +1,76 @@
+using Divvy.Access;
+using Divvy.Access.Roles;
+using Divvy.Coordination;
+using Divvy.WebConsole.Hosting;
+using Divvy.WebConsole.Metrics;
+using Divvy.WebConsole.Text;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.WebConsole;
+
+/// <summary>The console of one server: its routes, and who may use each. Most servers are never visited, so all that
+/// is behind the routes is made for the first visitor. Thread-safe.</summary>
+public sealed class ConsoleSite(
+    CoordinationServer server, AccessDoor door, MemberSource members, ILoggerFactory loggers) : IAsyncDisposable
+{
+    private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
+        + " connect-src 'self'; base-uri 'self'; form-action 'self'; frame-ancestors 'none'";
+
+    private readonly Lock gate = new();
+    private Task<ConsoleApplication>? application;
+    private bool isDisposed;
+
+    /// <summary>Maps <c>/console</c>, and <c>/</c> as the way there. The door must stand before them.</summary>
+    public void Map(IEndpointRouteBuilder endpoints)
+    {
+        var page = AccessRule.ViewAny with { LoginPath = Links.Login };
+        endpoints.MapGet("/", LeadInAsync).WithMetadata(AccessRule.Anybody);
+        endpoints.MapGet(Links.Root + "/assets/{name}", AssetFiles.ServeAsync).WithMetadata(AccessRule.Anybody);
+        endpoints.MapGet(Links.Login, ServeAsync).WithMetadata(AccessRule.Anybody);
+        endpoints.MapPost(Links.Login, ServeAsync).WithMetadata(AccessRule.Anybody);
+        endpoints.MapPost(Links.Logout, ServeAsync).WithMetadata(AccessRule.Anybody);
+        endpoints.Map(Links.Root + "/_blazor/{**rest}", ServeAsync).WithMetadata(AccessRule.ViewAny);
+        endpoints.MapGet(Links.Root + "/data/{name}", ServeAsync).WithMetadata(AccessRule.ViewAny);
+        endpoints.MapGet(Links.Root + "/{page?}", ServeAsync).WithMetadata(page);
+    }
+
+    /// <summary>Ends the open pages, for which a server that stops would otherwise wait.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        Task<ConsoleApplication>? made;
+        lock (gate)
+            (made, application, isDisposed) = (application, null, true);
+        await (made ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (made is { IsCompletedSuccessfully: true })
+            await made.Result.DisposeAsync();
+    }
+
+    private static Task LeadInAsync(HttpContext http) => Results.Redirect(Links.Root + "/").ExecuteAsync(http);
+
+    private async Task ServeAsync(HttpContext http)
+    {
+        var headers = http.Response.Headers;
+        (headers.ContentSecurityPolicy, headers.XContentTypeOptions) = (Policy, "nosniff");
+        (headers.CacheControl, headers.Pragma) = ("no-cache, no-store", "no-cache");
+        headers["Referrer-Policy"] = "same-origin";
+        if (http.Request.Path == Links.Root)
+            await LeadInAsync(http);
+        else if (Open() is { } opening)
+            await (await opening).ServeAsync(http);
+        else
+            http.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+    }
+
+    private Task<ConsoleApplication>? Open()
+    {
+        lock (gate)
+        {
+            return isDisposed
+                ? null
+                : application ??= Task.Run(() => ConsoleApplication.StartAsync(server, door, members, loggers));
+        }
+    }
+}

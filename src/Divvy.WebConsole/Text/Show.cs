@@ -1,0 +1,59 @@
+using System.Globalization;
+using Divvy.Access.Text;
+
+namespace Divvy.WebConsole.Text;
+
+/// <summary>How pages write numbers, times and what users typed, whatever the server's culture.</summary>
+internal static class Show
+{
+    public const string Nothing = "–";
+
+    private static CultureInfo Plain => CultureInfo.InvariantCulture;
+
+    /// <summary>Blazor keeps markup out; this shows what would otherwise be invisible or turn the line around.
+    /// </summary>
+    public static string Safe(string? text) => string.IsNullOrEmpty(text) ? Nothing : SafeText.Visible(text);
+
+    public static string Capital(string text) => text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
+
+    public static string Count(long number, string noun) => $"{Number(number)} {noun}{(number == 1 ? "" : "s")}";
+
+    public static string Number(double? value) => value is { } number && double.IsFinite(number)
+        ? number.ToString(Math.Abs(number) switch { < 10 => "0.##", < 100 => "0.#", _ => "N0" }, Plain)
+        : Nothing;
+
+    /// <summary>For attributes and addresses.</summary>
+    public static string Exact(IFormattable value) => value.ToString(null, Plain);
+
+    public static string Duration(double? ms) => ms switch
+    {
+        null or < 0 or double.NaN => Nothing,
+        < 1_000 => $"{Number(ms)} ms",
+        < 120_000 => $"{Number(Math.Round(ms.Value / 1_000, 1))} s",
+        < 7_200_000 => $"{Number(Math.Round(ms.Value / 60_000))} min",
+        _ => $"{Number(Math.Round(ms.Value / 3_600_000, 1))} h",
+    };
+
+    public static string Bytes(double? bytes) => bytes switch
+    {
+        null => Nothing,
+        < 1e3 => $"{Number(bytes)} B",
+        < 1e6 => $"{Number(bytes / 1e3)} kB",
+        < 1e9 => $"{Number(bytes / 1e6)} MB",
+        _ => $"{Number(bytes / 1e9)} GB",
+    };
+
+    /// <summary>In one of Grafana's units.</summary>
+    public static string Amount(double? value, string unit) => (value, unit) switch
+    {
+        (null, _) => Nothing,
+        (_, "s") => Duration(value * 1_000),
+        (_, "ms") => Duration(value),
+        (_, "decbytes") => Bytes(value),
+        (_, "Bps") => $"{Bytes(value)}/s",
+        _ => Number(value),
+    };
+
+    public static string Moment(DateTimeOffset? time) =>
+        time?.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff", Plain) ?? Nothing;
+}

@@ -1,0 +1,92 @@
+using Divvy.Coordination.Admin;
+using Divvy.Coordination.Control;
+using Divvy.Core.Keys;
+using Divvy.WebConsole.Text;
+
+namespace Divvy.WebConsole.Verbs;
+
+/// <summary>What follows from a verb for a whole namespace or its gateways. Pure.</summary>
+internal static class NamespaceConsequences
+{
+    public static Outlook Create(Scene scene)
+    {
+        if (scene.Order["name"] is not { } name)
+            return Outlook.Blocked("name the namespace");
+        var config = NamespaceSettings.Create(SettingFields.Read(scene.Order, AdminJson.Default.NamespaceCreate));
+        return new Outlook(
+            $"{name} begins with {Show.Count(config.Shards, "shard")}. Instances can register at once.",
+            $"Its layout ({NamespaceSettings.ToWord(config.Layout)}) and mode ({NamespaceSettings.ToWord(config.Mode)})"
+                + $" never change{(config.Layout == NamespaceLayout.Fixed ? ", nor does the number of shards" : "")}.");
+    }
+
+    public static Outlook Change(Scene scene)
+    {
+        var before = scene.Space.Config!;
+        var after = NamespaceSettings.Change(
+            before, SettingFields.Read(scene.Order, AdminJson.Default.NamespaceChange));
+        if (after == before)
+            return Outlook.Blocked("change a setting");
+        var plan = scene.Plan(scene.Space with { Config = after });
+        List<string> lines =
+        [
+            .. scene.Order.Values.Select(one => $"{SettingFields.LabelOf(one.Key)} becomes {one.Value}."),
+            .. Scene.Describe(plan),
+        ];
+        if (plan.StandbyChanges > 0)
+            lines.Add($"The standbys of {Show.Count(plan.StandbyChanges, "shard")} change.");
+        return new Outlook(lines)
+        {
+            Warning = after.NeedsApproval && !before.NeedsApproval
+                ? "An instance that joins or restarts gets its share only after an approval."
+                    + " Takeovers, drains and pins never wait."
+                : null,
+        };
+    }
+
+    public static Outlook Delete(Scene scene) => new(
+        $"{Show.Count(scene.Space.Shards.Count, "shard")} at {Show.Count(scene.Space.Instances.Count, "instance")}"
+            + " will close. Requests for them fail from then on.")
+    {
+        Warning = "Its values, checkpoints and events are deleted for good.",
+        Obstacle = scene.Order["name"] == scene.Space.Name ? null : $"Type {scene.Space.Name} to go on.",
+    };
+
+    public static Outlook Approve(Scene scene)
+    {
+        var moves = scene.Order.Moves;
+        if (!moves.All(move => Approvals.IsCurrent(move, scene.Space)))
+            return Outlook.Blocked("shards or instances have changed since this plan was made: look at it again");
+        var ways = moves.CountBy(move => (move.From, move.To)).OrderByDescending(way => way.Value);
+        return new Outlook(
+        [
+            $"{Show.Count(moves.Count, "shard")} will move, at most"
+                + $" {scene.Space.Config!.ToPolicy().MaxMovesInFlight} at a time. Later plans wait again.",
+            .. ways.Select(way => $"{way.Key.From} → {way.Key.To}: {Show.Count(way.Value, "shard")}"),
+        ]);
+    }
+
+    public static Outlook Withdraw(Scene scene) => new(
+        $"{Show.Count(Approvals.Open(scene.Space).Count(), "approved move")} will not begin. Those under way go on.");
+
+    public static Outlook Cache(Scene scene) => scene.Order["cache"] switch
+    {
+        "auto" => new("All gateways answer reads of hot keys from memory."),
+        "on" => new("All gateways answer reads of every key from memory where they can."),
+        "off" => new("All gateways forget what they keep.") { Warning = "Instances get every read of hot keys." },
+        "own" => new("Each gateway goes back to the mode that it was started with."),
+        _ => Outlook.Blocked("choose a mode"),
+    };
+
+    public static Outlook Cool(Scene scene)
+    {
+        var hash = KeyHash.Of(scene.Order.Target);
+        var owner = scene.Space.Shards.Values.FirstOrDefault(one => one.Record.Range.Contains(hash)).Record?.Owner;
+        var name = owner?.Instance.Value ?? "its owner";
+        if (scene.Order["cool"] == "true")
+            return new($"While the key is hot, gateways take its reads off {name} again.");
+        return new("Gateways no longer spread this key's reads, and cache them only in the mode on.")
+        {
+            Warning = $"Every request for it may then reach {name}.",
+        };
+    }
+}

@@ -1,0 +1,45 @@
+using Divvy.Coordination.Admin;
+using Divvy.Coordination.Control;
+using Divvy.Coordination.Mirror;
+using Divvy.Core.Assignment;
+using Divvy.Core.Health;
+using Divvy.Core.Identity;
+using Divvy.Core.Planning;
+using Divvy.WebConsole.Text;
+
+namespace Divvy.WebConsole.Verbs;
+
+/// <summary>An order and the state that it meets: all that consequences are worked out from.</summary>
+internal sealed record Scene(Order Order, NamespaceSnapshot Space, FleetHealth Health)
+{
+    private const int MaxNamed = 8;
+
+    /// <exception cref="AdminException">The order's target is no shard.</exception>
+    public ShardRecord Shard => ShardAdmin.Find(Space, Order.Target).Record;
+
+    public MirroredInstance? Find(string? instance) =>
+        instance is null ? null : Space.Instances.GetValueOrDefault(new InstanceId(instance));
+
+    public int ShardsOf(string? instance) => Find(instance)?.Ref is { } session
+        ? Space.ShardsOf(session.Session).Count(shard => Space.Shards[shard].Record.Owner == session)
+        : 0;
+
+    public bool Takes(MirroredInstance instance) => PlanningView.StatusOf(instance, Space) == InstanceStatus.Active;
+
+    /// <summary>What the controller would make of the namespace if it were so.</summary>
+    public PlanReport Plan(NamespaceSnapshot changed) =>
+        Planner.Plan(Approvals.Hold(PlanningView.Of(changed, Health), changed)).Report;
+
+    public static IEnumerable<string> Describe(PlanReport plan)
+    {
+        yield return plan.MinimumMoves == 0
+            ? "No shard moves."
+            : $"{Show.Count(plan.MinimumMoves, "shard")} will move.";
+        var changed = plan.Instances.Where(one => one.Before != one.Target)
+            .OrderByDescending(one => Math.Abs(one.Target - one.Before)).ToList();
+        foreach (var one in changed.Take(MaxNamed))
+            yield return $"{one.Session.Instance}: {Show.Number(one.Before)} → {Show.Count(one.Target, "shard")}";
+        if (changed.Count > MaxNamed)
+            yield return $"And so for {Show.Count(changed.Count - MaxNamed, "more instance")}.";
+    }
+}

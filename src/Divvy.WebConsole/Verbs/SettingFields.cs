@@ -1,0 +1,83 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
+using Divvy.Coordination.Admin;
+using Divvy.Core.Assignment;
+using Divvy.Core.Keys;
+using Divvy.Core.Planning;
+
+namespace Divvy.WebConsole.Verbs;
+
+/// <summary>The settings of a namespace as a form.</summary>
+internal static class SettingFields
+{
+    public static readonly IReadOnlyList<Field> OfCreation =
+    [
+        new("name", "Name"),
+        new("layout", "Layout", "fixed", WordsOf<NamespaceLayout>()),
+        new("shards", "Shards", "20"),
+        new("mode", "Mode", "exclusive", WordsOf<OwnershipMode>()),
+    ];
+
+    private static readonly IReadOnlyList<Field> changeable =
+    [
+        new("strategy", "Strategy", Choices: WordsOf<PlacementStrategy>()),
+        new("approval", "Approval of moves", Choices: ["true", "false"]),
+        new("standbys", "Standbys"),
+        new("readReplicas", "Read replicas"),
+        new("sessionTtlMs", "Session TTL (ms)"),
+        new("maxMovesInFlight", "Moves at a time"),
+        new("maxMovesPerInstance", "Moves at a time per instance"),
+        new("moveCooldownMs", "Rest after a move (ms)"),
+        new("prepareTimeoutMs", "Time to prepare (ms)"),
+        new("activationTimeoutMs", "Time to activate (ms)"),
+        new("yieldTimeoutMs", "Time to yield (ms)"),
+        new("healthFailures", "Failures until suspended"),
+        new("healthPauseMs", "First suspension (ms)"),
+        new("healthMaxPauseMs", "Longest suspension (ms)"),
+        new("penaltyMs", "Penalty for a shard (ms)"),
+        new("loadTolerance", "Load tolerance (%)"),
+        new("requestWeight", "Weight of requests"),
+        new("busyWeight", "Weight of their time"),
+        new("splitAt", "Split at (× mean load)"),
+        new("mergeAfterMs", "Merge when cold for (ms)"),
+    ];
+
+    /// <summary>Those that a namespace has, each with its value as the hint.</summary>
+    public static IReadOnlyList<Field> Of(NamespaceView view)
+    {
+        var values = JsonSerializer.SerializeToNode(view, AdminJson.Default.NamespaceView)!;
+        return
+        [
+            .. from one in changeable
+               where values[one.Name] is not null
+               select one with { Hint = values[one.Name]!.ToString() },
+        ];
+    }
+
+    public static string LabelOf(string name) => changeable.Concat(OfCreation).First(one => one.Name == name).Label;
+
+    /// <summary>The body that the admin API would be sent.</summary>
+    /// <exception cref="AdminException">A number is none.</exception>
+    public static T Read<T>(Order order, JsonTypeInfo<T> type)
+    {
+        var body = new JsonObject();
+        foreach (var (name, text) in order.Values)
+        {
+            var kind = type.Properties.First(property => property.Name == name).PropertyType;
+            if (kind == typeof(string))
+                body[name] = text;
+            else if (kind == typeof(bool?))
+                body[name] = text == "true";
+            else if (int.TryParse(text.Replace("_", ""), CultureInfo.InvariantCulture, out var number))
+                body[name] = number;
+            else
+                throw AdminException.BadRequest($"{LabelOf(name)}: '{text}' is not a whole number");
+        }
+        return body.Deserialize(type)!;
+    }
+
+    private static string[] WordsOf<T>()
+        where T : struct, Enum => [.. Enum.GetValues<T>().Select(NamespaceSettings.ToWord)];
+}

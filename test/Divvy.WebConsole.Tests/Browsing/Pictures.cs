@@ -1,0 +1,60 @@
+using Divvy.Coordination.Admin;
+using Divvy.WebConsole.Tests.Clusters;
+using Microsoft.Playwright;
+
+namespace Divvy.WebConsole.Tests.Browsing;
+
+/// <summary>Takes the pictures of docs/console.md.</summary>
+internal static class Pictures
+{
+    private static readonly (string Name, string Path, bool IsDark)[] screens =
+    [
+        ("overview", "?ns=game", false), ("map", "map?ns=game&key=alice", false), ("moves", "moves?ns=game", true),
+        ("instances", "instances?ns=game", false), ("instance", "instance?ns=carts&id=carts-3", true),
+        ("hot-keys", "hot?ns=game", false), ("streams", "streams?ns=billing", false), ("store", "store?ns=game", true),
+        ("plan", "plan?ns=game", false), ("audit", "audit?ns=game", false), ("heat", "map?ns=game&by=heat", true),
+    ];
+
+    public static async Task TakeAsync(Chromium chromium, BadNight night, string folder)
+    {
+        await FillChartsAsync(night.Cluster);
+        await using var tab = await chromium.OpenAsync(night.Cluster);
+        foreach (var (name, path, isDark) in screens)
+        {
+            await tab.SetSchemeAsync(isDark ? ColorScheme.Dark : ColorScheme.Light);
+            await tab.GoAsync(path, ".");
+            await TakeAsync(name);
+        }
+        await tab.SetSchemeAsync(ColorScheme.Light);
+        await tab.GoAsync("instance?ns=game&id=game-3", "Well");
+        await tab.Button("Drain").ClickAsync();
+        await TakeAsync("drain");
+
+        async Task TakeAsync(string name)
+        {
+            await LookAsync(night.Cluster);
+            await tab.Page.ScreenshotAsync(new() { Path = Path.Combine(folder, $"{name}.png"), Caret = ScreenshotCaret.Initial });
+        }
+    }
+
+    /// <summary>Meanwhile some moves are approved, and the hot key is left uncooled for a while.</summary>
+    private static async Task FillChartsAsync(TestCluster cluster)
+    {
+        for (var second = 1; second <= 45; second++)
+        {
+            await LookAsync(cluster);
+            if (second is 1 or 16)
+                await cluster.SendAsync("namespaces/game/cooling", new CoolingChange(Key: BadNight.HotKey, Cool: second > 1));
+            if (second % 7 is 0 or 2)
+            {
+                var waiting = (await cluster.GetAsync<ApprovalView>("namespaces/game/approval")).Waiting;
+                await cluster.SendAsync("namespaces/game/approval", new ApproveRequest([.. waiting.Shuffle().Take(1)]));
+            }
+        }
+    }
+
+    /// <summary>Charts are of the time in which somebody looks: this is one second of it.</summary>
+    private static Task LookAsync(TestCluster cluster) => Task.WhenAll(
+        new[] { "", "hot?ns=game", "streams", "store" }.Select(path => cluster.Api.GetStringAsync(cluster.Console + path))
+            .Append(Task.Delay(TimeSpan.FromSeconds(1))));
+}

@@ -1,0 +1,186 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.RegularExpressions;
+using Divvy.Access.Users;
+using Divvy.Client.AspNetCore;
+using Divvy.Client.Hosting;
+using Divvy.Coordination.Admin;
+using Divvy.Gateway;
+using Divvy.Server;
+using Divvy.Server.Addresses;
+using Divvy.TestKit;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.WebConsole.Tests.Clusters;
+
+/// <summary>Servers with users, and instances and gateways of theirs, all over sockets. A user's token is its name.</summary>
+internal sealed class TestCluster : IAsyncDisposable
+{
+    public const string Admin = "ops";
+    public const string Viewer = "viewer";
+    public const string OfCarts = "carts-team";
+
+    private readonly TempDirectory folder = new("console");
+    private readonly List<WebApplication> applications = [];
+    private readonly List<ShardServerOptions> settings = [];
+    private readonly List<ShardServer?> servers = [];
+
+    public ErrorLog Log { get; } = new();
+
+    public HttpClient Api { get; private set; } = null!;
+
+    /// <summary>No instance has loaded a shard before this ends.</summary>
+    public Task Loading { get; set; } = Task.CompletedTask;
+
+    public int Port => settings[0].Http.Port;
+
+    public string Console => $"http://127.0.0.1:{Port}/console/";
+
+    public static async Task<TestCluster> StartAsync(int members = 1, Action<ShardServerOptions>? configure = null)
+    {
+        var cluster = new TestCluster();
+        cluster.WriteUsers((Admin, "admin"), (Viewer, "view"), (OfCarts, "operate:carts"));
+        var names = Enumerable.Range(1, members).Select(number => $"n{number}").ToList();
+        PeerList.TryParse(string.Join(',', names.Select(name => $"{name}=http://127.0.0.1:{FreePort.Probe()}")), out var peers, out _);
+        foreach (var name in names)
+        {
+            var options = cluster.AddSettings();
+            options.Store = new() { Name = name, Peers = members > 1 ? peers : null, DataDirectory = cluster.folder.File(name) };
+            configure?.Invoke(options);
+        }
+        await Task.WhenAll(names.Select((_, index) => cluster.StartServerAsync(index)));
+        cluster.Api = cluster.ClientOf(Admin);
+        return cluster;
+    }
+
+    /// <summary>One more server, which uses the first one's store as an etcd.</summary>
+    public Task AddServerAsync()
+    {
+        var options = AddSettings();
+        (options.Etcd, options.EtcdCredentials) = (new ServerList([AddressOf(0)]), new() { Token = Admin });
+        return StartServerAsync(settings.Count - 1);
+    }
+
+    public async Task StartServerAsync(int index) => servers[index] = await ShardServer.StartAsync(settings[index], Log, default);
+
+    public async Task StopServerAsync(int index)
+    {
+        await (servers[index]?.DisposeAsync() ?? default);
+        servers[index] = null;
+    }
+
+    public Uri AddressOf(int server) => new($"http://{settings[server].Listen}");
+
+    public void WriteUsers(params (string Name, string Role)[] users) => File.WriteAllText(
+        folder.File("users.json"),
+        new UsersFile
+        {
+            Users = [.. users.Select(one => new UserEntry { Name = one.Name, Roles = [one.Role], Tokens = [StaticToken.HashOf(one.Name)] })],
+        }.ToJson());
+
+    public HttpClient ClientOf(string? user) => new(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false })
+    {
+        BaseAddress = new Uri($"http://127.0.0.1:{Port}/api/v1/"),
+        DefaultRequestHeaders = { Authorization = user is null ? null : new("Bearer", user) },
+    };
+
+    public async Task<T> GetAsync<T>(string path) => (await Api.GetFromJsonAsync<T>(path))!;
+
+    /// <summary>The text of a page as the server first sends it.</summary>
+    public async Task<string> ReadAsync(string path, string user = Admin)
+    {
+        using var client = ClientOf(user);
+        return WebUtility.HtmlDecode(Regex.Replace(await client.GetStringAsync(Console + path), @"(<[^>]*>|\s)+", " "));
+    }
+
+    public Task SeeAsync(string path, string pattern) => Eventually.HoldsAsync(async () => (await ReadAsync(path)).ShouldMatch(pattern));
+
+    public Task<ShardView[]> ShardsAsync(string space) => GetAsync<ShardView[]>($"namespaces/{space}/shards");
+
+    public async Task SendAsync(string path, object? body = null, string method = "POST")
+    {
+        using var answer = await Api.SendAsync(new(new HttpMethod(method), path) { Content = JsonContent.Create(body) });
+        answer.IsSuccessStatusCode.ShouldBeTrue(await answer.Content.ReadAsStringAsync());
+    }
+
+    /// <summary>Waits until nothing moves and the owners have so many shards, as in <c>a=2 b=2</c>.</summary>
+    public Task SettleAsync(string space, string counts) => Eventually.HoldsAsync(async () =>
+    {
+        var shards = await ShardsAsync(space);
+        string.Join(' ', shards.CountBy(one => one.Owner ?? "").Select(one => $"{one.Key}={one.Value}").Order()).ShouldBe(counts);
+        shards.Count(one => one.Phase != "stable").ShouldBe(0);
+    });
+
+    /// <summary>An instance whose requests take so long, and which fails to load shards if it is given an error.</summary>
+    public async Task AddInstanceAsync(string space, string id, string zone = "", int requestMs = 0, string? error = null, int server = 0)
+    {
+        await RunAsync(
+            services => services.AddSingleton(new Handler(error, () => Loading)).AddShardHost<Handler>(space, options =>
+            {
+                (options.InstanceId, options.Zone, options.Servers) = (id, zone, [AddressOf(server)]);
+                options.Credentials.Token = Admin;
+                options.HandlerTimeout = options.RegisterTimeout = 2 * Eventually.Patience;
+            }),
+            app => app.MapGet("/", async () =>
+            {
+                await Task.Delay(requestMs);
+                return id;
+            }).RequireShard(ShardKey.Query("key")));
+        await Eventually.HoldsAsync(async () =>
+            (await GetAsync<InstanceView[]>($"namespaces/{space}/instances")).Select(one => one.Id).ShouldContain(id));
+    }
+
+    public Task<WebApplication> AddGatewayAsync(string space, int server = 0) => RunAsync(
+        services => services.AddShardGateway(space, null, router => (router.Servers, router.Credentials.Token) = ([AddressOf(server)], Viewer)),
+        app => app.MapShardGateway("/", ShardKey.Query("key")));
+
+    public async Task<WebApplication> RunAsync(Action<IServiceCollection> add, Action<WebApplication>? map = null)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        add(builder.Services);
+        var app = builder.Build();
+        applications.Add(app);
+        map?.Invoke(app);
+        await app.StartAsync();
+        return app;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Api.Dispose();
+        foreach (var app in Enumerable.Reverse(applications))
+        {
+            app.Services.GetService<ShardHost>()?.Kill();
+            await app.DisposeAsync();
+        }
+        for (var index = servers.Count - 1; index >= 0; index--)
+            await StopServerAsync(index);
+        folder.Dispose();
+    }
+
+    private ShardServerOptions AddSettings()
+    {
+        servers.Add(null);
+        settings.Add(new ShardServerOptions
+        {
+            Id = $"server-{servers.Count}",
+            Listen = ListenAddress.Loopback(FreePort.Probe()),
+            Http = ListenAddress.Loopback(FreePort.Probe()),
+            SessionTtl = TimeSpan.FromMinutes(2),
+            ControllerTtl = TimeSpan.FromMinutes(2),
+            Access = { UsersFile = folder.File("users.json") },
+        });
+        return settings[^1];
+    }
+
+    private sealed class Handler(string? error, Func<Task> loading) : IShardHandler
+    {
+        public ValueTask PrepareAddAsync(ShardContext shard, CancellationToken cancellationToken) =>
+            error is null ? new(loading().WaitAsync(cancellationToken)) : throw new IOException(error);
+    }
+}

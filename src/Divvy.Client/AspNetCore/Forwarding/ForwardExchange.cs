@@ -58,13 +58,34 @@ internal sealed class ForwardExchange(
         if (IsRefused)
             return false;
         // Both instances run the same application: what its middleware has set here already, the owner has set, too.
-        foreach (var (name, _) in proxyResponse.Headers.Concat(proxyResponse.Content.Headers))
-            httpContext.Response.Headers.Remove(name);
+        if (httpContext.Response.Headers is { Count: > 0 } own)
+        {
+            foreach (var (name, _) in proxyResponse.Headers.NonValidated)
+                own.Remove(name);
+            foreach (var (name, _) in proxyResponse.Content.Headers.NonValidated)
+                own.Remove(name);
+        }
         var isCopied = await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken)
             .ConfigureAwait(false);
         if (IsStream(httpContext, proxyResponse))
-            await httpContext.Response.Body.FlushAsync(cancellationToken).ConfigureAwait(false);
+            await BeginAsync(httpContext.Response, proxyResponse, cancellationToken).ConfigureAwait(false);
         return isCopied;
+    }
+
+    /// <summary>Sends the headers ahead, unless some of the body came with them, as that of most answers without a
+    /// length does: then they go together. A read of no bytes tells, and takes nothing.</summary>
+    private static async ValueTask BeginAsync(
+        HttpResponse answer, HttpResponseMessage response, CancellationToken cancellationToken)
+    {
+        if (response.Version != HttpVersion.Version11)
+        {
+            await answer.Body.FlushAsync(cancellationToken).ConfigureAwait(false);
+            return;
+        }
+        var body = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
+        var arrival = body.ReadAsync(Memory<byte>.Empty, cancellationToken).AsTask();
+        if (!arrival.IsCompletedSuccessfully)
+            await Task.WhenAll(answer.Body.FlushAsync(cancellationToken), arrival).ConfigureAwait(false);
     }
 
     /// <summary>Whether the caller may have to wait for the body, so that the headers go first: the forwarder would

@@ -11,18 +11,18 @@ internal static class OriginHeaders
 {
     public static void Add(HttpContext context, HttpRequestMessage request)
     {
-        Add(context, request, "For", context.Connection.RemoteIpAddress?.ToString());
-        Add(context, request, "Proto", context.Request.Scheme);
-        Add(context, request, "Host", context.Request.Host.ToUriComponent());
+        Add(context, request, "X-Forwarded-For", "X-Original-For", context.Connection.RemoteIpAddress?.ToString());
+        Add(context, request, "X-Forwarded-Proto", "X-Original-Proto", context.Request.Scheme);
+        Add(context, request, "X-Forwarded-Host", "X-Original-Host", context.Request.Host.ToUriComponent());
     }
 
-    private static void Add(HttpContext context, HttpRequestMessage request, string about, string? value)
+    private static void Add(
+        HttpContext context, HttpRequestMessage request, string name, string original, string? value)
     {
-        var name = $"X-Forwarded-{about}";
         var headers = context.Request.Headers;
-        if (string.IsNullOrEmpty(value) || (headers.ContainsKey(name) && !headers.ContainsKey($"X-Original-{about}")))
+        if (string.IsNullOrEmpty(value) || (headers.ContainsKey(name) && !headers.ContainsKey(original)))
             return;
-        var entries = string.Join(", ", headers[name].Append(value));
+        var entries = headers[name] is { Count: > 0 } earlier ? string.Join(", ", earlier.Append(value)) : value;
         request.Headers.Remove(name);
         request.Headers.TryAddWithoutValidation(name, entries);
     }

@@ -70,6 +70,9 @@ public sealed partial class AccessControl
         {
             Address = address.ToString(),
             Common = isAtHome ? everything : Anonymous,
+            Advice = users is null
+                ? "ask on the server's own machine by loopback, or start it with --users or --anonymous"
+                : "set DIVVY_TOKEN, or run 'divvy login --server' with this address",
         };
     }
 

@@ -16,6 +16,9 @@ public sealed class Caller(string name, Func<IReadOnlyList<Grant>?> own)
     /// <summary>What the caller has without being a user.</summary>
     public IReadOnlyList<Grant> Common { get; init; } = [];
 
+    /// <summary>What to do about being no user.</summary>
+    internal string Advice { get; init; } = "log in";
+
     public bool IsUser => own() is not null;
 
     public IEnumerable<Grant> Grants => Common.Concat(own() ?? []);
@@ -32,15 +35,12 @@ public sealed class Caller(string name, Func<IReadOnlyList<Grant>?> own)
     {
         if (May(rule, space))
             return;
-        var needed = new Grant(rule.Role!.Value, space);
-        throw IsUser
-            ? new AccessDeniedException(
-                $"this needs the role {needed}, and {name} has "
-                    + (Grants.Any() ? string.Join(", ", Grants.Distinct()) : "none"),
-                isUser: true)
-            : new AccessDeniedException(
-                $"this needs a user with the role {needed}: run 'divvy login' or set DIVVY_TOKEN. A server without"
-                    + " --users or --anonymous lets in only its own machine, by a loopback address",
-                isUser: false);
+        var needed = rule is { IsOfAnyNamespace: true, Role: AccessRole.View }
+            ? "a role"
+            : $"the role {new Grant(rule.Role!.Value, space)}";
+        var held = Grants.Any() ? string.Join(", ", Grants.Distinct()) : "none";
+        throw new AccessDeniedException(
+            IsUser ? $"this needs {needed}, and {name} has {held}" : $"this needs a user with {needed}: {Advice}",
+            IsUser);
     }
 }

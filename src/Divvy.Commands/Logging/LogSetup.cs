@@ -15,6 +15,7 @@ internal static class LogSetup
         logging.ClearProviders();
         logging.SetMinimumLevel(level);
         logging.AddFilter("Microsoft", level > LogLevel.Warning ? level : LogLevel.Warning);
+        logging.AddFilter("Grpc", level > LogLevel.Warning ? level : LogLevel.Warning);
 
         // What keeps a host from starting is said once, as a sentence, by whoever started it.
         logging.AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None);

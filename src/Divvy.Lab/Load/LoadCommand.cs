@@ -131,7 +131,7 @@ internal static class LoadCommand
     private static string Whereabouts(ShardRouter router, string key) =>
         router.Find(key) is { Owner: { } owner } route
             ? $"{route.Shard} is at {owner.Instance}, {route.Address}"
-            : $"{key} has no owner: see 'divvy instances -n {router.Namespace}'";
+            : $"no instance serves it: see 'divvy instances -n {router.Namespace}'";
 
     private static ShardRouter Router(ShardRouterOptions options, ServerChannels channels)
     {

@@ -39,7 +39,7 @@ public sealed class UserCommandTests : IDisposable
         await RunAsync($"hot --gateway https://{view},https://{http} --cacert {trusted}", ExitCode.Denied);
         await RunAsync($"hot --gateway https://{view} --cacert {trusted} --token {viewer}");
         await RunAsync($"hot --gateway https://{view} --cacert {trusted} --token {viewer} --cache off", ExitCode.Denied);
-        (await RunAsync("load --rps 10 --duration 200ms --timeout 100ms", ExitCode.Failed)).ShouldContain("has no owner: see 'divvy instances -n default'");
+        (await RunAsync("load --rps 10 --duration 200ms --timeout 100ms", ExitCode.Failed)).ShouldContain("no instance serves it: see 'divvy instances -n default'");
         await RunAsync("logout");
         await RunAsync($"whoami --cacert {trusted}", ExitCode.Denied);
     }

@@ -98,6 +98,6 @@ internal static class UsersCommand
     {
         public UsersFile Read() => UsersFile.Read(Path);
 
-        public void Write(UsersFile file) => WholeFile.Write(Path, file.ToJson(), isSecret: false);
+        public void Write(UsersFile file) => SettingsFile.Write(Path, file.ToJson(), isSecret: false);
     }
 }

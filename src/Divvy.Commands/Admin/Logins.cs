@@ -34,7 +34,7 @@ internal sealed class Logins(CommandConsole console)
             else
                 all[name] = credentials;
         }
-        WholeFile.Write(
+        SettingsFile.Write(
             Path ?? throw new CommandException(ExitCode.Usage, "there is no place for logins: set HOME"),
             JsonSerializer.Serialize(all, AdminClient.Json),
             isSecret: true);

@@ -152,7 +152,8 @@ internal sealed class LoadPlacement
         reachable = Reachable();
         var newcomers = FindNewcomers();
         if (sources.Count == 0 && newcomers.Count == 0) return;
-        free = FreeShards();
+        var empty = newcomers.FindAll(i => draft.Held[i] == 0 && !model.Owner.Contains(i));
+        free = FreeShards(evenMovedOfLate: false);
         sources.Sort((left, right) =>
         {
             var byLoad = Ratio(right, before[right]).CompareTo(Ratio(left, before[left]));
@@ -166,15 +167,20 @@ internal sealed class LoadPlacement
         }
         foreach (var from in sources) Exchange(from);
         foreach (var to in newcomers) Fill(to);
+        // In a rolling deployment all shards have just moved, and those who were replaced must not stay idle for it.
+        if (empty.Count == 0 || !model.Shards.Any(shard => shard.MovedOfLate)) return;
+        free = FreeShards(evenMovedOfLate: true);
+        foreach (var to in empty) Fill(to);
     }
 
     /// <summary>By instance: its shards that may move, the heaviest first.</summary>
-    private List<int>?[] FreeShards()
+    private List<int>?[] FreeShards(bool evenMovedOfLate)
     {
         var byInstance = new List<int>?[loads.Length];
         for (var s = 0; s < weights.Length; s++)
         {
-            if (draft.IsFree[s] && !model.Shards[s].MovedOfLate) (byInstance[draft.Destination[s]] ??= []).Add(s);
+            if (draft.IsFree[s] && (evenMovedOfLate || !model.Shards[s].MovedOfLate))
+                (byInstance[draft.Destination[s]] ??= []).Add(s);
         }
         foreach (var shards in byInstance)
         {

@@ -152,6 +152,15 @@ public sealed class LoadPlacementTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void Plan_InstanceWithoutShards_GetsThoseThatMovedOfLate()
+    {
+        var input = Workloads.Of(2, (0, 900), (0, 500), (0, 300), (0, 100));
+        input = input with { Shards = [.. input.Shards.Select(shard => shard with { MovedOfLate = true })] };
+
+        Planner.Plan(input).Plan.Changes.ShouldNotBeEmpty();
+    }
+
+    [Fact]
     public void Plan_ExpensiveRequests_WeighAsMuchAsManyCheapOnes()
     {
         var input = Workloads.Of(2, (0, 1000), (0, 1000), (1, 1000), (1, 1000));

@@ -12,7 +12,7 @@ internal static class PeerClient
         options.PeerHandler is { } shared
             ? new HttpMessageInvoker(shared, disposeHandler: false)
             : new HttpMessageInvoker(
-                new SocketsHttpHandler
+                new TraceParentHandler(new SocketsHttpHandler
                 {
                     AllowAutoRedirect = false,
                     UseCookies = false,
@@ -25,6 +25,6 @@ internal static class PeerClient
                     // As Kestrel reads them.
                     RequestHeaderEncodingSelector = (_, _) => Encoding.UTF8,
                     ResponseHeaderEncodingSelector = (_, _) => Encoding.UTF8,
-                },
+                }),
                 disposeHandler: true);
 }

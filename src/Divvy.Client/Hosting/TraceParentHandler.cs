@@ -1,0 +1,21 @@
+using System.Diagnostics;
+
+namespace Divvy.Client.Hosting;
+
+/// <summary>Lets a request to another instance go on with this one's trace. The runtime's own propagation would make an
+/// activity for each request also where nobody traces; there the caller's header passes as it came.</summary>
+internal sealed class TraceParentHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
+{
+    private const string Header = "traceparent";
+
+    protected override Task<HttpResponseMessage> SendAsync(
+        HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        if (Activity.Current is { IdFormat: ActivityIdFormat.W3C } span && span.Source.HasListeners())
+        {
+            request.Headers.Remove(Header);
+            request.Headers.TryAddWithoutValidation(Header, span.Id);
+        }
+        return base.SendAsync(request, cancellationToken);
+    }
+}

@@ -2,6 +2,7 @@ using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
 using Divvy.Server;
 using DivvyService;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 var builder = WebApplication.CreateBuilder(args);
 
@@ -10,13 +11,14 @@ var builder = WebApplication.CreateBuilder(args);
 if (builder.Configuration.GetSection("Divvy:Server").Exists())
     builder.Services.AddDivvyServer();
 builder.Services.AddShardHost<CounterShards>("counters");
-builder.Services.AddHealthChecks().AddShardHost();
+builder.Services.AddHealthChecks().AddShardHost(failureStatus: HealthStatus.Unhealthy);
 
 var app = builder.Build();
 
 // Runs at the owner of the counter's shard, whichever instance is called.
 app.MapPost("/counters/{counter}", (string counter, Shard shard, CounterShards shards) =>
     shards.Increment(shard.Id, counter)).RequireShard("counter");
+app.MapHealthChecks("/health", new() { Predicate = _ => false });
 app.MapHealthChecks("/ready");
 
 app.Run();

@@ -1,0 +1,25 @@
+using System.Reflection;
+using Divvy.Client.AspNetCore;
+using Divvy.Client.Hosting;
+using Divvy.Client.Storage;
+using Divvy.Node;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+// All files under the content root are watched, so it is not the working directory, where the node's data goes.
+var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
+builder.AddShardNode("game");
+builder.Services.AddHealthChecks().AddShardHost(failureStatus: HealthStatus.Unhealthy);
+
+var app = builder.Build();
+
+// These run at the owner of the player's shard, whichever replica is called.
+var players = app.MapGroup("/players/{player}").RequireShard("player");
+players.MapPut("/badges/{badge}", (string player, string badge, ShardStore store) =>
+    store.SetAsync(new StateKey(player, badge), true));
+players.MapGet("/badges", (string player, ShardStore store) => store.List(player).Select(badge => badge.Name));
+
+app.MapGet("/version", () => Assembly.GetExecutingAssembly().GetName().Version?.ToString(3));
+app.MapHealthChecks("/health", new() { Predicate = _ => false });
+app.MapHealthChecks("/ready");
+
+app.Run();

@@ -5,6 +5,7 @@ public sealed class ReferenceTests
 {
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
+        ["Divvy.Hosting.Aspire"] = [],
         ["Divvy.Streams.Core"] = [],
         ["Divvy.Core"] = ["Divvy.Streams.Core"],
         ["Divvy.Consensus"] = [],

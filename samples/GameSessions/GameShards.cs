@@ -1,0 +1,35 @@
+using System.Collections.Concurrent;
+using Divvy.Client.Hosting;
+using Divvy.Client.Storage;
+using Divvy.Core.Identity;
+using Divvy.Core.Keys;
+
+namespace GameSessions;
+
+/// <summary>Runs a clock for each shard that is owned here, set from the stored games.</summary>
+internal sealed class GameShards(ShardStore store, ILogger<GameShards> logger) : IShardHandler
+{
+    private readonly ConcurrentDictionary<ShardId, ShardClock> clocks = [];
+
+    public ShardClock this[ShardId shard] => clocks[shard];
+
+    public async ValueTask AddAsync(ShardContext shard, HandOver? state, CancellationToken cancellationToken)
+    {
+        await DropAsync(shard, cancellationToken);     // an attempt before this one may have failed halfway
+        var clock = clocks[shard.Shard] = new ShardClock(store, logger);
+        foreach (var stored in store.ListOwned().Where(stored => shard.Range.Contains(KeyHash.Of(stored.Key))))
+        {
+            if (store.Get<Game>(stored) is { Winner: null } game)
+                clock.Set(stored.Key, game.Deadline);
+        }
+    }
+
+    public async ValueTask<HandOver?> PrepareDropAsync(ShardContext shard, CancellationToken cancellationToken)
+    {
+        await DropAsync(shard, cancellationToken);
+        return null;
+    }
+
+    public ValueTask DropAsync(ShardContext shard, CancellationToken cancellationToken) =>
+        clocks.TryRemove(shard.Shard, out var clock) ? clock.DisposeAsync() : default;
+}

@@ -3,6 +3,6 @@ services:
   members:
     build:
       context: ../..
-      dockerfile: deploy/etcd-lab/Dockerfile
+      dockerfile: deploy/Dockerfile
     network_mode: host
     command: [lab, etcd, up, --no-prometheus]

@@ -1,0 +1,20 @@
+# From the root of the checkout: docker build -f deploy/Dockerfile -t divvy:0.1.0 .
+FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+COPY . /source
+RUN dotnet publish /source/src/Divvy.Cli --use-current-runtime -p:PublishReadyToRun=true -o /app
+
+FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS runtime
+COPY --from=build /app /app
+WORKDIR /app
+ENV ASPNETCORE_HTTP_PORTS=
+EXPOSE 2379 2380 8080
+USER 1654
+ENTRYPOINT ["dotnet", "/app/divvy.dll"]
+
+# With Node.js, for the emulators of Kinesis and DynamoDB.
+FROM runtime AS streams-lab
+USER root
+RUN apt-get update && apt-get install -y --no-install-recommends nodejs npm && rm -rf /var/lib/apt/lists/*
+USER 1654
+
+FROM runtime

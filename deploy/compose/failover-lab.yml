@@ -1,0 +1,10 @@
+# docs/runbook.md: three servers and three instances. As one asserting run: docker compose -f FILE run --rm check
+name: divvy-failover-lab
+services:
+  cluster:
+    extends: {file: base.yml, service: lab}
+    command: [up, --nodes=3]
+  check:
+    extends: {file: base.yml, service: lab}
+    profiles: [check]
+    command: [lab, failover, --nodes=3]

@@ -1,0 +1,134 @@
+# A service that is its own cluster, such as `dotnet new divvy-node`. Needs the Secret divvy-users: see docs/deployment.md.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: game}
+spec:
+  replicas: 3
+  serviceName: game-peers
+  podManagementPolicy: Parallel
+  minReadySeconds: 10
+  selector:
+    matchLabels: {app: game}
+  template:
+    metadata:
+      labels: {app: game}
+    spec:
+      terminationGracePeriodSeconds: 45
+      automountServiceAccountToken: false
+      # Their variables could be taken for settings: DIVVY_*, ETCD_*.
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1654
+        runAsGroup: 1654
+        fsGroup: 1654
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels: {app: game}
+      containers:
+        - name: game
+          image: registry.example.com/game:1.0.0
+          env:
+            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: Divvy__Node__Name, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: ASPNETCORE_URLS, value: "http://0.0.0.0:8080"}
+            - {name: Divvy__Node__Port, value: "7400"}
+            - {name: Divvy__Node__Peers, value: "dns:game-peers"}
+            # As many as start the first time.
+            - {name: Divvy__Node__BootstrapExpect, value: "3"}
+            - {name: Divvy__Node__DataDirectory, value: /var/lib/divvy/node}
+            - {name: Divvy__Node__Admin, value: "0.0.0.0:2379"}
+            - {name: Divvy__Node__Access__UsersFile, value: /etc/divvy/users.json}
+          ports:
+            - {name: http, containerPort: 8080}
+            - {name: raft, containerPort: 7400}
+            - {name: admin, containerPort: 2379}
+          startupProbe:
+            httpGet: {path: /health, port: http}
+            periodSeconds: 2
+            failureThreshold: 150
+          livenessProbe:
+            httpGet: {path: /health, port: http}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /ready, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          lifecycle:
+            # First the pod leaves its Service; then SIGTERM drains its shards.
+            preStop:
+              sleep: {seconds: 5}
+          resources:
+            requests: {cpu: 500m, memory: 4Gi}
+            limits: {memory: 4Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/divvy}
+            - {name: secret, mountPath: /etc/divvy, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - {name: secret, secret: {secretName: divvy-users}}
+        - {name: tmp, emptyDir: {}}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: game-peers}
+spec:
+  selector: {app: game}
+  clusterIP: None
+  # Nobody is ready before they have found each other.
+  publishNotReadyAddresses: true
+  ports:
+    - {name: raft, port: 7400, targetPort: raft}
+    - {name: admin, port: 2379, targetPort: admin}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: game}
+spec:
+  selector: {app: game}
+  ports:
+    - {name: http, port: 80, targetPort: http}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: game}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: game}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: game}
+spec:
+  podSelector:
+    matchLabels: {app: game}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: 7400}]
+      from:
+        - podSelector: {matchLabels: {app: game}}
+    - ports: [{port: 8080}]
+      from:
+        - podSelector: {matchLabels: {app: game}}
+        - podSelector: {matchLabels: {game-client: "true"}}
+        - namespaceSelector: {matchLabels: {game-client: "true"}}
+    - ports: [{port: 2379}]
+      from:
+        - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}

@@ -1,0 +1,33 @@
+# promtool test rules alerts.test.yml: all is well for 20 minutes, and then nothing is.
+rule_files: [alerts.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="divvy"}', values: 1x20 0x20}
+      - {series: 'etcd_server_has_leader{job="divvy"}', values: 1x20 0x20}
+      - {series: 'etcd_server_leader_changes_seen_total{job="divvy"}', values: 1x20 1+1x20}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="divvy",le="0.128"}', values: 0+10x20 200x20}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="divvy",le="0.512"}', values: 0+10x41}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="divvy",le="+Inf"}', values: 0+10x41}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{job="divvy"}', values: 70x20 90x20}
+      - {series: 'etcd_server_quota_backend_bytes{job="divvy"}', values: 100x41}
+      - {series: 'divvy_controller_leads{job="divvy",namespace="game"}', values: 1x20 0x20}
+      - {series: 'divvy_shards_unowned{job="divvy",namespace="game"}', values: 0x20 3x20}
+      - {series: 'divvy_shards{job="divvy",namespace="game",phase="yielding"}', values: 0x20 1x20}
+      - {series: 'divvy_shards{job="divvy",namespace="game",phase="stable"}', values: 19x41}
+      - {series: 'divvy_instances_suspended{job="divvy",namespace="game"}', values: 0x20 1x20}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 20m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="DivvyServerDown"}', value: 1}
+          - {labels: '{alertname="DivvyNoServer"}', value: 1}
+          - {labels: '{alertname="DivvyNoLeader"}', value: 1}
+          - {labels: '{alertname="DivvyLeaderChanges"}', value: 1}
+          - {labels: '{alertname="DivvySlowDisk"}', value: 1}
+          - {labels: '{alertname="DivvyStoreFillsUp"}', value: 1}
+          - {labels: '{alertname="DivvyNoController"}', value: 1}
+          - {labels: '{alertname="DivvyShardsUnowned"}', value: 1}
+          - {labels: '{alertname="DivvyMovesDoNotEnd"}', value: 1}
+          - {labels: '{alertname="DivvyHandlersFail"}', value: 1}

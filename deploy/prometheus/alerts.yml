@@ -1,0 +1,74 @@
+# For scrape jobs whose names begin with "divvy", one for each cluster: see docs/deployment.md.
+groups:
+  - name: divvy
+    rules:
+      - alert: DivvyServerDown
+        expr: up{job=~"divvy.*"} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer."
+          runbook: "Start it and restart no other meanwhile. If its disk is lost, see docs/operations.md#replacing-a-dead-member"
+      - alert: DivvyNoServer
+        expr: absent(up{job=~"divvy.*"} == 1)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No server answers, or none is scraped."
+          runbook: "Instances serve nothing without servers. If they run, check the scrape job, see docs/deployment.md#alerts"
+      - alert: DivvyNoLeader
+        expr: etcd_server_has_leader{job=~"divvy.*"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} knows no leader of the store."
+          runbook: "Run `divvy store status` and bring most members back, see docs/operations.md#the-majority-is-lost"
+      - alert: DivvyLeaderChanges
+        expr: increase(etcd_server_leader_changes_seen_total{job=~"divvy.*"}[15m]) > 5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} sees one election after another."
+          runbook: "Look for a slow disk, a CPU limit or lost packets, see docs/troubleshooting.md#the-store"
+      - alert: DivvySlowDisk
+        expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~"divvy.*"}[5m])) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} waits over 250 ms for its disk."
+          runbook: "Give the data folder a disk of its own, see docs/sizing.md#what-it-costs"
+      - alert: DivvyStoreFillsUp
+        expr: etcd_mvcc_db_total_size_in_bytes{job=~"divvy.*"} / etcd_server_quota_backend_bytes > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has used over 80 % of its quota."
+          runbook: "Run `divvy store compact --physical` or raise the quota, see docs/operations.md#when-the-store-says-no"
+      - alert: DivvyNoController
+        expr: max by (job, namespace) (divvy_controller_leads) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No server plans for {{ $labels.namespace }}."
+          runbook: "Ask each server for /ready, which says what it lacks, see docs/troubleshooting.md#the-store"
+      - alert: DivvyShardsUnowned
+        expr: min by (job, namespace) (divvy_shards_unowned) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} shards of {{ $labels.namespace }} have no owner."
+          runbook: "Run `divvy instances list` and `divvy plan`, see docs/troubleshooting.md#shards"
+      - alert: DivvyMovesDoNotEnd
+        expr: min by (job, namespace, phase) (divvy_shards{phase=~"yielding|activating"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Shards of {{ $labels.namespace }} stay {{ $labels.phase }}, and their requests wait."
+          runbook: "`divvy shards list` names the instance that holds them up, see docs/troubleshooting.md#shards"
+      - alert: DivvyHandlersFail
+        expr: max by (job, namespace) (max_over_time(divvy_instances_suspended[2m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Instances of {{ $labels.namespace }} cannot load shards."
+          runbook: "`divvy instances list` has the last error; undo the last deployment, see docs/troubleshooting.md#shards"

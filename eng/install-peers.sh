@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs the real peers that the tests talk to, where a package manager is at hand: etcd and etcdctl, Node and npm (for
 # @grpc/grpc-js and the emulators of Kinesis and DynamoDB), procps (for pkill), Chromium, Patroni and the Python clients of etcd.
+# For samples and deployments: curl, PostgreSQL and promtool.
 # What stays missing is said, and the tests that need it skip themselves.
 set -u
 
@@ -12,6 +13,9 @@ need node nodejs
 need npm npm
 need pkill procps
 need chromium chromium
+need curl curl
+need promtool prometheus
+compgen -G "/usr/lib/postgresql/*/bin/initdb" >/dev/null || missing+=(postgresql)
 need_module() { [ -d "/usr/lib/python3/dist-packages/$1" ] || missing+=("$2"); }
 need_module patroni patroni
 need_module etcd python3-etcd

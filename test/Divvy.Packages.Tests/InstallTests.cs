@@ -5,8 +5,8 @@ namespace Divvy.Packages.Tests;
 
 /// <summary>What people do first: install, and run the main job of it, outside of any checkout.</summary>
 [Trait("Category", "Slow")]
-public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators)
-    : IClassFixture<PackageFeed>, IClassFixture<EmulatorFixture>
+[Collection(nameof(PackageFeed))]
+public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : IClassFixture<EmulatorFixture>
 {
     private static readonly TimeSpan built = TimeSpan.FromMinutes(4);
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Divvy.Packages.Tests;
+namespace Divvy.Packages.Tests.Upgrades;
 
 /// <summary>A fact that needs the released version, which is built from the repository's history; skipped, with a reason
 /// that cannot be overlooked, where that is missing.</summary>

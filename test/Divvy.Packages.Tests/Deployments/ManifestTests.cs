@@ -1,0 +1,74 @@
+using Divvy.Client.Hosting;
+using Divvy.Node;
+using Divvy.Server;
+using k8s.Models;
+
+namespace Divvy.Packages.Tests.Deployments;
+
+public sealed class ManifestTests
+{
+    private readonly Manifest servers = new("servers");
+    private readonly Manifest instances = new("instances");
+    private readonly Manifest nodes = new("nodes");
+
+    public static TheoryData<string> Files =>
+        [.. Directory.GetFiles(PackageFeed.Repository("deploy/kubernetes")).Select(file => Path.GetFileNameWithoutExtension(file))];
+
+    [Fact]
+    public void PortsAndImage_AreTheProducts()
+    {
+        servers.Port("grpc").ShouldBe(new ShardServerOptions().Listen.Port);
+        servers.Port("http").ShouldBe(new ShardServerOptions().Http.Port);
+        servers.Container.Args.ShouldContain($"--peer-listen=http://0.0.0.0:{servers.Port("raft")}");
+        servers.Container.Image.ShouldEndWith($"/divvy:{typeof(ShardServer).Assembly.GetName().Version!.ToString(3)}");
+        nodes.Port("raft").ShouldBe(new ShardNodeOptions().Port);
+        instances.Container.Env.Single(variable => variable.Name == "Divvy__Servers").Value.Split(',')
+            .ShouldBe(servers.Hosts.Select(host => $"{host}:{servers.Port("grpc")}"));
+    }
+
+    [Theory]
+    [MemberData(nameof(Files))]
+    public void Selectors_FindThePodAndItsPorts(string file)
+    {
+        var manifest = new Manifest(file);
+        var labels = manifest.Pod.Metadata.Labels;
+        manifest.All<V1PodDisruptionBudget>().Single().Spec.Selector.MatchLabels.ShouldBeSubsetOf(labels);
+        manifest.All<V1NetworkPolicy>().Single().Spec.PodSelector.MatchLabels.ShouldBeSubsetOf(labels);
+        foreach (var service in manifest.All<V1Service>())
+        {
+            service.Spec.Selector.ShouldBeSubsetOf(labels);
+            service.Spec.Ports.Select(port => port.TargetPort.Value).ShouldBeSubsetOf(manifest.Container.Ports.Select(port => port.Name));
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Files))]
+    public void Pods_StopOneAtATime_WithTimeToDrain(string file)
+    {
+        var manifest = new Manifest(file);
+        manifest.All<V1PodDisruptionBudget>().Single().Spec.MaxUnavailable.Value.ShouldBe("1");
+        TimeSpan.FromSeconds(manifest.Pod.Spec.TerminationGracePeriodSeconds!.Value - manifest.Container.Lifecycle.PreStop.Sleep.Seconds)
+            .ShouldBeGreaterThan(new ShardHostOptions().DrainTimeout);
+    }
+
+    [Fact]
+    public void Members_FindEachOther_BeforeTheyAreReady()
+    {
+        foreach (var manifest in new[] { servers, nodes })
+        {
+            var peers = manifest.All<V1Service>().Single(service => service.Name() == manifest.Set!.Spec.ServiceName).Spec;
+            (peers.ClusterIP, peers.PublishNotReadyAddresses, manifest.Set!.Spec.PodManagementPolicy).ShouldBe(("None", true, "Parallel"));
+        }
+    }
+
+    [Fact]
+    public void Policies_AdmitWhoIsNeeded_AndOnlyMembersToRaft()
+    {
+        servers.Admits(instances.Pod.Metadata.Labels, "grpc").ShouldBeTrue();
+        foreach (var (manifest, port) in new[] { (servers, "raft"), (nodes, "raft"), (nodes, "http"), (instances, "http") })
+            manifest.Admits(manifest.Pod.Metadata.Labels, port).ShouldBeTrue(port);
+        Dictionary<string, string> client = new() { ["divvy-client"] = "true", ["game-client"] = "true" };
+        servers.Admits(client, "raft").ShouldBeFalse();
+        nodes.Admits(client, "raft").ShouldBeFalse();
+    }
+}

@@ -1,0 +1,79 @@
+using Divvy.TestKit;
+
+namespace Divvy.Packages.Tests;
+
+/// <summary>The processes of one test, with a folder for their files and a client to ask them.</summary>
+internal sealed class Stage : IAsyncDisposable
+{
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    private readonly List<ChildProcess> processes = [];
+
+    public static string Divvy { get; } = DivvyOf(PackageFeed.Repository("."));
+
+    public TempDirectory Folder { get; } = new("stage");
+
+    public HttpClient Http { get; } = new();
+
+    public string Tails => string.Join('\n', processes.Select(process => process.Tail()));
+
+    public static string DivvyOf(string checkout) => $"{checkout}/src/Divvy.Cli/bin/Release/net10.0/divvy";
+
+    public static string Sample(string name, string? checkout = null) =>
+        $"{checkout ?? PackageFeed.Repository(".")}/samples/{name}/bin/Release/net10.0/{name}";
+
+    public static string FreeAddress() => $"127.0.0.1:{FreePort.Probe()}";
+
+    /// <summary>In the program's own folder, as in an image.</summary>
+    public ChildProcess Start(string program, IEnumerable<string> arguments, Dictionary<string, string?>? environment = null)
+    {
+        // Many short-lived processes share few cores: none is to spin, or to profile its own code.
+        environment = new(environment ?? [])
+        {
+            ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0",
+            ["DOTNET_TieredPGO"] = "0",
+        };
+        processes.Add(ChildProcess.Start(program, arguments, environment, Path.GetDirectoryName(program)));
+        return processes[^1];
+    }
+
+    /// <summary>Returns its address.</summary>
+    public string StartServer(string space)
+    {
+        var address = FreeAddress();
+        Start(Divvy, ["server", "--listen", address, "--no-http", "--namespace", space, "--shards", "4", "--session-ttl", "8s"]);
+        return address;
+    }
+
+    public Task UntilOkAsync(string url) => UntilAsync(url, async () => await Http.GetStringAsync(url) is not null);
+
+    /// <summary>A request that fails counts as "not yet".</summary>
+    public async Task UntilAsync(string what, Func<Task<bool>> holds)
+    {
+        using var limit = new CancellationTokenSource(Patience);
+        using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+        HttpRequestException? last = null;
+        do
+        {
+            try
+            {
+                if (await holds())
+                    return;
+            }
+            catch (HttpRequestException failure)
+            {
+                last = failure;
+            }
+        }
+        while (await looks.WaitForNextTickAsync() && !limit.IsCancellationRequested);
+        throw new TimeoutException($"Waited in vain for {what}. {last?.Message}\n{Tails}");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var process in processes)
+            await process.DisposeAsync();
+        Http.Dispose();
+        Folder.Dispose();
+    }
+}

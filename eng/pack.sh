@@ -9,7 +9,9 @@ set -eu
 folder=$(mkdir -p "$1" && cd "$1" && pwd)
 cd "$(dirname "$0")/.."
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
-for project in src/*/ templates; do
-  dotnet pack "$project" -c Release -o "$folder" -v quiet --nologo
-done
+# In one run, so that each project is looked at once.
+mkdir -p artifacts
+projects=$(printf '"%s",' src/*/*.csproj templates/*.csproj)
+echo "{\"solution\":{\"path\":\"../Divvy.slnx\",\"projects\":[${projects%,}]}}" >artifacts/packages.slnf
+dotnet pack artifacts/packages.slnf -c Release -o "$folder" -v quiet --nologo
 ls "$folder"

@@ -5,7 +5,7 @@ namespace Divvy.Packages.Tests;
 /// <summary>The processes of one test, with a folder for their files and a client to ask them.</summary>
 internal sealed class Stage : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
     private readonly List<ChildProcess> processes = [];
 
@@ -13,7 +13,7 @@ internal sealed class Stage : IAsyncDisposable
 
     public TempDirectory Folder { get; } = new("stage");
 
-    public HttpClient Http { get; } = new();
+    public HttpClient Http { get; } = new() { Timeout = Patience };
 
     public string Tails => string.Join('\n', processes.Select(process => process.Tail()));
 

@@ -98,7 +98,7 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : 
     private static async Task CheckConsoleAsync(string address, string space)
     {
         using var client = new HttpClient { BaseAddress = new Uri($"http://{address}") };
-        (await client.GetStringAsync("/")).ShouldContain($"/console/map?ns={space}");
+        (await client.GetStringAsync("/")).ShouldContain($">{space}</option>");
         (await client.GetStringAsync("/console/assets/blazor.js")).ShouldContain("Blazor");
     }
 

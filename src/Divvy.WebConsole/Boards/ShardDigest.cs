@@ -61,7 +61,7 @@ internal sealed class ShardDigest
     public ShardMap Map => map.Value;
 
     /// <summary>The place of an instance from 1; 0: there is none.</summary>
-    public int PlaceOf(string? instance) =>
+    private int PlaceOf(string? instance) =>
         Instances.Select((row, index) => row.Id == instance ? index + 1 : 0).FirstOrDefault(place => place > 0);
 
     /// <summary>The shard of a key's hash.</summary>

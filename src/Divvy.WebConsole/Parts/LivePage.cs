@@ -7,6 +7,9 @@ namespace Divvy.WebConsole.Parts;
 /// each time as its caller: a role that is taken away ends what it shows.</summary>
 public abstract class LivePage : ComponentBase, IDisposable
 {
+    /// <summary>The first paint waits no longer for a large plan or a slow store.</summary>
+    private static readonly TimeSpan FirstPaint = TimeSpan.FromMilliseconds(100);
+
     private Task reading = Task.CompletedTask;
     private string? loadedName;
     private bool hasRead;
@@ -35,7 +38,8 @@ public abstract class LivePage : ComponentBase, IDisposable
 
     protected override void OnInitialized() => Visit.Ticked += RefreshAsync;
 
-    protected override Task OnParametersSetAsync() => RefreshAsync();
+    protected override Task OnParametersSetAsync() =>
+        RendererInfo.IsInteractive ? RefreshAsync() : Task.WhenAny(RefreshAsync(), Task.Delay(FirstPaint)).Unwrap();
 
     private protected abstract Task LoadAsync();
 
@@ -60,6 +64,7 @@ public abstract class LivePage : ComponentBase, IDisposable
             Problem = text;
         }
         (hasRead, loadedName) = (true, name);
-        StateHasChanged();
+        if (RendererInfo.IsInteractive)
+            StateHasChanged();
     }
 }

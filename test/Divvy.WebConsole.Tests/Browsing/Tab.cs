@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
-using Deque.AxeCore.Playwright;
+using Deque.AxeCore.Commons;
 using Divvy.WebConsole.Tests.Clusters;
 using Microsoft.Playwright;
 
@@ -84,22 +84,30 @@ internal sealed class Tab : IAsyncDisposable
             .ToHaveCSSAsync("color", scheme == ColorScheme.Dark ? "rgb(245, 245, 245)" : "rgb(36, 36, 36)");
     }
 
-    /// <summary>By all of axe's rules, dark and light. Buttons fade from one to the other, so it may take a second look.</summary>
+    /// <summary>By axe's default rules, and in the dark by those about colours. Buttons fade from one to the other, so it
+    /// may take a second look.</summary>
     public async Task CheckAccessibilityAsync()
     {
+        const string Run = """
+            async isDark => (await axe.run({
+                preload: false, resultTypes: ['violations'], ...isDark && { runOnly: ['color-contrast', 'link-in-text-block'] },
+            })).violations.map(one => `${one.id}: ${one.nodes[0].html}`)
+            """;
+        await Page.WaitForLoadStateAsync();
+        if (await Page.EvaluateAsync<bool>("!window.axe"))
+            await Page.EvaluateAsync($"() => {{ {new BundledAxeScriptProvider().GetScript()}\n}}");
         foreach (var scheme in new[] { ColorScheme.Dark, ColorScheme.Light })
         {
             await SetSchemeAsync(scheme);
-            await Eventually.HoldsAsync(async () => (await Page.RunAxe()).Violations
-                .Select(one => $"{one.Id}: {one.Nodes[0].Html} {one.Nodes[0].Any.FirstOrDefault()?.Message}")
-                .ShouldBeEmpty($"{Page.Url}, {scheme}"));
+            await Eventually.HoldsAsync(async () =>
+                (await Page.EvaluateAsync<string[]>(Run, scheme == ColorScheme.Dark)).ShouldBeEmpty($"{Page.Url}, {scheme}"));
         }
     }
 
     public async ValueTask DisposeAsync()
     {
         // Blazor's script complains of what it was sending when its connection ends.
-        var seen = errors.Where(error => !error.Contains("connection", StringComparison.OrdinalIgnoreCase))
+        var seen = errors.Where(error => !Regex.IsMatch(error, "connection|circuit|websocket", RegexOptions.IgnoreCase))
             .Concat(log.Lines.Where(line => line.Contains("Divvy.WebConsole.P") || line.Contains("Divvy.WebConsole.Boards"))).ToList();
         await Page.Context.DisposeAsync();
         seen.ShouldBeEmpty();

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Divvy.Access.Audit;
 using Divvy.Access.Roles;
 using Divvy.Coordination.Admin;
@@ -86,7 +87,10 @@ public sealed class VerbTests(Chromium chromium)
         await cluster.SettleAsync("game", "b=4");
         await tab.DoAsync("Uncordon", "No shard moves");
 
-        await tab.GoAsync("map?ns=game&shard=0", "Shard 0 Phase");
+        await tab.GoAsync("map?ns=game", "^Shard map");
+        await Assertions.Expect(tab.Page.Locator("divvy-map canvas")).ToHaveAttributeAsync("style", new Regex("height"));
+        await tab.Page.Locator("divvy-map canvas").ClickAsync(new() { Position = new() { X = 20, Y = 20 } });
+        await tab.SeeAsync("Shard 0 Phase");
         await tab.DoAsync("Split", "0000000000000000-1000000000000000 and", ("At the hash", "1000000000000000"));
         await cluster.SettleAsync("game", "b=5");
         await tab.GoAsync("map?ns=game&shard=2", "Shard 2 Phase");

@@ -89,11 +89,13 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public async Task<T> GetAsync<T>(string path) => (await Api.GetFromJsonAsync<T>(path))!;
 
-    /// <summary>The text of a page as the server first sends it.</summary>
+    /// <summary>The text of a page as the server first sends it, once it has the data at hand.</summary>
     public async Task<string> ReadAsync(string path, string user = Admin)
     {
         using var client = ClientOf(user);
-        return WebUtility.HtmlDecode(Regex.Replace(await client.GetStringAsync(Console + path), @"(<[^>]*>|\s)+", " "));
+        var html = "";
+        await Eventually.HoldsAsync(async () => (html = await client.GetStringAsync(Console + path)).ShouldNotContain("<fluent-spinner"));
+        return WebUtility.HtmlDecode(Regex.Replace(html, @"(<[^>]*>|\s)+", " "));
     }
 
     public Task SeeAsync(string path, string pattern) => Eventually.HoldsAsync(async () => (await ReadAsync(path)).ShouldMatch(pattern));

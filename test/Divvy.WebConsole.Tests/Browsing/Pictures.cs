@@ -7,27 +7,34 @@ namespace Divvy.WebConsole.Tests.Browsing;
 /// <summary>Takes the pictures of docs/console.md.</summary>
 internal static class Pictures
 {
-    private static readonly (string Name, string Path, bool IsDark)[] screens =
+    private static readonly (string Name, string Path, string Shows, bool IsDark)[] screens =
     [
-        ("overview", "?ns=game", false), ("map", "map?ns=game&key=alice", false), ("moves", "moves?ns=game", true),
-        ("instances", "instances?ns=game", false), ("instance", "instance?ns=carts&id=carts-3", true),
-        ("hot-keys", "hot?ns=game", false), ("streams", "streams?ns=billing", false), ("store", "store?ns=game", true),
-        ("plan", "plan?ns=game", false), ("audit", "audit?ns=game", false), ("heat", "map?ns=game&by=heat", true),
+        ("overview", "?ns=game", "Not safe", false),
+        ("map", "map?ns=game&key=alice", "lives in", false),
+        ("moves", "moves?ns=game", "Timeline", true),
+        ("instances", "instances?ns=game", "slowest", false),
+        ("instance", "instance?ns=carts&id=carts-3", "PrepareAdd", true),
+        ("hot-keys", "hot?ns=game", "Remedy", false),
+        ("streams", "streams?ns=billing", "lineage", false),
+        ("store", "store?ns=game", "RPC Rate", true),
+        ("plan", "plan?ns=game", "Differences", false),
+        ("audit", "audit?ns=game", "Who did", false),
     ];
 
     public static async Task TakeAsync(Chromium chromium, BadNight night, string folder)
     {
         await FillChartsAsync(night.Cluster);
         await using var tab = await chromium.OpenAsync(night.Cluster);
-        foreach (var (name, path, isDark) in screens)
+        foreach (var (name, path, shows, isDark) in screens)
         {
             await tab.SetSchemeAsync(isDark ? ColorScheme.Dark : ColorScheme.Light);
-            await tab.GoAsync(path, ".");
+            await tab.GoAsync(path, shows);
             await TakeAsync(name);
         }
         await tab.SetSchemeAsync(ColorScheme.Light);
         await tab.GoAsync("instance?ns=game&id=game-3", "Well");
         await tab.Button("Drain").ClickAsync();
+        await tab.SeeAsync("What will happen");
         await TakeAsync("drain");
 
         async Task TakeAsync(string name)

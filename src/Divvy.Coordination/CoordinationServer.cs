@@ -251,7 +251,10 @@ public sealed class CoordinationServer : IAsyncDisposable
             Committer = committer,
             Health = health,
             Listed = listed,
-            Reports = new ReportExchange(store, layout, mirror, reports, options.ServerId, time),
+            Reports = new ReportExchange(store, layout, mirror, reports, options.ServerId, time)
+            {
+                History = new HistoryTrimmer(store, options.CompactAfterBytes),
+            },
             Sessions = hub,
             Routers = routing,
             Controllers = controllers,

@@ -58,8 +58,8 @@ public sealed record CoordinationOptions
     /// <summary>Events kept per namespace. Default 1,000; 10 to 100,000.</summary>
     public int MaxEvents { get; init; } = 1_000;
 
-    /// <summary>After how many bytes of values written through this server the store's history is compacted. Default
-    /// null, never: a store that is shared is compacted by its operator.</summary>
+    /// <summary>After how many bytes of values, or of reports, from this server the store's history is compacted.
+    /// Default null, never: a store that is shared is compacted by its operator.</summary>
     public long? CompactAfterBytes { get; init; }
 
     /// <summary>Whether instances are asked for their reports, which a console shows. Default: no.</summary>

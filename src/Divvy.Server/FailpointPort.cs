@@ -1,7 +1,6 @@
 using System.Net;
 using Divvy.Server.Addresses;
 using Divvy.Store.Failpoints;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -17,7 +16,7 @@ internal static class FailpointPort
     public static async Task<IAsyncDisposable> OpenAsync(
         ListenAddress address, FailpointRegistry registry, CancellationToken cancellationToken)
     {
-        var builder = WebApplication.CreateSlimBuilder();
+        var builder = UnwatchedHost.CreateBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(new IPEndPoint(address.Address, address.Port)));
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();

@@ -254,7 +254,7 @@ public sealed class ShardServer : IAsyncDisposable
     {
         // The settings in the files and the environment of a node, its ports among them, are its application's.
         var isOfNode = settings.NodeStore is not null;
-        var builder = isOfNode ? WebApplication.CreateEmptyBuilder(new()) : WebApplication.CreateSlimBuilder();
+        var builder = isOfNode ? WebApplication.CreateEmptyBuilder(new()) : UnwatchedHost.CreateBuilder();
         if (isOfNode)
             builder.WebHost.UseKestrelCore().ConfigureServices(services => services.AddRoutingCore());
         builder.Services.AddSingleton(loggers);

@@ -8,6 +8,7 @@ using Divvy.Commands.Processes;
 using Divvy.Gateway;
 using Divvy.Rpc.Listening;
 using Divvy.Rpc.Tls;
+using Divvy.Server;
 using Divvy.Server.Addresses;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -121,7 +122,7 @@ internal sealed class GatewayCommand
     private static WebApplicationBuilder Builder(
         ListenAddress address, LogLevel level, ReloadedFiles<TlsMaterial>? tls = null)
     {
-        var builder = WebApplication.CreateSlimBuilder();
+        var builder = UnwatchedHost.CreateBuilder();
         LogSetup.Configure(builder.Logging, level);
         // It says each request twice.
         builder.Logging.AddFilter("Yarp", level > LogLevel.Warning ? level : LogLevel.Warning);

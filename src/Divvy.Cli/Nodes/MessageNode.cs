@@ -27,7 +27,7 @@ internal static class MessageNode
         try
         {
             var addresses = await Dns.GetHostAddressesAsync(url.IdnHost, cancellationToken);
-            var builder = WebApplication.CreateSlimBuilder();
+            var builder = UnwatchedHost.CreateBuilder();
             LogSetup.Configure(builder.Logging, level);
             builder.WebHost.ConfigureKestrel(kestrel =>
             {

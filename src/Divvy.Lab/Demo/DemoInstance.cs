@@ -106,7 +106,7 @@ internal sealed class DemoInstance : IAsyncDisposable
 
     private static WebApplication Build(ShardHost host, int port, ILoggerFactory loggers)
     {
-        var builder = WebApplication.CreateSlimBuilder();
+        var builder = UnwatchedHost.CreateBuilder();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.ListenLocalhost(port));
         builder.Services.AddSingleton(loggers);
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();

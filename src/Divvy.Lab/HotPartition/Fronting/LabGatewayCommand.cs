@@ -6,6 +6,7 @@ using Divvy.Commands.Parsing;
 using Divvy.Commands.Processes;
 using Divvy.Gateway;
 using Divvy.Gateway.Admin;
+using Divvy.Server;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -41,7 +42,7 @@ internal static class LabGatewayCommand
         {
             using var stop = new StopSignal(parsed.GetValue(supervised), cancellationToken);
             using var telemetry = TelemetryExport.Start();
-            var builder = WebApplication.CreateSlimBuilder();
+            var builder = UnwatchedHost.CreateBuilder();
             LogSetup.Configure(builder.Logging, LogLevel.Information);
             builder.Logging.AddFilter("Yarp", LogLevel.Warning);
             builder.WebHost.ConfigureKestrel(options => options.ListenLocalhost(parsed.GetValue(port)));

@@ -112,7 +112,7 @@ internal static class DataShardCommand
 
     private static WebApplication Build(DataShardSettings settings)
     {
-        var builder = WebApplication.CreateSlimBuilder();
+        var builder = UnwatchedHost.CreateBuilder();
         LogSetup.Configure(builder.Logging, LogLevel.Information);
         builder.Logging.AddFilter("Yarp", LogLevel.Warning);
         builder.WebHost.ConfigureKestrel(kestrel =>

@@ -29,7 +29,7 @@ internal sealed class TraceCollector : IAsyncDisposable
     public static async Task<TraceCollector> StartAsync(CancellationToken cancellationToken)
     {
         var port = FreePort.Find();
-        var builder = WebApplication.CreateSlimBuilder();
+        var builder = UnwatchedHost.CreateBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.ListenLocalhost(port));

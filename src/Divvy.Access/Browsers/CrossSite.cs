@@ -1,3 +1,4 @@
+using System.Net;
 using Divvy.Access.Roles;
 using Microsoft.AspNetCore.Http;
 
@@ -23,9 +24,11 @@ internal static class CrossSite
     }
 
     /// <summary>Whether a page asks whose name is not of this machine, though it may have been made to lead here.
-    /// </summary>
-    public static bool IsOfForeignPage(HttpRequest request) =>
-        request.Headers.Origin.Count > 0 && OriginOf(request) is not { IsLoopback: true, IsFile: false };
+    /// What it reads of its own site has no origin; there a browser is told from a program by its languages.</summary>
+    public static bool IsOfForeignPage(HttpRequest request) => request.Headers.Origin.Count > 0
+        ? OriginOf(request) is not { IsLoopback: true, IsFile: false }
+        : request.Headers.ContainsKey("Accept-Language")
+            && request.Host.Host != "localhost" && !IPAddress.TryParse(request.Host.Host, out _);
 
     private static Uri? OriginOf(HttpRequest request) =>
         Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out var origin) ? origin : null;

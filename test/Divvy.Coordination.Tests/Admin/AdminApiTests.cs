@@ -51,7 +51,7 @@ public sealed class AdminApiTests(StoreFixture stores) : IClassFixture<StoreFixt
     [InlineData("POST", "/api/v1/namespaces", """{"name":"x","standbys":1,"readReplicas":1}""", 400, "must be affinity")]
     [InlineData(
         "POST", "/api/v1/namespaces", """{"name":"x","mode":"affinity","readReplicas":1}""", 400, "standbys is 0")]
-    [InlineData("POST", "/api/v1/namespaces", """{"name":"orders"}""", 409, "PATCH")]
+    [InlineData("POST", "/api/v1/namespaces", """{"name":"orders"}""", 409, "divvy ns change")]
     [InlineData("PATCH", Root, """{"mode":"affinity"}""", 400, "never changes")]
     [InlineData("PATCH", Root, """{"shards":5}""", 400, "never changes")]
     [InlineData("GET", "/api/v1/namespaces/order", null, 404, "orders")]

@@ -21,6 +21,9 @@ public sealed class AccessDoorTests
     [InlineData("127.0.0.1", "admin", "Origin: null", 403)]
     [InlineData("127.0.0.1", "admin", "Sec-Fetch-Site: same-site", 403)]
     [InlineData("127.0.0.1", null, "Origin: http://rebound.example|Host: rebound.example", 401)]
+    [InlineData("127.0.0.1", null, "Accept-Language: en|Host: rebound.example", 401)]
+    [InlineData("127.0.0.1", null, "Accept-Language: en|Host: [::1]:8080", 200)]
+    [InlineData("127.0.0.1", null, "Host: this-machine", 200)]
     public async Task WithoutUsers_LetsInLoopbackAndWhatIsAnonymous(string from, string? anonymous, string headers, int status)
     {
         using var bench = new DoorBench(anonymous: anonymous);

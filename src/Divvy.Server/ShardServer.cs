@@ -127,6 +127,9 @@ public sealed class ShardServer : IAsyncDisposable
             await host.WaitForStoreAsync(cancellationToken);
             if (settings.Namespace is { } name)
                 await host.coordination.EnsureNamespaceAsync(name, settings.NamespaceConfig, cancellationToken);
+            await host.WaitUnlessFailedAsync(
+                host.coordination.Mirror.WaitUntilAsync(state => state.Revision != Revision.None, cancellationToken),
+                cancellationToken);
             StartupHeap.Settle();
             host.logger.Ready(
                 Options(settings).ServerId,
@@ -221,10 +224,16 @@ public sealed class ShardServer : IAsyncDisposable
     /// <summary>Members of a cluster start one by one: until most of them are there, nobody can be served.</summary>
     private async Task WaitForStoreAsync(CancellationToken cancellationToken)
     {
-        if (own?.Store is { Ready.IsCompleted: false } store && settings.Store.OwnPeerUrls.Count > 0)
+        if (own?.Store is not { } store)
+            return;
+        if (settings.Store.OwnPeerUrls.Count > 0 && !store.Ready.IsCompleted)
             logger.WaitsForCluster(store.MemberId, store.ClusterId);
-        var read = coordination.Mirror.WaitUntilAsync(state => state.Revision != Revision.None, cancellationToken);
-        await Task.WhenAny(Task.WhenAll(read, own?.Store.Ready ?? read), Failed).WaitAsync(cancellationToken);
+        await WaitUnlessFailedAsync(store.Ready, cancellationToken);
+    }
+
+    private async Task WaitUnlessFailedAsync(Task awaited, CancellationToken cancellationToken)
+    {
+        await Task.WhenAny(awaited, Failed).WaitAsync(cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
         ThrowIfFailed();
     }

@@ -98,7 +98,8 @@ public sealed class ConsistencyTests(ITestOutputHelper output) : IDisposable
         using var answer = await gateway.GetAsync($"/values/{key}", CancellationToken.None);
         if (!Count(answer))
             return;
-        if (answer.Headers.GetValues("Cache-Status").Single().EndsWith("hit", StringComparison.Ordinal))
+        // A read that finds no route, or cannot share a load, goes past the cache and has no status of it.
+        if (answer.Headers.TryGetValues("Cache-Status", out var status) && status.Single().EndsWith("hit", StringComparison.Ordinal))
             Interlocked.Increment(ref fromMemory);
         if (int.Parse(await answer.Content.ReadAsStringAsync(CancellationToken.None), CultureInfo.InvariantCulture) < floor)
             Interlocked.Increment(ref old);

@@ -39,21 +39,27 @@ internal static class Approvals
                    let owner = version.Record.Owner!.Value.Instance
                    select new ApprovedMove(
                        move.Shard.Value, version.Revision.Value, owner.Value, move.To.Instance.Value, move.Reason);
-        return [.. held.Take(MaxMoves)];
+        return [.. held.Where(move => IsCurrent(move, space)).Take(MaxMoves)];
     }
 
     /// <summary>What was approved and has yet to begin.</summary>
     public static IEnumerable<ApprovedMove> Open(NamespaceSnapshot space) =>
         (space.Config?.Approved ?? []).Where(move => IsCurrent(move, space));
 
-    /// <summary>Whether the shard is as it was when the move was shown, and its target takes shards.</summary>
+    /// <summary>The same, and what rests until its instances are active again.</summary>
+    public static IEnumerable<ApprovedMove> Unspent(NamespaceSnapshot space) =>
+        (space.Config?.Approved ?? []).Where(move => move is not null
+            && space.Shards.TryGetValue(new ShardId(move.Shard), out var now) && now.Revision.Value == move.Revision);
+
+    /// <summary>Whether the shard is as it was when the move was shown, and both instances are active.</summary>
     public static bool IsCurrent(ApprovedMove? move, NamespaceSnapshot space) =>
         move is not null
         && space.Shards.TryGetValue(new ShardId(move.Shard), out var version)
         && version.Revision.Value == move.Revision
         && IsHeld(PlanningShard.Of(version.Record, []), space)
         && space.Instances.TryGetValue(new InstanceId(move.To), out var target)
-        && target.Ref != version.Record.Owner
+        && version.Record.Owner is { } owner && owner != target.Ref
+        && PlanningView.StatusOf(space.Instances[owner.Instance], space) == InstanceStatus.Active
         && PlanningView.StatusOf(target, space) == InstanceStatus.Active;
 
     /// <summary>Adds the approved moves for which a round has left room.</summary>

@@ -66,7 +66,8 @@ internal static class NamespaceConsequences
     }
 
     public static Outlook Withdraw(Scene scene) => new(
-        $"{Show.Count(Approvals.Open(scene.Space).Count(), "approved move")} will not begin. Those under way go on.");
+        $"{Show.Count(Approvals.Unspent(scene.Space).Count(), "approved move")} will not begin."
+            + " Those under way go on.");
 
     public static Outlook Cache(Scene scene) => scene.Order["cache"] switch
     {

@@ -42,6 +42,8 @@ public sealed class ApprovalsTests
         var shard = StepsOf(space).ShouldHaveSingleItem().Shard.Value;
         StepsOf(space.With(shard, one => one)).ShouldBeEmpty();
         StepsOf(space.With('b', OperatorStatus.Cordoned)).ShouldBeEmpty();
+        StepsOf(space.With('a', OperatorStatus.Cordoned)).ShouldBeEmpty();
+        Approvals.Unspent(space.With('b', OperatorStatus.Cordoned)).ShouldHaveSingleItem();
         StepsOf(space, sick: "b").ShouldBeEmpty();
     }
 

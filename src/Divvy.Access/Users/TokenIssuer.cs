@@ -26,6 +26,7 @@ internal sealed class TokenIssuer
     private readonly TimeProvider time;
     private readonly Dictionary<string, IReadOnlyList<Grant>> roles;
     private readonly TokenValidationParameters checks;
+    private readonly ReloadedFiles<IList<SecurityKey>>? keys;
 
     /// <exception cref="InvalidOperationException">The file of its keys, in or from the folder, is wrong.</exception>
     public TokenIssuer(IssuerEntry entry, string folder, TimeProvider time, Action<string> failed)
@@ -36,6 +37,7 @@ internal sealed class TokenIssuer
         {
             ValidIssuer = entry.Issuer,
             ValidAudience = entry.Audience,
+            IgnoreTrailingSlashWhenValidatingAudience = false,
             ValidAlgorithms = algorithms,
             LifetimeValidator = (_, _, token, _) => IsCurrent(token),
         };
@@ -48,7 +50,7 @@ internal sealed class TokenIssuer
             return;
         }
         var path = Path.Combine(folder, entry.Keys);
-        var keys = new ReloadedFiles<IList<SecurityKey>>([path], () => ReadKeys(path), time) { Failed = failed };
+        keys = new([path], () => ReadKeys(path), time) { Failed = failed };
         checks.IssuerSigningKeyResolver = (_, _, _, _) => keys.Current;
     }
 
@@ -69,10 +71,12 @@ internal sealed class TokenIssuer
         throw new AccessDeniedException($"the token {cause}", isUser: false);
     }
 
-    /// <summary>What a token that was checked grants now; null: it has expired.</summary>
-    public IReadOnlyList<Grant>? GrantsOf(JsonWebToken token) => IsCurrent(token)
-        ? [.. ValuesOf(token, entry.RoleClaim).SelectMany(value => roles.GetValueOrDefault(value, []))]
-        : null;
+    /// <summary>What a token that was checked grants now; null: it has expired, or is no longer trusted.</summary>
+    public IReadOnlyList<Grant>? GrantsOf(JsonWebToken token) =>
+        IsCurrent(token) && token.Audiences.Contains(entry.Audience)
+        && keys?.Current.Any(key => key.KeyId == token.SigningKey?.KeyId) != false
+            ? [.. ValuesOf(token, entry.RoleClaim).SelectMany(value => roles.GetValueOrDefault(value, []))]
+            : null;
 
     private static IEnumerable<string> ValuesOf(JsonWebToken token, string claim) =>
         token.Claims.Where(one => one.Type == claim).Select(one => one.Value);

@@ -66,6 +66,8 @@ public sealed class WebTokenTests : IDisposable
 
         (await bench.ShowAsync(Token())).ShouldBe(200);
         (await bench.ShowAsync(former)).ShouldBe(401);
+        bench.Write(KeySet().Replace("\"1\"", "\"2\""), "keys.json");
+        bench.Caller.IsUser.ShouldBeFalse("the key of its token is no longer listed");
     }
 
     [Fact]

@@ -121,7 +121,7 @@ spec:
     matchLabels: {app: game}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: 7400}]
+    - ports: [{port: 2379}, {port: 7400}]
       from:
         - podSelector: {matchLabels: {app: game}}
     - ports: [{port: 8080}]

@@ -109,6 +109,8 @@ kind: Service
 metadata: {name: divvy}
 spec:
   selector: {app: divvy}
+  # A login at the console belongs to one server.
+  sessionAffinity: ClientIP
   ports:
     - {name: http, port: 8080, targetPort: http}
 ---
@@ -128,7 +130,7 @@ spec:
     matchLabels: {app: divvy}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: 2380}]
+    - ports: [{port: 2379}, {port: 2380}]
       from:
         - podSelector: {matchLabels: {app: divvy}}
     - ports: [{port: 2379}, {port: 8080}]

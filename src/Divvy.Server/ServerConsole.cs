@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 using Divvy.Access;
 using Divvy.Coordination;
 using Divvy.Rpc.Tls;
@@ -52,6 +53,10 @@ internal static class ServerConsole
                 ? TlsMaterial.Watch(tls?.CertificatePath, tls?.KeyPath, authority)
                 : TlsMaterial.Watch(etcd?.CertificatePath, etcd?.KeyPath, etcd?.AuthorityPath);
             files.Current.ApplyTo(client);
+            // The authority of clients or of peers need not be that of the members' own certificates.
+            using var machine = new X509Store(StoreName.Root, StoreLocation.LocalMachine, OpenFlags.ReadOnly);
+            if (settings.Etcd is null)
+                client.CertificateChainPolicy?.CustomTrustStore.AddRange(machine.Certificates);
         }
         catch (InvalidOperationException)
         {

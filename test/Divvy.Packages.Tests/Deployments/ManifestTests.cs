@@ -65,7 +65,7 @@ public sealed class ManifestTests
     public void Policies_AdmitWhoIsNeeded_AndOnlyMembersToRaft()
     {
         servers.Admits(instances.Pod.Metadata.Labels, "grpc").ShouldBeTrue();
-        foreach (var (manifest, port) in new[] { (servers, "raft"), (nodes, "raft"), (nodes, "http"), (instances, "http") })
+        foreach (var (manifest, port) in new[] { (servers, "raft"), (servers, "grpc"), (nodes, "admin"), (nodes, "raft"), (nodes, "http"), (instances, "http") })
             manifest.Admits(manifest.Pod.Metadata.Labels, port).ShouldBeTrue(port);
         Dictionary<string, string> client = new() { ["divvy-client"] = "true", ["game-client"] = "true" };
         servers.Admits(client, "raft").ShouldBeFalse();

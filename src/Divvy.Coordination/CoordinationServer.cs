@@ -131,7 +131,7 @@ public sealed class CoordinationServer : IAsyncDisposable
     public void MapTo(RpcServices services) => services
         .Duplex(ShardingMethods.Session, sessions.HandleAsync)
         .ServerStream(ShardingMethods.WatchRouting, routing.HandleAsync)
-        .Unary(GatewayService.Method, new GatewayService(reports, mirror).ReportAsync)
+        .Unary(ShardingMethods.ReportGateway, new GatewayService(reports, mirror).ReportAsync)
         .Unary(ValueMethods.Write, values.WriteAsync)
         .Unary(ValueMethods.Read, values.ReadAsync)
         .Unary(ShardingMethods.AddShards, listing.AddAsync)

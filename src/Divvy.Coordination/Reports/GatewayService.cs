@@ -7,8 +7,6 @@ namespace Divvy.Coordination.Reports;
 /// <summary>Takes a gateway's report, and answers with what operators want of it.</summary>
 internal sealed class GatewayService(ReportBook book, StoreMirror mirror)
 {
-    public static readonly RpcMethod<GatewayReport, GatewaySwitches> Method = new("divvy.v1.Sharding", "ReportGateway");
-
     public ValueTask<GatewaySwitches> ReportAsync(GatewayReport report, RpcServerContext context)
     {
         var config = mirror.Current.Find(report.Namespace)?.Config

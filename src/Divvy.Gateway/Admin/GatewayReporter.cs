@@ -13,8 +13,6 @@ internal sealed class GatewayReporter(ShardGateway gateway) : BackgroundService
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
     private static readonly RpcCallOptions Call = new() { Timeout = TimeSpan.FromSeconds(5) };
-    private static readonly RpcMethod<GatewayReport, GatewaySwitches> Method =
-        new("divvy.v1.Sharding", "ReportGateway");
 
     private readonly string name = $"{Environment.MachineName}-{Random.Shared.GetHexString(4, lowercase: true)}";
     private readonly CacheMode ownMode = gateway.Cache.Mode;
@@ -29,7 +27,8 @@ internal sealed class GatewayReporter(ShardGateway gateway) : BackgroundService
         {
             try
             {
-                Obey(await servers[position].UnaryAsync(Method, Report(), Call, stoppingToken).ConfigureAwait(false));
+                var asked = servers[position].UnaryAsync(ShardingMethods.ReportGateway, Report(), Call, stoppingToken);
+                Obey(await asked.ConfigureAwait(false));
             }
             catch (Exception failure) when (failure is not OutOfMemoryException)
             {

@@ -23,4 +23,7 @@ public static class ShardingMethods
 
     public static readonly RpcMethod<ForgetShardsRequest, ForgetShardsResponse> ForgetShards =
         new("divvy.v1.Sharding", "ForgetShards");
+
+    public static readonly RpcMethod<GatewayReport, GatewaySwitches> ReportGateway =
+        new("divvy.v1.Sharding", "ReportGateway");
 }

@@ -15,6 +15,8 @@ namespace Divvy.Streams.Consuming;
 /// out larger. A shard that holds its part (its processor is slow or stalled) waits for itself, never in others' way;
 /// one that holds nothing may always read. An answer takes about half a part: one half is processed while the other is
 /// read. What is not known yet is taken for large: a shard's first read is small, and limits grow step by step.</para>
+/// <para>Parts shrink as shards come, but a stalled shard keeps what it has. So nobody reads ahead into the last
+/// quarter, and a shard that holds nothing takes only half its share of what is left there, a record at least.</para>
 /// <para>When many shards' records grew at once the room can be short although nothing is being read: then fewer
 /// records are read at a time, down to one.</para>
 /// </remarks>
@@ -48,6 +50,7 @@ internal sealed class ReadBudget
     private readonly int maxReads;
     private int shards;
     private int reads;
+    private long buffered;
 
     /// <param name="limit">Bytes; at least <see cref="SmallestLimit"/>.</param>
     /// <param name="maxReads">So many reads are under way at once, at most.</param>
@@ -60,7 +63,12 @@ internal sealed class ReadBudget
     /// <summary>Bytes buffered and reserved.</summary>
     public long Held { get; private set; }
 
-    private long Part => limit / 4 * 3 / Math.Max(1, shards);
+    private long Divided => limit / 4 * 3;
+
+    private long Part => Divided / Math.Max(1, shards);
+
+    /// <summary>What a shard that holds nothing can take without starving those that come after it.</summary>
+    private long Spare => Math.Max(Divided - Held, (limit - buffered) / 2 / Math.Max(1, shards));
 
     public static int CostOf(StreamRecord record) => record.Data.Length + record.TextBytes + RecordOverhead;
 
@@ -90,10 +98,10 @@ internal sealed class ReadBudget
         var size = account.RecordSize == 0 ? UnknownRecord : account.RecordSize;
         var most = account.LastLimit == 0 ? 1 : (int)Math.Min(maxRecords, account.LastLimit * (long)Growth);
         // A processor that has kept up needs no half to work on meanwhile.
-        var answer = account.Buffered == 0 ? Math.Clamp(FullRateAnswer, Part / 2, Part) : Part / 2;
+        var answer = account.Buffered == 0 ? Math.Min(Math.Clamp(FullRateAnswer, Part / 2, Part), Spare) : Part / 2;
         var fitting = (int)Math.Clamp(answer / size, 1, maxRecords);
         var wanted = Math.Min(fitting, most);
-        if (account.Buffered > 0 && account.Buffered + Expected(wanted, size) > Part)
+        if (IsTooFarAhead(account, Expected(wanted, size)))
             return null;
         var room = limit - Held;
         if (Expected(wanted, size) > room)
@@ -114,7 +122,7 @@ internal sealed class ReadBudget
     /// <param name="bytes">What it takes at most.</param>
     public ReadGrant? TryReserve(ReadAccount account, long bytes)
     {
-        if (account.Buffered > 0 && account.Buffered + bytes > Part)
+        if (IsTooFarAhead(account, bytes))
             return null;
         return Held + bytes > limit && Held > 0 ? null : Grant(account, new(int.MaxValue, bytes, false));
     }
@@ -147,6 +155,7 @@ internal sealed class ReadBudget
             account.RecordSize = Math.Max(kept, bytes / records);
         }
         account.Buffered += bytes;
+        buffered += bytes;
         Held += bytes - grant.Reserved;
         reads--;
     }
@@ -155,8 +164,12 @@ internal sealed class ReadBudget
     public void Release(ReadAccount account, long bytes)
     {
         account.Buffered -= bytes;
+        buffered -= bytes;
         Held -= bytes;
     }
+
+    private bool IsTooFarAhead(ReadAccount account, long bytes) =>
+        account.Buffered > 0 && (account.Buffered + bytes > Part || Held + bytes > Divided);
 
     private ReadGrant Grant(ReadAccount account, ReadGrant grant)
     {

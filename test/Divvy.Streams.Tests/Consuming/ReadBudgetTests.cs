@@ -134,17 +134,38 @@ public sealed class ReadBudgetTests
             budget.TryGrant(other, MostRecords).ShouldNotBeNull();
     }
 
+    /// <summary>The first ones fill parts that are far larger than a thirtieth.</summary>
+    [Theory]
+    [InlineData(1_000, false)]
+    [InlineData(200_000, false)]
+    [InlineData(200_000, true)]
+    public void ShardsThatComeOneByOneAndStall_LeaveRoomForTheNext(int recordSize, bool pushed)
+    {
+        var budget = new ReadBudget(Limit);
+        for (var shard = 0; shard < 30; shard++)
+        {
+            var account = Known(budget, recordSize);
+            while ((pushed ? budget.TryReserve(account, recordSize) : budget.TryGrant(account, MostRecords))
+                is { } grant)
+            {
+                budget.Settle(account, grant.Reserved, (int)(grant.Reserved / recordSize));
+            }
+
+            account.Buffered.ShouldBePositive($"shard {shard}");
+        }
+    }
+
     [Fact]
-    public void TryGrant_RoomTakenByOthers_ReadsFewAtATime()
+    public void TryGrant_RoomTakenByOthers_ReadsItsShareOfTheRest()
     {
         var budget = new ReadBudget(ReadBudget.SmallestLimit);
         var account = Known(budget, 100_000);
         var stalled = budget.Open();
         budget.TryGrant(stalled, MostRecords);
-        budget.TryAdmit(stalled, ReadBudget.SmallestLimit - 350_000);
-        budget.Settle(stalled, ReadBudget.SmallestLimit - 350_000, 1);
+        budget.TryAdmit(stalled, ReadBudget.SmallestLimit - 900_000);
+        budget.Settle(stalled, ReadBudget.SmallestLimit - 900_000, 1);
 
-        budget.TryGrant(account, MostRecords).ShouldNotBeNull().Limit.ShouldBe(3);
+        budget.TryGrant(account, MostRecords).ShouldNotBeNull().Limit.ShouldBe(2);
     }
 
     [Fact]

@@ -514,14 +514,15 @@ public sealed class StreamWorkerTests
     public async Task Process_AllButOneStalled_HoldsTheBudgetAndTheOtherGoesOn(string? fanOut)
     {
         const int shards = 30;
-        const int each = 40;
+        const int each = 80;
         await using var world = new ConsumerWorld(shards);
         world.Options.FanOutConsumer = fanOut;
         var working = FakeKinesisClient.Id(shards - 1);
         var stall = new TaskCompletionSource();
         world.Script.Process = (batch, _) => batch.Shard == working ? Task.CompletedTask : stall.Task;
         await world.StartAsync();
-        var data = new byte[200_000];
+        // One record of each shard fits into the quarter that the first shards to come cannot take.
+        var data = new byte[100_000];
         for (var shard = 0; shard < shards; shard++)
         {
             for (var record = 0; record < each; record++)

@@ -14,8 +14,9 @@ public sealed class AccessDoor(AccessControl control, AuditLog audit)
 
     private static readonly AccessRule unruled = new(AccessRole.Admin);
 
-    /// <summary>The rule of a path that is served by middleware or by a library; goes before an endpoint's.</summary>
-    public Func<string, AccessRule?> RuleOfPath { get; init; } = static _ => null;
+    /// <summary>The rule of a path that is served by middleware or by a library, at a local port; goes before an
+    /// endpoint's.</summary>
+    public Func<string, int, AccessRule?> RuleOfPath { get; init; } = static (_, _) => null;
 
     /// <summary>The namespace of routes that name none, where a port serves only one.</summary>
     public string? Namespace { get; init; }
@@ -30,7 +31,8 @@ public sealed class AccessDoor(AccessControl control, AuditLog audit)
     /// <summary>Runs after routing.</summary>
     public Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
-        var rule = RuleOfPath(http.Request.Path.Value ?? "") ?? http.GetEndpoint()?.Metadata.GetMetadata<AccessRule>();
+        var rule = RuleOfPath(http.Request.Path.Value ?? "", http.Connection.LocalPort)
+            ?? http.GetEndpoint()?.Metadata.GetMetadata<AccessRule>();
         return rule is { Role: null } ? next(http) : AdmitAsync(http, rule ?? unruled, next);
     }
 

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Divvy.Server;
 
 /// <summary>Who may use those parts of a server that are no endpoints of its own.</summary>
-internal sealed class ServerAccess(AccessControl control, EmbeddedStore? store)
+internal sealed class ServerAccess(AccessControl control, ShardServerOptions settings, EmbeddedStore? store)
 {
     private static readonly AccessRule ofStore = new(AccessRole.Admin);
     private static readonly string[] storePaths =
@@ -28,11 +28,14 @@ internal sealed class ServerAccess(AccessControl control, EmbeddedStore? store)
         }
     }
 
-    public AccessRule? RuleOf(string path)
+    public AccessRule? RuleOf(string path, int port)
     {
         // Whoever writes to the store can do all that an admin can.
         if (storePaths.Any(Begins))
-            return control.HasUsers && store is { HasAuth: false } ? ofStore : AccessRule.Anybody;
+        {
+            var isGuarded = control.HasUsers || port == settings.OperatorsPort;
+            return isGuarded && store is { HasAuth: false } ? ofStore : AccessRule.Anybody;
+        }
         if (path is "/metrics" or "/health" or "/livez" or "/readyz" or "/version" || openPaths.Any(Begins))
             return AccessRule.Anybody;
         return Begins("/divvy.v1.") ? AccessRule.ViewAny : null;
@@ -41,11 +44,10 @@ internal sealed class ServerAccess(AccessControl control, EmbeddedStore? store)
     }
 
     /// <summary>Says what is open, and who is kept out.</summary>
-    public void Describe(ShardServerOptions settings, ILogger logger)
+    public void Describe(ILogger logger)
     {
         var exposed = settings.Ports.Where(port => !IPAddress.IsLoopback(port.Address.Address)).ToList();
-        var reached = string.Join(" and ", exposed.Where(port => port.Tls?.AuthorityPath is null)
-            .Select(port => port.Address));
+        var reached = exposed.Where(port => port.Tls?.AuthorityPath is null).Select(port => port.Address).ToList();
         if (control.Anonymous.Count > 0)
             logger.OpenToAnybody(string.Join(", ", control.Anonymous));
         if (control.HasUsers)
@@ -56,9 +58,9 @@ internal sealed class ServerAccess(AccessControl control, EmbeddedStore? store)
         }
         var certified = settings.Ports.Any(port => port.Tls?.AuthorityPath is not null);
         logger.OpenOnLoopback(certified ? " or with a client certificate" : "");
-        if (reached.Length > 0 && control.Anonymous.Count == 0)
-            logger.ClosedBeyondLoopback(reached);
-        if (reached.Length > 0 && store is not null)
-            logger.StoreIsOpen(reached);
+        if (reached.Count > 0 && control.Anonymous.Count == 0)
+            logger.ClosedBeyondLoopback(string.Join(" and ", reached));
+        if (store is not null && reached.FindAll(address => address.Port != settings.OperatorsPort) is [_, ..] open)
+            logger.StoreIsOpen(string.Join(" and ", open));
     }
 }

@@ -78,7 +78,11 @@ public sealed class ShardServer : IAsyncDisposable
             return;
         Door = Guard(services, control, loggers);
         // Direct calls go past all middleware, and so past the door.
-        var rpc = new RpcServerOptions { IsDirect = handler => !control.HasUsers && IsOfStore(handler) };
+        var rpc = new RpcServerOptions
+        {
+            IsDirect = handler => !control.HasUsers && IsOfStore(handler),
+            PortWithoutDirectCalls = settings.OperatorsPort,
+        };
         rpc.MaxReceiveMessageSize =
             Math.Max(rpc.MaxReceiveMessageSize, settings.Store.MaxRequestBytes + RequestMarginBytes);
         application.UseRpc(services, rpc);
@@ -208,7 +212,7 @@ public sealed class ShardServer : IAsyncDisposable
     /// <summary>Puts the door before everything, and binds the methods of instances and routers behind it.</summary>
     private AccessDoor Guard(RpcServices services, AccessControl control, ILoggerFactory loggers)
     {
-        var access = new ServerAccess(control, own?.Store);
+        var access = new ServerAccess(control, settings, own?.Store);
         var audit = new AuditLog(
             Options(settings).ServerId, coordination.Audit, TimeProvider.System, loggers.CreateLogger<AuditLog>());
         var door = new AccessDoor(control, audit) { RuleOfPath = access.RuleOf };
@@ -217,7 +221,7 @@ public sealed class ShardServer : IAsyncDisposable
         coordination.MapTo(bare);
         foreach (var handler in bare.Handlers.Values)
             handler.Accept(guarded);
-        access.Describe(settings, logger);
+        access.Describe(logger);
         return door;
     }
 

@@ -69,6 +69,9 @@ public sealed class ShardServerOptions
         AlsoListen.Prepend(Listen).Distinct().Select(address => (address, Tls))
             .Concat(HasHttp && NodeStore is null ? [(Http, HttpTls)] : []);
 
+    /// <summary>The port that is opened for probes and people alone; a node has no other.</summary>
+    internal int? OperatorsPort => HasHttp && Ports.Count(one => one.Address.Port == Http.Port) == 1 ? Http.Port : null;
+
     /// <summary><see cref="Listen"/> as clients write it.</summary>
     internal string ClientUrl => $"{(Tls is null ? "http" : "https")}://{Listen}";
 }

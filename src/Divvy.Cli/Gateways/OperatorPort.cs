@@ -32,7 +32,7 @@ internal static class OperatorPort
         var door = new AccessDoor(ServerAccess.Load(access, loggers), audit)
         {
             Namespace = router.Namespace,
-            RuleOfPath = static path => path is "/health" or "/ready" or "/metrics" ? AccessRule.Anybody : null,
+            RuleOfPath = static (path, _) => path is "/health" or "/ready" or "/metrics" ? AccessRule.Anybody : null,
         };
         app.Use(door.InvokeAsync);
         var api = app.MapGroup("");

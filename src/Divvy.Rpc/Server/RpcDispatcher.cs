@@ -34,6 +34,8 @@ internal sealed class RpcDispatcher : IRpcHandlerVisitor<RpcEndpoint>
         if (headers.ContentType != ContentType || headers.GrpcEncoding.Count > 0
             || !HttpMethods.IsPost(request.Method) || !HttpProtocol.IsHttp2(request.Protocol))
             return null;
+        if (options.PortWithoutDirectCalls is { } port && features.Get<IHttpConnectionFeature>()?.LocalPort == port)
+            return null;
         if (headers.GrpcTimeout is not [var text])
             return (endpoint, null);
         return TimeoutHeader.TryParse(text, out var timeout) ? (endpoint, timeout) : null;

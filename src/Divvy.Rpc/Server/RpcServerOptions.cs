@@ -10,4 +10,7 @@ public sealed class RpcServerOptions
     /// <summary>Which methods are answered before the application's pipeline, where a call costs a third less
     /// than in ASP.NET Core's gRPC server and passes no middleware, interceptor or trace. Default: none.</summary>
     public Func<RpcHandler, bool> IsDirect { get; set; } = static _ => false;
+
+    /// <summary>A local port at which every call passes the pipeline. Default: none.</summary>
+    public int? PortWithoutDirectCalls { get; set; }
 }

@@ -25,7 +25,7 @@ internal sealed class DoorBench : IDisposable
         Door = new(new AccessControl(options, Time, Log.CreateLogger<AccessControl>()), new AuditLog("s", null, Time, Log.CreateLogger<AuditLog>()))
         {
             Namespace = "game",
-            RuleOfPath = _ => Rule,
+            RuleOfPath = (_, _) => Rule,
         };
     }
 

@@ -68,6 +68,32 @@ public sealed class GuardedServerTests
         (await server.AskAsync(null, "GET", "/api/v1/namespaces")).Status.ShouldBe(401);
     }
 
+    /// <summary>A page of another site is as much a stranger as another machine, and can be played on loopback.</summary>
+    [Fact]
+    public async Task EtcdsApi_WithoutUsers_IsOpenToStrangersAtListenAlone()
+    {
+        await using var server = await GuardedServer.StartAsync(options => options.Access = new());
+        byte[] body = [0, 0, 0, 0, 3, 10, 1, (byte)'a'];
+
+        (await IsAnsweredAsync(server.Options.Listen, isStranger: true)).ShouldBeTrue();
+        (await IsAnsweredAsync(server.Options.Http, isStranger: false)).ShouldBeTrue();
+        (await IsAnsweredAsync(server.Options.Http, isStranger: true)).ShouldBeFalse();
+
+        async Task<bool> IsAnsweredAsync(ListenAddress port, bool isStranger)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{port}/etcdserverpb.KV/Range")
+            {
+                Content = new ByteArrayContent(body) { Headers = { ContentType = new("application/grpc") } },
+                Version = new(2, 0),
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            };
+            if (isStranger)
+                request.Headers.Add("Sec-Fetch-Site", "cross-site");
+            using var answer = await server.Http.SendAsync(request);
+            return answer.IsSuccessStatusCode && (await answer.Content.ReadAsByteArrayAsync()).Length > 0;
+        }
+    }
+
     [Fact]
     public async Task Host_WhoseTokenIsWithdrawn_LosesItsSessionUntilItsFileHasAnother()
     {
@@ -129,9 +155,9 @@ public sealed class GuardedServerTests
     public void Describe_BeyondLoopback_SaysWhatIsOpen(string? anonymous, string expected)
     {
         using var log = new KeptLog();
-        var access = new ServerAccess(ServerAccess.Load(new() { Anonymous = anonymous }, log), store: null);
+        var settings = new ShardServerOptions { Listen = new ListenAddress(System.Net.IPAddress.Any, 2379) };
 
-        access.Describe(new() { Listen = new ListenAddress(System.Net.IPAddress.Any, 2379) }, log);
+        new ServerAccess(ServerAccess.Load(new() { Anonymous = anonymous }, log), settings, store: null).Describe(log);
 
         log.Text.ShouldContain(expected);
     }

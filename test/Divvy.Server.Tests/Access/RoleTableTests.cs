@@ -27,7 +27,7 @@ public sealed class RoleTableTests
         // gRPC's answers for methods that do not exist are left out.
         var endpoints = ((IEndpointRouteBuilder)server.Server.Application).DataSources.SelectMany(source => source.Endpoints)
             .OfType<RouteEndpoint>().Where(endpoint => !PathOf(endpoint).Contains("{unimplemented")).ToList();
-        endpoints.Where(endpoint => (server.Server.Door!.RuleOfPath(PathOf(endpoint)) ?? endpoint.Metadata.GetMetadata<AccessRule>()) is null)
+        endpoints.Where(endpoint => (server.Server.Door!.RuleOfPath(PathOf(endpoint), server.Url.Port) ?? endpoint.Metadata.GetMetadata<AccessRule>()) is null)
             .Select(PathOf).ShouldBeEmpty("these routes have no AccessRule");
         var routes = endpoints.SelectMany(
             endpoint => endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? ["GET"],

@@ -74,9 +74,14 @@ internal sealed class TokenIssuer
     /// <summary>What a token that was checked grants now; null: it has expired, or is no longer trusted.</summary>
     public IReadOnlyList<Grant>? GrantsOf(JsonWebToken token) =>
         IsCurrent(token) && token.Audiences.Contains(entry.Audience)
-        && keys?.Current.Any(key => key.KeyId == token.SigningKey?.KeyId) != false
+        && keys?.Current.Any(key => IsSame(key, token.SigningKey)) != false
             ? [.. ValuesOf(token, entry.RoleClaim).SelectMany(value => roles.GetValueOrDefault(value, []))]
             : null;
+
+    /// <summary>By the key itself: its successor may have the same id, or none.</summary>
+    private static bool IsSame(SecurityKey listed, SecurityKey? signing) =>
+        listed == signing
+        || (signing is not null && listed.ComputeJwkThumbprint().SequenceEqual(signing.ComputeJwkThumbprint()));
 
     private static IEnumerable<string> ValuesOf(JsonWebToken token, string claim) =>
         token.Claims.Where(one => one.Type == claim).Select(one => one.Value);

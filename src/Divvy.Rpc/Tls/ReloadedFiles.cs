@@ -14,6 +14,7 @@ public sealed class ReloadedFiles<T>
     private readonly Lock gate = new();
     private volatile T current;
     private string content;
+    private string? fault;
     private long lookedAt;
 
     /// <param name="paths">The files; null stands for none.</param>
@@ -48,12 +49,15 @@ public sealed class ReloadedFiles<T>
             (var before, content) = (content, Content());
             try
             {
-                if (content != before)
-                    current = load();
+                // What was wrong may be in another file that these name.
+                if (content != before || fault is not null)
+                    (current, fault) = (load(), null);
             }
             catch (InvalidOperationException failure)
             {
-                Failed?.Invoke(failure.Message);
+                if (content != before || fault != failure.Message)
+                    Failed?.Invoke(failure.Message);
+                fault = failure.Message;
             }
             Volatile.Write(ref lookedAt, time.GetTimestamp());
         }

@@ -60,14 +60,32 @@ public sealed class WebTokenTests : IDisposable
     {
         var former = Token();
         (await bench.ShowAsync(former)).ShouldBe(200);
+        var ofFormer = bench.Caller;
+        bench.Write(KeySet() + " ", "keys.json");
+        ofFormer.IsUser.ShouldBeTrue("its key is still listed");
 
         key.GenerateKey(ECCurve.NamedCurves.nistP256);
         bench.Write(KeySet(), "keys.json");
 
         (await bench.ShowAsync(Token())).ShouldBe(200);
         (await bench.ShowAsync(former)).ShouldBe(401);
-        bench.Write(KeySet().Replace("\"1\"", "\"2\""), "keys.json");
-        bench.Caller.IsUser.ShouldBeFalse("the key of its token is no longer listed");
+        ofFormer.IsUser.ShouldBeFalse("another key has taken the id of its token's");
+    }
+
+    [Fact]
+    public async Task Issuer_WhoseKeysComeAfterTheUsersFile_IsTakenWhenTheyAreThere()
+    {
+        (await bench.ShowAsync(Token())).ShouldBe(200);
+        Trust("urn:later", "later.json");
+        (await bench.ShowAsync(Token("iss", "urn:later"))).ShouldBe(401);
+        bench.Time.Advance(TimeSpan.FromSeconds(1));
+        (await bench.ShowAsync(Token())).ShouldBe(200);
+
+        bench.Write(KeySet(), "later.json");
+
+        (await bench.ShowAsync(Token("iss", "urn:later"))).ShouldBe(200);
+        (await bench.ShowAsync(Token())).ShouldBe(401);
+        bench.Log.Lines.Count(line => line.Contains("The users stay as they were")).ShouldBe(1);
     }
 
     [Fact]

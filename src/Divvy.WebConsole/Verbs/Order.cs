@@ -30,6 +30,7 @@ public sealed record Order
             Target,
             .. Values.Select(one => $"{one.Key}={one.Value}"),
             .. Moves.Select(move => $"{move.Shard}>{move.To}"),
+            Verb == Verb.Withdraw ? "none: approved moves are withdrawn" : "",
         ]).Trim();
 
     internal string? this[string name] => Values.GetValueOrDefault(name);

@@ -108,7 +108,7 @@ internal sealed class Tab : IAsyncDisposable
     {
         // Blazor's script complains of what it was sending when its connection ends.
         var seen = errors.Where(error => !Regex.IsMatch(error, "connection|circuit|websocket", RegexOptions.IgnoreCase))
-            .Concat(log.Lines.Where(line => line.Contains("Divvy.WebConsole.P") || line.Contains("Divvy.WebConsole.Boards"))).ToList();
+            .Concat(log.Lines.Where(line => !line.Contains("JSDisconnectedException"))).ToList();
         await Page.Context.DisposeAsync();
         seen.ShouldBeEmpty();
         requests.Select(url => new Uri(url).Authority).Distinct().ShouldBe([new Uri(Root).Authority]);

@@ -61,6 +61,7 @@ public sealed class VerbTests(Chromium chromium)
         await tab.DoAsync("Approve", "a → b: 2 shards");
         await tab.SeeAsync("Approved and yet to begin: 1");
         await tab.DoAsync("Withdraw approval", "1 approved move will not begin");
+        (await cluster.GetAsync<AuditEntry[]>("audit"))[0].Detail.ShouldContain("withdrawn");
         loading.SetResult();
         await cluster.SettleAsync("game", "a=3 b=1");
         await tab.SeeAsync("Under way: 0. Waiting for your approval: 1");

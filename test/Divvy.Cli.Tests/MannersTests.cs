@@ -85,6 +85,11 @@ public sealed class MannersTests
         new TextTable("KEY").Add(Typed).WriteTo(table);
         new LogLineFormatter(TimeProvider.System).Write(new LogEntry<string>(LogLevel.Error, "", 0, Typed, null, (text, _) => text), null, log);
 
-        new[] { $"{table}", $"{log}" }.ShouldAllBe(text => text.Contains(@"<b>\u001b[2J\u000a\u202e"));
+        var note = new StringWriter();
+        new AnyCall(CommandConsole.System() with { Output = note }).Note(Typed);
+
+        new[] { $"{table}", $"{log}", $"{note}" }.ShouldAllBe(text => text.Contains(@"<b>\u001b[2J\u000a\u202e"));
     }
+
+    private sealed record AnyCall(CommandConsole Console) : CommandCall(Console, null!, OutputFormat.Table);
 }

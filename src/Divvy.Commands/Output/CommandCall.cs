@@ -34,6 +34,6 @@ internal abstract record CommandCall(CommandConsole Console, ParseResult Parsed,
     public void Note(params IEnumerable<string> lines)
     {
         foreach (var line in Format == OutputFormat.Json ? [] : lines)
-            Console.Output.WriteLine(line);
+            Console.Output.WriteLine(SafeText.Visible(line));
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Divvy.Access.Text;
 using Divvy.Core.Streams;
 using Divvy.Lab.Streams.Leases;
 using Spectre.Console;
@@ -18,7 +19,7 @@ internal static class MonitorView
         foreach (var worker in leases.Workers)
         {
             table.AddRow(
-                Markup.Escape(worker.Worker),
+                Markup.Escape(SafeText.Visible(worker.Worker)),
                 worker.Count.ToString(CultureInfo.InvariantCulture),
                 new string('#', Math.Min(worker.Count, LongestBar)),
                 Markup.Escape(string.Join(' ', worker.Leases.Select(ShortName))));
@@ -47,6 +48,6 @@ internal static class MonitorView
     {
         var shard = StreamIdentity.ShardOf(lease.Key);
         var number = shard[(shard.IndexOf('-', StringComparison.Ordinal) + 1)..].TrimStart('0');
-        return number.Length == 0 ? "0" : number;
+        return number.Length == 0 ? "0" : SafeText.Visible(number);
     }
 }

@@ -53,7 +53,8 @@ internal sealed class BenchOptions
         LoadOptions.RefuseIf(
             parsed.GetValue(targetLeader) && parsed.GetValue(autoSync) != default,
             "--target-leader keeps to one member and --auto-sync-interval goes to any: choose.");
-        return access.Read(parsed, parsed.GetValue(endpoints)?.Servers ?? [new Uri("http://127.0.0.1:2379")]) with
+        var members = parsed.GetValue(endpoints)?.Servers ?? [new Uri("http://127.0.0.1:2379")];
+        return access.Read(parsed, console, members) with
         {
             Connections = parsed.GetValue(conns),
             Clients = parsed.GetValue(clients),

@@ -20,7 +20,7 @@ internal static class RunEtcdCommand
             [.. options.All, report, format]);
         command.SetAction(async (parsed, cancellationToken) =>
         {
-            var (named, settings) = (options.Named(parsed), options.Read(parsed));
+            var (named, settings) = (options.Named(parsed), options.Read(parsed, console));
             var folder = ReportPages.FolderOf(parsed.GetValue(report));
             var isJson = parsed.GetValue(format) == OutputFormat.Json;
             var text = isJson ? TextWriter.Null : console.Output;

@@ -48,7 +48,7 @@ internal sealed class RunOptions
         [.. (parsed.GetValue(scenarios) ?? []).SelectMany(TypedOption.Split).Select(Find).Distinct()];
 
     /// <exception cref="CommandException">They contradict each other.</exception>
-    public RunSettings Read(ParseResult parsed)
+    public RunSettings Read(ParseResult parsed, CommandConsole console)
     {
         var given = parsed.GetValue(endpoints)?.Servers;
         var stray = (given is null ? OfGiven : OfOwn)
@@ -60,7 +60,7 @@ internal sealed class RunOptions
         LoadOptions.RefuseIf(
             scale.Duration.TotalSeconds is < 1 or > 1800,
             "--duration must be from 1s to 30m: the charts have a point for each second.");
-        var target = given is null ? null : Target(parsed, given);
+        var target = given is null ? null : Target(parsed, console, given);
         return new RunSettings(cluster.Read(parsed), target, scale, cluster.WithoutPrometheus(parsed));
     }
 
@@ -70,15 +70,15 @@ internal sealed class RunOptions
             ExitCode.Usage,
             word.StartsWith('-') ? $"there is no option '{word}'." : $"there is no scenario '{word}': {names}.");
 
-    private LabTarget Target(ParseResult parsed, IReadOnlyList<Uri> given)
+    private LabTarget Target(ParseResult parsed, CommandConsole console, IReadOnlyList<Uri> given)
     {
         var points = parsed.GetValue(failpoints)?.Servers ?? [];
         LoadOptions.RefuseIf(
             points.Count > 0 && points.Count != given.Count,
             $"--failpoints names {points.Count} and --endpoints {given.Count}: there is one for each member.");
-        return new LabTarget(access.Read(parsed, given), points, parsed.GetValue(bridges)?.Servers ?? [])
+        return new LabTarget(access.Read(parsed, console, given), points, parsed.GetValue(bridges)?.Servers ?? [])
         {
-            TlsFiles = access.Files(parsed),
+            TlsFiles = access.Files(parsed, console, given),
         };
     }
 }

@@ -33,6 +33,7 @@ public sealed class UserCommandTests : IDisposable
         if (!OperatingSystem.IsWindows())
             File.GetUnixFileMode(home.File(".config/divvy/logins.json")).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
         await RunAsync($"store alarms --endpoints https://{http}");
+        await RunAsync($"bench put --total 3 --endpoints https://{http}");
         await RunAsync("ns change default --standbys 1");
         (await RunAsync("audit")).ShouldMatch("ops +127.0.0.1 +default +ns change +done");
         (await RunAsync($"drain x --token {viewer}", ExitCode.Denied)).ShouldContain("needs the role operate:default, and guest has view:default");

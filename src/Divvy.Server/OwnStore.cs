@@ -39,7 +39,7 @@ internal sealed class OwnStore : IAsyncDisposable
         var options = server.NodeStore
             ?? settings.ToOptions(
                 server.ClientUrl, server.Tls is { AuthorityPath: not null, NamesUsers: true }, joined);
-        var store = Open(options, loggers);
+        var store = await OpenStoreAsync(options, loggers, cancellationToken);
         try
         {
             store.Metrics.Rpc.IsExtensive = settings.HasExtensiveMetrics;
@@ -97,11 +97,12 @@ internal sealed class OwnStore : IAsyncDisposable
         }
     }
 
-    private static EmbeddedStore Open(EmbeddedStoreOptions options, ILoggerFactory loggers)
+    private static async Task<EmbeddedStore> OpenStoreAsync(
+        EmbeddedStoreOptions options, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         try
         {
-            return EmbeddedStore.Open(options, loggers: loggers);
+            return EmbeddedStore.Open(await EmptyMember.PlaceAsync(options, cancellationToken), loggers: loggers);
         }
         catch (DiskException failure) when (failure.IsInUse)
         {

@@ -49,7 +49,7 @@ public sealed record JoinedCluster(ulong ClusterId, NodeId MemberId, IReadOnlyLi
             ?? new PeerUnavailableException($"no member of the cluster answers: {string.Join("; ", failures)}");
     }
 
-    private static MemberInformation? Find(ClusterInformation cluster, IReadOnlyList<Uri> ownPeerUrls) =>
+    internal static MemberInformation? Find(ClusterInformation cluster, IReadOnlyList<Uri> ownPeerUrls) =>
         cluster.Members.FirstOrDefault(member => member.PeerUrls.Intersect(ownPeerUrls).Any());
 
     private static NotAddedException NotAdded(
@@ -58,7 +58,7 @@ public sealed record JoinedCluster(ulong ClusterId, NodeId MemberId, IReadOnlyLi
             + $" {string.Join(" or ", ownPeerUrls.Select(TextOf))}; its members are"
             + $" {string.Join(", ", cluster.Members.Select(Describe))}");
 
-    private static JoinedCluster From(ClusterInformation cluster, MemberInformation own) =>
+    internal static JoinedCluster From(ClusterInformation cluster, MemberInformation own) =>
         new(
             cluster.ClusterId,
             own.Id,

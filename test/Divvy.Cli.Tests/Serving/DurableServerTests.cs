@@ -100,6 +100,54 @@ public sealed class DurableServerTests : IDisposable
             (await client.GetAsync(EtcdRange.Key("a"))).Items.Single().Value.ToArray().ShouldBe("2"u8.ToArray());
     }
 
+    [Fact, Trait("Category", "Slow")]
+    public async Task Server_LostItsDisk_IsRefusedUntilItIsAddedAnew_AndJoinsWithTheSameFlags()
+    {
+        Node[] nodes = [new("n1", folder.Path), new("n2", folder.Path), new("n3", folder.Path)];
+        string[] peers = ["--peers", string.Join(',', nodes.Select(node => $"{node.Name}={node.PeerUrl}"))];
+        var (lost, others) = (nodes[2], $"{nodes[0].Listen},{nodes[1].Listen}");
+        await using var first = nodes[0].Begin(peers);
+        await using var second = await nodes[1].StartAsync(peers);
+        await using (var third = await lost.StartAsync(peers))
+        {
+            await using var client = lost.Connect();
+            await client.PutAsync("a", "1"u8.ToArray());
+            await third.KillAsync();
+        }
+        Directory.Delete(lost.Folder, recursive: true);
+
+        await RefusedAsync("has been a member of cluster");
+        await MembersAsync("remove", lost.Name);
+        await RefusedAsync($"divvy store members add {lost.PeerUrl}");
+        await MembersAsync("add", lost.PeerUrl, "--learner");
+
+        await using (var learner = lost.Begin(peers))
+        {
+            await learner.WaitForLineAsync(line => line.Contains("Received the snapshot"), "it has joined");
+            await learner.KillAsync();
+        }
+        await using var back = lost.Begin(peers);
+        await Eventually.HoldsAsync(
+            async () => await new CapturedConsole().RunAsync("store", "members", "promote", lost.Name, "--endpoints", others) == 0,
+            () => back.Tail());
+        await back.WaitForLineAsync(line => line.Contains("Server is ready"), "it serves");
+        await using var again = lost.Connect();
+        (await again.GetAsync(EtcdRange.Key("a"))).Items.Single().Value.ToArray().ShouldBe("1"u8.ToArray());
+
+        async Task RefusedAsync(string expected)
+        {
+            await using var refused = lost.Begin(peers);
+            (await refused.WaitForExitAsync()).ShouldBe(1, refused.Tail());
+            refused.Lines.ShouldContain(line => line.Contains(expected));
+        }
+
+        async Task MembersAsync(params string[] words)
+        {
+            await using var command = DivvyProcess.Start(["store", "members", .. words, "--endpoints", others]);
+            (await command.WaitForExitAsync()).ShouldBe(0, command.Tail());
+        }
+    }
+
     [Fact]
     public async Task Server_JoinsWithoutBeingAdded_IsToldHowAndJoinsAfterwards()
     {

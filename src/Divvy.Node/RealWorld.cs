@@ -1,3 +1,4 @@
+using System.Net;
 using Divvy.Node.Clustering;
 using Divvy.Node.Life;
 using Divvy.Node.Network;
@@ -45,7 +46,7 @@ internal sealed class RealWorld(
             Id = config.Name,
             NodeStore = store with
             {
-                AdvertiseClientUrls = admin is null ? [] : [$"{(node.AdminTls is null ? "http" : "https")}://{admin}"],
+                AdvertiseClientUrls = admin is { } port ? [UrlOf(port, config.Address, node.AdminTls is not null)] : [],
                 Peers = store.Peers! with { Tls = ForMembers(node.Tls) },
             },
             Access = node.Access,
@@ -68,6 +69,14 @@ internal sealed class RealWorld(
     {
         greetings.Dispose();
         Disk.Dispose();
+    }
+
+    /// <summary>A port on all interfaces is reached where the node is.</summary>
+    internal static string UrlOf(ListenAddress port, string nodeAddress, bool hasTls)
+    {
+        var isEverywhere = port.Address.Equals(IPAddress.Any) || port.Address.Equals(IPAddress.IPv6Any);
+        var place = isEverywhere ? $"{new Uri(NodeAddress.UrlOf(nodeAddress)).Host}:{port.Port}" : $"{port}";
+        return $"{(hasTls ? "https" : "http")}://{place}";
     }
 
     private static PeerTlsOptions? ForMembers(ServerTlsOptions? tls) => tls is null ? null : new()

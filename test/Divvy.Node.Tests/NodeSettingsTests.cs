@@ -38,6 +38,13 @@ public sealed class NodeSettingsTests
         (await config.Discovery!.FindAsync(default)).ShouldBe(["127.0.0.1:7400"]);
     }
 
+    [Theory]
+    [InlineData("0.0.0.0:2379", "game-0:7400", "http://game-0:2379")]
+    [InlineData("[::]:2379", "[fd00::7]:7400", "http://[fd00::7]:2379")]
+    [InlineData("2379", "10.0.0.7:7400", "http://127.0.0.1:2379")]
+    public void Admin_OnAllInterfaces_IsAdvertisedAtTheNodesHost(string admin, string address, string expected) =>
+        RealWorld.UrlOf(Read($"Admin={admin}", null).Admin!.Value, address, hasTls: false).ShouldBe(expected);
+
     private static NodeSettings Read(string settings, string? pod)
     {
         var options = new ShardNodeOptions();

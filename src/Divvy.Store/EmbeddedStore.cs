@@ -96,6 +96,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
             Disks = disks,
             Transport = TransportOf,
             Clock = timeProvider ?? TimeProvider.System,
+            Loops = options.AppliesOnThreadPool ? PooledApplying.Instance : DedicatedThreads.Instance,
             Loggers = loggers,
         };
         return OpenIn(options, environment, watch);

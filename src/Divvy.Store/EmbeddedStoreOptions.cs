@@ -67,6 +67,10 @@ public sealed record EmbeddedStoreOptions : MemberOptions
     /// <summary>JSON web tokens in the place of simple ones; all members need the same. Default: none.</summary>
     public SignedTokens? SignedTokens { get; init; }
 
+    /// <summary>Whether entries are applied on the thread pool, which saves two changes of thread in each round of
+    /// Raft. A long command then keeps a thread from the sockets. Default off.</summary>
+    public bool AppliesOnThreadPool { get; init; }
+
     internal RequestLimits ClientLimits =>
         new(MaxRequestBytes, MaxTxnOperations, (long)Math.Ceiling((MinLeaseTtl ?? ElectionAndAHalf).TotalSeconds));
 

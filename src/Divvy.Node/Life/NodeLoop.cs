@@ -109,6 +109,7 @@ internal sealed class NodeLoop
             HeartbeatInterval = config.ElectionTimeout / 10,
             MaxLearners = Autopilot.MaxMembers,
             LearnerServesProcess = true,
+            AppliesOnThreadPool = true,
             // A node knows the new leader at once, and the old one's shards wait for the end of its lease.
             ExtendsLeases = false,
         };

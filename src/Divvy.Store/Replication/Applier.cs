@@ -8,6 +8,8 @@ namespace Divvy.Store.Replication;
 /// by one thread at a time.</summary>
 internal sealed class Applier(Replica replica, IReplicatedState state)
 {
+    public const string LoopName = "divvy apply";
+
     /// <summary>Entries applied before their callers go on.</summary>
     private const int MaxBatch = 256;
 

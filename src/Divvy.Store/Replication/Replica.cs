@@ -64,7 +64,7 @@ internal sealed partial class Replica : IPeerReceiver, IAsyncDisposable
         if (options.RunsInline)
             return;
         writerLoop = options.Loops.Start("divvy log", writer.RunOnce, Fail);
-        applierLoop = options.Loops.Start("divvy apply", applier.RunOnce, Fail);
+        applierLoop = options.Loops.Start(Applier.LoopName, applier.RunOnce, Fail);
     }
 
     /// <summary>Ends with the reason when the replica cannot go on, which is when its disk failed.</summary>

@@ -1,8 +1,10 @@
+using Divvy.Client.Calls;
 using Divvy.Client.Etcd;
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
+using Google.Protobuf;
 
 namespace Divvy.Node.Tests.Storage;
 
@@ -41,6 +43,17 @@ public sealed class ShardStoreTests : IAsyncLifetime
         await Patience.UntilAsync(() => bench.CompactedRevision > 1_000, "history is compacted");
 
         string Text() => string.Concat(dice.GetItems(parts, dice.Next(4)));
+    }
+
+    [Fact]
+    public async Task Values_OfAnotherSerializer_AreStoredAsItWritesThem()
+    {
+        var options = new ShardStoreOptions { Serializer = new ProtobufCallSerializer() };
+        var value = new KeyedValue { Name = "sword", ExpiresMs = 255 };
+        await (await bench.OwnAsync(1, options: options)).SetAsync("a", value);
+
+        (await bench.OwnAsync(2, options: options)).Get<KeyedValue>("a").ShouldBe(value);
+        (await bench.Etcd.GetAsync(EtcdRange.Prefix("/values/"))).Items.Single().Value[2..].ToArray().ShouldBe(value.ToByteArray());
     }
 
     [Fact]

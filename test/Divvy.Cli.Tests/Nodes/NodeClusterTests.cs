@@ -1,0 +1,119 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using Divvy.Commands.Output;
+using Divvy.TestKit;
+
+namespace Divvy.Cli.Tests.Nodes;
+
+/// <summary>Three processes of <c>divvy node</c> that list each other by the ports of their messages.</summary>
+[Trait("Category", "Slow")]
+public sealed class NodeClusterTests : IAsyncLifetime
+{
+    private static readonly TimeSpan patience = TimeSpan.FromMinutes(2);
+    private static readonly string[] names = ["node-a", "node-b", "node-c"];
+
+    private readonly TempDirectory folder = new();
+    private readonly HttpClient http = new() { Timeout = patience };
+    private readonly List<ChildProcess> started = [];
+    private readonly string[] addresses = Ports(), raft = Ports(), admin = Ports();
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await KillAllAsync();
+        http.Dispose();
+        folder.Dispose();
+    }
+
+    [Fact]
+    public async Task Peers_OneIdTwice_EndsTheLaterNode_WhichJoinsWithItsOwn()
+    {
+        await ReadyAsync(Start(0), Start(1));
+
+        var twin = Start(2, name: names[0]);
+
+        (await twin.WaitForExitAsync(patience)).ShouldNotBe(0);
+        twin.Lines.ShouldContain(line => line.Contains("two nodes are named 'node-a'") && line.Contains("RAFT_ID"), twin.Tail());
+        await ReadyAsync(Start(2));
+        foreach (var node in Enumerable.Range(0, 3))
+            (await SendAsync(node)).ShouldBe(node + 1);
+        (await http.GetStringAsync($"http://{admin[2]}/console/instances")).ShouldContain("Divvy");
+    }
+
+    [Fact]
+    public async Task Cluster_RestoredFromABackup_AndRecoveredFromOneFolder_HasItsValues()
+    {
+        var backup = folder.File("backup.db");
+        await ReadyAsync(Start(0), Start(1), Start(2));
+        (await SendAsync(0)).ShouldBe(1);
+        await StoreAsync("snapshot", "save", backup, "--endpoints", admin[0]);
+        (await SendAsync(0)).ShouldBe(2);
+        await LoseDisksAsync(0, 1, 2);
+
+        await StoreAsync("restore", backup, "--name", names[1], "--peers", $"{names[1]}=http://{raft[1]}", "--data-dir", folder.File("1"));
+        await ReadyAsync(Start(1));
+        await ReadyAsync(Start(0), Start(2));
+        (await SendAsync(2)).ShouldBe(2);
+
+        await StoreAsync("snapshot", "save", folder.File("caught-up.db"), "--endpoints", admin[1]);
+        await LoseDisksAsync(0, 2);
+        await StoreAsync("recover", "--data-dir", folder.File("1"), "--force-new-cluster");
+        await ReadyAsync(Start(1));
+        await ReadyAsync(Start(0), Start(2));
+        (await SendAsync(0)).ShouldBe(3);
+    }
+
+    private static string[] Ports() => [.. names.Select(_ => $"localhost:{FreePort.Probe()}")];
+
+    private static Task ReadyAsync(params ChildProcess[] nodes) =>
+        Task.WhenAll(nodes.Select(node => node.WaitForLineAsync(line => line.Contains("Node is ready"), "it is in a cluster", patience)));
+
+    private static async Task StoreAsync(params string[] words)
+    {
+        var console = new CapturedConsole();
+        (await console.RunAsync(["store", .. words])).ShouldBe(ExitCode.Ok, console.Error);
+    }
+
+    private ChildProcess Start(int node, string? name = null)
+    {
+        started.Add(ChildProcess.Start(
+            Path.Combine(AppContext.BaseDirectory, "divvy"),
+            ["node", "--shards", "3", "--session-ttl", "10s", "--admin", admin[node]],
+            environment: new Dictionary<string, string?>
+            {
+                ["NODE_ADDRESS"] = addresses[node],
+                ["RAFT_ADDRESS"] = raft[node],
+                ["RAFT_ID"] = name ?? names[node],
+                ["RAFT_DIR"] = folder.File($"{node}"),
+                ["PEER_ADDRESSES"] = string.Join(',', addresses),
+            }));
+        return started[^1];
+    }
+
+    /// <summary>How many messages the key's owner has counted with this one.</summary>
+    private async Task<int> SendAsync(int node)
+    {
+        var url = $"http://{addresses[node]}/messages/ann";
+        await Eventually.HoldsAsync(async () => (int)(await http.GetAsync(url)).StatusCode < 500, () => started[^1].Tail());
+        using var answer = await http.PostAsync(url, new StringContent("hello"));
+        return (await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).GetProperty("count").GetInt32();
+    }
+
+    private async Task LoseDisksAsync(params int[] nodes)
+    {
+        await KillAllAsync();
+        foreach (var node in nodes)
+            Directory.Delete(folder.File($"{node}"), recursive: true);
+    }
+
+    private async Task KillAllAsync()
+    {
+        foreach (var process in started)
+        {
+            await process.KillAsync();
+            await process.DisposeAsync();
+        }
+        started.Clear();
+    }
+}

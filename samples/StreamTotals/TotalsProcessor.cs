@@ -23,6 +23,9 @@ internal sealed class TotalsProcessor(NpgsqlDataSource database) : IRecordProces
         ON CONFLICT (key) DO UPDATE SET records = totals.records + excluded.records, bytes = totals.bytes + excluded.bytes
         """;
 
+    // Or a worker whose machine dies keeps the shard's row locked until TCP gives up, hours later.
+    private const string LimitIdleness = "SET LOCAL idle_in_transaction_session_timeout = '10s'";
+
     public Task InitializeAsync(ShardStart start, CancellationToken cancellationToken) => Task.CompletedTask;
 
     public async Task ProcessAsync(ProcessorBatch batch, CancellationToken cancellationToken)
@@ -30,6 +33,8 @@ internal sealed class TotalsProcessor(NpgsqlDataSource database) : IRecordProces
         var shard = $"{batch.Stream}/{batch.Shard}";
         await using var connection = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
+        await using (var limit = Command(connection, LimitIdleness))
+            await limit.ExecuteNonQueryAsync(cancellationToken);
         var counted = await LockPositionAsync(connection, shard, cancellationToken);
         if (batch.Records.Where(record => Position(record).CompareTo(counted) > 0).ToList() is [.., var last] fresh)
         {

@@ -41,6 +41,8 @@ spec:
             - {name: Divvy__Node__Peers, value: "dns:game-peers"}
             # As many as start the first time.
             - {name: Divvy__Node__BootstrapExpect, value: "3"}
+            # Cannot be changed later: see docs/sizing.md.
+            - {name: Divvy__Node__Shards, value: "60"}
             - {name: Divvy__Node__DataDirectory, value: /var/lib/divvy/node}
             - {name: Divvy__Node__Admin, value: "0.0.0.0:2379"}
             - {name: Divvy__Node__Access__UsersFile, value: /etc/divvy/users.json}

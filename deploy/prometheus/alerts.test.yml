@@ -3,7 +3,9 @@ rule_files: [alerts.yml]
 tests:
   - interval: 1m
     input_series:
-      - {series: 'up{job="divvy"}', values: 1x20 0x20}
+      - {series: 'up{job="divvy",instance="a"}', values: 1x20 0x20}
+      - {series: 'up{job="divvy",instance="b"}', values: 1x20 0x20}
+      - {series: 'up{job="divvy",instance="c"}', values: 1x20 stale}
       - {series: 'etcd_server_has_leader{job="divvy"}', values: 1x20 0x20}
       - {series: 'etcd_server_leader_changes_seen_total{job="divvy"}', values: 1x20 1+1x20}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="divvy",le="0.128"}', values: 0+10x20 200x20}
@@ -21,7 +23,8 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 40m
         exp_samples:
-          - {labels: '{alertname="DivvyServerDown"}', value: 1}
+          - {labels: '{alertname="DivvyServerDown"}', value: 2}
+          - {labels: '{alertname="DivvyTooFewServers"}', value: 1}
           - {labels: '{alertname="DivvyNoServer"}', value: 1}
           - {labels: '{alertname="DivvyNoLeader"}', value: 1}
           - {labels: '{alertname="DivvyLeaderChanges"}', value: 1}
@@ -31,3 +34,17 @@ tests:
           - {labels: '{alertname="DivvyShardsUnowned"}', value: 1}
           - {labels: '{alertname="DivvyMovesDoNotEnd"}', value: 1}
           - {labels: '{alertname="DivvyHandlersFail"}', value: 1}
+  # One cluster vanishes beside another that is well.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="divvy-carts"}', values: 1x40}
+      - {series: 'up{job="divvy-game"}', values: 1x20 stale}
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="DivvyNoServer",alertstate="firing"})
+        eval_time: 40m
+        exp_samples: [{labels: '{job="divvy-game"}', value: 1}]
+  # Nothing was ever scraped.
+  - promql_expr_test:
+      - expr: count(ALERTS{alertname="DivvyNoServer",alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{labels: '{}', value: 1}]

@@ -9,12 +9,23 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer."
           runbook: "Start it and restart no other meanwhile. If its disk is lost, see docs/operations.md#replacing-a-dead-member"
+      # Discovery by DNS forgets a pod that has no address, and with it the series above.
+      - alert: DivvyTooFewServers
+        expr: count by (job) (up{job=~"divvy.*"}) < 3
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} finds only {{ $value }} servers."
+          runbook: "Look for a pod that is pending, and restart no other meanwhile, see docs/operations.md#replacing-a-dead-member"
+      # A cluster whose targets have all vanished is missed for an hour.
       - alert: DivvyNoServer
-        expr: absent(up{job=~"divvy.*"} == 1)
+        expr: >-
+          (max by (job) (max_over_time(up{job=~"divvy.*"}[1h])) unless max by (job) (up) == 1)
+          or on () absent(up{job=~"divvy.*"})
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No server answers, or none is scraped."
+          summary: "No server of {{ or $labels.job \"any cluster\" }} answers, or none is scraped."
           runbook: "Instances serve nothing without servers. If they run, check the scrape job, see docs/deployment.md#alerts"
       - alert: DivvyNoLeader
         expr: etcd_server_has_leader{job=~"divvy.*"} == 0
@@ -43,7 +54,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has used over 80 % of its quota."
-          runbook: "Run `divvy store compact --physical` or raise the quota, see docs/operations.md#when-the-store-says-no"
+          runbook: "Run `divvy store compact --physical`, delete values or raise the quota of servers, see docs/operations.md#when-the-store-says-no"
       - alert: DivvyNoController
         expr: max by (job, namespace) (divvy_controller_leads) == 0
         for: 1m

@@ -29,7 +29,7 @@ internal sealed record KeyHeat(
     public string Reason(ShardField field)
     {
         var culture = CultureInfo.InvariantCulture;
-        var rates = string.Create(culture, $"{PerSecond:0.#} of {Shard.PerSecond:0.#} a second");
+        var rates = string.Create(culture, $"{PerSecond:0.#} of {Math.Max(PerSecond, Shard.PerSecond):0.#} a second");
         var reason = string.Create(culture, $"{Share:P0} of shard {Shard.Shard}'s requests ({rates})");
         if (field.Count > 1 && field.Mean > 0)
         {

@@ -20,6 +20,10 @@ public sealed class HotKeyJudgeTests
     }
 
     [Fact]
+    public void Step_AShardMeasuredBelowItsKey_IsSaidToHaveAsMuch() =>
+        Steps(112, [105, 8, 7, 8]).ShouldHaveSingleItem().Reason.ShouldStartWith("100 % of shard 0's requests (112 of 112 a second)");
+
+    [Fact]
     public void Step_OnceInARow_IsNotHot()
     {
         for (var i = 0; i < 5; i++)

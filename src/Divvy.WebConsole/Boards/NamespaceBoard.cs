@@ -27,7 +27,10 @@ internal sealed class NamespaceBoard
             Task.FromResult(NamespaceFacts.Of(Space, services.Health.At(name))));
         Shards = Paced<ShardDigest>(35_000, async before =>
             new(Space, await load.GetAsync(), services.Health.At(name), before, time.GetUtcNow()));
-        Plan = Paced<PlanDigest>(3_000, _ => Task.FromResult(PlanDigest.Of(Space, services.Health.At(name))));
+        // A large plan takes a second, and the pool may have no second thread for requests.
+        Plan = Paced<PlanDigest>(3_000, _ => Task.Factory.StartNew(
+            () => PlanDigest.Of(Space, services.Health.At(name)),
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
         Settings = Paced<NamespaceView>(20_000, _ => Task.FromResult(Views.Of(Space, services.Options)));
         Events = Paced<IReadOnlyList<EventView>>(100_000, _ =>
             Task.FromResult(Timeline.Of(Space, services.Options.MaxEvents)));

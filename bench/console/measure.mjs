@@ -7,6 +7,7 @@
 // Two cores cannot move 2,500 shards a second beside a browser, so the 10,000 events a second are written to the store by
 // this script, as a server would write them. One real move every 3 s keeps the map changing.
 // Needs Linux and Chromium. Builds nothing: it uses the command and the Playwright that ./test.sh has built.
+// PROGRAM names another build of the command, such as a published one.
 import { execSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -14,7 +15,7 @@ import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const root = `${import.meta.dirname}/../..`;
-const divvy = `${root}/src/Divvy.Cli/bin/Release/net10.0/divvy`;
+const divvy = process.env.PROGRAM ?? `${root}/src/Divvy.Cli/bin/Release/net10.0/divvy`;
 const port = +(process.env.PORT ?? 23890);
 const [listen, http] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`];
 const children = [];
@@ -106,7 +107,8 @@ async function measure(shards, seconds) {
         const [live, paint] = await page.evaluate(async () => [performance.now(), await new Promise(resolve =>
             new PerformanceObserver(list => list.getEntriesByName('first-contentful-paint').forEach(entry => resolve(entry.startTime)))
                 .observe({ type: 'paint', buffered: true }))]);
-        if (label) console.log(`${label}: first paint ${Math.round(paint)} ms, interactive ${Math.round(live)} ms`);
+        const [asked, answered] = await page.evaluate(() => performance.getEntriesByType('navigation').flatMap(one => [one.requestStart, one.responseEnd]));
+        if (label) console.log(`${label}: first paint ${Math.round(paint)} ms, interactive ${Math.round(live)} ms, the server's page ${Math.round(answered - asked)} ms`);
         return page;
     }
 

@@ -27,6 +27,7 @@ public sealed class BusyOwnerTests : IAsyncLifetime, IShardCallSerializer
     private WebApplication app = null!;
     private CallLines lines = null!;
     private Action? whileReading;
+    private Action<AddAgain>? whileHandling;
 
     private string Address => app.Urls.Single();
 
@@ -38,6 +39,7 @@ public sealed class BusyOwnerTests : IAsyncLifetime, IShardCallSerializer
         var handler = new FunctionCallHandler<AddAgain, long>(async (_, add, cancellationToken) =>
         {
             begun.Writer.TryWrite(cancellationToken);
+            whileHandling?.Invoke(add);
             await Task.Delay(add.Amount == 0 ? Timeout.Infinite : 0, cancellationToken);
             return add.Amount;
         });
@@ -110,6 +112,22 @@ public sealed class BusyOwnerTests : IAsyncLifetime, IShardCallSerializer
         var token = await NextBegunAsync();
         owner.Time.Advance(TimeSpan.FromSeconds(2));
         token.IsCancellationRequested.ShouldBeTrue();
+    }
+
+    /// <summary>The caller's clock stands still, so it sends nothing whose answer could take this one along.</summary>
+    [Fact]
+    public async Task Call_ThatKeptTheReaderUntilAnotherTookOver_IsAnsweredOnAQuietLine()
+    {
+        using var blocking = new ManualResetEventSlim();
+        whileHandling = add => blocking.Wait(add.Amount == 2 ? Timeout.Infinite : 0);
+        var blocked = SendAsync(2);
+        await NextBegunAsync();
+        owner.Time.Advance(2 * Ticker.Period);
+        (await SendAsync(1)).ShouldBe(CallStatus.Ok);
+
+        blocking.Set();
+
+        (await blocked).ShouldBe(CallStatus.Ok);
     }
 
     [Theory]

@@ -155,9 +155,11 @@ internal sealed class OwnerLine : ITicked
         {
             while (true)
             {
-                if (!TakeAll())
-                    return;
+                var hasLine = TakeAll();
+                // Also after another reader has taken over: that one may be waiting for frames already.
                 await writer.FlushAsync().ConfigureAwait(false);
+                if (!hasLine)
+                    return;
                 var count = await stream.ReadAsync(incoming.Room).ConfigureAwait(false);
                 if (count == 0)
                     break;

@@ -1,6 +1,8 @@
 using Divvy.Client.Hosting;
 using Divvy.Node;
+using Divvy.Packages.Tests.Pages;
 using Divvy.Server;
+using k8s;
 using k8s.Models;
 
 namespace Divvy.Packages.Tests.Deployments;
@@ -59,6 +61,23 @@ public sealed class ManifestTests
             var peers = manifest.All<V1Service>().Single(service => service.Name() == manifest.Set!.Spec.ServiceName).Spec;
             (peers.ClusterIP, peers.PublishNotReadyAddresses, manifest.Set!.Spec.PodManagementPolicy).ShouldBe(("None", true, "Parallel"));
         }
+    }
+
+    [Fact]
+    public void PodDiscovery_SelectsTheNodes_WithAnAccountThatMayOnlyFollowPods()
+    {
+        var account = new Manifest("pod-discovery/account");
+        var patch = KubernetesYaml.Deserialize<V1StatefulSet>(Page.Text("deploy/kubernetes/pod-discovery/patch.yaml"), strict: true)
+            .Spec.Template.Spec;
+        var (role, binding, container) = (account.All<V1Role>().Single(), account.All<V1RoleBinding>().Single(), patch.Containers.Single());
+        var (label, peers, rule) = (nodes.Pod.Metadata.Labels.Single(), container.Env.Single(), role.Rules.Single());
+
+        (container.Name, peers.Value).ShouldBe((nodes.Container.Name, $"kubernetes:{label.Key}={label.Value}"));
+        nodes.Container.Env.ShouldContain(variable => variable.Name == peers.Name);
+        (patch.ServiceAccountName, patch.AutomountServiceAccountToken).ShouldBe((account.All<V1ServiceAccount>().Single().Name(), true));
+        (binding.Subjects.Single().Name, binding.RoleRef.Name).ShouldBe((patch.ServiceAccountName, role.Name()));
+        rule.Resources.ShouldBe(["pods"]);
+        rule.Verbs.ShouldBe(["list", "watch"]);
     }
 
     [Fact]

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Real `divvy node` processes on loopback under faults. Exits with 1 when a bar is missed.
 
-usage: bench/nodes/faults.py starts|kills|pauses|minority|rolling|seven|hot [ROUNDS]  (after a Release build of src/Divvy.Cli)
+usage: bench/nodes/faults.py starts|kills|pauses|minority|rolling|seven|hot|hung|replaced [ROUNDS]
+        (after a Release build of src/Divvy.Cli)
 With REST=1 the load pauses while a killed node comes back, which halves the time.
 """
 import asyncio, collections, contextlib, json, os, pathlib, random, shutil, signal, socket, statistics, subprocess, sys
@@ -9,7 +10,7 @@ import tempfile, time, urllib.request
 
 DIVVY = pathlib.Path(__file__).resolve().parents[2] / "src/Divvy.Cli/bin/Release/net10.0/divvy"
 TTL, RATE, KEYS = 4, 500, [f"key-{number}" for number in range(100)]
-now = time.monotonic
+now, http = time.monotonic, urllib.request.build_opener(urllib.request.ProxyHandler({}))
 unused_ports = random.sample(range(10_000, 32_000), 22_000)
 
 
@@ -26,6 +27,7 @@ def free_port():
 class Node:
     def __init__(self, name, folder):
         self.name, self.folder, self.port, self.raft = name, folder, free_port(), free_port()
+        self.environment = dict(os.environ)
         self.process, self.idle, self.flags, self.is_called = None, [], [], True
 
     def start(self):
@@ -34,7 +36,7 @@ class Node:
             self.process = subprocess.Popen(
                 [DIVVY, "node", "--supervised", "--raft-id", self.name, "--raft-dir", f"{self.folder}/{self.name}",
                  "--node-address", f"127.0.0.1:{self.port}", "--raft-address", f"127.0.0.1:{self.raft}", *self.flags],
-                stdin=subprocess.PIPE, stdout=log, stderr=log)
+                stdin=subprocess.PIPE, stdout=log, stderr=log, env=self.environment)
 
     async def end(self, how=signal.SIGKILL):
         if self.process:
@@ -153,14 +155,16 @@ async def starts(rounds=200):
     print(f"one cluster in {rounds} of {rounds} starts")
 
 
-async def disturb(rounds, fault):
+async def disturb(rounds, fault, prepare=lambda nodes: None):
     async with Cluster(3) as nodes:
-        admin = f"127.0.0.1:{free_port()}"
-        nodes[0].flags += ["--admin", admin]
+        for node in nodes:
+            node.admin = f"127.0.0.1:{free_port()}"
+            node.flags += ["--admin", node.admin]
+        prepare(nodes)
         await nodes.start()
         # Otherwise each round waits for the shards that have just moved.
-        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(urllib.request.Request(
-            f"http://{admin}/api/v1/namespaces/default", b'{"moveCooldownMs": 1000}',
+        http.open(urllib.request.Request(
+            f"http://{nodes[0].admin}/api/v1/namespaces/default", b'{"moveCooldownMs": 1000}',
             {"Content-Type": "application/json"}, method="PATCH"))
         load, results = Load(nodes), []
         for number in range(rounds):
@@ -259,7 +263,71 @@ async def seven(rounds=2):
             print(f"a voter was killed: {len(nodes)} members, {min(5, len(nodes))} voters")
 
 
-scenarios = {scenario.__name__: scenario for scenario in (starts, kills, pauses, minority, rolling, seven, hot)}
+HANGING_SYNC = """
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+int fsync(int file) { while (!access(getenv("HANG_FILE"), F_OK)) usleep(10000); return syscall(SYS_fsync, file); }
+"""
+
+
+async def hung(rounds=6):
+    """fsync does not return on one node after the other. Needs a C compiler."""
+    def prepare(nodes):
+        library = f"{nodes.folder}/hang.so"
+        subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", library], input=HANGING_SYNC.encode(), check=True)
+        for node in nodes:
+            node.environment |= {"LD_PRELOAD": library, "HANG_FILE": f"{nodes.folder}/{node.name}.hang"}
+
+    async def hang(node, load):
+        leads = b"etcd_server_is_leader 1" in http.open(f"http://{node.admin}/metrics").read()
+        flag = pathlib.Path(node.environment["HANG_FILE"])
+        flag.touch()
+        gap = await load.answered_since(now())
+        other = next(other for other in load.nodes if other is not node)
+        safe = await asyncio.to_thread(subprocess.run, [DIVVY, "safe", "--server", other.admin], capture_output=True)
+        flag.unlink()
+        print(f"the disk of {'the leader' if leads else 'a follower'} hangs: all keys take writes after {gap:.2f} s")
+        assert f"on member {node.name}, the disk does not respond".encode() in safe.stderr, safe
+        return gap
+
+    gaps, _ = await disturb(rounds, hang, prepare)
+    assert max(gaps) <= 10
+
+
+async def replaced(rounds=10):
+    """In each round all three nodes are replaced by new ones, each stopped as soon as its successor is ready."""
+    async with Cluster(3) as nodes:
+        peers = pathlib.Path(nodes.folder, "peers")
+        flags = ["--peer-addresses", f"file:{peers}", "--bootstrap-expect", "3"]
+
+        def announce(listed):
+            peers.with_suffix(".new").write_text("".join(f"127.0.0.1:{node.raft}\n" for node in listed))
+            peers.with_suffix(".new").replace(peers)
+
+        announce(nodes)
+        for node in nodes:
+            node.flags = flags
+        await nodes.start()
+        load = Load(nodes)
+        for number in range(3, 3 + 3 * rounds):
+            old, new = nodes[0], Node(f"node-{number}", nodes.folder)
+            new.flags, new.is_called = flags, False
+            nodes.append(new)
+            announce(nodes)
+            new.start()
+            async with asyncio.timeout(120):
+                while "Node is ready" not in pathlib.Path(nodes.folder, f"{new.name}.log").read_text():
+                    await asyncio.sleep(0.02)
+            new.is_called, old.is_called = True, False
+            await old.end(signal.SIGTERM)
+            assert old.process.returncode == 0
+            nodes.remove(old)
+        await load.judge()
+        assert not load.failed
+
+
+scenarios = {one.__name__: one for one in (starts, kills, pauses, minority, rolling, seven, hot, hung, replaced)}
 if len(sys.argv) not in (2, 3) or sys.argv[1] not in scenarios or not all(map(str.isdigit, sys.argv[2:])):
     sys.exit(__doc__)
 asyncio.run(scenarios[sys.argv[1]](*map(int, sys.argv[2:])))

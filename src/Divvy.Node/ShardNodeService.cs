@@ -30,7 +30,11 @@ internal sealed class ShardNodeService(ShardNode node, IHostApplicationLifetime 
         }
     }
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        node.Loop.AnnounceStop();
+        return Task.CompletedTask;
+    }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

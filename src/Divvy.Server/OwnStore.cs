@@ -52,6 +52,23 @@ internal sealed class OwnStore : IAsyncDisposable
         }
     }
 
+    /// <summary>Says what to do about a member that its cluster rejects.</summary>
+    public ShardServerException Explain(MemberRejectedException rejected, ServerStoreOptions settings)
+    {
+        var add = $"'divvy store members add {string.Join(',', settings.OwnPeerUrls)} --learner'";
+        return rejected.IsClone
+            ? new(
+                ServerProblem.InUse,
+                $"{rejected.Message}. {settings.DataDirectory} is a copy of a running member's directory. To add this"
+                + $" server as a new member, empty it, run {add}, and start the server with --join.",
+                rejected)
+            : new(
+                ServerProblem.Disk,
+                $"{rejected.Message}. Move {settings.DataDirectory} aside, run 'divvy store members remove"
+                + $" {Store.MemberId:x}' and {add}, start the server again with an empty directory, and promote it.",
+                rejected);
+    }
+
     public async ValueTask DisposeAsync()
     {
         await Channel.DisposeAsync();

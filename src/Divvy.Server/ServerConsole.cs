@@ -21,6 +21,7 @@ internal static class ServerConsole
     {
         TakesReports = true,
         ReachedMembers = store is null ? null : () => store.Metrics.Peers.Active.Append(store.MemberId).ToHashSet(),
+        DiskProblems = store is null ? null : store.Members.FindDiskProblemsAsync,
     };
 
     /// <summary>Until this is called the console's assembly is not loaded.</summary>

@@ -15,6 +15,7 @@ using Divvy.Rpc.Server;
 using Divvy.Server.Addresses;
 using Divvy.Store;
 using Divvy.Store.Front;
+using Divvy.Store.Replication;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -176,6 +177,8 @@ public sealed class ShardServer : IAsyncDisposable
     /// <exception cref="ShardServerException">The store has stopped by itself.</exception>
     public void ThrowIfFailed()
     {
+        if (Failed is { IsCompletedSuccessfully: true, Result: MemberRejectedException rejected })
+            throw own!.Explain(rejected, settings.Store);
         if (Failed is { IsCompletedSuccessfully: true, Result: var failure })
         {
             throw new ShardServerException(

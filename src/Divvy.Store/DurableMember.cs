@@ -28,7 +28,7 @@ internal static class DurableMember
     public static MemberStart Start(EmbeddedStoreOptions options, MemberEnvironment environment)
     {
         var disks = environment.Disks;
-        var wal = disks.Wal!;
+        var wal = new SyncCounter(disks.Wal!);
         if (!WriteAheadLog.Exists(wal))
             MakeNew(options, disks);
         var snapshots = disks.Snapshots!;
@@ -55,6 +55,7 @@ internal static class DurableMember
             var durable = new DurableLog(log, snapshots, options.Wal, options.Instruments, bytes);
             var replica = VolatileMember.ReplicaOptionsOf(options, id) with
             {
+                Disk = wal,
                 Loops = environment.Loops,
                 Salt = environment.Salt,
                 Observer = environment.Observer,

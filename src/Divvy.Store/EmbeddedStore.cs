@@ -150,9 +150,12 @@ public sealed class EmbeddedStore : IAsyncDisposable
     /// <summary>What it counts as it works.</summary>
     public StoreMetrics Metrics => options.Metrics;
 
-    /// <summary>Ends with the reason when the store has stopped by itself and cannot go on: its disk failed. All
-    /// requests fail from then on.</summary>
+    /// <summary>Ends with the reason when the store has stopped by itself and cannot go on: its disk failed, or
+    /// its cluster rejects it (<see cref="MemberRejectedException"/>). All requests fail from then on.</summary>
     public Task<Exception> Failed => node.Failed;
+
+    /// <summary>Its disk does not respond and the cluster goes on without it, so it rejects requests for now.</summary>
+    public bool IsLeftBehind => node.IsLeftBehind;
 
     /// <summary>Completes once the store has heard from its cluster and has caught up with it.</summary>
     public Task Ready => node.CaughtUp;

@@ -33,6 +33,15 @@ public sealed class StoreMembers
     public ValueTask<MemberOutcome> PromoteAsync(ulong id, CancellationToken cancellationToken) =>
         node.Members.PromoteAsync(new NodeId(id), cancellationToken);
 
+    /// <summary>Makes a voter a learner: it keeps its data, and no longer counts for a quorum.</summary>
+    public ValueTask<MemberOutcome> DemoteAsync(ulong id, CancellationToken cancellationToken) =>
+        node.Members.DemoteAsync(new NodeId(id), cancellationToken);
+
+    /// <summary>Asks all members whether their disks respond, and returns a sentence for each that does not. Members
+    /// that have not responded when the token is cancelled are left out.</summary>
+    public Task<IReadOnlyList<string>> FindDiskProblemsAsync(CancellationToken cancellationToken) =>
+        node.DiskReports.CollectAsync(cancellationToken);
+
     public ValueTask<MemberOutcome> RemoveAsync(ulong id, CancellationToken cancellationToken) =>
         node.Members.RemoveAsync(new NodeId(id), cancellationToken);
 

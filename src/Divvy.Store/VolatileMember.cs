@@ -27,6 +27,7 @@ internal static class VolatileMember
     {
         Id = id,
         Tick = options.HeartbeatInterval,
+        ElectionTimeout = options.ElectionTimeout,
         RequestTimeout = options.RequestTimeout,
         TrailingEntries = options.TrailingEntries,
         Instruments = options.Instruments,

@@ -62,6 +62,50 @@ public sealed class ShardNodeTests : IAsyncLifetime
     }
 
     [Fact, Trait("Category", "Slow")]
+    public async Task ThreeNodes_TwoStoppedOneByOne_TheLastServes()
+    {
+        var nodes = await StartThreeAsync();
+        (await ScoreAsync(nodes[0])).ShouldBe("1");
+
+        await nodes[0].StopAsync();
+        await nodes[1].StopAsync();
+
+        (await ScoreAsync(nodes[2])).ShouldBe("2");
+        await Patience.UntilAsync(() => NodeOf(nodes[2]).Members.Count(member => member.IsVoter) == 1, "one voter is left");
+    }
+
+    [Fact, Trait("Category", "Slow")]
+    public async Task Clone_OfARunningNode_IsRejectedWithBothAddresses()
+    {
+        var (port, clonePort) = (FreePort.Probe(), FreePort.Probe());
+        var original = Node("a", port);
+        await original.StartAsync().WaitAsync(Patience.Limit);
+        (await ScoreAsync(original)).ShouldBe("1");
+        folder.Copy("a", "b");
+
+        await RefusedAsync(Node("b", clonePort), $"the first at 127.0.0.1:{port}, and this one at 127.0.0.1:{clonePort}");
+
+        (await ScoreAsync(original)).ShouldBe("2");
+    }
+
+    [Fact, Trait("Category", "Slow")]
+    public async Task Node_BackOnAnOldVolume_SetsItAsideAndJoinsAgain()
+    {
+        var nodes = await StartThreeAsync();
+        var follower = nodes.First(node => !NodeOf(node).Loop.Server!.Store.Members.IsLeader);
+        var (name, address, other) = (NodeOf(follower).Name, NodeOf(follower).Address, nodes.First(node => node != follower));
+        folder.Copy(name, "old");
+        (await ScoreAsync(follower)).ShouldBe("1");
+        await follower.StopAsync();
+
+        var back = Node(name, new Uri($"http://{address}").Port, $"DataDirectory={folder.File("old")}", $"Peers={NodeOf(other).Address}");
+        await back.StartAsync().WaitAsync(Patience.Limit);
+
+        (await ScoreAsync(back)).ShouldBe("2");
+        Directory.Exists(folder.File("old/member.removed")).ShouldBeTrue();
+    }
+
+    [Fact, Trait("Category", "Slow")]
     public async Task OneNode_WithAdmin_IsAServerForAnInstanceThatTakesItsValuesOver()
     {
         var (port, admin) = (FreePort.Probe(), $"127.0.0.1:{FreePort.Probe()}");

@@ -9,6 +9,19 @@ public sealed class TempDirectory : IDisposable
 
     public string File(string name) => System.IO.Path.Combine(Path, name);
 
+    /// <summary>Copies a data directory in it, also one that is in use.</summary>
+    public void Copy(string from, string to)
+    {
+        Directory.CreateDirectory(File(to));
+        foreach (var entry in new DirectoryInfo(File(from)).EnumerateFileSystemInfos())
+        {
+            if (entry is DirectoryInfo)
+                Copy($"{from}/{entry.Name}", $"{to}/{entry.Name}");
+            else if (entry.Name != "lock")
+                System.IO.File.Copy(entry.FullName, File($"{to}/{entry.Name}"));
+        }
+    }
+
     public void Dispose()
     {
         try

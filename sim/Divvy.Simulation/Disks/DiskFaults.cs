@@ -9,6 +9,9 @@ internal sealed class DiskFaults
     /// <summary>Mean of what comes on top of that.</summary>
     public TimeSpan SyncJitter { get; set; } = TimeSpan.FromMilliseconds(0.5);
 
+    /// <summary>The log's next step does not return while this is set.</summary>
+    public bool IsHung { get; set; }
+
     /// <summary>There is no room: writing beyond what a file has, and making files, fails (ENOSPC).</summary>
     public bool IsFull { get; set; }
 
@@ -30,7 +33,7 @@ internal sealed class DiskFaults
     /// <summary>All works again; what was lost stays lost.</summary>
     public void Heal()
     {
-        (IsFull, FailsNextSync, CrashesAfter, TornFolder) = (false, false, null, null);
+        (IsHung, IsFull, FailsNextSync, CrashesAfter, TornFolder) = (false, false, false, null, null);
         (SyncLatency, SyncJitter) = (TimeSpan.FromMilliseconds(0.5), TimeSpan.FromMilliseconds(0.5));
     }
 }

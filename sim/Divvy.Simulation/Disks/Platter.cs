@@ -35,6 +35,25 @@ internal sealed class Platter(string name, SimRandom random)
     /// <summary>Puts an empty disk in its place.</summary>
     public void Replace() => folders.Clear();
 
+    /// <summary>Takes the content that another disk has now, as a snapshot of a volume does.</summary>
+    public void CopyFrom(Platter source)
+    {
+        folders.Clear();
+        foreach (var (folder, files) in source.folders)
+        {
+            var copy = folders[folder] = new PlatterFolder();
+            foreach (var (file, content) in files.Names)
+            {
+                var twin = new PlatterFile(content.Length);
+                twin.Write(0, content.ToArray());
+                twin.Sync();
+                copy.Link(file, twin);
+            }
+
+            copy.Sync();
+        }
+    }
+
     /// <summary>The names in a folder, in order.</summary>
     public IEnumerable<string> Files(string folder) =>
         folders.TryGetValue(folder, out var found) ? found.Names.Keys : [];

@@ -36,6 +36,9 @@ internal enum FaultKind
     /// <summary>A disk takes long to make something durable.</summary>
     SlowDisk,
 
+    /// <summary>A disk's calls do not return until the fault ends.</summary>
+    HungDisk,
+
     /// <summary>A disk is full.</summary>
     FullDisk,
 

@@ -113,7 +113,7 @@ internal sealed class FaultPlan
     private static TimeSpan Least(FaultKind kind) => kind switch
     {
         FaultKind.Behind or FaultKind.StaleServer or FaultKind.Relic => TimeSpan.FromSeconds(5),
-        FaultKind.ChangeSplit => TimeSpan.FromSeconds(4),
+        FaultKind.ChangeSplit or FaultKind.HungDisk => TimeSpan.FromSeconds(4),
         FaultKind.LongReign or FaultKind.OldController => TimeSpan.FromSeconds(6),
         FaultKind.Severed or FaultKind.Succession => TimeSpan.FromSeconds(3),
         FaultKind.Deaf => TimeSpan.FromSeconds(2),

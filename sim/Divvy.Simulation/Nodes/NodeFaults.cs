@@ -50,6 +50,12 @@ internal sealed class NodeFaults(NodeRun run) : IFaultTarget
             case FaultKind.CrashInDisk:
                 machine.RecordDisk.Faults.CrashesAfter = machine.MemberDisk.Faults.CrashesAfter = fault.Other % 20;
                 return (Action)machine.HealDisks + machine.Start;
+            case FaultKind.HungDisk:
+                machine.MemberDisk.Faults.IsHung = true;
+                return machine.HealDisks;
+            case FaultKind.SyncFails:
+                machine.MemberDisk.Faults.FailsNextSync = true;
+                return (Action)machine.HealDisks + machine.Start;
             case FaultKind.Quit when !node.IsStopping:
                 var stopped = node.StopAsync(leaves: fault.Other % 2 == 0);
                 node.Watch(stopped);

@@ -16,6 +16,23 @@ internal sealed class NodeMachine(NodeRun run, string name)
 
     public NodeProcess? Running => last is { IsUp: true } ? last : null;
 
+    /// <summary>Its store holds a history that is not the cluster's, and has not dropped it yet.</summary>
+    public bool IsForked { get; set; }
+
+    /// <summary>A machine with copies of this one's disks as they are now.</summary>
+    public NodeMachine Copy(string newName)
+    {
+        var copy = new NodeMachine(run, newName);
+        copy.TakeDisksOf(this);
+        return copy;
+    }
+
+    public void TakeDisksOf(NodeMachine other)
+    {
+        RecordDisk.CopyFrom(other.RecordDisk);
+        MemberDisk.CopyFrom(other.MemberDisk);
+    }
+
     public void Start()
     {
         if (Running is not null)

@@ -37,8 +37,9 @@ internal sealed class NodeProcess : Distribution.Node
         host = new ShardHost(options, handler, channels, process.Clock, new Logger<ShardHost>(world.Logs), world.Dice);
         store = new ShardStore(shards, () => host.HasSession);
         run.Network.Listen(process, Loop);
+        var diskFailures = machine.MemberDisk.Faults.Failures;
         Loop.Start();
-        Watch(Loop.Running);
+        _ = EndWithLoopAsync(machine, diskFailures);
         Watch(WorkAsync());
     }
 
@@ -52,6 +53,7 @@ internal sealed class NodeProcess : Distribution.Node
         IsStopping = true;
         await RunAsync(async () =>
         {
+            Loop.AnnounceStop();
             await host.DrainAsync();
             await host.StopAsync();
             await Loop.StopAsync(leaves);
@@ -67,6 +69,17 @@ internal sealed class NodeProcess : Distribution.Node
         await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (IsUp && task.Exception?.InnerException is { } failure)
             run.Report.Failed(failure);
+    }
+
+    /// <summary>A node may end by itself only if its disk failed, or if it is a clone.</summary>
+    private async Task EndWithLoopAsync(NodeMachine machine, int diskFailures)
+    {
+        await Loop.Running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!IsUp || Loop.Running.Exception?.InnerException is not { } failure)
+            return;
+        if (machine.MemberDisk.Faults.Failures == diskFailures && run.Machines.Contains(machine))
+            run.Report.Failed(failure);
+        Process.Crash();
     }
 
     private async Task WorkAsync()

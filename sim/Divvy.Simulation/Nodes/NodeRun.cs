@@ -44,11 +44,11 @@ internal sealed class NodeRun
 
     public SimNetwork Network { get; }
 
-    public RaftInvariants Raft { get; }
+    public RaftInvariants Raft { get; private set; }
 
     public WriteBook Writes { get; }
 
-    public IReadOnlyList<NodeMachine> Machines { get; }
+    public List<NodeMachine> Machines { get; }
 
     public IEnumerable<NodeProcess> Running => Machines.Select(machine => machine.Running).OfType<NodeProcess>();
 
@@ -58,6 +58,25 @@ internal sealed class NodeRun
             members.Count(member => member.IsVoter) == Math.Min(Machines.Count, Autopilot.MaxVoters)
             && members.Select(member => member.Id).ToHashSet()
                 .SetEquals(Running.Select(node => node.Loop.Server!.Store.MemberId)));
+
+    /// <summary>The log has gone back in time: what was seen of it no longer holds.</summary>
+    public void ForgetLog() => Raft = new RaftInvariants(text => Report.Violated("raft", text));
+
+    /// <summary>Waits for something that has to come about, and reports it if it does not.</summary>
+    public async Task<bool> RequireAsync(string checker, string what, TimeSpan within, Func<bool> isThere)
+    {
+        for (var deadline = World.Now + within; !isThere(); await World.Delay(TimeSpan.FromMilliseconds(200)))
+        {
+            if (World.Now <= deadline)
+                continue;
+            var views = Running.Select(node => $"{node.Name} knows " + string.Join(
+                ' ', node.Loop.Answer(null).Members.Select(one => one.IsVoter ? one.Name : $"({one.Name})")));
+            Report.Violated(checker, $"{what} within {within.TotalSeconds:0} s; {string.Join("; ", views)}");
+            return false;
+        }
+
+        return true;
+    }
 
     public NodeConfig ConfigOf(string name) => new()
     {

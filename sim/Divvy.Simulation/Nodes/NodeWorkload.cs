@@ -8,10 +8,12 @@ namespace Divvy.Simulation.Nodes;
 
 /// <summary>One to seven nodes start in any order on empty disks, with faults from the first moment on, and write
 /// values while an operator moves, splits and merges shards. Once all has healed they have to be one cluster with all
-/// its voters, in which every key can be written.</summary>
+/// its voters, in which every key can be written. Then one of the <see cref="NodeOperations"/> follows.</summary>
 internal sealed class NodeWorkload : IWorkload
 {
     public IReadOnlyList<FaultKind> FaultKinds => NodeFaults.Kinds;
+
+    public IReadOnlyList<FaultKind> FurtherKinds { get; } = [FaultKind.HungDisk, FaultKind.SyncFails];
 
     public async Task RunAsync(SimWorld world, SimulationOptions options, FaultPlan faults, RunReport report)
     {
@@ -37,27 +39,19 @@ internal sealed class NodeWorkload : IWorkload
         }
 
         world.Trace.Add(TraceKind.Phase, "run", "heals");
-        await RequireServiceAsync(run, options.HealWithin);
+        if (await RequireServiceAsync(run, options.HealWithin) && await new NodeOperations(run).RunOneAsync())
+            await RequireServiceAsync(run, options.HealWithin);
         run.Writes.Judge();
     }
 
-    private static async Task RequireServiceAsync(NodeRun run, TimeSpan within)
+    private static Task<bool> RequireServiceAsync(NodeRun run, TimeSpan within)
     {
-        var (begun, deadline) = (run.Writes.Begun, run.World.Now + within);
-        while (!run.IsSettled || !run.Writes.AllWrittenSince(begun))
+        var begun = run.Writes.Begun;
+        return run.RequireAsync("liveness", "no cluster of all nodes that writes every key", within, () =>
         {
-            if (run.World.Now > deadline)
-            {
-                var views = run.Running.Select(node => $"{node.Name} knows " + string.Join(
-                    ' ', node.Loop.Answer(null).Members.Select(one => one.IsVoter ? one.Name : $"({one.Name})")));
-                run.Report.Violated("liveness", run.IsSettled ? "a key cannot be written" : string.Join("; ", views));
-                return;
-            }
-
-            foreach (var machine in run.Machines)
-                machine.Start();
-            await run.World.Delay(TimeSpan.FromMilliseconds(200));
-        }
+            run.Machines.ForEach(machine => machine.Start());
+            return run.IsSettled && run.Writes.AllWrittenSince(begun);
+        });
     }
 
     private static async Task MeddleAsync(NodeRun run, NodeProcess node)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Divvy.Client.Etcd;
 using Divvy.Consensus.Raft;
 using Divvy.Coordination;
@@ -12,6 +13,7 @@ using Divvy.Simulation.World;
 using Divvy.Store;
 using Divvy.Store.Disk;
 using Divvy.Store.Node;
+using Divvy.Store.Replication;
 using Divvy.Store.Wal;
 using Microsoft.Extensions.Logging;
 
@@ -37,12 +39,15 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
     {
         run.Report.Count("members discarded");
         machine.MemberDisk.Replace();
+        machine.IsForked = false;
     }
 
     public Task<NodeServer> OpenAsync(EmbeddedStoreOptions store, CancellationToken cancellationToken)
     {
         var member = Open(store with { Wal = new WalOptions { SegmentSize = 64 << 10 }, SnapshotBytes = 64 << 10 });
         run.Opened(process.Name, member.ClusterId);
+        if (machine.IsForked && run.Machines.Contains(machine))
+            _ = WatchForkAsync(member);
         var services = new RpcServices();
         member.MapInternalTo(services);
         var reach = new EtcdClientOptions
@@ -82,6 +87,13 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
         }
     }
 
+    private async Task WatchForkAsync(EmbeddedStore member)
+    {
+        await member.Ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (member.Ready.IsCompletedSuccessfully && machine.IsForked)
+            run.Report.Violated("forks", $"{machine.Name} serves a history that is not the cluster's");
+    }
+
     private EmbeddedStore Open(EmbeddedStoreOptions options)
     {
         var platter = machine.MemberDisk;
@@ -90,12 +102,29 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
         {
             Disks = MemberDisks.Of(platter.Mount(process, StoreMember.LogFolder), snapshots),
             Transport = identity => new SimPeerTransport(
-                run.Network, process, new NodeId(identity.MemberId), snapshots, run.Raft.Sent),
+                run.Network, process, new NodeId(identity.MemberId), snapshots, machine.IsForked ? _ => { } : run.Raft.Sent),
             Clock = Time,
             Loops = new SimWorkLoops(
-                process, loop => loop == "divvy log" ? platter.SyncTime() : TimeSpan.FromMicroseconds(20)),
+                process, loop => loop == "divvy log" ? platter.SyncTime() : TimeSpan.FromMicroseconds(20))
+            {
+                Hangs = loop => loop == "divvy log" && platter.Faults.IsHung,
+            },
             Salt = run.Random.Next(),
-            Observer = run.Raft.Observe(process.Name),
+            Observer = machine.IsForked ? new ForkObserver(machine) : run.Raft.Observe(process.Name),
         });
+    }
+
+    /// <summary>A leader's snapshot ends a fork too.</summary>
+    private sealed class ForkObserver(NodeMachine machine) : IReplicaObserver
+    {
+        public void Leads(Term term, EntryId end)
+        {
+        }
+
+        public void Applied(ImmutableArray<Entry> entries)
+        {
+        }
+
+        public void Installed(EntryId snapshot) => machine.IsForked = false;
     }
 }

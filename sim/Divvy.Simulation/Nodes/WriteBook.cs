@@ -40,6 +40,18 @@ internal sealed class WriteBook(RunReport report)
     /// <summary>Every key has a write that began when <see cref="Begun"/> was this, or later.</summary>
     public bool AllWrittenSince(int begun) => Keys.All(key => newest.GetValueOrDefault(key) >= begun);
 
+    /// <summary>Returns what makes the book forget all that is acknowledged after this call, as old volumes do.</summary>
+    public Action Mark()
+    {
+        var marked = newest.ToList();
+        return () =>
+        {
+            Judge();
+            newest.Clear();
+            marked.ForEach(one => newest.Add(one.Key, one.Value));
+        };
+    }
+
     public void Judge()
     {
         foreach (var write in refused.Where(write => newest.Values.Any(last => Follows(last, write))))

@@ -9,11 +9,15 @@ namespace Divvy.Simulation.Stores;
 /// <param name="stepTime">How long the next step of the loop of this name takes.</param>
 internal sealed class SimWorkLoops(SimProcess process, Func<string, TimeSpan> stepTime) : IWorkLoops
 {
+    /// <summary>Whether the step of the loop of this name cannot end yet.</summary>
+    public Func<string, bool> Hangs { get; init; } = static _ => false;
+
     public IWorkLoop Start(string name, Func<bool> step, Action<Exception> failed) =>
-        new Loop(process, () => stepTime(name), step, failed);
+        new Loop(process, () => stepTime(name), () => Hangs(name), step, failed);
 
     private sealed class Loop(
-        SimProcess process, Func<TimeSpan> stepTime, Func<bool> step, Action<Exception> failed) : IWorkLoop
+        SimProcess process, Func<TimeSpan> stepTime, Func<bool> hangs, Func<bool> step, Action<Exception> failed)
+        : IWorkLoop
     {
         private bool isAwake;
         private bool hasEnded;
@@ -30,6 +34,12 @@ internal sealed class SimWorkLoops(SimProcess process, Func<string, TimeSpan> st
 
         private void Run()
         {
+            if (!hasEnded && hangs())
+            {
+                process.Schedule(TimeSpan.FromMilliseconds(50), Run);
+                return;
+            }
+
             isAwake = false;
             if (hasEnded)
                 return;

@@ -181,6 +181,9 @@ internal sealed class StoreFaults(
             case FaultKind.SlowDisk:
                 faults.SyncLatency = TimeSpan.FromMilliseconds(fault.Other % 400);
                 return ($"{member.Name}, {fault.Other % 400} ms", faults.Heal);
+            case FaultKind.HungDisk:
+                faults.IsHung = true;
+                break;
             case FaultKind.FullDisk:
                 faults.IsFull = true;
                 break;

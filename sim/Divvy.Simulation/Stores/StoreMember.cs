@@ -133,7 +133,7 @@ internal sealed class StoreMember(StoreCluster cluster, string name)
             Transport = identity => new SimPeerTransport(
                 cluster.Network, process, new NodeId(identity.MemberId), snapshots, Sent),
             Clock = process.Clock,
-            Loops = new SimWorkLoops(process, StepTime),
+            Loops = new SimWorkLoops(process, StepTime) { Hangs = loop => loop == "divvy log" && Platter.Faults.IsHung },
             Salt = random.Next(),
             Observer = cluster.Raft.Observe(name),
         };

@@ -22,7 +22,7 @@ internal sealed class StoreWorkload : IWorkload
 
     public IReadOnlyList<FaultKind> AimedKinds => StoreFaults.AimedKinds;
 
-    public IReadOnlyList<FaultKind> FurtherKinds { get; } = [FaultKind.LongReign];
+    public IReadOnlyList<FaultKind> FurtherKinds { get; } = [FaultKind.LongReign, FaultKind.HungDisk];
 
     public async Task RunAsync(SimWorld world, SimulationOptions options, FaultPlan faults, RunReport report)
     {

@@ -14,7 +14,8 @@ namespace Divvy.Consensus.Raft;
 /// <item>InstallSnapshot: <see cref="Snapshot"/>.</item>
 /// <item>ReadIndex, Propose and their responses: <see cref="Context"/> is the asker's request id; the answer's
 /// <see cref="Log"/> is the read index, or the entry the proposal became; <see cref="Reject"/>: it was refused.</item>
-/// </list></summary>
+/// </list>
+/// RaftNode.Divergence.cs uses the remaining fields of votes, heartbeats and appends to compare logs.</summary>
 public sealed record Message
 {
     public required MessageKind Kind { get; init; }

@@ -9,6 +9,8 @@ public sealed partial class RaftNode
     /// <summary>It ran before, and may have told a leader so just before it stopped.</summary>
     private readonly bool restarted;
 
+    private bool isAbstaining;
+
     /// <summary>The leader whose connection broke, and in how many more rounds its vote is not waited for.</summary>
     private (NodeId Leader, int Rounds) missed;
 
@@ -21,7 +23,7 @@ public sealed partial class RaftNode
 
     /// <summary>It can be elected, and knows by whom: a committed membership change that is not applied could take its
     /// vote away, or ask for another quorum.</summary>
-    private bool MayCampaign => IsPromotable && !HasUnappliedMembership();
+    private bool MayCampaign => IsPromotable && !isAbstaining && !HasUnappliedMembership();
 
     /// <summary>Campaigns now, without waiting for the timeout: for the first member of a new cluster, and for
     /// tests.</summary>
@@ -100,7 +102,7 @@ public sealed partial class RaftNode
         var preVote = request.Kind == MessageKind.PreVote;
         var free = Vote == request.From || (Vote.IsNone && Leader.IsNone) || (preVote && request.Term > Term);
         var granted = free && request.Log.IsAtLeastAsUpToDateAs(log.LastId);
-        var answer = new Message
+        var answer = WithCommitted(new Message
         {
             Kind = preVote ? MessageKind.PreVoteResponse : MessageKind.RequestVoteResponse,
             To = request.From,
@@ -108,7 +110,7 @@ public sealed partial class RaftNode
             // one.
             Term = granted ? request.Term : Term,
             Reject = !granted,
-        };
+        });
         if (preVote)
         {
             Send(answer);
@@ -136,7 +138,8 @@ public sealed partial class RaftNode
         var grantsAnotherTerm = grants && answer.Term != Term.Next;
         if (answer.Kind != expected || grantsAnotherTerm)
             return;
-        votes.TryAdd(answer.From, !answer.Reject);
+        // A voter that committed what this log lacks belongs to another history.
+        votes.TryAdd(answer.From, !answer.Reject && !log.Contradicts(answer.Hint, answer.Context));
         switch (Membership.Quorum.Count(node => votes.TryGetValue(node, out var vote) ? vote : null))
         {
             case VoteResult.Won when Role == RaftRole.PreCandidate:

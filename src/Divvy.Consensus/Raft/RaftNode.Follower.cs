@@ -8,7 +8,13 @@ public sealed partial class RaftNode
 
     private void FollowLeader(Message message)
     {
-        Invariant.Check(Role != RaftRole.Leader, $"{message.From} leads term {Term} too");
+        if (Role == RaftRole.Leader)
+        {
+            // Two leaders of one term: voters have forgotten their votes. The next election compares their logs.
+            BecomeFollower(Term, NodeId.None);
+            return;
+        }
+
         if (Role != RaftRole.Follower || Leader != message.From)
             BecomeFollower(Term, message.From);
         sinceElectionReset = 0;
@@ -19,13 +25,16 @@ public sealed partial class RaftNode
                 break;
             case MessageKind.Heartbeat:
                 // A leader never tells a follower a commit beyond what it has acknowledged (see SendHeartbeat).
-                log.CommitTo(message.Commit);
+                var holds = HoldsAcknowledged(message);
+                if (holds)
+                    log.CommitTo(message.Commit);
                 Send(new Message
                 {
                     Kind = MessageKind.HeartbeatResponse,
                     To = Leader,
                     Term = Term,
                     Context = message.Context,
+                    Reject = !holds,
                 });
                 break;
             default:
@@ -39,11 +48,12 @@ public sealed partial class RaftNode
         if (message.Log.Index < log.CommittedIndex)
         {
             // What is committed matches by definition.
-            Acknowledge(log.CommittedIndex);
+            AcknowledgeCommitted();
             return;
         }
 
-        if (!log.Matches(message.Log))
+        var hasOtherContent = log.Matches(message.Log) && log.Contradicts(message.Log, message.Context);
+        if (hasOtherContent || !log.Matches(message.Log))
         {
             Send(new Message
             {
@@ -53,29 +63,35 @@ public sealed partial class RaftNode
                 Reject = true,
                 Log = message.Log,
                 Hint = log.LastAtOrBefore(message.Log.Index, message.Log.Term),
+                Context = hasOtherContent ? message.Context : 0,
             });
             return;
         }
 
+        agreesWithLeader = true;
         var last = log.Merge(message.Log, message.Entries);
         log.CommitTo(LogIndex.Min(message.Commit, last));
         Acknowledge(last);
     }
 
-    private void Acknowledge(LogIndex last) => SendAfterPersist(new Message
+    private void Acknowledge(LogIndex last) => SendAfterPersist(AcknowledgementOf(last));
+
+    private void AcknowledgeCommitted() => SendAfterPersist(WithCommitted(AcknowledgementOf(log.CommittedIndex)));
+
+    private Message AcknowledgementOf(LogIndex last) => new()
     {
         Kind = MessageKind.AppendEntriesResponse,
         To = Leader,
         Term = Term,
         Log = new EntryId(Term.Zero, last),
-    });
+    };
 
     private void AcceptSnapshot(Message message)
     {
         var snapshot = message.Snapshot!;
         if (snapshot.Last.Index <= log.CommittedIndex)
         {
-            Acknowledge(log.CommittedIndex);
+            AcknowledgeCommitted();
             return;
         }
 
@@ -83,7 +99,7 @@ public sealed partial class RaftNode
         {
             // Paper section 7: the log already holds the snapshot's last entry, so it only says what is committed.
             log.CommitTo(snapshot.Last.Index);
-            Acknowledge(log.CommittedIndex);
+            AcknowledgeCommitted();
             return;
         }
 

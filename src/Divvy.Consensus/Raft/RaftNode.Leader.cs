@@ -42,8 +42,25 @@ public sealed partial class RaftNode
     {
         if (node == Leader && node != Id)
             LeaderUnreachable();
-        if (Role == RaftRole.Leader && tracker.Find(node) is { State: ProgressState.Replicate } progress)
+        if (Role != RaftRole.Leader || tracker.Find(node) is not { } progress)
+            return;
+        // Its next process may have the right disk.
+        progress.DivergedAtRound = null;
+        if (progress.State == ProgressState.Replicate)
             progress.BecomeProbe();
+    }
+
+    /// <summary>While this is set, the member neither leads nor campaigns: its disk does not respond, and the others
+    /// have committed without it. A leader steps down and tells the most advanced voter to campaign.</summary>
+    public void Abstain(bool abstains)
+    {
+        isAbstaining = abstains;
+        if (!abstains || Role != RaftRole.Leader)
+            return;
+        var others = Membership.Voters.Remove(Id);
+        if (!others.IsEmpty)
+            SendTimeoutNow(others.MaxBy(voter => tracker.Find(voter)!.Match.Value));
+        BecomeFollower(Term, NodeId.None);
     }
 
     /// <summary>The log of a member is known to match this leader's up to here; null when this member does not lead, or
@@ -100,6 +117,10 @@ public sealed partial class RaftNode
     private void StepLeader(Message message)
     {
         if (tracker.Find(message.From) is not { } progress)
+            return;
+        if (ShowsDivergence(message))
+            progress.DivergedAtRound ??= round;
+        if (progress.DivergedAtRound is not null)
             return;
         progress.RecentlyActive = true;
         switch (message.Kind)
@@ -251,6 +272,7 @@ public sealed partial class RaftNode
             Log = new EntryId(previous, progress.Next.Previous),
             Entries = entries,
             Commit = log.CommittedIndex,
+            Context = progress.State == ProgressState.Probe ? log.FingerprintAt(progress.Next.Previous) : 0,
         });
         progress.CommitSent = log.CommittedIndex;
     }
@@ -288,6 +310,8 @@ public sealed partial class RaftNode
                 Term = Term,
                 Commit = commit,
                 Context = round,
+                Log = new EntryId(log.TermAt(progress.Match) ?? Term.Zero, progress.Match),
+                Reject = IsConfirmedAgainst(progress.DivergedAtRound),
             });
         }
     }

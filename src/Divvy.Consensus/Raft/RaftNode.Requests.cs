@@ -87,7 +87,8 @@ public sealed partial class RaftNode
                 proposalResults.Add(new ProposalResult(message.Context, outcome, message.Log));
                 break;
             case MessageKind.ReadIndexResponse when forwardedReads.Remove(message.Context):
-                readResults.Add(new ReadResult(message.Context, message.Reject ? null : message.Log.Index));
+                var isUsable = !message.Reject && MayReadAt(message.Log.Index);
+                readResults.Add(new ReadResult(message.Context, isUsable ? message.Log.Index : null));
                 break;
         }
     }

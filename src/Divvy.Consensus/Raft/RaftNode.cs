@@ -20,7 +20,7 @@ namespace Divvy.Consensus.Raft;
 /// 6.4) and
 /// proposals, forwarded ones included: RaftNode.Requests.cs. Snapshots (paper 7) travel as descriptions; the shell
 /// streams
-/// the bytes.</para>
+/// the bytes. Old volumes and forks: RaftNode.Divergence.cs.</para>
 /// <para><b>What is durable when.</b> A vote, and the acknowledgement of entries, leave only after
 /// <see cref="Persisted"/> (<see cref="RaftReady.MessagesAfterPersist"/>); the member's answers to itself wait the
 /// same way, so
@@ -179,6 +179,7 @@ public sealed partial class RaftNode
         if (Term != term)
             (Term, Vote) = (term, NodeId.None);
         Leader = NodeId.None;
+        agreesWithLeader = false;
         votes.Clear();
         transferTarget = NodeId.None;
         transferSince = 0;

@@ -26,6 +26,8 @@ internal static class DeployJudge
 
     private static IEnumerable<DeployReason> Of(StoreFacts store)
     {
+        foreach (var problem in store.DiskProblems)
+            yield return new(No, problem);
         if (store.Failure is { } failure)
             yield return new(No, $"the store does not answer ({failure})");
         foreach (var alarm in store.Alarms)

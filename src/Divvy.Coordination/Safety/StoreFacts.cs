@@ -13,5 +13,8 @@ internal sealed record StoreFacts
     /// <summary>Voting members or endpoints that are not reached.</summary>
     public IReadOnlyList<string> Absent { get; init; } = [];
 
+    /// <summary>A sentence for each member whose disk does not respond.</summary>
+    public IReadOnlyList<string> DiskProblems { get; init; } = [];
+
     public IReadOnlyList<string> Alarms { get; init; } = [];
 }

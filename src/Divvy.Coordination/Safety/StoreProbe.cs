@@ -13,6 +13,7 @@ internal sealed class StoreProbe(IEtcdClient store, CoordinationOptions options,
         var key = EtcdRange.Key(new StoreLayout(options.Prefix).RangeStart);
         var reading = TryAsync(cancel => store.GetAsync(key, null, cancel), cancellationToken);
         var listing = TryAsync(store.MembersAsync, cancellationToken);
+        var disks = options.DiskProblems is { } find ? TryAsync(find, cancellationToken) : null;
         var statuses = await Task.WhenAll(store.Endpoints.Select(
             endpoint => TryAsync(cancel => store.StatusAsync(endpoint, cancel), cancellationToken)))
             .ConfigureAwait(false);
@@ -26,6 +27,7 @@ internal sealed class StoreProbe(IEtcdClient store, CoordinationOptions options,
             Failure = (await reading.ConfigureAwait(false)).Failure,
             Members = members,
             Absent = [.. absent],
+            DiskProblems = disks is null ? [] : (await disks.ConfigureAwait(false)).Answer ?? [],
             Alarms = [.. statuses.SelectMany(status => status.Answer?.Errors ?? []).Distinct()],
         };
     }

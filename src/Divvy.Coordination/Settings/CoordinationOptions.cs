@@ -69,6 +69,10 @@ public sealed record CoordinationOptions
     /// each endpoint of the store is asked whether it is there.</summary>
     public Func<IReadOnlySet<ulong>>? ReachedMembers { get; init; }
 
+    /// <summary>Where the store is a member in this process: finds the members whose disks do not respond, and returns
+    /// a sentence for each.</summary>
+    public Func<CancellationToken, Task<IReadOnlyList<string>>>? DiskProblems { get; init; }
+
     /// <summary>Everything that is wrong, one sentence each; empty if nothing is.</summary>
     public IReadOnlyList<string> Validate()
     {

@@ -3,7 +3,11 @@ namespace Divvy.Node.Clustering;
 /// <summary>What the store's leader does about members. Pure; used by one loop.</summary>
 /// <remarks>Every node joins as a learner and gets a vote once it has caught up, while there are fewer than five. No
 /// voter is removed unless those who answer are a quorum without it. Three voters stay three until there is a
-/// successor: two bear no more failures than three of which one is dead, and the dead one may come back.</remarks>
+/// successor: two bear no more failures than three of which one is dead, and the dead one may come back.
+/// <para>A voter that is stopping, silent or unable to write is <i>absent</i>. It becomes a learner when that makes
+/// room for a learner, makes the quorum smaller, or is the only way for the running nodes to keep a quorum. In the
+/// last case the stopping voter waits for it (<see cref="MayStop"/>). When no node keeps running, nothing changes.
+/// </para></remarks>
 internal sealed class Autopilot(ulong self, TimeSpan deadAfter)
 {
     public const int MaxVoters = 5;
@@ -16,14 +20,35 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter)
     /// <summary>How long a member must be silent before a newcomer may take its name or address.</summary>
     private static readonly TimeSpan supersededAfter = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long a voter must be absent before it loses its vote; stops within this time are one stop. Longer
+    /// than a round of greetings, so a node that found it may stop is gone before anyone counts on it.</summary>
+    private static readonly TimeSpan absentAfter = TimeSpan.FromSeconds(2);
+
     private IReadOnlyList<ClusterMember> members = [];
     private IReadOnlyList<NodeCard> cards = [];
     private Dictionary<ulong, TimeSpan> silentSince = [];
+    private Dictionary<ulong, TimeSpan> absentSince = [];
     private TimeSpan now;
 
     /// <summary>A voter that could lead instead; null: none.</summary>
     public ClusterMember? Successor =>
         members.FirstOrDefault(member => member.IsVoter && member.Id != self && IsReady(member));
+
+    /// <summary>Whether this node, which the last round shows as stopping, can stop without costing the running nodes
+    /// their quorum.</summary>
+    public bool MayStop
+    {
+        get
+        {
+            if (members.FirstOrDefault(member => member.Id == self) is not { } own
+                || !members.Any(member => CardOf(member) is { Stops: false })
+                || !IsQuorum(members, member => CardOf(member) is not null))
+                return true;
+            // The leader may be promoting a learner that it has not yet seen stopping.
+            return IsQuorum(members.Select(member => member == own ? own with { IsVoter = true } : member), IsReady)
+                || (!own.IsVoter && (IsAbsent(own) || !HaveQuorum(members)));
+        }
+    }
 
     private int Voters => members.Count(member => member.IsVoter);
 
@@ -40,6 +65,8 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter)
         // When most are silent, it says more of this node's network than of them.
         silentSince = members.Where(member => CardOf(member) is null && HaveQuorum(members))
             .ToDictionary(member => member.Id, member => silentSince.GetValueOrDefault(member.Id, at));
+        absentSince = members.Where(member => !IsReady(member) && HaveQuorum(members))
+            .ToDictionary(member => member.Id, member => absentSince.GetValueOrDefault(member.Id, at));
     }
 
     /// <summary>What could be done, best first. Once one step is taken, the others no longer hold.</summary>
@@ -63,6 +90,9 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter)
                 yield return new(PilotAction.MakeLeader, next, "the leader leaves");
         }
 
+        foreach (var step in Demotions())
+            yield return step;
+
         foreach (var card in Newcomers)
         {
             if (members.Count < MaxMembers && !members.Any(member => Collide(member, card)))
@@ -73,6 +103,36 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter)
     private static bool Collide(ClusterMember member, NodeCard card) =>
         member.Name == card.Name || member.Address == card.Address;
 
+    private IEnumerable<PilotStep> Demotions()
+    {
+        if (WhyDemote() is not { } reason)
+            yield break;
+        // Those that still respond go last: their votes commit the steps before.
+        var absent = members.Where(member => member.IsVoter && IsAbsent(member));
+        foreach (var voter in absent.OrderBy(Responds).ThenBy(member => member.Id == self))
+        {
+            if (voter.Id != self && HaveQuorum(members.Where(other => other != voter)))
+                yield return new(PilotAction.Demote, voter, reason);
+            if (voter.Id == self && Successor is { } next)
+                yield return new(PilotAction.MakeLeader, next, "the leader stops");
+        }
+    }
+
+    private string? WhyDemote()
+    {
+        if (!IsQuorum(members, IsReady))
+        {
+            return members.Any(IsReady) && members.All(member => !member.IsVoter || IsReady(member) || IsAbsent(member))
+                ? "the nodes that keep running need a quorum without it"
+                : null;
+        }
+
+        if (Voters >= MaxVoters && members.Any(member => !member.IsVoter && IsReady(member)))
+            return "it is absent, and a learner takes its vote";
+        var present = Math.Max(KeptVoters, members.Count(member => member.IsVoter && IsReady(member)));
+        return present / 2 < Voters / 2 ? "it is absent, and the others tolerate more failures without it" : null;
+    }
+
     private string? WhyRemove(ClusterMember member)
     {
         if (CardOf(member)?.Phase == NodePhase.Leaving)
@@ -80,16 +140,23 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter)
         var silence = now - silentSince.GetValueOrDefault(member.Id, now);
         if (silence >= supersededAfter && Newcomers.Any(card => Collide(member, card)))
             return "a node with an empty disk has taken its place";
+        if (silence >= supersededAfter && !member.IsVoter && members.Count >= MaxMembers && Newcomers.Any())
+            return "it is silent, and a new node needs its place";
         return silence >= deadAfter && (!member.IsVoter || Voters > KeptVoters)
             ? $"it has been silent for {(long)silence.TotalSeconds} s"
             : null;
     }
 
-    private bool HaveQuorum(IEnumerable<ClusterMember> some) =>
-        some.Where(member => member.IsVoter)
-            .Sum(voter => CardOf(voter)?.Phase is NodePhase.Ready or NodePhase.Leaving ? 1 : -1) > 0;
+    private static bool IsQuorum(IEnumerable<ClusterMember> some, Func<ClusterMember, bool> counts) =>
+        some.Where(member => member.IsVoter).Sum(voter => counts(voter) ? 1 : -1) > 0;
 
-    private bool IsReady(ClusterMember member) => CardOf(member)?.Phase == NodePhase.Ready;
+    private bool HaveQuorum(IEnumerable<ClusterMember> some) => IsQuorum(some, Responds);
+
+    private bool Responds(ClusterMember member) => CardOf(member)?.Phase is NodePhase.Ready or NodePhase.Leaving;
+
+    private bool IsReady(ClusterMember member) => CardOf(member) is { Phase: NodePhase.Ready, Stops: false };
+
+    private bool IsAbsent(ClusterMember member) => now - absentSince.GetValueOrDefault(member.Id, now) >= absentAfter;
 
     private NodeCard? CardOf(ClusterMember member) => cards.FirstOrDefault(card => card.Id == member.Id);
 }

@@ -9,6 +9,9 @@ internal sealed record NodeCard(string Name, string Address, long BootMs, NodeRe
 {
     public NodePhase Phase { get; init; }
 
+    /// <summary>It was told to stop. Not a phase: earlier versions reject a phase that they do not know.</summary>
+    public bool Stops { get; init; }
+
     /// <summary>Its id as a member, present or to be.</summary>
     internal ulong Id => Record.Member != 0 ? Record.Member : Record.Disk;
 

@@ -10,6 +10,7 @@ internal enum PilotAction
 {
     Add,
     Promote,
+    Demote,
     Remove,
     Relocate,
     MakeLeader,

@@ -4,6 +4,7 @@ using Divvy.Rpc;
 using Divvy.Server;
 using Divvy.Store;
 using Divvy.Store.Peers;
+using Divvy.Store.Replication;
 
 namespace Divvy.Node.Life;
 
@@ -17,18 +18,39 @@ internal sealed class MemberLoop(
     private readonly Autopilot pilot = new(server.Store.MemberId, config.DeadAfter);
     private readonly StoreMembers members = server.Store.Members;
     private readonly long began = world.Time.GetTimestamp();
+    private volatile bool mayStop;
 
-    /// <summary>Returns when the node has been removed from the cluster.</summary>
-    /// <exception cref="ShardServerException">The store's disk has failed.</exception>
+    /// <summary>See <see cref="Autopilot.MayStop"/>; false until a round has shown this node as stopping.</summary>
+    public bool MayStop => mayStop;
+
+    /// <summary>A node at a new address looks at its old one before it serves.</summary>
+    /// <exception cref="ShardServerException">It is a clone.</exception>
+    public async Task CheckMoveAsync(CancellationToken cancellationToken)
+    {
+        if (server.Members.Any(member => member.Id == identity.Card.Id && member.Address != config.Address))
+            RejectClone(await ObserveAsync(cancellationToken));
+    }
+
+    /// <summary>Returns when the node must join again: it was removed, or its data is not the cluster's.</summary>
+    /// <exception cref="ShardServerException">The store's disk has failed, or the node is a clone.</exception>
     public async Task RunAsync(PeerDoor door, Func<bool> isLeaving, CancellationToken cancellationToken)
     {
         while (!server.Store.Failed.IsCompleted)
         {
-            if (server.Store.Ready.IsCompletedSuccessfully)
+            if (server.Store.IsLeftBehind)
+                identity.Enter(NodePhase.Starting);
+            else if (server.Store.Ready.IsCompletedSuccessfully)
                 identity.Enter(isLeaving() ? NodePhase.Leaving : NodePhase.Ready);
+            var stops = identity.Card.Stops;
             var answers = await ObserveAsync(cancellationToken);
+            RejectClone(answers);
             if (answers.Exists(answer => answer.IsRemoved))
+            {
+                world.Logger.Removed(config.Name);
                 return;
+            }
+
+            mayStop = stops && pilot.MayStop;
             foreach (var answer in answers)
                 door.Locate(answer.Card.Id, new Uri(NodeAddress.UrlOf(answer.Card.Address)));
             if (!await TakeOneAsync(pilot.Steps(), cancellationToken))
@@ -36,7 +58,15 @@ internal sealed class MemberLoop(
         }
 
         var failure = await server.Store.Failed;
-        throw new ShardServerException(ServerProblem.Disk, $"the node's store has stopped: {failure.Message}", failure);
+        if (failure is not MemberRejectedException rejected)
+        {
+            throw new ShardServerException(
+                ServerProblem.Disk, $"the node's store has stopped: {failure.Message}", failure);
+        }
+
+        if (rejected.IsClone)
+            throw Clone(rejected.Message);
+        world.Logger.Diverged(config.Name, rejected.Message);
     }
 
     /// <summary>Spares the others an election, if this node leads.</summary>
@@ -50,10 +80,25 @@ internal sealed class MemberLoop(
             await TakeOneAsync([new PilotStep(PilotAction.MakeLeader, next, "the leader stops")], late.Token);
     }
 
+    private void RejectClone(List<NodeAnswer> answers)
+    {
+        var own = identity.Card;
+        if (answers.Find(answer => answer.Card.Id == own.Id)?.Card is { } first && first.Address != own.Address)
+            throw Clone($"two processes are one node: the first at {first.Address}, and this one at {own.Address}");
+    }
+
+    private ShardServerException Clone(string reason) => new(
+        ServerProblem.InUse,
+        $"{reason}. {world.Disk.Place} is a copy of a running node's directory: empty it to add this process as a new"
+        + " node.",
+        settings: nameof(NodeConfig.DataDirectory));
+
+    /// <summary>One response for each id: see <see cref="Clones"/>.</summary>
     private async Task<List<NodeAnswer>> ObserveAsync(CancellationToken cancellationToken)
     {
         var addresses = server.Members.Select(member => member.Address).Concat(peers.Listed).Prepend(config.Address);
-        var answers = (await greeter.GreetAsync(addresses, cancellationToken)).ConvertAll(one => one.Answer);
+        var answers = (await greeter.GreetAsync(addresses, cancellationToken)).Select(one => one.Answer)
+            .GroupBy(answer => answer.Card.Id).Select(Clones.FirstOf).ToList();
         pilot.Observe(server.Members, answers.ConvertAll(answer => answer.Card), world.Time.GetElapsedTime(began));
         return answers;
     }
@@ -87,6 +132,8 @@ internal sealed class MemberLoop(
                 return await members.AddAsync(id, step.Member.Name, url, cancellationToken);
             case PilotAction.Promote:
                 return await members.PromoteAsync(id, cancellationToken);
+            case PilotAction.Demote:
+                return await members.DemoteAsync(id, cancellationToken);
             case PilotAction.Remove:
                 return await members.RemoveAsync(id, cancellationToken);
             case PilotAction.Relocate:

@@ -11,6 +11,7 @@ internal sealed class NodeIdentity
 
     private readonly INodeWorld world;
     private volatile NodeCard card;
+    private volatile bool stops;
 
     /// <exception cref="ShardServerException">The record is damaged, or of another service.</exception>
     public NodeIdentity(NodeConfig config, INodeWorld world)
@@ -30,11 +31,14 @@ internal sealed class NodeIdentity
             Renew();
     }
 
-    public NodeCard Card => card;
+    public NodeCard Card => stops ? card with { Stops = true } : card;
 
     public NodeRecord Record => card.Record;
 
     public void Enter(NodePhase phase) => card = card with { Phase = phase };
+
+    /// <summary>Shows from now on that the node stops. Any thread may call this.</summary>
+    public void AnnounceStop() => stops = true;
 
     public void Keep(NodeRecord record)
     {

@@ -22,6 +22,14 @@ internal static partial class NodeLog
     [LoggerMessage(LogLevel.Warning, "Node {Node} is no member any more; its data is set aside")]
     public static partial void Removed(this ILogger logger, string node);
 
+    [LoggerMessage(LogLevel.Warning, "Node {Node} sets its data aside and joins again, because {Reason}")]
+    public static partial void Diverged(this ILogger logger, string node, string reason);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Node {Node} stops although it could not hand over its vote: the others may lack a quorum until it returns")]
+    public static partial void KeepsVote(this ILogger logger, string node);
+
     [LoggerMessage(LogLevel.Warning, "Node {Node} stays a member and keeps its data: the others cannot do without it")]
     public static partial void Stays(this ILogger logger, string node);
 

@@ -21,6 +21,7 @@ internal sealed class NodeLoop
     // Not disposed: it has no timer.
     private readonly CancellationTokenSource stopping = new();
     private volatile NodeServer? server;
+    private volatile MemberLoop? memberLoop;
     private volatile bool isLeaving;
 
     public NodeLoop(NodeConfig config, INodeWorld world)
@@ -56,18 +57,35 @@ internal sealed class NodeLoop
         return new NodeAnswer(identity.Card, open?.Members ?? [], isRemoved);
     }
 
-    /// <summary>Ends the node; if it <paramref name="leaves"/>, after the others have removed it.</summary>
+    /// <summary>Tells the other nodes that this one is about to stop. The earlier they know, the better they can tell
+    /// one stop of all nodes from several single ones.</summary>
+    public void AnnounceStop() => identity.AnnounceStop();
+
+    /// <summary>Ends the node once the others have a quorum without it; if it <paramref name="leaves"/>, after they
+    /// have removed it.</summary>
     public async Task StopAsync(bool leaves)
     {
+        AnnounceStop();
+        var began = world.Time.GetTimestamp();
         if (leaves && server is not null)
         {
             isLeaving = true;
-            var began = world.Time.GetTimestamp();
             while (server?.Members.Any(member => member.Id != identity.Card.Id) == true
                 && world.Time.GetElapsedTime(began) < leaveWithin)
                 await Task.Delay(lookEvery, world.Time);
             if (server is not null)
                 world.Logger.Stays(config.Name);
+        }
+
+        while (!leaves && server?.Members.Count > 1 && memberLoop is { MayStop: false })
+        {
+            if (world.Time.GetElapsedTime(began) >= leaveWithin)
+            {
+                world.Logger.KeepsVote(config.Name);
+                break;
+            }
+
+            await Task.Delay(lookEvery, world.Time);
         }
 
         await stopping.CancelAsync();
@@ -84,7 +102,6 @@ internal sealed class NodeLoop
                 var store = await FindStoreAsync();
                 identity.Enter(NodePhase.Starting);
                 await BeMemberAsync(await world.OpenAsync(store, stopping.Token), store.InitialCluster.Count > 0);
-                world.Logger.Removed(config.Name);
                 world.DiscardMember();
                 identity.Renew();
             }
@@ -120,7 +137,7 @@ internal sealed class NodeLoop
             : store with { InitialCluster = [new(config.Name, [url])], ClusterToken = $"{identity.Record.Disk:x}" };
     }
 
-    /// <summary>Returns when the node has been removed.</summary>
+    /// <summary>Returns when the node must join again.</summary>
     private async Task BeMemberAsync(NodeServer opened, bool hasFounded)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
@@ -129,7 +146,8 @@ internal sealed class NodeLoop
         try
         {
             identity.Keep(identity.Record with { Cluster = opened.Store.ClusterId, Member = opened.Store.MemberId });
-            server = opened;
+            await rounds.CheckMoveAsync(ended.Token);
+            (memberLoop, server) = (rounds, opened);
             serving = ServeAsync(opened, hasFounded, ended.Token);
             await rounds.RunAsync(Door, () => isLeaving, ended.Token);
             identity.Keep(identity.Record with { Known = [.. opened.Members.Select(member => member.Address)] });

@@ -32,7 +32,8 @@ internal sealed class HealthEndpoints
         {
             [CorruptionCheck] = _ => new(CheckCorruption()),
             [SerializableCheck] = cancellation => CheckReadAsync(true, cancellation),
-            [LinearizableCheck] = cancellation => CheckReadAsync(false, cancellation),
+            [LinearizableCheck] = cancellation =>
+                member.DiskProblem is { } problem ? new(problem) : CheckReadAsync(false, cancellation),
             [LearnerCheck] = _ => new(member.Read().IsLearner ? "member is a learner" : null),
         };
     }
@@ -64,6 +65,7 @@ internal sealed class HealthEndpoints
     {
         var isSerializable = http.Request.Query["serializable"] == "true";
         var reason = CheckAlarms(http.Request.Query["exclude"].ToHashSet(StringComparer.Ordinal))
+            ?? (isSerializable ? null : member.DiskProblem)
             ?? (!isSerializable && !member.HasLeader ? "RAFT NO LEADER" : null)
             ?? await CheckReadAsync(isSerializable, http.RequestAborted).ConfigureAwait(false);
         metrics.Checked(reason is null);

@@ -16,6 +16,8 @@ internal sealed class NodeProbe(StoreNode node, MemberOptions options)
 
     public bool HasLeader => node.Leadership.HasLeader;
 
+    public string? DiskProblem => node.DiskProblem;
+
     public IReadOnlyList<AlarmMember> Alarms =>
     [
         .. node.State.Alarms.Select(

@@ -16,6 +16,8 @@ internal sealed class LeaderDesk(
         var deadline = replica.Now + patience;
         while (true)
         {
+            if (replica.Rejection is { } rejection)
+                throw rejection;
             var answer = await TryAskAsync(question, cancellationToken).ConfigureAwait(false);
             if (answer is { IsFromLeader: true })
                 return answer;

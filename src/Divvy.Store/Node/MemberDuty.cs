@@ -39,6 +39,7 @@ internal sealed class MemberDuty(GuardedState state, Replica replica, RaftMetric
             {
                 LeaderQuestionKind.AddMember => state.Machine.Members.Find(question.Subject) is not null,
                 LeaderQuestionKind.RemoveMember => state.Machine.Members.WasRemoved(question.Subject),
+                LeaderQuestionKind.DemoteMember => state.Machine.Membership.IsLearner(question.Subject),
                 _ => state.Machine.Membership.IsVoter(question.Subject),
             };
         }
@@ -60,7 +61,7 @@ internal sealed class MemberDuty(GuardedState state, Replica replica, RaftMetric
 
             if (members.Find(question.Subject) is null)
                 return MemberOutcome.NotFound;
-            if (question.Operation == MembershipOperation.Remove)
+            if (question.Kind is LeaderQuestionKind.RemoveMember or LeaderQuestionKind.DemoteMember)
                 return MemberOutcome.Ok;
             if (!membership.IsLearner(question.Subject))
                 return MemberOutcome.NotALearner;

@@ -21,6 +21,10 @@ internal sealed class MemberRequests(
     public ValueTask<MemberOutcome> PromoteAsync(NodeId member, CancellationToken cancellationToken) =>
         ChangeAsync(new LeaderQuestion(LeaderQuestionKind.PromoteMember) { Target = member }, cancellationToken);
 
+    /// <summary>Makes a voter a learner.</summary>
+    public ValueTask<MemberOutcome> DemoteAsync(NodeId member, CancellationToken cancellationToken) =>
+        ChangeAsync(new LeaderQuestion(LeaderQuestionKind.DemoteMember) { Target = member }, cancellationToken);
+
     /// <summary>Waits until this member knows of a change of members. It gives up without a word when the time of a
     /// request is over: a member that was removed may never hear of it.</summary>
     public async ValueTask SeeAsync(Func<MemberBook, MembershipState, bool> isDone, CancellationToken cancellationToken)

@@ -1,5 +1,6 @@
 using Divvy.Consensus.Raft;
 using Divvy.Store.Metrics;
+using Divvy.Store.Replication;
 using Divvy.Store.Peers;
 using Microsoft.Extensions.Logging;
 
@@ -29,4 +30,6 @@ internal sealed class PeerWatch(StoreMetrics metrics, ILogger logger) : IPeerObs
     }
 
     public void RemovedFromCluster(NodeId says) => logger.LogRemoved(says.ToString());
+
+    public void Duplicated(string reason) => Node?.Reject(new MemberRejectedException(reason) { IsClone = true });
 }

@@ -14,6 +14,14 @@ internal static partial class StoreLog
     public static partial void LogSnapshotFailed(this ILogger logger, string reason);
 
     [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "This member cannot write, and gives up leadership and sessions if the others can: {Problem}")]
+    public static partial void LogDiskStalled(this ILogger logger, string problem);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The disk responds again")]
+    public static partial void LogDiskResponds(this ILogger logger);
+
+    [LoggerMessage(
         Level = LogLevel.Critical,
         Message = "This member was removed from its cluster, as member {Says} tells; it can stop now. To let it join"
             + " again, add it as a new member and start it with an empty data folder")]

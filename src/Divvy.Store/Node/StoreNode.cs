@@ -54,6 +54,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
         var leaseIds = new LeaseIds(id.Value, start.Options.Salt);
         Leases = new LeaseRequests(State, leaseKeeper, leaseIds, replica, leader);
         Members = new MemberRequests(State, replica, leader, options.RequestTimeout, timeProvider);
+        DiskReports = new DiskReports(id, State, replica, logger);
     }
 
     public StoreIdentity Identity { get; }
@@ -73,6 +74,14 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
 
     public SnapshotUpkeep Snapshots { get; }
 
+    public DiskReports DiskReports { get; }
+
+    /// <summary>See <see cref="Replica.DiskProblem"/>.</summary>
+    public string? DiskProblem => replica.DiskProblem;
+
+    /// <summary>See <see cref="Replica.IsLeftBehind"/>.</summary>
+    public bool IsLeftBehind => replica.IsLeftBehind;
+
     /// <summary>Ends with the reason when the member cannot go on.</summary>
     public Task<Exception> Failed => replica.Failed;
 
@@ -83,7 +92,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
 
     public bool IsLearner => writer.IsLearner;
 
-    public bool HasLeader => replica.Leadership.HasLeader;
+    public bool HasLeader => replica.Leadership.HasLeader && !replica.IsLeftBehind;
 
     public LeadershipView Leadership => replica.Leadership;
 
@@ -150,6 +159,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
     public void Poll()
     {
         replica.Poll();
+        DiskReports.Poll();
         Watches.Poll();
         leaseDuty.Poll();
         retention.Poll();
@@ -180,6 +190,9 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
 
     /// <summary>A connection to another member broke.</summary>
     public void Disconnected(NodeId peer) => ((IPeerReceiver)replica).Unreachable(peer);
+
+    /// <summary>Stops the member: its cluster does not accept it.</summary>
+    public void Reject(MemberRejectedException reason) => replica.Fail(reason);
 
     /// <summary>Takes over what the transport has counted for those who are members.</summary>
     public void ReadPeers(PeerMetrics metrics)
@@ -237,5 +250,5 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
     Task<(Snapshot Snapshot, ISnapshotSource Source)> IReplicatedState.SnapshotForPeerAsync() => Snapshots.OpenAsync();
 
     ValueTask<ReadOnlyMemory<byte>> IReplicatedState.AnswerPeerAsync(ReadOnlyMemory<byte> request) =>
-        leader.AnswerPeerAsync(request);
+        DiskReports.IsRequest(request) ? new(DiskReports.Respond()) : leader.AnswerPeerAsync(request);
 }

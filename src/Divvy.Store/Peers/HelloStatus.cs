@@ -10,4 +10,7 @@ internal enum HelloStatus : byte
     Removed = 4,
     Busy = 5,
     NoInformation = 6,
+
+    /// <summary>Another process is connected as this member, and responds.</summary>
+    Duplicate = 7,
 }

@@ -24,4 +24,10 @@ public interface IPeerObserver
     /// <summary>Another member says that this one was removed from the cluster, for good: ids are not used
     /// again.</summary>
     void RemovedFromCluster(NodeId says);
+
+    /// <summary>Another process was this member before this one started, and still is.</summary>
+    /// <param name="reason">Names the addresses of both.</param>
+    void Duplicated(string reason)
+    {
+    }
 }

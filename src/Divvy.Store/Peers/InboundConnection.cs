@@ -12,10 +12,29 @@ internal sealed class InboundConnection(FrameConnection connection, PeerAddress 
     private readonly AnswerDesk desk = new(
         connection.Lanes, context.Receiver, peer.Id, context.Options.Limits.ConcurrentAnswers, context.Time);
 
+    private readonly TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long lastPing = context.Time.GetTimestamp();
     private IncomingSnapshot? snapshot;
     private Task writing = Task.CompletedTask;
 
     public PeerAddress Peer => peer;
+
+    public string Remote => connection.Remote;
+
+    private bool WasPingedLately =>
+        context.Time.GetElapsedTime(Volatile.Read(ref lastPing)) < 2 * context.Options.PingInterval;
+
+    /// <summary>Whether its process still uses it. A process closes a connection before it opens the next, so pings
+    /// that arrive well after another hello of the same member come from a second process.</summary>
+    public async Task<bool> KeepsSendingAsync(CancellationToken cancellationToken)
+    {
+        if (!WasPingedLately)
+            return false;
+        await ended.Task.WaitAsync(3 * context.Options.PingInterval, context.Time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        return !ended.Task.IsCompleted && WasPingedLately;
+    }
 
     public async Task<string> RunAsync(CancellationToken cancellationToken)
     {
@@ -25,6 +44,7 @@ internal sealed class InboundConnection(FrameConnection connection, PeerAddress 
         }
         finally
         {
+            ended.TrySetResult();
             Volatile.Read(ref snapshot)?.GiveUp("the connection ended");
             await writing.ConfigureAwait(false);
             await desk.DisposeAsync().ConfigureAwait(false);
@@ -48,6 +68,7 @@ internal sealed class InboundConnection(FrameConnection connection, PeerAddress 
         switch (kind)
         {
             case FrameKind.Ping:
+                Volatile.Write(ref lastPing, context.Time.GetTimestamp());
                 connection.Lanes.Offer(OutgoingFrame.Of(FrameKind.Pong, frame.Number));
                 break;
             case FrameKind.Request:

@@ -9,6 +9,10 @@ namespace Divvy.Store.Peers;
 /// dropped: Raft's state moves on, and what would wait here would be stale when it arrives.</summary>
 internal sealed class PeerLink : IAsyncDisposable
 {
+    /// <summary>Rejections in a row after which this process is a clone. One may be due to what a killed predecessor
+    /// left in the network.</summary>
+    private const int DuplicatesToStop = 2;
+
     private readonly PeerLinkContext context;
     private readonly UnreachableReport unreachable;
     private readonly CancellationTokenSource stopping = new();
@@ -19,6 +23,8 @@ internal sealed class PeerLink : IAsyncDisposable
     private Uri? liveUrl;
     private Task sending = Task.CompletedTask;
     private int snapshotting;
+    private int duplicates;
+    private bool wasAccepted;
     private string state = "it was not connected yet";
     private TaskCompletionSource nudge = NewNudge();
 
@@ -165,6 +171,11 @@ internal sealed class PeerLink : IAsyncDisposable
         var expected = Peer.Id;
         if (answer.Status == HelloStatus.Removed)
             context.Observer?.RemovedFromCluster(expected);
+        // A process that was accepted before is the first one, whoever holds the connection now.
+        wasAccepted |= answer.Status == HelloStatus.Accepted;
+        duplicates = answer.Status == HelloStatus.Duplicate ? duplicates + 1 : 0;
+        if (duplicates >= DuplicatesToStop && !wasAccepted)
+            context.Observer?.Duplicated(answer.Reason);
         if (answer.Status is HelloStatus.Accepted or HelloStatus.WrongCluster or HelloStatus.WrongMember
             && (answer.ClusterId != context.Options.ClusterId || answer.Member != expected))
         {

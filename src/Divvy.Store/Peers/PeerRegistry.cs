@@ -66,9 +66,18 @@ internal sealed class PeerRegistry(PeerLinkContext context) : IAsyncDisposable
     }
 
     /// <summary>Decides about a connection that another process opened.</summary>
-    public HelloAnswer Judge(Hello hello, string remote)
+    public async Task<HelloAnswer> JudgeAsync(Hello hello, string remote, CancellationToken cancellationToken)
     {
         var answer = hello.AsksForInformation ? Inform(hello) : Admit(hello);
+        if (answer.Status == HelloStatus.Accepted && InboundOf(hello.From) is { } first
+            && await first.KeepsSendingAsync(cancellationToken).ConfigureAwait(false))
+        {
+            answer = Answer(
+                HelloStatus.Duplicate,
+                $"two processes are member {hello.From}: the first at {Locate(first.Peer, first.Remote)}, and a later"
+                + $" one at {Locate(hello.Sender, remote)}");
+        }
+
         if (answer.Status != HelloStatus.Accepted)
             LogRefusal(remote, $"{Describe(hello)}: {answer.Reason}", hello.From);
         return answer;
@@ -136,6 +145,15 @@ internal sealed class PeerRegistry(PeerLinkContext context) : IAsyncDisposable
         }
 
         await Task.WhenAll(all).ConfigureAwait(false);
+    }
+
+    private static string Locate(PeerAddress peer, string remote) =>
+        $"{(peer.Urls is [var url, ..] ? url.Authority : "no address")} (connected from {remote})";
+
+    private InboundConnection? InboundOf(NodeId peer)
+    {
+        lock (gate)
+            return inbound.GetValueOrDefault(peer);
     }
 
     private async Task RefuseAsync(NodeId peer, ISnapshotSource source)

@@ -27,6 +27,7 @@ internal sealed record LeaderQuestion(LeaderQuestionKind Kind)
     {
         LeaderQuestionKind.RemoveMember => MembershipOperation.Remove,
         LeaderQuestionKind.AddMember when Flag => MembershipOperation.AddLearner,
+        LeaderQuestionKind.DemoteMember => MembershipOperation.AddLearner,
         _ => MembershipOperation.AddVoter,
     };
 
@@ -51,7 +52,7 @@ internal sealed record LeaderQuestion(LeaderQuestionKind Kind)
     {
         var reader = new PackedReader(data);
         var kind = (LeaderQuestionKind)reader.Byte();
-        if (kind is < LeaderQuestionKind.Renew or > LeaderQuestionKind.PromoteMember)
+        if (kind is < LeaderQuestionKind.Renew or > LeaderQuestionKind.DemoteMember)
             throw new FormatException($"{(byte)kind} is no question to a leader");
         return new LeaderQuestion(kind)
         {

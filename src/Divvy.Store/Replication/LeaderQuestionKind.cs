@@ -8,4 +8,5 @@ internal enum LeaderQuestionKind : byte
     AddMember = 3,
     RemoveMember = 4,
     PromoteMember = 5,
+    DemoteMember = 6,
 }

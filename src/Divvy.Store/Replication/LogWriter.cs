@@ -11,6 +11,20 @@ internal sealed class LogWriter(Replica replica, ILogStore log)
     private readonly ImmutableArray<Message>.Builder owed = ImmutableArray.CreateBuilder<Message>();
     private List<Item> queue = [];
     private List<Item> taken = [];
+    private long steps;
+    private volatile bool isWriting;
+
+    /// <summary>How many steps have done their work on the disk.</summary>
+    public long Steps => Interlocked.Read(ref steps);
+
+    public bool HasWork
+    {
+        get
+        {
+            lock (queueGate)
+                return isWriting || queue.Count > 0;
+        }
+    }
 
     /// <param name="ready">What to keep.</param>
     /// <param name="snapshotFile">The file of its snapshot, if it has one.</param>
@@ -28,6 +42,7 @@ internal sealed class LogWriter(Replica replica, ILogStore log)
             if (queue.Count == 0)
                 return false;
             (queue, taken) = (taken, queue);
+            isWriting = true;
         }
 
         var sync = false;
@@ -52,6 +67,8 @@ internal sealed class LogWriter(Replica replica, ILogStore log)
         var messages = owed.DrainToImmutable();
         if (sync)
             log.Commit(sync: true);
+        Interlocked.Increment(ref steps);
+        isWriting = false;
         if (!messages.IsEmpty)
             replica.Points.BeforeFollowerSend.Hit();
         if (last == 0)

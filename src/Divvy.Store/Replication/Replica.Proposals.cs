@@ -33,6 +33,8 @@ internal sealed partial class Replica
         {
             if (stopped)
                 return ValueTask.FromException<StoreResult>(ReplicaErrors.Stopped());
+            if (Rejection is { } rejection)
+                return ValueTask.FromException<StoreResult>(rejection);
             if (inbox.Count >= ReplicaOptions.MaxPendingEntries || pending.Count >= options.MaxPendingProposals)
                 return ValueTask.FromException<StoreResult>(ReplicaErrors.TooManyRequests());
             inbox.Add(proposal);

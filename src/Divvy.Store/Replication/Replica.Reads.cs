@@ -18,6 +18,8 @@ internal sealed partial class Replica
         {
             if (stopped)
                 return ValueTask.FromException(ReplicaErrors.Stopped());
+            if (Rejection is { } rejection)
+                return ValueTask.FromException(rejection);
             if (raft.ConfirmedReadIndex is { } index && index <= AppliedIndex)
                 return ValueTask.CompletedTask;
             barrier = gathering ??= new Barrier(Now + options.RequestTimeout);

@@ -59,6 +59,7 @@ internal sealed partial class Replica : IPeerReceiver, IAsyncDisposable
         leadership = new LeadershipView(raft.Term, NodeId.None, IsLeader: false);
         writer = new LogWriter(this, log);
         applier = new Applier(this, state);
+        stall = new StallDetector(options.Tick, options.ElectionTimeout);
         appliedIndex = raft.AppliedIndex.Value;
         trailing = new TrailingLog(options, raft.AppliedIndex);
         if (options.RunsInline)
@@ -67,7 +68,7 @@ internal sealed partial class Replica : IPeerReceiver, IAsyncDisposable
         applierLoop = options.Loops.Start(Applier.LoopName, applier.RunOnce, Fail);
     }
 
-    /// <summary>Ends with the reason when the replica cannot go on, which is when its disk failed.</summary>
+    /// <summary>Ends with the reason when the replica stops because its disk failed or its cluster rejects it.</summary>
     public Task<Exception> Failed => failed.Task;
 
     /// <summary>It takes no part any more, and nothing that is asked of it will succeed.</summary>
@@ -133,7 +134,11 @@ internal sealed partial class Replica : IPeerReceiver, IAsyncDisposable
             for (var ticks = 0; now - lastTick >= options.Tick; ticks++)
             {
                 if (ticks < MaxTicksAtOnce)
+                {
+                    WatchDisk();
                     raft.Tick();
+                }
+
                 lastTick = ticks < MaxTicksAtOnce ? lastTick + options.Tick : now;
             }
 
@@ -207,7 +212,15 @@ internal sealed partial class Replica : IPeerReceiver, IAsyncDisposable
         if (message.Kind == MessageKind.Propose)
             Gather(message);
         else
-            Input(() => raft.Step(message));
+            Input(() => Step(message));
+    }
+
+    private void Step(Message message)
+    {
+        if (!stall.IsIsolated)
+            raft.Step(message);
+        if (raft.HasDiverged)
+            throw ReplicaErrors.Diverged();
     }
 
     string? IPeerReceiver.ReceiveSnapshot(Message install, string path)
@@ -407,7 +420,8 @@ internal sealed partial class Replica : IPeerReceiver, IAsyncDisposable
         }
     }
 
-    private void Fail(Exception failure)
+    /// <summary>Stops the member for good.</summary>
+    public void Fail(Exception failure)
     {
         stopped = true;
         failed.TrySetResult(failure);

@@ -22,6 +22,12 @@ internal static class ReplicaErrors
 
     public static RpcException Stopped() => Unavailable("server stopped");
 
+    public static RpcException DiskStalled(string problem) => Unavailable(problem);
+
+    public static MemberRejectedException Diverged() => new(
+        "the data directory does not match the cluster's history: it is an old copy, or the other members were"
+        + " restored without it");
+
     /// <summary>A snapshot replaced the state that a stream was reading; its client resumes.</summary>
     public static RpcException StateReplaced() => Unavailable("leader changed");
 

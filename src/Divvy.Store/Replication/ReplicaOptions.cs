@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Divvy.Consensus.Raft;
+using Divvy.Store.Disk;
 using Divvy.Store.Metrics;
 
 namespace Divvy.Store.Replication;
@@ -27,6 +28,11 @@ internal sealed record ReplicaOptions
 
     /// <summary>Length of a tick, which is a heartbeat.</summary>
     public required TimeSpan Tick { get; init; }
+
+    public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>The disk of the log; null: there is none.</summary>
+    public SyncCounter? Disk { get; init; }
 
     /// <summary>How long a proposal or a read may take before its caller is told so. etcd's is five seconds and two
     /// election timeouts.</summary>

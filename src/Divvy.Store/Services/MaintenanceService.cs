@@ -49,6 +49,8 @@ internal sealed class MaintenanceService(StoreNode node, CallerResolver callers,
     {
         if (leader.IsNone)
             yield return "etcdserver: no leader";
+        if (node.DiskProblem is { } problem)
+            yield return problem;
         foreach (var alarm in node.State.Alarms)
             yield return $"memberID:{alarm.Member.Value} alarm:{NameOf(alarm.Kind)} ";
     }

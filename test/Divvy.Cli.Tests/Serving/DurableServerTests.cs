@@ -101,6 +101,37 @@ public sealed class DurableServerTests : IDisposable
     }
 
     [Fact, Trait("Category", "Slow")]
+    public async Task Server_ClonedOrOnAnOldVolume_ExitsAndSaysWhatToDo()
+    {
+        Node[] nodes = [new("n1", folder.Path), new("n2", folder.Path), new("n3", folder.Path)];
+        string[] peers = ["--peers", string.Join(',', nodes.Select(node => $"{node.Name}={node.PeerUrl}"))];
+        await using var first = nodes[0].Begin([.. peers, "--election-timeout", "3s"]);
+        await using var second = await nodes[1].StartAsync([.. peers, "--election-timeout", "3s"]);
+        // It starts last, so it does not lead; the leader, which must remember it, is slow to be replaced.
+        await using var third = await nodes[2].StartAsync(peers);
+        var clone = new Node("clone", folder.Path);
+        folder.Copy("n3", "clone");
+        folder.Copy("n3", "old");
+
+        await using (var process = clone.Begin("--peer-url", clone.PeerUrl))
+        {
+            (await process.WaitForExitAsync()).ShouldNotBe(0, process.Tail());
+            process.Lines.ShouldContain(line => line.Contains($"the first at {new Uri(nodes[2].PeerUrl).Authority}")
+                && line.Contains($"a later one at {new Uri(clone.PeerUrl).Authority}"));
+        }
+        await using (var client = nodes[2].Connect())
+            await client.PutAsync("a", "1"u8.ToArray());
+        await third.KillAsync();
+        Directory.Delete(nodes[2].Folder, recursive: true);
+        Directory.Move(folder.File("old"), nodes[2].Folder);
+
+        await using var back = nodes[2].Begin(peers);
+
+        (await back.WaitForExitAsync()).ShouldBe(1, back.Tail());
+        back.Lines.ShouldContain(line => line.Contains("it is an old copy") && line.Contains("divvy store members remove"));
+    }
+
+    [Fact, Trait("Category", "Slow")]
     public async Task Server_LostItsDisk_IsRefusedUntilItIsAddedAnew_AndJoinsWithTheSameFlags()
     {
         Node[] nodes = [new("n1", folder.Path), new("n2", folder.Path), new("n3", folder.Path)];

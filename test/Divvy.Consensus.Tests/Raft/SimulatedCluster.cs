@@ -32,6 +32,9 @@ internal sealed class SimulatedCluster
 
     public SafetyChecker Checker { get; } = new();
 
+    /// <summary>False where disks go back in time, which breaks what the checker assumes.</summary>
+    public bool ChecksSafety { get; init; } = true;
+
     public SimulatedMember this[ulong id] => Members[new NodeId(id)];
 
     public SimulatedMember? Leader => Members.Values
@@ -100,7 +103,8 @@ internal sealed class SimulatedCluster
     public void Collect(SimulatedMember member)
     {
         Network.AddRange(member.Take(SnapshotContent));
-        Checker.Check(this);
+        if (ChecksSafety)
+            Checker.Check(this);
     }
 
     public void Write(SimulatedMember member)

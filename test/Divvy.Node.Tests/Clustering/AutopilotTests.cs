@@ -4,14 +4,28 @@ namespace Divvy.Node.Tests.Clustering;
 
 public sealed class AutopilotTests
 {
-    /// <summary>A letter a node, the leader first. Voters: V well, D dead, G going, M moved, E back with an empty disk.
-    /// Learners: the same in lower case, and s starting. +: a newcomer.</summary>
+    /// <summary>A letter a node, the leader first. Voters: V well, D dead, G going, M moved, E back with an empty disk,
+    /// Q stopping. Learners: the same in lower case, and s starting. +: a newcomer.</summary>
     [Theory]
     [InlineData("V++", 0, "Add n2, Promote n2, Add n3, Promote n3")]
     [InlineData("VVVV+++", 0, "Add n5, Promote n5, Add n6, Add n7")]
     [InlineData("VVVVVvvvvvvvvvv+", 0, "")]
     [InlineData("VVs", 99, "")]
-    [InlineData("VVVDDvv", 29, "")]
+    [InlineData("VVVDDvv", 1, "")]
+    [InlineData("VVVDDvv", 2, "Demote n4, Promote n6, Demote n5, Promote n7")]
+    [InlineData("VVVVQv", 2, "Demote n5, Promote n6")]
+    [InlineData("VVVVSv", 2, "Demote n5, Promote n6")]
+    [InlineData("VVVVD", 29, "")]
+    [InlineData("VVVDD", 2, "Demote n4, Demote n5")]
+    [InlineData("VVQ", 29, "")]
+    [InlineData("VQ", 1, "")]
+    [InlineData("VQ", 2, "Demote n2")]
+    [InlineData("VQD", 2, "Demote n3, Demote n2")]
+    [InlineData("QVD", 2, "Demote n3, MakeLeader n2")]
+    [InlineData("QDQv", 2, "Promote n4, Demote n2, Demote n3, MakeLeader n4")]
+    [InlineData("QQQ", 29, "")]
+    [InlineData("Vq", 29, "")]
+    [InlineData("VVVVVvvvvvvvvvd+", 2, "Remove n15, Add n16")]
     [InlineData("VVVDDvv", 30, "Remove n4, Promote n6, Remove n5, Promote n7")]
     [InlineData("VVD", 99, "")]
     [InlineData("VVD+", 99, "Add n4, Promote n4, Remove n3")]
@@ -21,6 +35,7 @@ public sealed class AutopilotTests
     [InlineData("VVE", 2, "Remove n3, Add n3, Promote n3")]
     [InlineData("VVG", 0, "Remove n3")]
     [InlineData("VDG", 0, "")]
+    [InlineData("VDG", 2, "Demote n2, Remove n3")]
     [InlineData("GDV", 0, "MakeLeader n3")]
     [InlineData("G", 0, "")]
     [InlineData("VVM", 99, "Relocate n3")]
@@ -39,11 +54,34 @@ public sealed class AutopilotTests
             taken.Add(step);
             members.RemoveAll(member => member.Id == step.Member.Id);
             if (step.Action != PilotAction.Remove)
-                members.Add(step.Member with { IsVoter = step.Action != PilotAction.Add });
-            cards = cards.ConvertAll(card => card.Id == step.Member.Id ? card with { Phase = NodePhase.Ready } : card);
+                members.Add(step.Member with { IsVoter = step.Action is not (PilotAction.Add or PilotAction.Demote) });
+            cards = cards.ConvertAll(card => card.Id == step.Member.Id && step.Action == PilotAction.Add ? card with { Phase = NodePhase.Ready } : card);
         }
 
         string.Join(", ", taken.Select(step => $"{step.Action} {step.Member.Name}")).ShouldBe(expected);
+    }
+
+    [Theory]
+    [InlineData("QVV", 0, true)]
+    [InlineData("QQQ", 0, true)]
+    [InlineData("QDD", 0, true)]
+    [InlineData("QVDDD", 0, true)]
+    [InlineData("QV", 9, false)]
+    [InlineData("QVD", 9, false)]
+    [InlineData("QQV", 9, false)]
+    [InlineData("Qs", 9, false)]
+    [InlineData("qVV", 0, true)]
+    [InlineData("qV", 1, false)]
+    [InlineData("qV", 2, true)]
+    public void MayStop_OfTheFirstNode_IsThis(string nodes, int seconds, bool expected)
+    {
+        var (members, cards) = Cluster(nodes);
+        var pilot = new Autopilot(1, TimeSpan.FromSeconds(30));
+
+        pilot.Observe(members, cards, TimeSpan.Zero);
+        pilot.Observe(members, cards, TimeSpan.FromSeconds(seconds));
+
+        pilot.MayStop.ShouldBe(expected);
     }
 
     [Fact]
@@ -69,6 +107,7 @@ public sealed class AutopilotTests
             cards.AddRange(char.ToUpperInvariant(letter) switch
             {
                 'V' => [card with { Phase = NodePhase.Ready }],
+                'Q' => [card with { Phase = NodePhase.Ready, Stops = true }],
                 'G' => [card with { Phase = NodePhase.Leaving }],
                 'S' => [card with { Phase = NodePhase.Starting }],
                 'M' => [card with { Phase = NodePhase.Ready, Address = "elsewhere:1" }],

@@ -25,6 +25,10 @@ internal sealed class RecordingObserver : IPeerObserver
 
     public void RemovedFromCluster(NodeId says) => removed.Writer.TryWrite(says);
 
+    public TaskCompletionSource<string> Duplicate { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public void Duplicated(string reason) => Duplicate.TrySetResult(reason);
+
     public Task<NodeId> NextConnectedAsync() => Wait.For(connected.Reader.ReadAsync().AsTask(), "a connection");
 
     public Task<(NodeId Peer, string Reason)> NextDisconnectedAsync() =>

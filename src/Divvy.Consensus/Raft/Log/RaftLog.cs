@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Numerics;
 
 namespace Divvy.Consensus.Raft.Log;
 
@@ -13,6 +14,8 @@ namespace Divvy.Consensus.Raft.Log;
 /// loudly.</summary>
 internal sealed class RaftLog
 {
+    private const int FingerprintedBytes = 256;
+
     private readonly List<Entry> entries = [];
     private EntryId compacted;
 
@@ -62,6 +65,30 @@ internal sealed class RaftLog
     public EntryKind KindAt(LogIndex index) => entries[Offset(index)].Kind;
 
     public bool Matches(EntryId id) => TermAt(id.Index) == id.Term;
+
+    /// <summary>A hash of the beginning of an entry, where commands carry a random request id; 0 when the entry is not
+    /// in memory.</summary>
+    public ulong FingerprintAt(LogIndex index)
+    {
+        if (index < FirstIndex || index > LastIndex)
+            return 0;
+        var data = entries[Offset(index)].Data.Span;
+        var hash = (uint)data.Length;
+        foreach (var one in data[..Math.Min(data.Length, FingerprintedBytes)])
+            hash = BitOperations.Crc32C(hash, one);
+        return hash + 1ul;
+    }
+
+    /// <summary>Whether this log is known to lack an entry. A term or fingerprint of 0 is unknown.</summary>
+    public bool Contradicts(EntryId id, ulong fingerprint)
+    {
+        if (id.Index > LastIndex)
+            return true;
+        if (TermAt(id.Index) is not { } term)
+            return id.Term > compacted.Term;
+        return (id.Term != Term.Zero && id.Term != term)
+            || (fingerprint != 0 && FingerprintAt(id.Index) is not 0 and var own && own != fingerprint);
+    }
 
     /// <summary>Adds a leader's own entries at the end.</summary>
     public void Append(ReadOnlySpan<Entry> added)

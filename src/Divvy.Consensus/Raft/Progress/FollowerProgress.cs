@@ -27,6 +27,9 @@ internal sealed class FollowerProgress(LogIndex next, InflightWindow window)
     /// <summary>The last read round it answered (<see cref="RaftNode"/>, reads).</summary>
     public ulong ReadRound { get; set; }
 
+    /// <summary>The round in which its log was found to contradict the leader's; null: it was not.</summary>
+    public ulong? DivergedAtRound { get; set; }
+
     public InflightWindow Window { get; } = window;
 
     public bool IsPaused => State switch

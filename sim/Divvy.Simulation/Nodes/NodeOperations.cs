@@ -1,0 +1,156 @@
+using Divvy.Simulation.World;
+
+namespace Divvy.Simulation.Nodes;
+
+/// <summary>What operators and their disks do to a healthy cluster, each with what must hold then. Nothing else goes
+/// wrong meanwhile: no protocol keeps its promises when a voter forgets and another fails at the same time.</summary>
+internal sealed class NodeOperations(NodeRun run)
+{
+    private static readonly TimeSpan patience = TimeSpan.FromSeconds(30);
+
+    private List<NodeMachine> Machines => run.Machines;
+
+    private NodeMachine? Leader => Machines.Find(machine => machine.Running?.Loop.Server?.Store.Members.IsLeader == true);
+
+    /// <summary>True: all nodes have to become one cluster again.</summary>
+    public async Task<bool> RunOneAsync()
+    {
+        List<(string Name, Func<Task<bool>> Run)> possible =
+        [
+            ("stops one by one", StopOneByOneAsync), ("stops together", StopTogetherAsync),
+            ("replacements", ReplaceOneByOneAsync), ("slow disks", SlowDisksAsync), ("clones", CloneAsync),
+        ];
+        if (Machines.Count >= 3)
+            possible.AddRange([("hung disks", HangDiskAsync), ("old volumes", OldVolumeAsync), ("forks", ForkAsync)]);
+        var (name, operation) = run.Random.Pick(possible);
+        // Until every node has greeted every other one since the last fault.
+        await run.World.Delay(TimeSpan.FromSeconds(3));
+        if (!run.IsSettled)
+            return true;
+        run.World.Trace.Add(TraceKind.Phase, "run", name);
+        run.Report.Count($"operations: {name}");
+        return await operation();
+    }
+
+    private async Task<bool> StopOneByOneAsync()
+    {
+        foreach (var machine in Shuffled().Skip(run.Random.Between(1, 2)))
+            await machine.Running!.StopAsync(leaves: false);
+        return await RequireWritesAsync("graceful stops", patience);
+    }
+
+    private async Task<bool> StopTogetherAsync()
+    {
+        var members = Machines[0].Running!.Loop.Server!.Members;
+        var voters = Shuffled().FindAll(machine => members.Any(one => one.IsVoter && one.Name == machine.Name));
+        await Task.WhenAll(Machines.Select(async machine =>
+        {
+            await run.World.Delay(run.Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(1)));
+            await machine.Running!.StopAsync(leaves: false);
+        }));
+        voters[..((voters.Count / 2) + 1)].ForEach(machine => machine.Start());
+        return await RequireWritesAsync("votes are kept", patience);
+    }
+
+    private async Task<bool> ReplaceOneByOneAsync()
+    {
+        foreach (var old in Shuffled())
+        {
+            var successor = new NodeMachine(run, $"{old.Name}b");
+            Machines.Add(successor);
+            successor.Start();
+            var ready = successor.Running!.Loop.Ready;
+            if (!await run.RequireAsync("graceful stops", $"{successor.Name} is not ready", patience, () => ready.IsCompleted))
+                return false;
+            await old.Running!.StopAsync(leaves: false);
+            Machines.Remove(old);
+        }
+
+        // Beside two nodes, the last one that stopped stays the third voter.
+        return await RequireWritesAsync("graceful stops", patience) && Machines.Count != 2;
+    }
+
+    private async Task<bool> SlowDisksAsync()
+    {
+        var term = run.Raft.LastElected;
+        var latency = TimeSpan.FromSeconds(run.Random.Pick([0.1, 1, 5]));
+        Machines.ForEach(machine => machine.MemberDisk.Faults.SyncLatency = latency);
+        await run.World.Delay(TimeSpan.FromSeconds(12));
+        var isSteady = run.Raft.LastElected == term && Leader is not null;
+        if (!isSteady)
+            run.Report.Violated("slow disks", $"the leader of term {term} gave way though all syncs take {latency}");
+        Machines.ForEach(machine => machine.HealDisks());
+        return isSteady;
+    }
+
+    private async Task<bool> HangDiskAsync()
+    {
+        var machine = (run.Random.Chance(0.5) ? Leader : null) ?? run.Random.Pick(Machines);
+        machine.MemberDisk.Faults.IsHung = true;
+        // 10 s for the cluster; the rest for writers, who pick their keys at random.
+        var isServed = await RequireWritesAsync("hung disks", TimeSpan.FromSeconds(20));
+        machine.HealDisks();
+        return isServed;
+    }
+
+    private async Task<bool> CloneAsync()
+    {
+        var original = run.Random.Pick(Machines);
+        var (process, clone) = (original.Running, original.Copy("clone"));
+        clone.IsForked = true;
+        await RequireWritesAsync("liveness", patience);
+        clone.Start();
+        return await run.RequireAsync(
+            "clones", "the clone does not end alone", patience, () => clone.Running is null && original.Running == process);
+    }
+
+    private async Task<bool> OldVolumeAsync()
+    {
+        var follower = Shuffled().Find(machine => machine != Leader)!;
+        var copy = follower.Copy("copy");
+        await RequireWritesAsync("liveness", patience);
+        follower.Running!.Process.Crash();
+        follower.TakeDisksOf(copy);
+        follower.Start();
+        return true;
+    }
+
+    /// <summary>All volumes are copied, and the cluster goes on. Later all but one node go back to their copies, and go
+    /// on from there, in terms with the same numbers. Then that one returns.</summary>
+    private async Task<bool> ForkAsync()
+    {
+        var (faults, others) = (new NodeFaults(run), Shuffled());
+        var kept = others[0];
+        others.RemoveAt(0);
+        var restart = faults.PowerCut();
+        var (copies, forget) = (others.ConvertAll(machine => machine.Copy("copy")), run.Writes.Mark());
+        restart();
+        await RequireWritesAsync("liveness", patience);
+        await run.RequireAsync("liveness", $"{kept.Name} is not ready", patience, () => kept.Running!.Loop.Ready.IsCompleted);
+        await run.World.Delay(run.Random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(5)));
+        faults.PowerCut();
+        forget();
+        run.ForgetLog();
+        kept.IsForked = true;
+        foreach (var (machine, copy) in others.Zip(copies))
+            machine.TakeDisksOf(copy);
+        others.ForEach(machine => machine.Start());
+        if (!await RequireWritesAsync("liveness", patience))
+            return false;
+        kept.Start();
+        return await run.RequireAsync("forks", $"{kept.Name} does not drop its history", patience, () => !kept.IsForked);
+    }
+
+    private Task<bool> RequireWritesAsync(string checker, TimeSpan within)
+    {
+        var begun = run.Writes.Begun;
+        return run.RequireAsync(checker, "a key cannot be written", within, () => run.Writes.AllWrittenSince(begun));
+    }
+
+    private List<NodeMachine> Shuffled()
+    {
+        List<NodeMachine> all = [.. Machines];
+        run.Random.Shuffle(all);
+        return all;
+    }
+}

@@ -1,0 +1,8 @@
+namespace Divvy.Store.Replication;
+
+/// <summary>The cluster does not accept this process as the member that its data directory names.</summary>
+public sealed class MemberRejectedException(string message) : IOException(message)
+{
+    /// <summary>True: another process is this member. False: the directory's log is not the cluster's.</summary>
+    public bool IsClone { get; init; }
+}

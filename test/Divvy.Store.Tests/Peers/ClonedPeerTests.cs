@@ -1,0 +1,25 @@
+namespace Divvy.Store.Tests.Peers;
+
+public sealed class ClonedPeerTests
+{
+    [Fact, Trait("Category", "Slow")]
+    public async Task SecondProcessOfAMember_WhileTheFirstResponds_IsRejectedWithBothAddresses()
+    {
+        var (original, other) = await PeerHost.PairAsync();
+        await using (original)
+        await using (other)
+        {
+            await using var clone = new PeerHost(1);
+
+            clone.Transport.SetPeers([other.Address]);
+
+            var reason = await Wait.For(clone.Observer.Duplicate.Task, "the clone's rejection");
+            reason.ShouldContain($"the first at {original.Address.Urls[0].Authority}");
+            reason.ShouldContain($"a later one at {clone.Address.Urls[0].Authority}");
+            original.Observer.Duplicate.Task.IsCompleted.ShouldBeFalse();
+
+            original.Transport.SetPeers([]);
+            (await clone.Observer.NextConnectedAsync()).ShouldBe(other.Id);
+        }
+    }
+}

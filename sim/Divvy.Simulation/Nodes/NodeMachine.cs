@@ -19,6 +19,9 @@ internal sealed class NodeMachine(NodeRun run, string name)
     /// <summary>Its store holds a history that is not the cluster's, and has not dropped it yet.</summary>
     public bool IsForked { get; set; }
 
+    /// <summary>Its disks were replaced by copies.</summary>
+    public bool WentBack { get; private set; }
+
     /// <summary>A machine with copies of this one's disks as they are now.</summary>
     public NodeMachine Copy(string newName)
     {
@@ -29,6 +32,7 @@ internal sealed class NodeMachine(NodeRun run, string name)
 
     public void TakeDisksOf(NodeMachine other)
     {
+        WentBack = true;
         RecordDisk.CopyFrom(other.RecordDisk);
         MemberDisk.CopyFrom(other.MemberDisk);
     }

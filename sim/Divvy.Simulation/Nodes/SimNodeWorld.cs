@@ -48,6 +48,8 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
         run.Opened(process.Name, member.ClusterId);
         if (machine.IsForked && run.Machines.Contains(machine))
             _ = WatchForkAsync(member);
+        if (!machine.IsForked && !machine.WentBack)
+            _ = WatchRejectionAsync(member);
         var services = new RpcServices();
         member.MapInternalTo(services);
         var reach = new EtcdClientOptions
@@ -92,6 +94,13 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
         await member.Ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (member.Ready.IsCompletedSuccessfully && machine.IsForked)
             run.Report.Violated("forks", $"{machine.Name} serves a history that is not the cluster's");
+    }
+
+    /// <summary>A node would recover by itself, and so hide what lost its log.</summary>
+    private async Task WatchRejectionAsync(EmbeddedStore member)
+    {
+        if (await member.Failed is MemberRejectedException rejected)
+            run.Report.Violated("raft", $"{machine.Name} has its own disk, and is told that {rejected.Message}");
     }
 
     private EmbeddedStore Open(EmbeddedStoreOptions options)

@@ -13,7 +13,7 @@ internal sealed class InboundConnection(FrameConnection connection, PeerAddress 
         connection.Lanes, context.Receiver, peer.Id, context.Options.Limits.ConcurrentAnswers, context.Time);
 
     private readonly TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private long lastPing = context.Time.GetTimestamp();
+    private long lastPing;
     private IncomingSnapshot? snapshot;
     private Task writing = Task.CompletedTask;
 
@@ -21,19 +21,24 @@ internal sealed class InboundConnection(FrameConnection connection, PeerAddress 
 
     public string Remote => connection.Remote;
 
-    private bool WasPingedLately =>
-        context.Time.GetElapsedTime(Volatile.Read(ref lastPing)) < 2 * context.Options.PingInterval;
-
     /// <summary>Whether its process still uses it. A process closes a connection before it opens the next, so pings
-    /// that arrive well after another hello of the same member come from a second process.</summary>
+    /// that arrive well after another hello of the same member come from a second process. A connection that was given
+    /// up ends meanwhile, by its silence at the latest.</summary>
     public async Task<bool> KeepsSendingAsync(CancellationToken cancellationToken)
     {
-        if (!WasPingedLately)
-            return false;
-        await ended.Task.WaitAsync(3 * context.Options.PingInterval, context.Time, cancellationToken)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        cancellationToken.ThrowIfCancellationRequested();
-        return !ended.Task.IsCompleted && WasPingedLately;
+        var (time, interval, began) = (context.Time, context.Options.PingInterval, context.Time.GetTimestamp());
+        while (time.GetElapsedTime(began) < context.Options.DialTimeout - (2 * interval))
+        {
+            await ended.Task.WaitAsync(interval, time, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+            if (ended.Task.IsCompleted)
+                return false;
+            if (time.GetElapsedTime(began, Volatile.Read(ref lastPing)) > 2 * interval)
+                return true;
+        }
+
+        return false;
     }
 
     public async Task<string> RunAsync(CancellationToken cancellationToken)

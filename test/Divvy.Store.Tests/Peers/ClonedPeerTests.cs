@@ -5,11 +5,11 @@ public sealed class ClonedPeerTests
     [Fact, Trait("Category", "Slow")]
     public async Task SecondProcessOfAMember_WhileTheFirstResponds_IsRejectedWithBothAddresses()
     {
-        var (original, other) = await PeerHost.PairAsync();
+        var (original, other) = await PeerHost.PairAsync(options => options with { DialTimeout = TimeSpan.FromSeconds(20) });
         await using (original)
         await using (other)
         {
-            await using var clone = new PeerHost(1);
+            await using var clone = new PeerHost(1, options => options with { DialTimeout = TimeSpan.FromSeconds(20) });
 
             clone.Transport.SetPeers([other.Address]);
 

@@ -17,7 +17,7 @@ public sealed class ReadBarrierTests
         var raft = new RaftNode(new RaftOptions { Id = self, Seed = 1 }, default, new Snapshot(first, MembershipState.Of([self, leader])), []);
         await using var replica = new Replica(InlineReplica.Options(self), raft, new VolatileLog(), new NoState(), transport, time);
         IPeerReceiver receiver = replica;
-        receiver.Receive(new Message { Kind = MessageKind.Heartbeat, From = leader, To = self, Term = new Term(2) });
+        receiver.Receive(new Message { Kind = MessageKind.Heartbeat, From = leader, To = self, Term = new Term(2), Commit = first.Index });
         var read = replica.ReadBarrierAsync().AsTask();
         var asked = transport.Contexts[^1];
         time.Advance(ReplicaOptions.BarrierRetry);

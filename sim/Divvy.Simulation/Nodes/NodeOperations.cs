@@ -116,7 +116,7 @@ internal sealed class NodeOperations(NodeRun run)
     }
 
     /// <summary>All volumes are copied, and the cluster goes on. Later all but one node go back to their copies, and go
-    /// on from there, in terms with the same numbers. Then that one returns.</summary>
+    /// on from there, in terms with the same numbers. Then that one restarts, or wakes up.</summary>
     private async Task<bool> ForkAsync()
     {
         var (faults, others) = (new NodeFaults(run), Shuffled());
@@ -128,7 +128,11 @@ internal sealed class NodeOperations(NodeRun run)
         await RequireWritesAsync("liveness", patience);
         await run.RequireAsync("liveness", $"{kept.Name} is not ready", patience, () => kept.Running!.Loop.Ready.IsCompleted);
         await run.World.Delay(run.Random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(5)));
-        faults.PowerCut();
+        var sleeper = run.Random.Chance(0.3) ? kept.Running : null;
+        sleeper?.Process.Pause();
+        Machines.Where(machine => machine.Running != sleeper).ToList().ForEach(machine => machine.Running!.Process.Crash());
+        // Until the paused node's session is over by its own clock.
+        await run.World.Delay(TimeSpan.FromSeconds(5));
         forget();
         run.ForgetLog();
         kept.IsForked = true;
@@ -137,6 +141,8 @@ internal sealed class NodeOperations(NodeRun run)
         others.ForEach(machine => machine.Start());
         if (!await RequireWritesAsync("liveness", patience))
             return false;
+        sleeper?.MayExit = true;
+        sleeper?.Process.Resume();
         kept.Start();
         return await run.RequireAsync("forks", $"{kept.Name} does not drop its history", patience, () => !kept.IsForked);
     }

@@ -47,6 +47,9 @@ internal sealed class NodeProcess : Distribution.Node
 
     public bool IsStopping { get; private set; }
 
+    /// <summary>The cluster has gone back in time under it.</summary>
+    public bool MayExit { get; set; }
+
     /// <summary>Ends as the application does.</summary>
     public async Task StopAsync(bool leaves)
     {
@@ -71,13 +74,13 @@ internal sealed class NodeProcess : Distribution.Node
             run.Report.Failed(failure);
     }
 
-    /// <summary>A node may end by itself only if its disk failed, or if it is a clone.</summary>
+    /// <summary>A node may end by itself only if its disk failed, or if it is a clone or forked.</summary>
     private async Task EndWithLoopAsync(NodeMachine machine, int diskFailures)
     {
         await Loop.Running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!IsUp || Loop.Running.Exception?.InnerException is not { } failure)
             return;
-        if (machine.MemberDisk.Faults.Failures == diskFailures && run.Machines.Contains(machine))
+        if (machine.MemberDisk.Faults.Failures == diskFailures && run.Machines.Contains(machine) && !MayExit)
             run.Report.Failed(failure);
         Process.Crash();
     }

@@ -99,7 +99,7 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
     /// <summary>A node would recover by itself, and so hide what lost its log.</summary>
     private async Task WatchRejectionAsync(EmbeddedStore member)
     {
-        if (await member.Failed is MemberRejectedException rejected)
+        if (await member.Failed is MemberRejectedException rejected && !machine.IsForked)
             run.Report.Violated("raft", $"{machine.Name} has its own disk, and is told that {rejected.Message}");
     }
 

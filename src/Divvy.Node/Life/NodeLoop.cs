@@ -1,4 +1,5 @@
 using Divvy.Node.Clustering;
+using Divvy.Server;
 using Divvy.Store;
 using Divvy.Store.Peers;
 
@@ -101,9 +102,18 @@ internal sealed class NodeLoop
             {
                 var store = await FindStoreAsync();
                 identity.Enter(NodePhase.Starting);
-                await BeMemberAsync(await world.OpenAsync(store, stopping.Token), store.InitialCluster.Count > 0);
+                var opened = await world.OpenAsync(store, stopping.Token);
+                await BeMemberAsync(opened, store.InitialCluster.Count > 0);
                 world.DiscardMember();
                 identity.Renew();
+                // Its routing table, and whatever the application has derived, are of the other history too.
+                if (Ready.IsCompleted && opened.Store.Failed.IsCompleted)
+                {
+                    throw new ShardServerException(
+                        ServerProblem.Disk,
+                        "the other nodes went back to older data while this one ran. Its data is set aside in"
+                        + $" {world.Disk.Place}: start it again, and it joins as a new member.");
+                }
             }
         }
         finally

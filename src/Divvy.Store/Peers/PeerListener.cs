@@ -160,7 +160,7 @@ internal sealed class PeerListener : IAsyncDisposable
         using var reader = new FrameReader(socket.Stream) { MaxPayload = Hello.MaxBytes };
         var hello = await Handshake.ReceiveAsync(reader, FrameKind.Hello, Hello.Decode, both.Token)
             .ConfigureAwait(false);
-        var answer = await registry.JudgeAsync(hello, socket.Remote, both.Token).ConfigureAwait(false);
+        var answer = await registry.JudgeAsync(hello, socket, both.Token).ConfigureAwait(false);
         await Handshake.SendAsync(socket.Stream, FrameKind.HelloAnswer, answer.Encode(), both.Token)
             .ConfigureAwait(false);
         if (answer.Status != HelloStatus.Accepted || hello.AsksForInformation)

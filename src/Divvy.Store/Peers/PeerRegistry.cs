@@ -66,12 +66,16 @@ internal sealed class PeerRegistry(PeerLinkContext context) : IAsyncDisposable
     }
 
     /// <summary>Decides about a connection that another process opened.</summary>
-    public async Task<HelloAnswer> JudgeAsync(Hello hello, string remote, CancellationToken cancellationToken)
+    public async Task<HelloAnswer> JudgeAsync(Hello hello, PeerSocket socket, CancellationToken cancellationToken)
     {
+        var remote = socket.Remote;
         var answer = hello.AsksForInformation ? Inform(hello) : Admit(hello);
         if (answer.Status == HelloStatus.Accepted && InboundOf(hello.From) is { } first
             && await first.KeepsSendingAsync(cancellationToken).ConfigureAwait(false))
         {
+            // After a pause of this process, attempts that the member has given up are still in the backlog.
+            if (socket.IsReadable)
+                throw new EndOfStreamException("it gave up before its hello was read");
             answer = Answer(
                 HelloStatus.Duplicate,
                 $"two processes are member {hello.From}: the first at {Locate(first.Peer, first.Remote)}, and a later"

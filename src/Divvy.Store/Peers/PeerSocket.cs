@@ -36,6 +36,9 @@ internal sealed class PeerSocket : IDisposable
     /// <summary>Ends every pending call; thread-safe, unlike disposing a secured stream.</summary>
     public void Abort() => socket.Dispose();
 
+    /// <summary>Data or the end of the stream is waiting.</summary>
+    public bool IsReadable => socket.Poll(TimeSpan.Zero, SelectMode.SelectRead);
+
     public void Dispose()
     {
         socket.Dispose();

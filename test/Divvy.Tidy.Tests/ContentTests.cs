@@ -12,6 +12,7 @@ public sealed partial class ContentTests
         (NotImplemented(), "a stub", false),
         (Region(), "a region: split the file instead", false),
         (SyncOverAsync(), "blocks a thread on a task", true),
+        (ManagedFlush(), "ignores a failed fsync: use DiskSync", true),
         (SkippedTest(), "a test that never runs", false),
         (WorkplaceWord(), "speaks of something outside the project", false),
     ];
@@ -71,6 +72,9 @@ public sealed partial class ContentTests
 
     [GeneratedRegex(@"\.GetAwaiter\(\)\.GetResult\(\)|\.Wait\(\)")]
     private static partial Regex SyncOverAsync();
+
+    [GeneratedRegex(@"[fF]lushToDisk|\.Flush\([^)]*\btrue\b|\bWriteThrough\b")]
+    private static partial Regex ManagedFlush();
 
     [GeneratedRegex(@"\[(Fact|Theory)\(Skip\s*=")]
     private static partial Regex SkippedTest();

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Divvy.Commands.Output;
 using Divvy.Rpc;
 using Divvy.Rpc.Etcd;
+using Divvy.Store.Disk;
 
 namespace Divvy.Cli.StoreAdmin;
 
@@ -22,7 +23,9 @@ internal static class SnapshotDownload
         try
         {
             var length = await ReceiveAsync(client, part, cancel);
-            File.Move(part, path);
+            // Without overwrite, .NET replaces a failed rename by a copy, which is not synced.
+            File.Move(part, path, overwrite: !File.Exists(path));
+            DiskSync.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
             return length;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -48,7 +51,8 @@ internal static class SnapshotDownload
                 ExitCode.Failed, $"{client.Endpoints[0].Authority} sent a snapshot whose checksum does not match");
         }
 
-        file.Flush(flushToDisk: true);
+        await file.FlushAsync(cancel);
+        DiskSync.SyncFile(file.SafeFileHandle, part);
         return file.Length;
 
         async ValueTask Take(SnapshotResponse piece)

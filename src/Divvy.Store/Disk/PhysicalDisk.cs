@@ -1,57 +1,75 @@
-using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace Divvy.Store.Disk;
 
 /// <summary>A folder of the file system, held by one process at a time: a second one is refused by the file
 /// <c>lock</c>.</summary>
-public sealed partial class PhysicalDisk : IDisk
+public sealed class PhysicalDisk : IDisk
 {
+    /// <summary>What Unix always allows. Without it, Windows cannot rename or delete a file that is open.</summary>
+    internal const FileShare Sharing = FileShare.ReadWrite | FileShare.Delete;
+
     private const string LockName = "lock";
-    private const int OpenReadOnly = 0;
+    private const int WindowsSharingViolation = unchecked((int)0x8007_0020);
+
+    /// <summary>How long a rename on Windows waits for a reader, such as a virus scanner, to close the file.</summary>
+    private static readonly TimeSpan renameWithin = TimeSpan.FromSeconds(2);
 
     private readonly FileStream held;
+    private readonly SyncGuard guard;
 
     /// <summary>Takes a folder, making it when it is missing.
     /// <exception cref="DiskException">It cannot be made or written, or another process holds it.</exception></summary>
     public PhysicalDisk(string folder)
+        : this(folder, null)
     {
-        Place = Path.GetFullPath(folder);
-        Try($"make the folder {Place}", () => Directory.CreateDirectory(Place));
-        var path = Path.Combine(Place, LockName);
+    }
+
+    /// <summary>After a failed sync, both this directory and its <paramref name="sibling"/> reject syncs.</summary>
+    internal PhysicalDisk(string folder, PhysicalDisk? sibling)
+    {
+        (Place, guard) = (Path.GetFullPath(folder), sibling?.guard ?? new SyncGuard());
+        Try($"make the folder {Place}", () => MakeDirectory(Path.TrimEndingDirectorySeparator(Place)));
+        // The previous process may have stopped between a rename and its sync.
+        SyncFolder();
+        var path = PathOf(LockName);
         try
         {
             held = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (IOException failure) when (IsLocked(failure))
         {
-            throw new DiskException(
-                $"cannot lock {path}: another process uses this folder, or it may not be written: {failure.Message}",
-                failure)
+            throw new DiskException($"cannot lock {path}: another process uses this folder: {failure.Message}", failure)
             {
-                IsInUse = failure is IOException,
+                IsInUse = true,
             };
+        }
+        catch (Exception failure) when (IsDiskError(failure))
+        {
+            throw new DiskException($"cannot open {path} for writing: {failure.Message}", failure);
         }
     }
 
     public string Place { get; }
 
-    public IReadOnlyList<string> List() =>
+    public IReadOnlyList<string> List() => Try<IReadOnlyList<string>>($"list {Place}", () =>
     [
         .. Directory.EnumerateFiles(Place).Select(path => Path.GetFileName(path))
             .Where(name => name != LockName)
             .Order(StringComparer.Ordinal),
-    ];
+    ]);
 
     public IDiskFile Open(string name) => Try(
         $"open {PathOf(name)}",
-        () => new PhysicalFile(name, PathOf(name), FileMode.Open));
+        () => new PhysicalFile(name, PathOf(name), FileMode.Open, guard));
 
-    public Stream OpenRead(string name) => Try($"open {PathOf(name)}", () => File.OpenRead(PathOf(name)));
+    public Stream OpenRead(string name) => Try(
+        $"open {PathOf(name)}",
+        () => new FileStream(PathOf(name), FileMode.Open, FileAccess.Read, Sharing));
 
     public IDiskFile Create(string name, long size) => Try($"create {PathOf(name)} of {size} bytes", () =>
     {
-        var file = new PhysicalFile(name, PathOf(name), FileMode.Create);
+        var file = new PhysicalFile(name, PathOf(name), FileMode.Create, guard);
         try
         {
             file.FillWithZeros(size);
@@ -64,26 +82,19 @@ public sealed partial class PhysicalDisk : IDisk
         }
     });
 
-    public void Rename(string from, string to) => Try(
-        $"rename {PathOf(from)} to {to}",
-        () => File.Move(PathOf(from), PathOf(to), overwrite: true));
+    public void Rename(string from, string to) =>
+        Try($"rename {PathOf(from)} to {to}", () => Move(PathOf(from), PathOf(to)));
 
-    public void Delete(string name) => Try($"delete {PathOf(name)}", () => File.Delete(PathOf(name)));
-
-    public void SyncFolder()
+    public void Delete(string name) => Try($"delete {PathOf(name)}", () =>
     {
-        // Windows makes names durable with the file; elsewhere the folder itself has to be synchronised.
-        if (OperatingSystem.IsWindows())
-            return;
-        var descriptor = OpenFolder(Place, OpenReadOnly);
-        if (descriptor < 0)
-            throw new DiskException($"cannot open the folder {Place}: {Marshal.GetLastPInvokeErrorMessage()}");
-        var failed = SyncDescriptor(descriptor) != 0;
-        var reason = Marshal.GetLastPInvokeErrorMessage();
-        _ = CloseDescriptor(descriptor);
-        if (failed)
-            throw new DiskException($"cannot synchronise the folder {Place}: {reason}");
-    }
+        var path = PathOf(name);
+        // Windows may list a deleted file until its last reader closes it, and rejects a second deletion meanwhile.
+        if (OperatingSystem.IsWindows() && File.Exists(path))
+            Move(path, path = PathOf($"{Guid.NewGuid():n}.deleted"));
+        File.Delete(path);
+    });
+
+    public void SyncFolder() => guard.SyncDirectory(Place);
 
     public void Dispose() => held.Dispose();
 
@@ -93,51 +104,96 @@ public sealed partial class PhysicalDisk : IDisk
         return true;
     });
 
-    private static T Try<T>(string what, Func<T> action)
+    internal static T Try<T>(string what, Func<T> action)
     {
         try
         {
             return action();
         }
-        catch (Exception failure) when (failure is (IOException or UnauthorizedAccessException) and not DiskException)
+        catch (Exception failure) when (IsDiskError(failure))
         {
             throw new DiskException($"cannot {what}: {failure.Message}", failure);
         }
     }
 
+    /// <summary>The paths of the files in a directory; none if it is missing. <see cref="Directory.Exists"/> would also
+    /// take a directory that cannot be read for a missing one.</summary>
+    internal static string[] FilesIn(string directory) => Try($"list {directory}", () =>
+    {
+        try
+        {
+            return Directory.GetFiles(directory);
+        }
+        catch (DirectoryNotFoundException)
+        {
+            return [];
+        }
+    });
+
+    /// <summary>.NET reports a file that exceeds the size limit (EFBIG) as a bad argument.</summary>
+    private static bool IsDiskError(Exception failure) =>
+        failure is (IOException or UnauthorizedAccessException or ArgumentOutOfRangeException) and not DiskException;
+
+    /// <summary>On Unix, the code is EWOULDBLOCK.</summary>
+    private static bool IsLocked(IOException failure) => failure.HResult
+        == (OperatingSystem.IsWindows() ? WindowsSharingViolation : OperatingSystem.IsLinux() ? 11 : 35);
+
+    private static void MakeDirectory(string path)
+    {
+        if (Directory.Exists(path) || Path.GetDirectoryName(path) is not { } parent)
+            return;
+        MakeDirectory(parent);
+        Directory.CreateDirectory(path);
+        // Windows lets users create directories in parents that they cannot flush, such as the root of a drive.
+        if (!OperatingSystem.IsWindows())
+            DiskSync.SyncDirectory(parent);
+    }
+
+    private static void Move(string from, string to)
+    {
+        if (!OperatingSystem.IsWindows() || !SpinWait.SpinUntil(TryMove, renameWithin))
+            File.Move(from, to, overwrite: true);
+
+        bool TryMove()
+        {
+            try
+            {
+                File.Move(from, to, overwrite: true);
+                return true;
+            }
+            catch (Exception busy) when (busy is UnauthorizedAccessException or { HResult: WindowsSharingViolation })
+            {
+                return false;
+            }
+        }
+    }
+
     private string PathOf(string name) => Path.Combine(Place, name);
 
-    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int OpenFolder(string path, int flags);
-
-    [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
-    private static partial int SyncDescriptor(int descriptor);
-
-    [LibraryImport("libc", EntryPoint = "close", SetLastError = true)]
-    private static partial int CloseDescriptor(int descriptor);
-
-    private sealed class PhysicalFile(string name, string path, FileMode mode) : IDiskFile
+    private sealed class PhysicalFile(string name, string path, FileMode mode, SyncGuard guard) : IDiskFile
     {
         private const int ZeroChunk = 4 << 20;
 
-        private readonly SafeFileHandle handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, FileShare.Read);
+        private readonly SafeFileHandle handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, Sharing);
 
         public string Name => name;
 
-        public long Length => RandomAccess.GetLength(handle);
+        public long Length => Try($"read the size of {path}", () => RandomAccess.GetLength(handle));
 
         public int Read(long offset, Span<byte> buffer)
         {
             var total = 0;
-            while (total < buffer.Length)
+            try
             {
-                var read = RandomAccess.Read(handle, buffer[total..], offset + total);
-                if (read == 0)
-                    break;
-                total += read;
+                while (total < buffer.Length
+                    && RandomAccess.Read(handle, buffer[total..], offset + total) is > 0 and var read)
+                    total += read;
+                return total;
             }
-
-            return total;
+            catch (Exception failure) when (IsDiskError(failure))
+            {
+                throw new DiskException($"cannot read at {offset + total} of {path}: {failure.Message}", failure);
+            }
         }
 
         public void Write(long offset, ReadOnlySpan<byte> data)
@@ -146,7 +202,7 @@ public sealed partial class PhysicalDisk : IDisk
             {
                 RandomAccess.Write(handle, data, offset);
             }
-            catch (IOException failure)
+            catch (Exception failure) when (IsDiskError(failure))
             {
                 throw new DiskException(
                     $"cannot write {data.Length} bytes at {offset} of {path}: {failure.Message}", failure);
@@ -156,7 +212,7 @@ public sealed partial class PhysicalDisk : IDisk
         public void SetLength(long length) =>
             Try($"resize {path} to {length}", () => RandomAccess.SetLength(handle, length));
 
-        public void Flush() => Try($"synchronise {path}", () => RandomAccess.FlushToDisk(handle));
+        public void Flush() => guard.SyncFile(handle, path);
 
         /// <summary>Really written, not only reserved: a synchronisation of a block that was never written also has
         /// to write the

@@ -37,7 +37,7 @@ internal sealed class MemberDisks : IDisposable
         var wal = new PhysicalDisk(Path.Combine(dataDirectory, "member", "wal"));
         try
         {
-            return new MemberDisks(wal, new PhysicalDisk(Path.Combine(dataDirectory, "member", "snap")));
+            return new MemberDisks(wal, new PhysicalDisk(Path.Combine(dataDirectory, "member", "snap"), wal));
         }
         catch
         {

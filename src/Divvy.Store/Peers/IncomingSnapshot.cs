@@ -160,7 +160,7 @@ internal sealed class IncomingSnapshot
     {
         var before = time.GetTimestamp();
         if (file is FileStream onDisk)
-            onDisk.Flush(flushToDisk: true);
+            Disk.DiskSync.SyncFile(onDisk.SafeFileHandle, onDisk.Name);
         Synchronising += time.GetElapsedTime(before);
     }
 

@@ -22,6 +22,7 @@ internal sealed class WalReader(IDisk disk)
     private WalIdentity? identity;
     private uint crc;
     private uint size;
+    private uint confirmed;
 
     /// <summary>Where the next record goes in the last segment.</summary>
     public long End { get; private set; }
@@ -30,6 +31,9 @@ internal sealed class WalReader(IDisk disk)
 
     /// <summary>Behind this place, the last segment is all zeros.</summary>
     public long LeftBehind { get; private set; }
+
+    /// <summary>The end of the last segment that no record confirms as synced.</summary>
+    public ReadOnlySpan<byte> Unconfirmed => bytes.AsSpan((int)confirmed..(int)End);
 
     /// <summary>Why the end was cut; null when it was not.</summary>
     public string? Repair { get; private set; }
@@ -54,7 +58,7 @@ internal sealed class WalReader(IDisk disk)
         if (file.Read(0, bytes) != bytes.Length)
             throw Damaged(segment, 0, "it could not be read to its end");
         var at = 0;
-        size = 0;
+        size = confirmed = 0;
         while (at < bytes.Length)
         {
             if (IsSealed(at, segment, isLast))
@@ -115,6 +119,7 @@ internal sealed class WalReader(IDisk disk)
         if (at == 0 != (kind == WalRecordKind.Head))
             throw Damaged(segment, at, $"a record of kind {kind} does not belong here");
         crc = chained;
+        confirmed = Math.Min(header.Durable, (uint)at);
         Take(kind, payload, segment, at);
         at += WalFrame.SizeOf(length);
         return null;

@@ -90,6 +90,8 @@ public sealed class WriteAheadLog : IDisposable
             last = content.Entries.Count > 0 ? content.Entries[^1].Index : LogIndex.Zero,
             newestState = content.HardState,
         };
+        // After a failed sync, the page cache may hold records that the disk lacks and that no sync would write.
+        log.file.Write(reader.End - reader.Unconfirmed.Length, reader.Unconfirmed);
         log.ClearBehindTheEnd(reader.LeftBehind);
         if (disk.List().Contains(NextName))
             disk.Delete(NextName);

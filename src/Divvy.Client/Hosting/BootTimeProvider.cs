@@ -3,17 +3,18 @@ using System.Runtime.InteropServices;
 
 namespace Divvy.Client.Hosting;
 
-/// <summary>A monotonic clock that goes on while the machine sleeps: CLOCK_BOOTTIME on Linux. .NET's own is
-/// CLOCK_MONOTONIC there, which stops in suspend, so that a laptop lid or a snapshotted machine would stretch a session
+/// <summary>A monotonic clock that goes on while the machine sleeps: CLOCK_BOOTTIME on Linux, CLOCK_MONOTONIC_RAW on
+/// macOS. .NET's own stops in suspend on both, so that a laptop lid or a snapshotted machine would stretch a session
 /// beyond its lease (R20). Elsewhere it is <see cref="Stopwatch"/>, which counts sleep on Windows. Wall clock and
 /// timers are the system's. No clock of a guest sees a hypervisor's pause: against that only the generation
 /// helps.</summary>
 public sealed partial class BootTimeProvider : TimeProvider
 {
-    private const int ClockBootTime = 7;
+    private const int LinuxBootTime = 7;
+    private const int MacMonotonicRaw = 4;
     private const long NanosecondsPerSecond = 1_000_000_000;
 
-    private readonly bool bootTime = OperatingSystem.IsLinux() && TryRead(out _);
+    private readonly bool bootTime = (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()) && TryRead(out _);
 
     private BootTimeProvider()
     {
@@ -35,7 +36,7 @@ public sealed partial class BootTimeProvider : TimeProvider
     {
         try
         {
-            var succeeded = ClockGetTime(ClockBootTime, out var time) == 0;
+            var succeeded = ClockGetTime(OperatingSystem.IsMacOS() ? MacMonotonicRaw : LinuxBootTime, out var time) == 0;
             nanoseconds = (time.Seconds * NanosecondsPerSecond) + time.Nanoseconds;
             return succeeded;
         }
@@ -49,7 +50,7 @@ public sealed partial class BootTimeProvider : TimeProvider
     [DllImport("libc", EntryPoint = "clock_gettime")]
     private static extern int ClockGetTime(int clock, out TimeSpec time);
 
-    /// <summary>struct timespec: both members are as wide as a pointer on the platforms .NET runs Linux on.</summary>
+    /// <summary>struct timespec: both members are as wide as a pointer on Linux and macOS.</summary>
     [StructLayout(LayoutKind.Sequential)]
     private struct TimeSpec
     {

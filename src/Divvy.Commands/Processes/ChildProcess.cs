@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Divvy.Commands.Output;
 
 namespace Divvy.Commands.Processes;
 
@@ -80,10 +81,20 @@ internal sealed class ChildProcess : IAsyncDisposable
             environment);
     }
 
+    /// <summary>Windows has no signals. There, a supervised child stops gracefully when its standard input is closed,
+    /// and any other child is killed.</summary>
     public void Signal(int signal)
     {
-        if (!process.HasExited)
+        if (process.HasExited)
+            return;
+        if (!OperatingSystem.IsWindows())
             UnixSignal.Send(process.Id, signal);
+        else if (signal == UnixSignal.Terminate && process.StartInfo.ArgumentList.Contains(SupervisedOption.Name))
+            process.StandardInput.Close();
+        else if (signal is UnixSignal.Terminate or UnixSignal.Kill)
+            process.Kill();
+        else
+            throw new CommandException(ExitCode.Failed, $"cannot pause {Name}: this needs Linux or macOS");
     }
 
     /// <summary>Asks it to end, waits, and kills it when the time is over. Returns the exit code.</summary>

@@ -4,7 +4,8 @@ namespace Divvy.Commands.Processes;
 internal sealed record OwnBinary(string FileName, IReadOnlyList<string> FirstArguments)
 {
     /// <summary>How people call this program: through a checkout's script, or a tool by its name.</summary>
-    public static string CommandName => Find().FileName == Executable ? "./divvy" : "divvy";
+    public static string CommandName =>
+        Find().FileName == Executable && !OperatingSystem.IsWindows() ? "./divvy" : "divvy";
 
     private static string Assembly => Path.Combine(AppContext.BaseDirectory, "divvy.dll");
 

@@ -17,6 +17,9 @@ internal sealed class StopSignal : IDisposable
         requested = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal));
         registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal));
+        // Ctrl-Break, which service wrappers send because Windows has no SIGTERM for a single process.
+        if (OperatingSystem.IsWindows())
+            registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGQUIT, OnSignal));
         if (isSupervised)
             ParentWatch.OnGone(Console.OpenStandardInput(), Request);
     }

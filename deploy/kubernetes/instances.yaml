@@ -36,7 +36,7 @@ spec:
           env:
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: Divvy__InstanceId, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: ASPNETCORE_URLS, value: "http://0.0.0.0:8080"}
+            - {name: ASPNETCORE_URLS, value: "http://*:8080"}
             - {name: Divvy__Servers, value: "divvy-0.divvy-peers:2379,divvy-1.divvy-peers:2379,divvy-2.divvy-peers:2379"}
             - {name: DIVVY_TOKEN_FILE, value: /etc/divvy/game.token}
           ports:

@@ -36,7 +36,7 @@ spec:
           env:
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: Divvy__Node__Name, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: ASPNETCORE_URLS, value: "http://0.0.0.0:8080"}
+            - {name: ASPNETCORE_URLS, value: "http://*:8080"}
             - {name: Divvy__Node__Port, value: "7400"}
             - {name: Divvy__Node__Peers, value: "dns:game-peers"}
             # As many as start the first time.
@@ -44,7 +44,7 @@ spec:
             # Cannot be changed later: see docs/sizing.md.
             - {name: Divvy__Node__Shards, value: "60"}
             - {name: Divvy__Node__DataDirectory, value: /var/lib/divvy/node}
-            - {name: Divvy__Node__Admin, value: "0.0.0.0:2379"}
+            - {name: Divvy__Node__Admin, value: "[::]:2379"}
             - {name: Divvy__Node__Access__UsersFile, value: /etc/divvy/users.json}
           ports:
             - {name: http, containerPort: 8080}

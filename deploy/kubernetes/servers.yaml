@@ -39,10 +39,10 @@ spec:
             - --name=$(POD_NAME)
             - --id=$(POD_NAME)
             - --data-dir=/var/lib/divvy/store
-            - --listen=0.0.0.0:2379
-            - --http=0.0.0.0:8080
+            - --listen=[::]:2379
+            - --http=[::]:8080
             - --client-url=http://$(POD_NAME).divvy-peers:2379
-            - --peer-listen=http://0.0.0.0:2380
+            - --peer-listen=http://[::]:2380
             - --peers=divvy-0=http://divvy-0.divvy-peers:2380,divvy-1=http://divvy-1.divvy-peers:2380,divvy-2=http://divvy-2.divvy-peers:2380
             - --auto-compaction-retention=1h
             - --quota-bytes=1073741824

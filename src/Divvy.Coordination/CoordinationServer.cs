@@ -110,7 +110,10 @@ public sealed class CoordinationServer : IAsyncDisposable
         admin = new AdminEndpoints(AdminServices);
         namespaces = new NamespaceAdmin(AdminServices);
         listing = new ListingService(listed, namespaces.EnsureAsync, mirror, metrics, options.ServerId);
-        values = new ValueService(store, layout, mirror, new HistoryTrimmer(store, options.CompactAfterBytes));
+        values = new ValueService(store, layout, mirror, new HistoryTrimmer(store, options.CompactAfterBytes))
+        {
+            HasRoom = options.HasRoomForValues,
+        };
         ServerGauges.AddTo(metrics, mirror, hub, routing, controllers, health);
         mirror.Attach(Observe);
     }

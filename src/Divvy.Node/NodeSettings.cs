@@ -6,6 +6,7 @@ using Divvy.Node.Life;
 using Divvy.Node.Network;
 using Divvy.Server;
 using Divvy.Server.Addresses;
+using Microsoft.Extensions.Logging;
 
 namespace Divvy.Node;
 
@@ -58,16 +59,24 @@ internal sealed class NodeSettings
         : address is not null ? NodePort.Take(address.IdnHost, address.Port, 1)
         : NodePort.Take(Loopback, options.Port, Autopilot.MaxMembers);
 
+    public void WarnIfUnreachable(NodePort port, ILogger logger)
+    {
+        if (listen is null && address is not null && LoopbackName.IsMisleading(address.Host, port.Address))
+            logger.NameIsLoopback(address.Host, port.Address, "Divvy:Node:Listen");
+    }
+
     public NodeConfig ToConfig(int takenPort)
     {
         var url = address ?? new Uri($"http://{Loopback}:{takenPort}");
         var name = $"{(url.Host is Loopback or "localhost" ? "node" : url.IdnHost)}-{url.Port}";
+        // A namespace may contain a colon; a directory name on Windows may not.
+        var directory = OperatingSystem.IsWindows() ? service.Replace(':', '+') : service;
         return new NodeConfig
         {
             Service = service,
             Name = Said(options.Name) ?? name[..Math.Min(name.Length, StoreLayout.MaxNameLength)],
             Address = NodeAddress.Of(url),
-            DataDirectory = Said(options.DataDirectory) ?? Path.Combine("divvy-data", service, $"{url.Port}"),
+            DataDirectory = Said(options.DataDirectory) ?? Path.Combine("divvy-data", directory, $"{url.Port}"),
             // One process at a time holds the first port, so it alone founds.
             Discovery = address is null ? new StaticDiscovery([$"{Loopback}:{options.Port}"]) : discovery,
             BootstrapExpect = options.BootstrapExpect,
@@ -87,7 +96,9 @@ internal sealed class NodeSettings
     {
         try
         {
-            return Said(options.Peers) is { } peers ? PeerSetting.Read(peers, address?.Port ?? options.Port) : null;
+            return Said(options.Peers) is { } peers
+                ? PeerSetting.Read(peers, address?.Port ?? options.Port, address?.HostNameType == UriHostNameType.IPv6)
+                : null;
         }
         catch (FormatException failure)
         {

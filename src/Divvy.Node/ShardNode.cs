@@ -36,6 +36,7 @@ public sealed class ShardNode : IAsyncDisposable
             Loop = new NodeLoop(config, world);
             if (tls is null && !port.IsLoopback)
                 world.Logger.OpenPort(config.Address);
+            settings.WarnIfUnreachable(port, world.Logger);
         }
         catch (Exception failure)
         {

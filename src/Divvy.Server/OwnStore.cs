@@ -1,5 +1,7 @@
+using System.Net;
 using Divvy.Rpc;
 using Divvy.Rpc.InProcess;
+using Divvy.Server.Addresses;
 using Divvy.Store;
 using Divvy.Store.Disk;
 using Divvy.Store.Failpoints;
@@ -26,6 +28,9 @@ internal sealed class OwnStore : IAsyncDisposable
 
     public EmbeddedStore Store { get; }
 
+    /// <summary>See <see cref="ValueQuota"/>.</summary>
+    public required long ValueLimit { get; init; }
+
     /// <summary>Into the store as the process itself, whatever users the store has.</summary>
     public InProcessChannel Channel { get; }
 
@@ -43,7 +48,12 @@ internal sealed class OwnStore : IAsyncDisposable
         try
         {
             store.Metrics.Rpc.IsExtensive = settings.HasExtensiveMetrics;
-            return new OwnStore(store, await FailpointsAsync(settings, options.Failpoints, cancellationToken));
+            if (server.NodeStore is null)
+                await CheckPeerNamesAsync(options, loggers.CreateLogger<ShardServer>(), cancellationToken);
+            return new OwnStore(store, await FailpointsAsync(settings, options.Failpoints, cancellationToken))
+            {
+                ValueLimit = ValueQuota.LimitOf(options.QuotaBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes),
+            };
         }
         catch
         {
@@ -57,6 +67,17 @@ internal sealed class OwnStore : IAsyncDisposable
         await Channel.DisposeAsync();
         if (failpoints is not null)
             await failpoints.DisposeAsync();
+    }
+
+    private static async Task CheckPeerNamesAsync(
+        EmbeddedStoreOptions options, ILogger logger, CancellationToken cancellationToken)
+    {
+        foreach (var url in options.Peers?.ListenUrls.Where(url => url.HostNameType == UriHostNameType.Dns) ?? [])
+        {
+            var addresses = await Dns.GetHostAddressesAsync(url.IdnHost, cancellationToken);
+            if (addresses.MinBy(one => one.AddressFamily) is { } bound && LoopbackName.IsMisleading(url.Host, bound))
+                logger.NameIsLoopback(url.Host, bound, "--peer-listen (Store:PeerListen)");
+        }
     }
 
     private static async Task<JoinedCluster?> JoinAsync(

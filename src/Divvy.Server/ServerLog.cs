@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Server;
@@ -34,6 +35,12 @@ internal static partial class ServerLog
 
     [LoggerMessage(LogLevel.Warning, "{Address} has no TLS: tokens can be read on their way there")]
     public static partial void TokensInClear(this ILogger logger, string address);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "{Host} resolves to the loopback address {Address} here, so peers on other machines cannot connect. Set"
+            + " {Setting} to an address that they can reach, or correct the hosts file")]
+    public static partial void NameIsLoopback(this ILogger logger, string host, IPAddress address, string setting);
 
     [LoggerMessage(LogLevel.Error, "The certificates stay as they were: {Cause}")]
     public static partial void CertificatesStay(this ILogger logger, string cause);

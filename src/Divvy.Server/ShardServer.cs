@@ -71,7 +71,10 @@ public sealed class ShardServer : IAsyncDisposable
                 logger: loggers.CreateLogger<EtcdClient>())
             : EtcdClient.InProcess(own.Channel, logger: loggers.CreateLogger<EtcdClient>());
         own?.Store.MapTo(services);
-        var options = ServerConsole.Inform(Options(settings), own?.Store);
+        var options = ServerConsole.Inform(Options(settings), own?.Store) with
+        {
+            HasRoomForValues = own is null ? null : new ValueQuota(own.Store, client, own.ValueLimit).HasRoomAsync,
+        };
         coordination = new CoordinationServer(options, client, TimeProvider.System, loggers);
         logger = loggers.CreateLogger<ShardServer>();
         if (!settings.Listens)

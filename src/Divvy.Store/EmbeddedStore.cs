@@ -133,8 +133,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
     public static bool HoldsMember(string dataDirectory)
     {
         var wal = Path.Combine(dataDirectory, "member", "wal");
-        return Directory.Exists(wal)
-            && Directory.EnumerateFiles(wal).Any(path => WalSegment.Parse(Path.GetFileName(path)) is not null);
+        return PhysicalDisk.FilesIn(wal).Any(path => WalSegment.Parse(Path.GetFileName(path)) is not null);
     }
 
     public ulong ClusterId => identity.ClusterId;
@@ -146,6 +145,16 @@ public sealed class EmbeddedStore : IAsyncDisposable
 
     /// <summary>The members of its cluster, for a process that looks after them.</summary>
     public StoreMembers Members => new(node);
+
+    /// <summary>What counts against the quota: all records, superseded ones included.</summary>
+    public long EstimatedBytes
+    {
+        get
+        {
+            lock (node.State.Gate)
+                return node.State.Machine.Mvcc.EstimatedBytes;
+        }
+    }
 
     /// <summary>What it counts as it works.</summary>
     public StoreMetrics Metrics => options.Metrics;

@@ -14,8 +14,9 @@ public sealed class ShardStoreOptions
     public int MaxValueBytes { get; set; } = 256 * 1024;
 
     /// <summary>What the namespace may hold in all, from 1 MiB. A shard may hold its share by the width of its range,
-    /// and 1 MiB at least. Default 512 MiB, a quarter of the store's default quota.</summary>
-    public long MaxBytes { get; set; } = 512L * 1024 * 1024;
+    /// and 1 MiB at least. Default 512 MiB, a quarter of the store's default quota, or half of the memory that
+    /// this process may use if that is less: one instance may come to own every shard.</summary>
+    public long MaxBytes { get; set; } = Math.Min(512L << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2);
 
     /// <summary>How long a write waits for the store, up to an hour. Default 10 s.</summary>
     public TimeSpan WriteTimeout { get; set; } = TimeSpan.FromSeconds(10);

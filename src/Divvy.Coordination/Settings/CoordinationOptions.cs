@@ -62,6 +62,9 @@ public sealed record CoordinationOptions
     /// Default null, never: a store that is shared is compacted by its operator.</summary>
     public long? CompactAfterBytes { get; init; }
 
+    /// <summary>Called before values are set; false rejects the write as full. Default null: no limit.</summary>
+    public Func<ValueTask<bool>>? HasRoomForValues { get; init; }
+
     /// <summary>Whether instances are asked for their reports, which a console shows. Default: no.</summary>
     public bool TakesReports { get; init; }
 

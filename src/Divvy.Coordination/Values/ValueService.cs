@@ -21,12 +21,22 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
 
     private readonly JointWrites joint = new(store);
 
+    public Func<ValueTask<bool>>? HasRoom { get; init; }
+
     public async ValueTask<WriteValuesResponse> WriteAsync(WriteValuesRequest request, RpcServerContext context)
     {
         Require(StoreLayout.IsName(request.Namespace) && StoreLayout.IsName(request.Shard), "a namespace and a shard");
         Require(request is { Generation: > 0, Sequence: > 0 }, "a generation and a sequence above 0");
         Require(request.Changes.Count <= ValueMethods.MaxChanges, $"at most {ValueMethods.MaxChanges} changes");
         Require(request.Changes.All(change => change.ExpiresMs >= 0), "times of expiry from 0 on");
+        if (HasRoom is not null && request.Changes.Any(change => change.HasValue)
+            && !await HasRoom().ConfigureAwait(false))
+        {
+            throw new RpcException(
+                RpcStatusCode.ResourceExhausted,
+                "Storage space exceeded: delete values, or give the members of the store more memory or quota.");
+        }
+
         try
         {
             var isWritten = await TryWriteAsync(request, context.CancellationToken).ConfigureAwait(false);

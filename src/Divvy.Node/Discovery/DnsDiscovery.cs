@@ -8,10 +8,14 @@ namespace Divvy.Node.Discovery;
 internal sealed class DnsDiscovery(string name, int port, Func<string, CancellationToken, Task<IPAddress[]>> resolve)
     : INodeDiscovery
 {
+    /// <summary>Reverses the order, for a node whose own address is IPv6.</summary>
+    public bool PrefersIPv6 { get; init; }
+
     public async ValueTask<IReadOnlyList<string>> FindAsync(CancellationToken cancellationToken)
     {
         var all = await resolve(name, cancellationToken);
-        var fours = Array.FindAll(all, address => address.AddressFamily == AddressFamily.InterNetwork);
-        return [.. (fours.Length > 0 ? fours : all).Select(address => new IPEndPoint(address, port).ToString())];
+        var family = PrefersIPv6 ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
+        var chosen = Array.FindAll(all, address => address.AddressFamily == family);
+        return [.. (chosen.Length > 0 ? chosen : all).Select(address => new IPEndPoint(address, port).ToString())];
     }
 }

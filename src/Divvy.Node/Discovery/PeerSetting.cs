@@ -9,7 +9,7 @@ namespace Divvy.Node.Discovery;
 internal static class PeerSetting
 {
     /// <exception cref="FormatException">Says what is wrong.</exception>
-    public static INodeDiscovery Read(string text, int port)
+    public static INodeDiscovery Read(string text, int port, bool prefersIPv6 = false)
     {
         // "dns:7400" is a host of that name.
         if (text.Split(':', 2, StringSplitOptions.TrimEntries) is [var kind, { Length: > 0 } rest]
@@ -21,7 +21,7 @@ internal static class PeerSetting
                     return new FileDiscovery(rest.StartsWith("//", StringComparison.Ordinal) ? rest[2..] : rest);
                 case "dns":
                     var url = new Uri(NodeAddress.UrlOf(AddressOf(rest.TrimStart('/'), port)));
-                    return new DnsDiscovery(url.IdnHost, url.Port, Dns.GetHostAddressesAsync);
+                    return new DnsDiscovery(url.IdnHost, url.Port, Dns.GetHostAddressesAsync) { PrefersIPv6 = prefersIPv6 };
                 case "srv":
                     return new SrvDiscovery(rest.TrimStart('/'), new LookupClientOptions { UseCache = false });
                 case "kubernetes" or "k8s":

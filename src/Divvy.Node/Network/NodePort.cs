@@ -24,7 +24,9 @@ internal sealed class NodePort : IAsyncDisposable
 
     public int Number => ((IPEndPoint)socket.LocalEndPoint!).Port;
 
-    public bool IsLoopback => IPAddress.IsLoopback(((IPEndPoint)socket.LocalEndPoint!).Address);
+    public IPAddress Address => ((IPEndPoint)socket.LocalEndPoint!).Address;
+
+    public bool IsLoopback => IPAddress.IsLoopback(Address);
 
     /// <summary>Takes the first port that is free of <paramref name="count"/> in a row.</summary>
     /// <exception cref="ShardServerException">None is, or the host is not this machine.</exception>
@@ -39,6 +41,8 @@ internal sealed class NodePort : IAsyncDisposable
                     ? literal
                     : Dns.GetHostAddresses(host).OrderBy(one => one.AddressFamily).First();
                 socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+                if (address.Equals(IPAddress.IPv6Any))
+                    socket.DualMode = true;
                 socket.Bind(new IPEndPoint(address, port));
                 socket.Listen();
                 return new NodePort(socket);

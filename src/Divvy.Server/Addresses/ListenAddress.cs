@@ -1,11 +1,13 @@
 using System.ComponentModel;
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 
 namespace Divvy.Server.Addresses;
 
 /// <summary>Where a server listens: <c>127.0.0.1:2379</c>, <c>:2379</c> or <c>2379</c> (both loopback),
-/// <c>0.0.0.0:2379</c> (everywhere, said on purpose). Port 0: the system chooses.</summary>
+/// <c>0.0.0.0:2379</c> (all IPv4 interfaces), <c>[::]:2379</c> (all interfaces, IPv4 and IPv6). Port 0: the system
+/// chooses.</summary>
 [TypeConverter(typeof(TextConverter<ListenAddress>))]
 public readonly record struct ListenAddress(IPAddress Address, int Port) : IReadable<ListenAddress>
 {
@@ -28,7 +30,7 @@ public readonly record struct ListenAddress(IPAddress Address, int Port) : IRead
         }
         if (!IPAddress.TryParse(host, out var ip))
             return false;
-        address = new ListenAddress(ip, port);
+        address = new ListenAddress(ip.Equals(IPAddress.IPv6Any) && !Socket.OSSupportsIPv6 ? IPAddress.Any : ip, port);
         return true;
     }
 

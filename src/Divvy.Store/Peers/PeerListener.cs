@@ -40,7 +40,11 @@ internal sealed class PeerListener : IAsyncDisposable
             var address = IPAddress.TryParse(url.IdnHost, out var parsed)
                 ? parsed
                 : Dns.GetHostAddresses(url.IdnHost).OrderBy(address => address.AddressFamily).First();
+            if (address.Equals(IPAddress.IPv6Any) && !Socket.OSSupportsIPv6)
+                address = IPAddress.Any;
             socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            if (address.Equals(IPAddress.IPv6Any))
+                socket.DualMode = true;
             socket.Bind(new IPEndPoint(address, url.Port));
             socket.Listen(Backlog);
             var port = ((IPEndPoint)socket.LocalEndPoint!).Port;

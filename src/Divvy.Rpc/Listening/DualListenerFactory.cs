@@ -6,20 +6,25 @@ using Microsoft.Extensions.Options;
 
 namespace Divvy.Rpc.Listening;
 
-/// <summary>Kestrel's socket transport for the two endpoints of a shared port. Other endpoints are left to the
-/// transport Kestrel has anyway.</summary>
+/// <summary>Kestrel's socket transport for the two endpoints of a shared port and for TLS ports, behind a
+/// <see cref="SheddingListener"/>. Other endpoints are left to the transport Kestrel has anyway.</summary>
 internal sealed class DualListenerFactory(IOptions<SocketTransportOptions> options, ILoggerFactory loggers)
     : IConnectionListenerFactory, IConnectionListenerFactorySelector
 {
     private readonly SocketTransportFactory sockets = new(options, loggers);
 
-    public bool CanBind(EndPoint endpoint) => endpoint is DualEndPoint;
+    public bool CanBind(EndPoint endpoint) => endpoint is DualEndPoint or IPEndPoint;
 
     public async ValueTask<IConnectionListener> BindAsync(
         EndPoint endpoint, CancellationToken cancellationToken = default)
     {
-        var dual = (DualEndPoint)endpoint;
-        await dual.Socket.BindAsync(sockets, cancellationToken).ConfigureAwait(false);
+        if (endpoint is not DualEndPoint dual)
+        {
+            var listener = await sockets.BindAsync(endpoint, cancellationToken).ConfigureAwait(false);
+            return new SheddingListener(listener, loggers.CreateLogger<SheddingListener>());
+        }
+
+        await dual.Socket.BindAsync(this, cancellationToken).ConfigureAwait(false);
         return new DualListener(dual.Socket, dual.Protocol);
     }
 }

@@ -2,7 +2,6 @@ using System.Net;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace Divvy.Rpc.Listening;
 
@@ -37,7 +36,7 @@ internal sealed class DualSocket(IPEndPoint endPoint)
     public EndPoint BoundEndPoint => listener!.EndPoint;
 
     /// <summary>Kestrel binds its endpoints one after the other, so the second finds the socket bound.</summary>
-    public async ValueTask BindAsync(SocketTransportFactory sockets, CancellationToken cancellationToken)
+    public async ValueTask BindAsync(IConnectionListenerFactory sockets, CancellationToken cancellationToken)
     {
         if (listener is not null)
             return;

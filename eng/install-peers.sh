@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the real peers that the tests talk to, where a package manager is at hand: etcd and etcdctl, Node and npm (for
 # @grpc/grpc-js and the emulators of Kinesis and DynamoDB), procps (for pkill), Chromium, Patroni and the Python clients of etcd.
-# For samples and deployments: curl, PostgreSQL and promtool.
+# For samples and deployments: curl, PostgreSQL and promtool. For disk faults and Windows: gcc and Wine.
 # What stays missing is said, and the tests that need it skip themselves.
 set -u
 
@@ -15,6 +15,10 @@ need pkill procps
 need chromium chromium
 need curl curl
 need promtool prometheus
+need gcc gcc
+[ -e /usr/include/stdio.h ] || missing+=(libc6-dev)
+# The Windows test runs win-x64 programs.
+if [ "$(uname -m)" = x86_64 ]; then need wine wine; need wine wine64; fi
 compgen -G "/usr/lib/postgresql/*/bin/initdb" >/dev/null || missing+=(postgresql)
 need_module() { [ -d "/usr/lib/python3/dist-packages/$1" ] || missing+=("$2"); }
 need_module patroni patroni
@@ -41,7 +45,7 @@ if [ ${#missing[@]} -gt 0 ]; then
   fi
 fi
 
-for peer in etcd etcdctl node npm chromium; do
+for peer in etcd etcdctl node npm chromium gcc wine; do
   command -v "$peer" >/dev/null || echo "!! $peer is not on PATH: the tests that need it are skipped"
 done
 

@@ -1,5 +1,7 @@
+using Divvy.Node.Network;
 using Divvy.Server;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
 
 namespace Divvy.Node.Tests;
 
@@ -45,11 +47,36 @@ public sealed class NodeSettingsTests
     public void Admin_OnAllInterfaces_IsAdvertisedAtTheNodesHost(string admin, string address, string expected) =>
         RealWorld.UrlOf(Read($"Admin={admin}", null).Admin!.Value, address, hasTls: false).ShouldBe(expected);
 
+    [Theory]
+    [InlineData("Address=node1", true)]
+    [InlineData("Address=node1 Listen=7400", false)]
+    [InlineData("Address=LocalHost", false)]
+    [InlineData("Address=[::1]", false)]
+    public async Task Port_OnLoopback_IsReportedIfThatWasNotAskedFor(string settings, bool warns)
+    {
+        await using var port = NodePort.Take("127.0.0.1", 0, 1);
+        var log = new LogLines();
+        Read(settings, null).WarnIfUnreachable(port, log);
+
+        log.Exists(line => line.Contains("node1 resolves to the loopback address 127.0.0.1")).ShouldBe(warns);
+        log.Count.ShouldBe(warns ? 1 : 0);
+    }
+
     private static NodeSettings Read(string settings, string? pod)
     {
         var options = new ShardNodeOptions();
         string[] arguments = [.. settings.Split(' ').Select(setting => $"Divvy:Node:{setting}")];
         NodeSection.Bind(options, new ConfigurationBuilder().AddCommandLine(arguments).Build());
         return new NodeSettings("game", options, pod);
+    }
+
+    private sealed class LogLines : List<string>, ILogger
+    {
+        public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            Add(formatter(state, exception));
     }
 }

@@ -24,8 +24,9 @@ internal sealed class Stage : IAsyncDisposable
 
     public static string FreeAddress() => $"127.0.0.1:{FreePort.Probe()}";
 
-    /// <summary>In the program's own folder, as in an image.</summary>
-    public ChildProcess Start(string program, IEnumerable<string> arguments, Dictionary<string, string?>? environment = null)
+    /// <summary>By default in the program's own folder, as in an image.</summary>
+    public ChildProcess Start(
+        string program, IEnumerable<string> arguments, Dictionary<string, string?>? environment = null, string? directory = null)
     {
         // Many short-lived processes share few cores: none is to spin, or to profile its own code.
         environment = new(environment ?? [])
@@ -33,7 +34,7 @@ internal sealed class Stage : IAsyncDisposable
             ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0",
             ["DOTNET_TieredPGO"] = "0",
         };
-        processes.Add(ChildProcess.Start(program, arguments, environment, Path.GetDirectoryName(program)));
+        processes.Add(ChildProcess.Start(program, arguments, environment, directory ?? Path.GetDirectoryName(program)));
         return processes[^1];
     }
 

@@ -13,6 +13,7 @@ public sealed class ChildProcess : IAsyncDisposable
     /// <summary>Older lines are forgotten.</summary>
     public const int MaxLines = 20_000;
 
+    private const int SigInt = 2;
     private const int SigKill = 9;
     private const int SigTerm = 15;
     private const int SigCont = 18;
@@ -139,6 +140,9 @@ public sealed class ChildProcess : IAsyncDisposable
 
     /// <summary>SIGTERM: asks it to end. Does not wait.</summary>
     public void Terminate() => Signal(SigTerm);
+
+    /// <summary>SIGINT, as from Ctrl+C. Does not wait.</summary>
+    public void Interrupt() => Signal(SigInt);
 
     /// <summary>SIGSTOP: the process stands still, its sockets stay open. It takes effect a little after it was sent, so
     /// this waits until every thread has stopped.</summary>

@@ -31,9 +31,13 @@ public sealed class DiscoveryTests
     }
 
     [Theory, InlineData("10.0.0.1 fd00::1", "10.0.0.1:9"), InlineData("fd00::1", "[fd00::1]:9")]
-    public async Task Dns_OneNode_CountsOnce(string records, string expected)
+    [InlineData("10.0.0.1 fd00::1", "[fd00::1]:9", true)]
+    public async Task Dns_OneNode_CountsOnce(string records, string expected, bool prefersIPv6 = false)
     {
-        var discovery = new DnsDiscovery("game", 9, (_, _) => Task.FromResult(Array.ConvertAll(records.Split(' '), IPAddress.Parse)));
+        var discovery = new DnsDiscovery("game", 9, (_, _) => Task.FromResult(Array.ConvertAll(records.Split(' '), IPAddress.Parse)))
+        {
+            PrefersIPv6 = prefersIPv6,
+        };
 
         (await discovery.FindAsync(default)).ShouldBe([expected]);
     }

@@ -21,12 +21,17 @@ public sealed class ManifestTests
     {
         servers.Port("grpc").ShouldBe(new ShardServerOptions().Listen.Port);
         servers.Port("http").ShouldBe(new ShardServerOptions().Http.Port);
-        servers.Container.Args.ShouldContain($"--peer-listen=http://0.0.0.0:{servers.Port("raft")}");
+        servers.Container.Args.ShouldContain($"--peer-listen=http://[::]:{servers.Port("raft")}");
         servers.Container.Image.ShouldEndWith($"/divvy:{typeof(ShardServer).Assembly.GetName().Version!.ToString(3)}");
         nodes.Port("raft").ShouldBe(new ShardNodeOptions().Port);
         instances.Container.Env.Single(variable => variable.Name == "Divvy__Servers").Value.Split(',')
             .ShouldBe(servers.Hosts.Select(host => $"{host}:{servers.Port("grpc")}"));
     }
+
+    [Theory]
+    [MemberData(nameof(Files))]
+    public void Listeners_AreNotIPv4Only(string file) =>
+        File.ReadAllText(PackageFeed.Repository($"deploy/kubernetes/{file}.yaml")).ShouldNotContain("0.0.0.0");
 
     [Theory]
     [MemberData(nameof(Files))]

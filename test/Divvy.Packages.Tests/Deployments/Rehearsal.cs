@@ -69,7 +69,7 @@ internal sealed class Rehearsal(Stage stage)
         string Here(string text)
         {
             text = Regex.Replace(text, @"\$[({](\w+)[)}]", variable => variables[variable.Groups[1].Value]);
-            text = text.Replace("0.0.0.0:", $"{host}:").Replace("127.0.0.1:", $"{host}:");
+            text = text.Replace("[::]:", $"{host}:").Replace("*:", $"{host}:").Replace("127.0.0.1:", $"{host}:");
             text = Regex.Replace(text, @"([\w.-]+):(\d+)", found => Address(found.Groups[1].Value, int.Parse(found.Groups[2].Value)));
             return text.Replace("/var/lib", stage.Folder.File(host)).Replace("/etc/divvy", stage.Folder.Path);
         }

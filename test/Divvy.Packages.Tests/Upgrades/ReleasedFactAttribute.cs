@@ -10,18 +10,16 @@ public sealed class ReleasedFactAttribute : FactAttribute
     /// <summary>What counts as released.</summary>
     public const string Commit = "5592ba6";
 
-    private static readonly string? missing = IsThere()
+    public ReleasedFactAttribute(string commit = Commit) => Skip = IsThere(commit)
         ? null
-        : $"NOT TESTED AGAINST THE RELEASED VERSION: commit {Commit} is missing, as in a shallow clone";
+        : $"NOT TESTED AGAINST THE RELEASED VERSION: commit {commit} is missing, as in a shallow clone";
 
-    public ReleasedFactAttribute() => Skip = missing;
-
-    private static bool IsThere()
+    private static bool IsThere(string commit)
     {
         try
         {
             using var git = Process.Start(new ProcessStartInfo(
-                "git", ["-C", PackageFeed.Repository("."), "cat-file", "-e", $"{Commit}^{{commit}}"])
+                "git", ["-C", PackageFeed.Repository("."), "cat-file", "-e", $"{commit}^{{commit}}"])
             {
                 RedirectStandardError = true,
             })!;

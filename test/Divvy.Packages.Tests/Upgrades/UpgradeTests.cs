@@ -19,7 +19,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     public async Task UpgradeAndRollback_UnderLoad_FailAndLoseNothing()
     {
         await using var stage = new Stage();
-        var released = await BuildReleasedAsync(stage.Folder.File("released"));
+        var released = await BuildReleasedAsync(stage.Folder.File("released"), ReleasedFactAttribute.Commit, "src/Divvy.Cli", "samples/Counter");
         var fleet = new Fleet(stage);
         await fleet.StartAllAsync(released);
         await using var store = new EtcdClient(new() { Endpoints = EtcdEndpoints.Parse(fleet.Store), Timeout = Stage.Patience });
@@ -90,11 +90,11 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     }
 
     /// <summary>From the history, beside this checkout.</summary>
-    private static async Task<string> BuildReleasedAsync(string folder)
+    internal static async Task<string> BuildReleasedAsync(string folder, string commit, params string[] projects)
     {
         await ChildProcess.RunAsync("git", ["clone", "--quiet", "--shared", Fleet.Today, folder]);
-        await ChildProcess.RunAsync("git", ["-C", folder, "checkout", "--quiet", ReleasedFactAttribute.Commit]);
-        foreach (var project in new[] { "src/Divvy.Cli", "samples/Counter" })
+        await ChildProcess.RunAsync("git", ["-C", folder, "checkout", "--quiet", commit]);
+        foreach (var project in projects)
         {
             await using var build = ChildProcess.Start(
                 "dotnet", ["build", Path.Combine(folder, project), "-c", "Release", "--nologo", "-p:RunAnalyzers=false"]);

@@ -20,6 +20,9 @@ internal sealed class MemoryDisk : IDisk
     /// <summary>Asked before each flush; a message makes it fail.</summary>
     public Func<string, string?> FailFlush { get; set; } = static _ => null;
 
+    /// <summary>As on Linux: after a failed flush, what it did not write stays readable, but no later flush writes it.</summary>
+    public bool DropsFailedWrites { get; init; }
+
     /// <summary>Asked before each write; a message makes it fail.</summary>
     public Func<string, string?> FailWrite { get; set; } = static _ => null;
 
@@ -80,6 +83,9 @@ internal sealed class MemoryDisk : IDisk
 
         public required byte[] Durable { get; set; }
 
+        /// <summary>Offsets that a failed flush left behind and that were not written again.</summary>
+        public HashSet<int> Dropped { get; } = [];
+
         public Content AfterCrash(Func<bool> keep)
         {
             var result = new byte[Written.Length == Durable.Length || keep() ? Written.Length : Durable.Length];
@@ -125,6 +131,8 @@ internal sealed class MemoryDisk : IDisk
             if (offset + data.Length > content.Written.Length)
                 SetLength(offset + data.Length);
             data.CopyTo(content.Written.AsSpan((int)offset));
+            var end = offset + data.Length;
+            content.Dropped.RemoveWhere(at => at >= offset && at < end);
         }
 
         public void SetLength(long length)
@@ -137,8 +145,16 @@ internal sealed class MemoryDisk : IDisk
         public void Flush()
         {
             if (disk.FailFlush(name) is { } reason)
+            {
+                if (disk.DropsFailedWrites)
+                    content.Dropped.UnionWith(Enumerable.Range(0, content.Durable.Length).Where(at => content.Written[at] != content.Durable[at]));
                 throw new DiskException($"cannot synchronise {name}: {reason}");
-            content.Durable = [.. content.Written];
+            }
+
+            byte[] durable = [.. content.Written];
+            foreach (var at in content.Dropped)
+                durable[at] = content.Durable[at];
+            content.Durable = durable;
         }
 
         public void Dispose()

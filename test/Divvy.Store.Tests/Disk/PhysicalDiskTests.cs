@@ -12,6 +12,20 @@ public sealed class PhysicalDiskTests : IDisposable
     {
         using var first = new PhysicalDisk(folder);
         Should.Throw<DiskException>(() => new PhysicalDisk(folder)).Message.ShouldContain(folder);
+        Should.Throw<DiskException>(() => new PhysicalDisk(folder)).IsInUse.ShouldBeTrue();
+    }
+
+    [Fact]
+    public void Flush_Fails_IsFinalForBothDirectoriesOfAMember()
+    {
+        using var log = new PhysicalDisk(Path.Combine(folder, "wal"));
+        using var snapshots = new PhysicalDisk(Path.Combine(folder, "snap"), log);
+        var path = File.CreateSymbolicLink(Path.Combine(snapshots.Place, "unsyncable"), "/dev/null").FullName;
+        using var healthy = log.Create("healthy", 1);
+        using var unsyncable = snapshots.Open("unsyncable");
+
+        foreach (var sync in new[] { unsyncable.Flush, healthy.Flush, snapshots.SyncFolder })
+            Should.Throw<DiskException>(sync).Message.ShouldContain(path);
     }
 
     [Fact]

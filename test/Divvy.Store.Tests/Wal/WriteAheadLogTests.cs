@@ -30,6 +30,25 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
+    public void Open_AfterAFailedSync_MakesWhatItReadDurable()
+    {
+        var disk = new MemoryDisk { DropsFailedWrites = true };
+        using (var log = WriteAheadLog.Create(disk, Owner, Small))
+        {
+            log.Append(null, Entries(1, 1));
+            log.Commit(sync: true);
+            log.Append(null, Entries(1, 2, 3));
+            disk.FailFlush = _ => "Input/output error";
+            Should.Throw<DiskException>(() => log.Commit(sync: true));
+        }
+
+        disk.FailFlush = _ => null;
+        Reopen(disk).Entries.ShouldBe(Entries(1, 1, 2, 3));
+        disk.Crash(keep: () => false);
+        Reopen(disk).Entries.ShouldBe(Entries(1, 1, 2, 3));
+    }
+
+    [Fact]
     public void Open_EntryRewritten_KeepsTheLaterOneAndDropsWhatFollowed()
     {
         var disk = new MemoryDisk();

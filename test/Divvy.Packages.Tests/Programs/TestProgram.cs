@@ -1,0 +1,26 @@
+using Divvy.TestKit;
+
+namespace Divvy.Packages.Tests.Programs;
+
+/// <summary>Builds web applications of one source file with Program.proj.</summary>
+internal static class TestProgram
+{
+    private const string Here = "test/Divvy.Packages.Tests/Programs";
+
+    /// <summary>Builds a program of this directory and returns its executable.</summary>
+    public static Task<string> BuildAsync(TempDirectory folder, string name) => BuildAsync(folder, name, $"{Here}/{name}.txt");
+
+    /// <summary>Returns the executable, without the extension that it has on Windows.</summary>
+    public static async Task<string> BuildAsync(TempDirectory folder, string name, string source, params string[] options)
+    {
+        var project = Path.Combine(Directory.CreateDirectory(folder.File(name)).FullName, $"{name}.csproj");
+        File.Copy(PackageFeed.Repository($"{Here}/Program.proj"), project);
+        await using var build = ChildProcess.Start("dotnet",
+        [
+            "build", project, "-c", "Release", "--nologo", "-o", folder.File("bin"), .. options,
+            $"-p:Source={PackageFeed.Repository(source)}", $"-p:Assemblies={Path.GetDirectoryName(Stage.Divvy)}",
+        ]);
+        (await build.WaitForExitAsync(Stage.Patience)).ShouldBe(0, build.Tail(40));
+        return folder.File($"bin/{name}");
+    }
+}

@@ -147,8 +147,8 @@ class Cluster:
             assert not all(self.write(victim) for _ in range(100)), "it acknowledges writes after a failed sync"
             until("an exit after a failed sync", victim.exited)
         outcome, log = "exited" if victim.exited() else "recovered", victim.log.read_text()
-        assert outcome == "recovered" or (victim.process.returncode > 0 and "Unhandled" not in log), "it crashed"
-        assert outcome == "recovered" or str(victim.data) in log.strip().splitlines()[-1], "its last line names no file"
+        if outcome == "exited" and (victim.process.returncode <= 0 or str(victim.data) not in log.strip().splitlines()[-1]):
+            outcome = f"FAILED with exit code {victim.process.returncode}, expected an error that names the file: {log[-2000:]}"
         victim.kill(), self.heal()
         return outcome
 
@@ -171,6 +171,8 @@ def check(kind, count, pattern, folder):
     finally:
         for member in cluster.members:
             member.kill()
+    if any(outcome.startswith("FAILED") for outcome in outcomes):
+        sys.exit(1)
     print(f"{kind} {count}: {', '.join(f'{outcomes.count(one)} {one}' for one in sorted(set(outcomes)))}; 0 writes lost")
 
 

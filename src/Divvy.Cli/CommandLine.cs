@@ -67,6 +67,11 @@ internal static class CommandLine
             await console.Error.WriteLineAsync($"divvy: {line.AsTyped(outcome.Message)}");
             return (int)outcome.Code;
         }
+        catch (Store.Disk.DiskException failure)
+        {
+            await console.Error.WriteLineAsync($"divvy: {failure.Message}");
+            return (int)ExitCode.Failed;
+        }
         catch (OperationCanceledException)
         {
             await console.Error.WriteLineAsync("divvy: stopped before it was done");

@@ -1,5 +1,3 @@
-using Divvy.TestKit;
-
 namespace Divvy.Packages.Tests.Platforms;
 
 [Trait("Category", "Slow")]

@@ -1,5 +1,4 @@
 using Divvy.Packages.Tests.Programs;
-using Divvy.TestKit;
 
 namespace Divvy.Packages.Tests.Platforms;
 

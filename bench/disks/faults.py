@@ -123,8 +123,11 @@ class Cluster:
             victim.kill()
         if phase == "first-start":
             shutil.rmtree(victim.data, ignore_errors=True), self.acknowledged.clear()
-        if phase == "catching-up":
-            until("a leader", lambda: self.write(self.members[1])), self.churn(self.members[1])
+        if phase == "catching-up":  # The others restart from snapshots, without the log that the victim lacks.
+            for other in self.members[1:]:
+                until("a snapshot", lambda: self.write(other) and other.call("defrag"))
+            for other in self.members[1:]:
+                other.kill(), other.start()
         return victim
 
     def run(self, phase, call=None):

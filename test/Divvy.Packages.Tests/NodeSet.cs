@@ -29,7 +29,7 @@ internal sealed class NodeSet(Stage stage, int count, string host = "127.0.0.1")
     {
         string[] all =
         [
-            $"--urls={Urls[node]}", "--Logging:LogLevel:Microsoft.AspNetCore=Warning",
+            $"--urls={Urls[node]}", "--Logging:LogLevel:Microsoft.AspNetCore=Warning", "--Logging:LogLevel:Microsoft.Hosting=Information",
             $"--Divvy:Node:Address={host}:{Ports[node]}", $"--Divvy:Node:DataDirectory={Directory(node)}",
             $"--Divvy:Node:Peers={string.Join(',', Ports.Select(port => $"{host}:{port}"))}",
             // The machine may be slow.

@@ -36,7 +36,8 @@ public sealed partial class BootTimeProvider : TimeProvider
     {
         try
         {
-            var succeeded = ClockGetTime(OperatingSystem.IsMacOS() ? MacMonotonicRaw : LinuxBootTime, out var time) == 0;
+            var clock = OperatingSystem.IsMacOS() ? MacMonotonicRaw : LinuxBootTime;
+            var succeeded = ClockGetTime(clock, out var time) == 0;
             nanoseconds = (time.Seconds * NanosecondsPerSecond) + time.Nanoseconds;
             return succeeded;
         }

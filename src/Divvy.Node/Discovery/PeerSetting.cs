@@ -21,7 +21,10 @@ internal static class PeerSetting
                     return new FileDiscovery(rest.StartsWith("//", StringComparison.Ordinal) ? rest[2..] : rest);
                 case "dns":
                     var url = new Uri(NodeAddress.UrlOf(AddressOf(rest.TrimStart('/'), port)));
-                    return new DnsDiscovery(url.IdnHost, url.Port, Dns.GetHostAddressesAsync) { PrefersIPv6 = prefersIPv6 };
+                    return new DnsDiscovery(url.IdnHost, url.Port, Dns.GetHostAddressesAsync)
+                    {
+                        PrefersIPv6 = prefersIPv6,
+                    };
                 case "srv":
                     return new SrvDiscovery(rest.TrimStart('/'), new LookupClientOptions { UseCache = false });
                 case "kubernetes" or "k8s":

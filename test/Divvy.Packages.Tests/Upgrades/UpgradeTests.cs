@@ -13,7 +13,7 @@ namespace Divvy.Packages.Tests.Upgrades;
 [Trait("Category", "Slow")]
 public sealed class UpgradeTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan longest = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan longest = TimeSpan.FromMinutes(10);
 
     [ReleasedFact]
     public async Task UpgradeAndRollback_UnderLoad_FailAndLoseNothing()

@@ -8,21 +8,12 @@ internal static class SeedsCommand
     public static Command Create()
     {
         var range = new Argument<string>("range") { Description = "The seeds, FIRST..LAST, or a file with one in each line." };
-        var jobs = new Option<int>("--jobs")
-        {
-            Description = "Processes at a time, of one core each.",
-            DefaultValueFactory = static _ => 2,
-        };
+        var jobs = Jobs();
         var twice = new Option<bool>("--twice") { Description = "Run each twice and compare what happened." };
         var keepGoing = new Option<bool>("--keep-going") { Description = "Go on after the first failure." };
         var options = new RunOptions();
         var command = new Command("seeds", "Run many seeds; list those that broke a rule.") { range, jobs, twice, keepGoing };
         options.AddTo(command);
-        jobs.Validators.Add(static result =>
-        {
-            if (result.GetValueOrDefault<int>() is < 1 or > 256)
-                result.AddError($"--jobs {result.Tokens[0].Value}: must be from 1 to 256");
-        });
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var text = parsed.GetValue(range)!;
@@ -39,5 +30,20 @@ internal static class SeedsCommand
             return await batch.RunAsync(seeds, cancellationToken).ConfigureAwait(false);
         });
         return command;
+    }
+
+    public static Option<int> Jobs()
+    {
+        var jobs = new Option<int>("--jobs")
+        {
+            Description = "Processes at a time, of one core each.",
+            DefaultValueFactory = static _ => 2,
+        };
+        jobs.Validators.Add(static result =>
+        {
+            if (result.GetValueOrDefault<int>() is < 1 or > 256)
+                result.AddError($"--jobs {result.Tokens[0].Value}: must be from 1 to 256");
+        });
+        return jobs;
     }
 }

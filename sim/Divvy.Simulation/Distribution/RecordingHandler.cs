@@ -22,6 +22,8 @@ internal sealed class RecordingHandler(
     /// <summary>Of what it holds: which generation has changed it last.</summary>
     private readonly SortedDictionary<ShardId, Generation> newest = [];
 
+    private readonly HashSet<(ShardId, Generation)> inherited = [];
+
     /// <summary>Requests change what it holds from now on.</summary>
     public void Serves(ShardId shard, Generation generation)
     {
@@ -41,7 +43,9 @@ internal sealed class RecordingHandler(
     public async ValueTask AddAsync(ShardContext shard, HandOver? state, CancellationToken cancellationToken)
     {
         Begins(shard);
-        if (book.Calm is not null && book.IsHeir(shard.Shard, shard.Generation))
+        // A child whose move was cancelled after it had yielded is added again with its own state (R23).
+        var resumes = state is not null && inherited.Contains((shard.Shard, shard.Generation));
+        if (book.Calm is not null && book.IsHeir(shard.Shard, shard.Generation) && !resumes)
         {
             report.Violated(
                 "hand-over", $"{instance.Name} got {shard.Shard} without what the shards left that it goes on with");
@@ -70,6 +74,7 @@ internal sealed class RecordingHandler(
         await SufferAsync(HandlerKind.Add).ConfigureAwait(false);
         newest[shard.Shard] = book.LastServed(shard.Shard);
         await TakeTimeAsync(cancellationToken).ConfigureAwait(false);
+        inherited.Add((shard.Shard, shard.Generation));
         calls.Added(shard.Shard, shard.Generation);
     }
 

@@ -102,8 +102,10 @@ internal sealed class HostedShard(ShardId id)
     /// <summary>It takes the place of shards that are not let go here yet.</summary>
     public bool WaitsForParents { get; set; }
 
+    /// <summary>The role to act on. A parent that is still open keeps closing when its children no longer need its
+    /// state, so that the requests inside it finish before it is dropped (R13).</summary>
     public ShardRole Kind => !IsSucceeded ? Role?.Role ?? ShardRole.None
-        : Heirs.Count > 0 || Role is { Role: not ShardRole.None } ? ShardRole.Closing
+        : Heirs.Count > 0 || Opening is not null || Role is { Role: not ShardRole.None } ? ShardRole.Closing
         : ShardRole.None;
 
     public bool IsYielding => Kind is ShardRole.Yielding or ShardRole.Closing;

@@ -93,7 +93,16 @@ internal sealed class ShardDriver
             effects.Forget(shard.Id);
         }
 
-        if (!role.Inherits || !shard.IsOwner)
+        if (!shard.IsOwner && !shard.IsYielding)
+        {
+            // The keys have another owner, so requests that are still inside the parents must not respond.
+            foreach (var parent in inheritance.Release(shard))
+            {
+                LoseOwnership(parent, JournalEvent.Dropped, nowMs, nowMs);
+                Advance(parent, nowMs);
+            }
+        }
+        else if (!role.Inherits || !shard.IsOwner)
         {
             Release(shard, nowMs);
         }

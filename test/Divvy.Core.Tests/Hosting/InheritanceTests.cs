@@ -84,6 +84,39 @@ public sealed class InheritanceTests
         host.Running.ShouldContain(call => call.Shard == HostDriver.Shard);
     }
 
+    [Theory]
+    [InlineData(ShardRole.Closing)]
+    [InlineData(ShardRole.Yielding)]
+    public void Split_HalvesLeaveWithARequestInsideTheParent_FinishesTheRequestFirst(ShardRole leaving)
+    {
+        Serve();
+        var inside = host.Enter();
+        Split(10);
+        Give(Half("low", 11) with { Role = leaving }, Half("high", 11) with { Role = leaving });
+        host.Running.ShouldBeEmpty("the request is still inside");
+        host.Acks.ShouldBeEmpty();
+        inside.MayRelease(host.NowMs).ShouldBeTrue();
+
+        host.Leave(inside);
+        host.FinishNext(HandlerKind.PrepareDrop);
+        inside.MayRelease(host.NowMs).ShouldBeFalse();
+        host.FinishNext(HandlerKind.Drop);
+        host.Acks.Count(ack => ack.Kind == Core.Assignment.AckKind.Yielded).ShouldBe(2);
+    }
+
+    [Fact]
+    public void Split_HalvesAreTakenAwayWithARequestInsideTheParent_WithholdsItsResponse()
+    {
+        Serve();
+        var inside = host.Enter();
+        Split(10);
+        Give(Half("low", 11) with { Role = ShardRole.None }, Half("high", 11) with { Role = ShardRole.None });
+        inside.MayRelease(host.NowMs).ShouldBeFalse();
+        host.Leave(inside);
+        host.FinishNext(HandlerKind.Drop);
+        host.Machine.IsEmpty.ShouldBeTrue();
+    }
+
     [Fact]
     public void Split_RequestSentByAHandlerInsideTheParent_IsServedBesideIt()
     {
@@ -174,6 +207,12 @@ public sealed class InheritanceTests
             Half("high", revision),
         ];
         host.Machine.RolesReceived(host.Session, new Revision(revision), false, roles, host.NowMs);
+        host.Take();
+    }
+
+    private void Give(params RoleAssignment[] roles)
+    {
+        host.Machine.RolesReceived(host.Session, roles[0].Revision, false, roles, host.NowMs);
         host.Take();
     }
 

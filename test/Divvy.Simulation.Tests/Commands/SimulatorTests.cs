@@ -55,6 +55,28 @@ public sealed class SimulatorTests : IDisposable
     }
 
     [Fact]
+    public async Task Run_ChildrenAreClosedWhileTheirParentHasRequests_BreaksNoRule()
+    {
+        var (exitCode, output) = await SimulatorProcess.RunAsync(patience, "run", "--seed", "541822286");
+
+        exitCode.ShouldBe(0, output);
+    }
+
+    [Fact]
+    public async Task Random_GivenStart_PrintsItAndCoversEveryWorkload()
+    {
+        var workloads = Enum.GetNames<Runs.WorkloadKind>();
+
+        var (exitCode, output) = await SimulatorProcess.RunAsync(
+            patience, "random", $"{workloads.Length}", "--start", "7", "--jobs", "1");
+
+        exitCode.ShouldBe(0, output);
+        output.ShouldStartWith("start 7;");
+        foreach (var (index, name) in workloads.Index())
+            output.ShouldContain($"seeds {7 + index}..{7 + index} --workload {name}");
+    }
+
+    [Fact]
     public async Task Seeds_Few_SayHowManySimulatedSecondsASecondOfOneCoreGave()
     {
         var (exitCode, output) = await SimulatorProcess.RunAsync(

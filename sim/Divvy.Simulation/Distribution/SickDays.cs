@@ -41,7 +41,7 @@ internal sealed class SickDays(SimWorld world, DistributionCluster cluster, Oper
         names = [.. sick.Select(instance => instance.Name)];
         cluster.Records.Changed += Count;
         // Where all fail, what was on its way or is tried once has nowhere to go back to.
-        begun = cluster.Records.Shards.Values.Count(shard => shard.Record.Phase != ShardPhase.Stable);
+        var inFlight = begun = cluster.Records.Shards.Values.Count(shard => shard.Record.Phase != ShardPhase.Stable);
         await WatchAsync(sick, world.Now + (lasts / 2)).ConfigureAwait(false);
         if (!everybody && random.Chance(0.5))
             await operators.DrainAsync(sick[0].Name).ConfigureAwait(false);
@@ -49,8 +49,8 @@ internal sealed class SickDays(SimWorld world, DistributionCluster cluster, Oper
         await operators.TakeBackAllAsync().ConfigureAwait(false);
         cluster.Records.Changed -= Count;
         var takesNothing = everybody || sick[0].Sickness!.TakesNothing;
-        if (takesNothing && begun > sick.Count * MostTrials)
-            report.Violated("sick instances", $"{begun} moves began to {sick.Count} instances that take nothing");
+        if (takesNothing && begun - inFlight > sick.Count * MostTrials)
+            report.Violated("sick instances", $"{begun - inFlight} moves began to {sick.Count} instances that take nothing");
         if (!everybody && sick[0].Sickness!.Kinds.Contains(HandlerKind.PrepareDrop) && asked > MostTrials)
             report.Violated("sick instances", $"{asked} moves began from {sick[0].Name}, which lets go of nothing");
         foreach (var instance in sick)

@@ -93,7 +93,8 @@ internal sealed class CopyDesk(HostShell shell, TimeProvider time, Random dice)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         var (current, believedMs) = shell.Read(machine => (machine.Session, machine.DeadlineMs));
-        var leaseMs = current == holder.Session ? Math.Clamp(believedMs - heard, 0, LeaseMs) : 0;
+        // Compared first: without a session the deadline is long.MinValue, and the difference would overflow.
+        var leaseMs = current == holder.Session && believedMs > heard ? Math.Min(believedMs - heard, LeaseMs) : 0;
         lock (gate)
             return new CopyNews(holder.Token, leaseMs, holder.Said, [.. holder.Recalls]);
     }

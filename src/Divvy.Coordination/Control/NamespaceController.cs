@@ -131,8 +131,11 @@ internal sealed class NamespaceController(string space, ControllerServices servi
     /// <summary>Plans until this server does not lead any more or the namespace is gone.</summary>
     private async Task LeadAsync(LeaderKey key, CancellationToken cancellationToken)
     {
-        var snapshot = await services.Mirror.WaitForAsync(new Revision(key.CreateRevision), cancellationToken)
-            .ConfigureAwait(false);
+        // Once the mirror shows every predecessor gone, it also shows every move that they began.
+        var elected = new Revision(key.CreateRevision);
+        var snapshot = await services.Mirror.WaitUntilAsync(
+            state => state.Revision >= elected && state.Get(space).Candidates.Values.All(one => one.Created >= elected),
+            cancellationToken).ConfigureAwait(false);
         var options = snapshot.Get(space).Config?.ToDeadlines();
         var deadlines = new MoveDeadlines(options ?? new MoveDeadlinesOptions());
         var seen = snapshot.Get(space);
@@ -307,9 +310,34 @@ internal sealed class NamespaceController(string space, ControllerServices servi
         {
             services.Metrics.StoreError("commit");
             services.Logger.CommitFailed(space, failure.Message);
+            if (failure.OutcomeUnknown)
+            {
+                await ResignAsync(key, cancellationToken).ConfigureAwait(false);
+                return false;
+            }
             await CatchUpAsync(cancellationToken).ConfigureAwait(false);
         }
         return true;
+    }
+
+    /// <summary>A transaction with an unknown outcome may reach the store much later, after the next plan has spent its
+    /// budget. Deleting the leader key makes its guard fail.</summary>
+    private async Task ResignAsync(LeaderKey key, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                await services.Store.TxnAsync(EtcdTxn.If(key.Guard).Then(EtcdOp.Delete(key.Key)), cancellationToken)
+                    .ConfigureAwait(false);
+                return;
+            }
+            catch (EtcdException)
+            {
+                services.Metrics.StoreError("commit");
+                await Task.Delay(DeadlineInterval, services.Time, cancellationToken).ConfigureAwait(false);
+            }
+        }
     }
 
     /// <summary>Some steps of a commit that failed may have been done. A plan from a mirror that does not show them yet

@@ -12,8 +12,8 @@ namespace Divvy.Core.Planning;
 /// does no good and is left alone. Neighbours that have been cold for a while are merged again, so that what one hot
 /// day split does not stay for ever; if they have different owners, one of them moves first.
 ///
-/// It remembers since when neighbours are cold, and nothing else; a successor begins to count anew. The clock is the
-/// caller's. Not thread-safe.
+/// It remembers since when neighbours are cold and which are joining; a successor begins to count anew. The clock is
+/// the caller's. Not thread-safe.
 /// </remarks>
 public sealed class ReshapeBook
 {
@@ -33,6 +33,7 @@ public sealed class ReshapeBook
     private const double InTheWay = 0.25;
 
     private readonly Dictionary<(ShardId Low, ShardId High), long> coldSinceMs = [];
+    private IReadOnlyDictionary<ShardId, InstanceId> lastJoins = Reshapings.None.Joins;
 
     /// <summary>Neighbours are cold, and are merged when they have been for long enough.</summary>
     public bool IsWaiting => coldSinceMs.Count > 0;
@@ -155,7 +156,9 @@ public sealed class ReshapeBook
         }
 
         var ripe = cold.Where(pair => nowMs - coldSinceMs[(pair.Low.Shard, pair.High.Shard)] >= policy.MergeAfterMs);
-        return Choose(ripe, MaxAtOnce);
+        var chosen = Choose(ripe, MaxAtOnce);
+        lastJoins = chosen.Joins;
+        return chosen;
     }
 
     /// <summary>Both have keys of one of the first shards: more than those is never put together, so that in the end
@@ -165,7 +168,7 @@ public sealed class ReshapeBook
 
     /// <summary>What was split is put together again before others, and narrow ranges before wide ones, so that the
     /// ranges stay alike.</summary>
-    private static Reshapings Choose(IEnumerable<(RangedShard Low, RangedShard High, double Weight)> ripe, int room)
+    private Reshapings Choose(IEnumerable<(RangedShard Low, RangedShard High, double Weight)> ripe, int room)
     {
         var merges = ImmutableArray.CreateBuilder<PlannedMerge>();
         var joins = ImmutableSortedDictionary.CreateBuilder<ShardId, InstanceId>();
@@ -182,12 +185,14 @@ public sealed class ReshapeBook
             taken.Add(low.Shard);
             taken.Add(high.Shard);
             room--;
-            if (low.Owner is not { } owner || high.Owner is not { } other)
+            // The pair stays bound while one moves to the other. Otherwise balancing moves that one away, endlessly.
+            if (low.Owner is not { } owner
+                || (high.Owner is null && lastJoins.GetValueOrDefault(high.Shard) != owner.Instance))
             {
                 continue;
             }
 
-            if (owner == other)
+            if (owner == high.Owner)
             {
                 merges.Add(new PlannedMerge(low.Shard, high.Shard, $"merged: {low.Shard} and {high.Shard} were cold"));
                 continue;

@@ -36,6 +36,17 @@ public sealed class CopyDeskTests
     }
 
     [Fact]
+    public async Task Tell_BeforeTheFirstSession_GrantsNoLease()
+    {
+        await using var fixture = new HostFixture();
+        fixture.Time.Advance(TimeSpan.FromSeconds(1));
+
+        var news = await fixture.Host.Copies.TellAsync(Gateway, 0, 0, CancellationToken.None);
+
+        news.ShouldNotBeNull().LeaseMs.ShouldBe(0);
+    }
+
+    [Fact]
     public async Task BeginWrite_GatewayThatIsSilent_WaitsForTheEndOfItsLease()
     {
         await using var fixture = new HostFixture();

@@ -62,6 +62,9 @@ public sealed class ReshapeBookTests
         apart.Joins.Select(join => (join.Key.Value, join.Value)).ShouldBe(
             [("high", Clusters.Session(0).Instance), ("low", Clusters.Session(0).Instance)]);
 
+        shards[^1] = shards[^1] with { Owner = null };
+        book.Decide(shards, 3, policy, 1_050).Joins.ShouldBe(apart.Joins, "the pair stays bound while one of them moves");
+
         shards[^1] = shards[^1] with { Owner = Clusters.Session(0) };
         var merge = book.Decide(shards, 3, policy, 1_100).Merges.ShouldHaveSingleItem();
         (merge.Low.Value, merge.High.Value).ShouldBe(("low", "high"));

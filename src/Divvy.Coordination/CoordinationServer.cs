@@ -44,6 +44,8 @@ public sealed class CoordinationServer : IAsyncDisposable
     private readonly RedistributionTracker redistributions;
     private readonly HealthWatch health;
     private readonly LoadPublisher publisher;
+    private readonly ProbeRegistry probes;
+    private readonly ProbePublisher probePublisher;
     private readonly ReportBook reports;
     private readonly AdminEndpoints admin;
     private readonly NamespaceAdmin namespaces;
@@ -86,6 +88,8 @@ public sealed class CoordinationServer : IAsyncDisposable
         routing = new RoutingPublisher(mirror, lookup, sender, streams, options, time);
         var loads = new LoadBook(time);
         publisher = new LoadPublisher(store, layout, loads, lease, options.ServerId, time);
+        probes = new ProbeRegistry(mirror, time);
+        probePublisher = new ProbePublisher(store, layout, probes, lease, options.ServerId, time);
         reports = new ReportBook(time);
         var sessionServices = new SessionServices
         {
@@ -132,6 +136,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         .Duplex(ShardingMethods.Session, sessions.HandleAsync)
         .ServerStream(ShardingMethods.WatchRouting, routing.HandleAsync)
         .Unary(ShardingMethods.ReportGateway, new GatewayService(reports, mirror).ReportAsync)
+        .Unary(ShardingMethods.ReportProbes, probes.ReportAsync)
         .Unary(ValueMethods.Write, values.WriteAsync)
         .Unary(ValueMethods.Read, values.ReadAsync)
         .Unary(ShardingMethods.AddShards, listing.AddAsync)
@@ -155,6 +160,7 @@ public sealed class CoordinationServer : IAsyncDisposable
             SuperviseAsync("mirror", mirror.RunAsync),
             SuperviseAsync("step queue", steps.RunAsync),
             SuperviseAsync("loads", publisher.RunAsync),
+            SuperviseAsync("probes", probePublisher.RunAsync),
             options.TakesReports ? SuperviseAsync("reports", AdminServices.Reports.RunAsync) : Task.CompletedTask,
             SuperviseAsync("controllers", controllers.RunAsync));
         logger.Started(options.ServerId);

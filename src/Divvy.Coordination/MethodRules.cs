@@ -12,6 +12,8 @@ public static class MethodRules
         WatchRoutingRequest request => (AccessRole.View, request.Namespace),
         ReadShardsRequest request => (AccessRole.View, request.Namespace),
         GatewayReport report => (AccessRole.View, report.Namespace),
+        // Not View: these reports move shards.
+        ProbeReport report => (AccessRole.Host, report.Namespace),
         InstanceMessage message => (AccessRole.Host, message.Register?.Namespace),
         AddShardsRequest request => (AccessRole.Host, request.Namespace),
         WriteShardStateRequest request => (AccessRole.Host, request.Namespace),

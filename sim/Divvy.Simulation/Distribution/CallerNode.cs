@@ -60,7 +60,10 @@ internal sealed class CallerNode : Node
             channels,
             process.Clock,
             new Logger<ShardRouter>(new ProcessLogs(process, report)),
-            Dice.Of(process));
+            Dice.Of(process))
+        {
+            Probe = new SimPortProbe(network, process).ConnectAsync,
+        };
         var handler = new CallerTransport(
             process.Name, book, new SimHttpHandler(network, process, TimeSpan.FromSeconds(2)));
         http = new HttpMessageInvoker(

@@ -19,6 +19,8 @@ internal static class Convergence
         }
         else if (cluster.Records.Shards.Count != expected)
             return $"{cluster.Records.Shards.Count} of {expected} shards have a record";
+        if (BlockedPorts.Views(cluster).SelectMany(view => view.ProbeTargets).ToList() is [var target, ..])
+            return $"routers still probe {target}";
         foreach (var version in cluster.Records.Shards.Values)
         {
             if (MissingOf(version, cluster) is { } missing)

@@ -155,6 +155,13 @@ internal sealed class DistributionCluster
         return instance;
     }
 
+    public void StartCaller(string name, Func<SimRandom, ShardId?> interest)
+    {
+        var caller = new CallerNode(Start(name), Network, serverNames, Settings, interest, Requests, report);
+        callers.Add(caller);
+        caller.Start();
+    }
+
     /// <summary>A second process under the id of an instance, as a deploy leaves behind that believes the first one
     /// dead. It is nobody's to restart.</summary>
     public InstanceNode StartTwin(string id) => StartInstance($"{id}-twin", id);
@@ -174,13 +181,6 @@ internal sealed class DistributionCluster
         bounds.Add(instance);
         instance.Start();
         return instance;
-    }
-
-    private void StartCaller(string name, Func<SimRandom, ShardId?> interest)
-    {
-        var caller = new CallerNode(Start(name), Network, serverNames, Settings, interest, Requests, report);
-        callers.Add(caller);
-        caller.Start();
     }
 
     /// <summary>An owner is told to finish once the next one has prepared the shard, in this very attempt: a word of an

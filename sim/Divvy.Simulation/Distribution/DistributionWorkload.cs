@@ -15,6 +15,9 @@ internal sealed class DistributionWorkload : IWorkload
     /// <summary>Share of the runs that have typed calls.</summary>
     private const double CallShare = 0.4;
 
+    /// <summary>Share of the runs in which a firewall blocks application ports.</summary>
+    private const double BlockedPortShare = 0.3;
+
     private static readonly TimeSpan startWithin = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan look = TimeSpan.FromMilliseconds(250);
 
@@ -78,6 +81,13 @@ internal sealed class DistributionWorkload : IWorkload
         Enter(world, "sick days");
         await new SickDays(world, cluster, operators, report).RunAsync().ConfigureAwait(false);
         await ConvergeAsync(world, cluster, report, "after the sick days", options.HealWithin).ConfigureAwait(false);
+        if (world.Fork("firewall").Chance(BlockedPortShare))
+        {
+            Enter(world, "blocked ports");
+            await new BlockedPorts(world, cluster, report).RunAsync().ConfigureAwait(false);
+            await ConvergeAsync(world, cluster, report, "after the blocked ports", options.HealWithin).ConfigureAwait(false);
+        }
+
         await StopCallersAsync(world, cluster, report).ConfigureAwait(false);
         if (settings.HasCalls && cluster.Callers is [var caller, ..])
         {

@@ -61,7 +61,10 @@ internal sealed class GatewayNode : Node
             new ServerChannels([.. servers.Select(name => new SimChannel(network, process, name))]),
             process.Clock,
             new Logger<ShardRouter>(new ProcessLogs(process, report)),
-            Dice.Of(process));
+            Dice.Of(process))
+        {
+            Probe = new SimPortProbe(network, process).ConnectAsync,
+        };
         http = new HttpMessageInvoker(new ShardRoutingHandler(router, null, process.Clock, Dice.Of(process))
         {
             InnerHandler = new CallerTransport(

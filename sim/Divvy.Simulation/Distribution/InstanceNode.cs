@@ -96,7 +96,11 @@ internal sealed class InstanceNode : Node, IShardOwner
                 channels,
                 process.Clock,
                 new Logger<ShardRouter>(new ProcessLogs(process, report)),
-                Dice.Of(process));
+                Dice.Of(process))
+            {
+                Probe = new SimPortProbe(network, process).ConnectAsync,
+                LocalInstance = new InstanceId(id),
+            };
             http = new HttpMessageInvoker(new ShardRoutingHandler(router, null, process.Clock, Dice.Of(process))
             {
                 InnerHandler = new SimHttpHandler(network, process, connectWithin),

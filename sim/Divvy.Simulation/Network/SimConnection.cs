@@ -38,6 +38,8 @@ internal sealed class SimConnection
 
     public ConnectionEnd Near { get; }
 
+    private bool IsBlocked => network.IsPortBlocked?.Invoke(Near.Process.Name, farHost) == true;
+
     public void Send(bool fromNear, long bytes, Action<ConnectionEnd> deliver) =>
         (fromNear ? toFar : toNear).Send(bytes, deliver);
 
@@ -114,7 +116,7 @@ internal sealed class SimConnection
         {
             while (waiting.TryPeek(out var packet))
             {
-                if (link.Carry(packet.Bytes) is not { } delay)
+                if (connection.IsBlocked || link.Carry(packet.Bytes) is not { } delay)
                 {
                     Stall();
                     return;

@@ -40,6 +40,10 @@ internal sealed class SimNetwork
     /// <summary>Share of crashes that take the machine with them, so that connections are not reset.</summary>
     public double HalfOpen { get; set; }
 
+    /// <summary>A firewall: drops every packet of the connections that one host opens to another, but not of those that
+    /// the other opens. Null: there is none.</summary>
+    public Func<string, string, bool>? IsPortBlocked { get; set; }
+
     /// <summary>Packets handed to it.</summary>
     public long Packets { get; private set; }
 

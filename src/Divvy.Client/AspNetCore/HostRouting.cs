@@ -31,6 +31,7 @@ internal sealed class HostRouting : IAsyncDisposable
         Router = own = new ShardRouter(
             settings, services.GetRequiredService<ServerChannelCache>().Get(options.Servers, options.Credentials),
             logger: services.GetService<ILogger<ShardRouter>>());
+        own.LocalInstance = new(options.InstanceId);
     }
 
     /// <summary>For hosts that are wired by hand.</summary>

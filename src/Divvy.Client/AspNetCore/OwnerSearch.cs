@@ -92,6 +92,7 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, ShardDoor 
     {
         journey.Attempts++;
         var lane = router.LanesTo(target.Address).Requests;
+        lane.NoteAttempt();
         var result = await door.Forwarder.SendAsync(
             journey.Context, target, host.Options.AnswerTimeout, response => IsForCaller(response, entry),
             lane.Abandoned).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using Divvy.Client.Hosting;
+using Divvy.Client.Routing;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Routing;
@@ -26,6 +27,7 @@ internal sealed class ShardHostService(ShardHost host, ShardHostOptions options,
 
     public async Task StartedAsync(CancellationToken cancellationToken)
     {
+        services.GetKeyedService<ShardRouter>(host.Namespace)?.LocalInstance = host.InstanceId;
         if (services.GetService<EndpointDataSource>() is { } endpoints && EndpointRules.Check(endpoints.Endpoints))
             services.GetRequiredService<HostRouting>().Start();
         if (options is { TakesRequests: true, Address: null })

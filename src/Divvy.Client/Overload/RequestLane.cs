@@ -21,6 +21,7 @@ internal sealed class RequestLane(TimeProvider time)
 
     private volatile CancellationTokenSource abandoned = new();
     private int underWay;
+    private long? unansweredSinceMs;
 
     public int UnderWay => Volatile.Read(ref underWay);
 
@@ -43,6 +44,7 @@ internal sealed class RequestLane(TimeProvider time)
         lock (gate)
         {
             var nowMs = time.NowMs();
+            unansweredSinceMs ??= nowMs;
             if (underWay < LimitFor(request))
                 return new(new LaneTurn(LaneVerdict.Go, request, nowMs, ++underWay));
             place = waiting.AddLast(new Waiter(request, nowMs));
@@ -76,6 +78,26 @@ internal sealed class RequestLane(TimeProvider time)
                 underWay++;
                 Decide(next, LaneVerdict.Go, nowMs, withFirst);
             }
+        }
+    }
+
+    /// <summary>A request that takes no place is about to be sent.</summary>
+    public void NoteAttempt()
+    {
+        lock (gate)
+            unansweredSinceMs ??= time.NowMs();
+    }
+
+    /// <summary>Whether a request was sent at least this long ago and none has had a response since. True once per
+    /// such request.</summary>
+    public bool TakeUnanswered(long ageMs)
+    {
+        lock (gate)
+        {
+            if (!(time.NowMs() - unansweredSinceMs >= ageMs))
+                return false;
+            unansweredSinceMs = null;
+            return true;
         }
     }
 
@@ -120,6 +142,7 @@ internal sealed class RequestLane(TimeProvider time)
     /// through soon after it is well.</summary>
     private void Earn(bool wasRetry)
     {
+        unansweredSinceMs = null;
         retries.Earn(wasRetry ? 2 : 0.2);
         refusals.Earn(1);
     }

@@ -22,4 +22,9 @@ internal static partial class RoutingLog
         Message = "Giving up the routing stream of {Namespace} from {Server}, on which something went wrong")]
     public static partial void StreamFailed(
         this ILogger logger, Exception failure, string @namespace, string server);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "This router cannot report unreachable instances of {Namespace} without the role host: {Failure}")]
+    public static partial void ProbesDenied(this ILogger logger, string @namespace, string failure);
 }

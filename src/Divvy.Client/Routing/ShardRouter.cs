@@ -27,6 +27,7 @@ public sealed class ShardRouter : IAsyncDisposable
     private readonly TaskCompletionSource<RoutingTable> first = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock gate = new();
     private readonly ConcurrentDictionary<string, InstanceLanes> lanes = new(StringComparer.Ordinal);
+    private readonly ProbeLoop probes;
     private RoutingTable table = RoutingTable.Empty;
     private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task? running;
@@ -53,6 +54,7 @@ public sealed class ShardRouter : IAsyncDisposable
         this.time = time ?? TimeProvider.System;
         this.dice = dice ?? Random.Shared;
         this.logger = logger ?? NullLogger<ShardRouter>.Instance;
+        probes = new ProbeLoop(this, this.logger);
     }
 
     public string Namespace => options.Namespace;
@@ -68,6 +70,12 @@ public sealed class ShardRouter : IAsyncDisposable
     internal ServerChannels Servers => servers;
 
     internal Random Dice => dice;
+
+    /// <summary>The instance in this process, if any. That it reaches itself says nothing about the network.</summary>
+    internal InstanceId LocalInstance { get; set; }
+
+    /// <summary>Checks whether an address accepts connections.</summary>
+    internal Func<string, CancellationToken, Task<bool>> Probe { get; init; } = PortProbe.ConnectAsync;
 
     /// <summary>Where a key is served; null when no shard is known to cover it.</summary>
     public RouteEntry? Find(ReadOnlySpan<char> key) => Table.Find(key);
@@ -121,6 +129,14 @@ public sealed class ShardRouter : IAsyncDisposable
         }
         return lanes.GetOrAdd(address, static (_, time) => new InstanceLanes(time), time);
     }
+
+    /// <inheritdoc cref="RequestLane.TakeUnanswered"/>
+    internal List<string> TakeUnanswered(long ageMs) =>
+    [
+        .. from lane in lanes
+           where lane.Value.Requests.TakeUnanswered(ageMs) | lane.Value.Calls.TakeUnanswered(ageMs)
+           select lane.Key,
+    ];
 
     /// <summary>Whether an attempt that has had to wait for its turn should go. If its shard has moved meanwhile, its
     /// place is left.</summary>
@@ -183,6 +199,28 @@ public sealed class ShardRouter : IAsyncDisposable
 
     private async Task FollowAsync(IRpcChannel channel, ServerRotation rotation, CancellationToken cancellationToken)
     {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task? probing = null;
+        try
+        {
+            await FollowAsync(channel, rotation, StartProbing, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            await ended.CancelAsync().ConfigureAwait(false);
+            await (probing ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        void StartProbing(ProbeTargets targets)
+        {
+            probes.List(targets);
+            probing ??= probes.RunAsync(channel, ended.Token);
+        }
+    }
+
+    private async Task FollowAsync(
+        IRpcChannel channel, ServerRotation rotation, Action<ProbeTargets> probe, CancellationToken cancellationToken)
+    {
         var request = new WatchRoutingRequest
         {
             Namespace = options.Namespace,
@@ -194,6 +232,8 @@ public sealed class ShardRouter : IAsyncDisposable
             ClientMetrics.RoutingUpdates.Add(1, new KeyValuePair<string, object?>("namespace", options.Namespace));
             rotation.Succeeded();
             LastFailure = null;
+            if (update.Probes is { } targets)
+                probe(targets);
             var before = Table;
             foreach (var route in update.Routes)
                 PassLimits(before.Find(new ShardId(route.Shard))?.Address, route.Owner?.Address);

@@ -12,7 +12,7 @@ public sealed record InstanceView
     public required string Status { get; init; }
 
     /// <summary><c>well</c>; <c>suspended</c>: its handlers fail, and it gets no shards for a while; <c>on-trial</c>:
-    /// one shard at a time, to see.</summary>
+    /// one shard at a time, to see; <c>unreachable</c>: callers cannot connect to it.</summary>
     public string Health { get; init; } = "well";
 
     /// <summary>What its handlers said last; null: nothing is wrong.</summary>

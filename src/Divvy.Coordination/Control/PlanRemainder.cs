@@ -48,7 +48,8 @@ internal sealed class PlanRemainder
     public bool Lasts(NamespaceSnapshot now, long nowMs) =>
         nowMs < untilMs && (waiting.Count > 0 || (isWhole && !now.Unsettled.IsEmpty))
         && ReferenceEquals(now.Config, planned.Config) && ReferenceEquals(now.Instances, planned.Instances)
-        && ReferenceEquals(now.Statuses, planned.Statuses) && ReferenceEquals(now.Unreadable, planned.Unreadable);
+        && ReferenceEquals(now.Statuses, planned.Statuses) && ReferenceEquals(now.Unreadable, planned.Unreadable)
+        && ReferenceEquals(now.Unreachable, planned.Unreachable);
 
     /// <summary>The moves that there is room for now.</summary>
     public IReadOnlyList<RecordStep> Begin(NamespaceSnapshot now, FleetHealth health)

@@ -18,4 +18,10 @@ internal static partial class HealthLog
         + " it cannot let go: {Error}")]
     public static partial void Holds(
         this ILogger logger, SessionRef session, string @namespace, long milliseconds, string error);
+
+    [LoggerMessage(LogLevel.Warning, "Instance {Session} of namespace {Namespace} is unreachable: {Reason}")]
+    public static partial void Unreachable(this ILogger logger, SessionRef session, string @namespace, string? reason);
+
+    [LoggerMessage(LogLevel.Information, "Instance {Session} of namespace {Namespace} is reachable again")]
+    public static partial void Reachable(this ILogger logger, SessionRef session, string @namespace);
 }

@@ -19,6 +19,7 @@ internal sealed class HealthWatch(TimeProvider time, CoordinationMetrics metrics
     /// <summary>Runs on the mirror's loop.</summary>
     public void Observe(NamespaceDelta change)
     {
+        LogReachability(change.Before, change.After);
         lock (gate)
         {
             if (change.After.Config is not { } config)
@@ -64,6 +65,19 @@ internal sealed class HealthWatch(TimeProvider time, CoordinationMetrics metrics
     {
         var view = At(space.Name);
         return space.Instances.Values.Count(instance => view.Of(instance.Ref).Takes == HealthState.Suspended);
+    }
+
+    private void LogReachability(NamespaceSnapshot before, NamespaceSnapshot after)
+    {
+        if (ReferenceEquals(before.Unreachable, after.Unreachable))
+            return;
+        foreach (var (session, now) in after.Unreachable)
+        {
+            if (!before.Unreachable.TryGetValue(session, out var was) || was.IsEvicted != now.IsEvicted)
+                logger.Unreachable(session, after.Name, ReachabilityView.Describe(session, after));
+        }
+        foreach (var session in before.Unreachable.Keys.Except(after.Unreachable.Keys).Where(after.IsLive))
+            logger.Reachable(session, after.Name);
     }
 
     private void Observe(NamespaceSnapshot space, HealthBook book, ShardChange change)

@@ -61,6 +61,12 @@ public static class StoreCodec
             && TryTurn((document, shard), static read => read.document.ToRecord(read.shard), out value, out error);
     }
 
+    internal static byte[] Encode(ProbeRecord value) => Write(value, StoreJson.Default.ProbeRecord);
+
+    internal static bool TryDecode(
+        ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out ProbeRecord? value, out string error) =>
+        TryRead(bytes, StoreJson.Default.ProbeRecord, out value, out error);
+
     private static byte[] Write<T>(T value, JsonTypeInfo<T> type) => JsonSerializer.SerializeToUtf8Bytes(value, type);
 
     /// <summary>From what was read to what it means.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Divvy.Core.Assignment;
+using Divvy.Core.Health;
 using Divvy.Core.Keys;
 using Divvy.Core.Planning;
 
@@ -18,12 +19,14 @@ namespace Divvy.Coordination.Layout;
         typeof(LowerCaseEnumConverter<OwnershipMode>), typeof(LowerCaseEnumConverter<NamespaceLayout>),
         typeof(LowerCaseEnumConverter<PlacementStrategy>), typeof(LowerCaseEnumConverter<TroubleKind>),
         typeof(UpperCaseEnumConverter<ServiceStatus>), typeof(UpperCaseEnumConverter<OperatorStatus>),
+        typeof(LowerCaseEnumConverter<ProbeOutcome>),
     ])]
 [JsonSerializable(typeof(NamespaceConfig))]
 [JsonSerializable(typeof(ServiceRecord))]
 [JsonSerializable(typeof(StatusRecord))]
 [JsonSerializable(typeof(LeaderRecord))]
 [JsonSerializable(typeof(LoadRecord))]
+[JsonSerializable(typeof(ProbeRecord))]
 [JsonSerializable(typeof(EventBatch))]
 [JsonSerializable(typeof(EventBatchDocument))]
 [JsonSerializable(typeof(ShardDocument))]

@@ -29,4 +29,7 @@ public enum StoreKeyKind
 
     /// <summary>Somebody looks at a namespace's reports through a server.</summary>
     Viewer,
+
+    /// <summary>Which instances the routers of one server can reach.</summary>
+    Probe,
 }

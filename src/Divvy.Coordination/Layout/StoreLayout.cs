@@ -19,6 +19,7 @@ public sealed class StoreLayout
     private const string StatusRoot = "/shard-distributor/status/";
     private const string LoadsRoot = "/shard-distributor/loads/";
     private const string ViewersRoot = "/shard-distributor/viewers/";
+    private const string ProbesRoot = "/shard-distributor/probes/";
     private const string StatesRoot = "/states/";
     private const string EventsRoot = "/shard-distributor/events/";
 
@@ -48,6 +49,9 @@ public sealed class StoreLayout
 
     /// <summary>What a server's instances are asked for; hangs on the server's lease.</summary>
     public string Load(string name, string server) => $"{Prefix}{LoadsRoot}{name}/{server}";
+
+    /// <summary>Which instances a server's routers can reach; attached to the server's lease.</summary>
+    internal string Probe(string name, string server) => $"{Prefix}{ProbesRoot}{name}/{server}";
 
     /// <summary>Asks the other servers for their reports.</summary>
     public string Viewer(string name, string server) => $"{Prefix}{ViewersRoot}{name}/{server}";
@@ -106,6 +110,8 @@ public sealed class StoreLayout
             return Split(StoreKeyKind.Load, rest);
         if (TryTake(ref rest, ViewersRoot))
             return Split(StoreKeyKind.Viewer, rest);
+        if (TryTake(ref rest, ProbesRoot))
+            return Split(StoreKeyKind.Probe, rest);
         if (TryTake(ref rest, StatusRoot))
             return Split(StoreKeyKind.Status, rest);
         return TryTake(ref rest, NamespacesRoot) && rest.Length > 0 && !rest.Contains('/')

@@ -16,7 +16,8 @@ public sealed record NamespaceDelta(
     public bool ConcernsPlanning =>
         Shards.Any(static shard => !shard.IsProgress) || Instances.Length > 0
         || !ReferenceEquals(Before.Config, After.Config) || !ReferenceEquals(Before.Statuses, After.Statuses)
-        || !ReferenceEquals(Before.Unreadable, After.Unreadable);
+        || !ReferenceEquals(Before.Unreadable, After.Unreadable)
+        || !ReferenceEquals(Before.Unreachable, After.Unreachable);
 
     /// <summary>Something else has changed than moves do when they go as planned.</summary>
     public bool UpsetsPlans => ConcernsPlanning && !(Instances.IsEmpty && Shards.All(static shard => shard.IsOfMove));

@@ -34,6 +34,7 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
     private NamespaceConfig? config = before.Config;
     private Revision configRevision = before.ConfigRevision;
     private ImmutableSortedDictionary<string, long> viewers = before.Viewers;
+    private ImmutableSortedDictionary<string, ProbeRecord> probes = before.Probes;
     private int eventCount = before.EventCount;
 
     public void Put(in StoreKey key, Kv kv)
@@ -60,6 +61,10 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
             case StoreKeyKind.Load:
                 if (Read(kv, StoreCodec.TryDecode(kv.Value.Span, out LoadRecord? load, out error), error))
                     loads[key.Name] = load!;
+                break;
+            case StoreKeyKind.Probe:
+                if (Read(kv, StoreCodec.TryDecode(kv.Value.Span, out ProbeRecord? probe, out error), error))
+                    probes = probes.SetItem(key.Name, probe!);
                 break;
             case StoreKeyKind.Viewer:
                 viewers = viewers.SetItem(key.Name, kv.Lease);
@@ -95,6 +100,9 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
             case StoreKeyKind.Load:
                 loads.Remove(key.Name);
                 break;
+            case StoreKeyKind.Probe:
+                probes = probes.Remove(key.Name);
+                break;
             case StoreKeyKind.Viewer:
                 viewers = viewers.Remove(key.Name);
                 break;
@@ -119,9 +127,11 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
             Events = events.ToImmutable(),
             Loads = loads.ToImmutable(),
             Viewers = viewers,
+            Probes = probes,
             EventCount = eventCount,
             ShardsBySession = shardsBySession.ToImmutable(),
         };
+        after = ReachabilityView.Update(before, after);
         return NamespaceDifference.Between(before, after, touchedShards, touchedInstances);
     }
 

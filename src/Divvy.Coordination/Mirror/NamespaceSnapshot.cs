@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Divvy.Coordination.Layout;
 using Divvy.Core.Assignment;
+using Divvy.Core.Health;
 using Divvy.Core.Identity;
 
 namespace Divvy.Coordination.Mirror;
@@ -47,6 +48,17 @@ public sealed record NamespaceSnapshot : ISessionDirectory
     /// <summary>The servers that ask for reports, each with the lease to hang them on.</summary>
     internal ImmutableSortedDictionary<string, long> Viewers { get; init; } =
         ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
+
+    /// <summary>What routers report about the ports of instances, by the server that they report to.</summary>
+    internal ImmutableSortedDictionary<string, ProbeRecord> Probes { get; init; } =
+        ImmutableSortedDictionary.Create<string, ProbeRecord>(StringComparer.Ordinal);
+
+    /// <summary>The instances that routers are asked to probe; follows from <see cref="Probes"/>.</summary>
+    internal ImmutableSortedSet<SessionRef> ProbeTargets { get; init; } = [];
+
+    /// <summary>The instances that callers cannot reach; follows from <see cref="Probes"/>.</summary>
+    internal ImmutableSortedDictionary<SessionRef, UnreachableInstance> Unreachable { get; init; } =
+        ImmutableSortedDictionary<SessionRef, UnreachableInstance>.Empty;
 
     /// <summary>How many events the history has, over all its keys.</summary>
     internal int EventCount { get; init; }

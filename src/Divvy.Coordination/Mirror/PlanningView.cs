@@ -82,9 +82,12 @@ internal static class PlanningView
         });
     }
 
-    /// <summary>What may be given to an instance: its own word and the operator's, the stricter of the two.</summary>
+    /// <summary>What may be given to an instance: its own word and the operator's, the stricter of the two.
+    /// One that is evicted as unreachable is drained.</summary>
     public static InstanceStatus StatusOf(MirroredInstance instance, NamespaceSnapshot space)
     {
+        if (space.Unreachable.GetValueOrDefault(instance.Ref).IsEvicted)
+            return InstanceStatus.Draining;
         if (instance.Record.Status == ServiceStatus.Draining)
             return InstanceStatus.Draining;
         return space.Statuses.TryGetValue(instance.Ref.Instance, out var status)

@@ -17,6 +17,7 @@ internal sealed class RoutingSubscriber
     private readonly HashSet<ShardId> takenOver = [];
     private readonly SemaphoreSlim signal = new(1);
     private bool snapshotDue = true;
+    private bool probesDue = true;
 
     public void Observe(NamespaceDelta change)
     {
@@ -31,7 +32,8 @@ internal sealed class RoutingSubscriber
                 if (IsTakeover(shard, change.After))
                     takenOver.Add(shard.Shard);
             }
-            if ((dirty.Count == 0 && !snapshotDue) || signal.CurrentCount > 0)
+            probesDue |= !change.Before.ProbeTargets.SetEquals(change.After.ProbeTargets);
+            if ((dirty.Count == 0 && !snapshotDue && !probesDue) || signal.CurrentCount > 0)
                 return;
         }
         signal.Release();
@@ -55,6 +57,12 @@ internal sealed class RoutingSubscriber
                 Mode = RoleMessages.ToMessage(space.Config?.Mode ?? OwnershipMode.Exclusive),
                 Layout = RoleMessages.ToMessage(space.Config?.Layout ?? NamespaceLayout.Fixed),
             };
+            if (probesDue)
+            {
+                probesDue = false;
+                var peers = space.ProbeTargets.Select(target => RoleMessages.ToPeer(target, space.AddressOf(target)));
+                update.Probes = new ProbeTargets { Instances = { peers } };
+            }
             if (snapshotDue)
             {
                 snapshotDue = false;
@@ -64,7 +72,7 @@ internal sealed class RoutingSubscriber
                 takenOver.Clear();
                 return update;
             }
-            if (dirty.Count == 0)
+            if (dirty.Count == 0 && update.Probes is null)
                 return null;
             foreach (var shard in dirty)
             {

@@ -58,6 +58,8 @@ internal static class DeployJudge
             var isTakenOver = space is { Failing: 0, Takers: > 0 };
             yield return new(isTakenOver ? Wait : No, $"nobody serves {Count(unserved, "shard")} of {name}", name);
         }
+        foreach (var (instance, reason) in space.Unreachable)
+            yield return new(No, $"callers cannot reach {instance} in {name} ({reason})", name, instance);
         foreach (var (instance, error) in space.Sick)
             yield return new(No, $"the handlers of {instance} in {name} fail ({error})", name, instance);
         if (space is { Takers: < 2, Shards: > 0 })

@@ -35,6 +35,9 @@ internal sealed record NamespaceFacts(string Name)
 
     public IReadOnlyList<(string Instance, string Error)> Sick { get; init; } = [];
 
+    /// <summary>Instances that callers cannot reach.</summary>
+    public IReadOnlyList<(string Instance, string Reason)> Unreachable { get; init; } = [];
+
     /// <summary>Costs what the instances and the shards that are not at rest cost.</summary>
     public static NamespaceFacts Of(NamespaceSnapshot space, FleetHealth health)
     {
@@ -61,6 +64,12 @@ internal sealed record NamespaceFacts(string Name)
                 .. from session in statuses[InstanceStatus.Draining]
                    where space.ShardsOf(session.Session).Any(shard => space.Shards[shard].Record.Owner == session)
                    select session.Instance.Value,
+            ],
+            Unreachable =
+            [
+                .. from session in space.Unreachable.Keys
+                   where !space.Statuses.ContainsKey(session.Instance) || !space.ShardsOf(session.Session).IsEmpty
+                   select (session.Instance.Value, ReachabilityView.Describe(session, space)),
             ],
             Sick =
             [

@@ -49,7 +49,8 @@ internal sealed class SessionHub
             if (instance.Before is { } before && instance.After?.Ref != before.Ref)
                 Find(change.Name, before.Ref)?.Outbox.End("the session has ended");
         }
-        if (change.Instances.Length > 0 || !ReferenceEquals(change.Before.Statuses, change.After.Statuses))
+        if (change.Instances.Length > 0 || !ReferenceEquals(change.Before.Statuses, change.After.Statuses)
+            || !ReferenceEquals(change.Before.Unreachable, change.After.Unreachable))
         {
             var told = streams.Values.Where(stream => stream.Space == change.Name);
             foreach (var stream in told.OrderBy(stream => stream.Session))

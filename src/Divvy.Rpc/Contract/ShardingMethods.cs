@@ -26,4 +26,7 @@ public static class ShardingMethods
 
     public static readonly RpcMethod<GatewayReport, GatewaySwitches> ReportGateway =
         new("divvy.v1.Sharding", "ReportGateway");
+
+    public static readonly RpcMethod<ProbeReport, ProbeReportResponse> ReportProbes =
+        new("divvy.v1.Sharding", "ReportProbes");
 }

@@ -36,6 +36,7 @@ public sealed class CoordinationServer : IAsyncDisposable
     private readonly StoreMirror mirror;
     private readonly ServerLease lease;
     private readonly StepQueue steps;
+    private readonly RestoreLoop restores;
     private readonly ControllerHost controllers;
     private readonly StreamLimit streams;
     private readonly SessionService sessions;
@@ -77,7 +78,9 @@ public sealed class CoordinationServer : IAsyncDisposable
         {
             Committed = (space, done) => done.ToList().ForEach(step => metrics.Step(space, step.Kind)),
             Conflicted = metrics.Conflicts,
+            Raise = step => mirror.Current.Cluster.Floor.Apply(step, mirror.Current.Revision),
         };
+        restores = new RestoreLoop(store, layout, mirror, options.SessionTtl, time, logger);
         steps = new StepQueue(committer);
         streams = new StreamLimit(options.MaxStreams);
         redistributions = new RedistributionTracker(time, metrics);
@@ -159,6 +162,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         running = Task.WhenAll(
             SuperviseAsync("mirror", mirror.RunAsync),
             SuperviseAsync("step queue", steps.RunAsync),
+            SuperviseAsync("restores", restores.RunAsync),
             SuperviseAsync("loads", publisher.RunAsync),
             SuperviseAsync("probes", probePublisher.RunAsync),
             options.TakesReports ? SuperviseAsync("reports", AdminServices.Reports.RunAsync) : Task.CompletedTask,

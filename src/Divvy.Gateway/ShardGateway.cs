@@ -68,7 +68,7 @@ public sealed class ShardGateway : IDisposable
         var limits = new ForwardingLimits(
             options.Deadline, options.MaxConnectionsPerInstance, options.MaxRequestsPerInstance);
         owners = OwnerInvoker.Create(router, limits, standings, time);
-        direct = new DirectLane(router.Namespace, limits, standings);
+        direct = new DirectLane(router, limits, standings);
         var load = new InstanceLoad(options.MaxRequestsPerInstance);
         this.forwarder = new OwnerForwarder(forwarder, owners, direct, load);
         replicas = new ReplicaChoice(load, Random.Shared);

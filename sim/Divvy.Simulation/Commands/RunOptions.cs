@@ -10,7 +10,7 @@ internal sealed class RunOptions
 {
     private readonly Option<WorkloadKind?> workload = new("--workload")
     {
-        Description = "What to simulate: store, distributor, nodes or streams. Default: drawn from the seed.",
+        Description = "What to simulate: store, distributor, restores, nodes or streams. Default: drawn from the seed.",
         CustomParser = ParseWorkload,
     };
 
@@ -120,10 +120,12 @@ internal sealed class RunOptions
                 return WorkloadKind.Distributor;
             case "nodes":
                 return WorkloadKind.Nodes;
+            case "restores":
+                return WorkloadKind.Restores;
             case "streams":
                 return WorkloadKind.Streams;
             default:
-                result.AddError($"--workload {text}: must be store, distributor, nodes or streams");
+                result.AddError($"--workload {text}: must be store, distributor, restores, nodes or streams");
                 return null;
         }
     }

@@ -61,6 +61,7 @@ internal sealed record SimulationOptions
         {
             WorkloadKind.Store => $"store, {Members} members, {Clients} clients",
             WorkloadKind.Streams => "streams",
+            WorkloadKind.Restores => $"restores, {Members} members, {Servers} servers, {Instances} instances",
             WorkloadKind.Nodes => $"nodes, {Members} members",
             _ => $"distributor, {Members} members, {Clients} clients, {Servers} servers, {Instances} instances,"
                 + $" {Shards} shards",

@@ -14,4 +14,7 @@ internal enum WorkloadKind
 
     /// <summary>Nodes that find each other, look after their cluster and keep values.</summary>
     Nodes,
+
+    /// <summary>A distributor whose store is restored from backups, or recovered from one member.</summary>
+    Restores,
 }

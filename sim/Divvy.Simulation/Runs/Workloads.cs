@@ -1,5 +1,6 @@
 using Divvy.Simulation.Distribution;
 using Divvy.Simulation.Nodes;
+using Divvy.Simulation.Restores;
 using Divvy.Simulation.Stores;
 using Divvy.Simulation.Streams;
 
@@ -14,6 +15,7 @@ internal static class Workloads
         WorkloadKind.Distributor => new DistributionWorkload(),
         WorkloadKind.Streams => new StreamWorkload(),
         WorkloadKind.Nodes => new NodeWorkload(),
+        WorkloadKind.Restores => new RestoreWorkload(),
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "there is no such workload"),
     };
 }

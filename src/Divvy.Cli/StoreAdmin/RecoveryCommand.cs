@@ -26,11 +26,12 @@ internal static class RecoveryCommand
         var token = TypedOption.Text(
             "--cluster-token", standard.ClusterToken, "TEXT",
             "Tells the new cluster apart from another one made of the same snapshot and members.");
+        var bump = new RevisionBumpOptions();
         return verb.Offline(
             "restore",
             "Make the data folder of a member of a new cluster from a snapshot. Each member restores the same file with"
                 + " the same --peers.",
-            [file, folder, name, peers, token],
+            [file, folder, name, peers, token, .. bump.All],
             parsed =>
             {
                 var target = parsed.GetRequiredValue(folder);
@@ -41,7 +42,7 @@ internal static class RecoveryCommand
                     InitialCluster = parsed.GetValue(peers)?.Members ?? [],
                     ClusterToken = parsed.GetRequiredValue(token),
                 };
-                var ids = StoreRecovery.Restore(Existing(parsed.GetRequiredValue(file)), options);
+                var ids = StoreRecovery.Restore(Existing(parsed.GetRequiredValue(file)), options, bump.Read(parsed));
                 return new Restored(target, options.Name, StoreCall.Id(ids.ClusterId), StoreCall.Id(ids.MemberId));
             },
             done => $"Restored member {done.Name} ({done.MemberId}) of the new cluster {done.ClusterId} into"
@@ -54,12 +55,13 @@ internal static class RecoveryCommand
         var force = TypedOption.Flag(
             "--force-new-cluster",
             "Yes: the other members are gone for good, and writes that only they had with them.");
+        var bump = new RevisionBumpOptions();
         var command = verb.Offline(
             "recover",
             "Make one member a cluster of its own, after most of its cluster was lost for good.",
-            [folder, force],
+            [folder, force, .. bump.All],
             parsed => StoreRecovery.ForceNewCluster(
-                standard with { DataDirectory = Existing(parsed.GetRequiredValue(folder)) }),
+                standard with { DataDirectory = Existing(parsed.GetRequiredValue(folder)) }, bump.Read(parsed)),
             Describe);
         command.Validators.Add(result =>
         {

@@ -21,6 +21,7 @@ internal static class StoreCommand
             SnapshotCommand.Create(verb),
             RecoveryCommand.Restore(verb),
             RecoveryCommand.Recover(verb),
+            RaiseGenerationsCommand.Create(verb),
         };
     }
 }

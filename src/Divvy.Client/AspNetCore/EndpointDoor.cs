@@ -1,4 +1,5 @@
 using Divvy.Client.Hosting;
+using Divvy.Client.Http;
 using Divvy.Client.Routing;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
@@ -38,6 +39,11 @@ internal sealed class EndpointDoor
         if (headers.Namespace is { } space && space != host.Namespace)
         {
             await ShardProblems.ForeignAsync(context, host, space).ConfigureAwait(false);
+            return;
+        }
+        if (host.IsForeign(context.Request.Headers[ShardHeaders.Cluster]))
+        {
+            await ShardProblems.OtherClusterAsync(context, host).ConfigureAwait(false);
             return;
         }
         var own = FindShard(KeyHash.Of(key));

@@ -94,8 +94,8 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, ShardDoor 
         var lane = router.LanesTo(target.Address).Requests;
         lane.NoteAttempt();
         var result = await door.Forwarder.SendAsync(
-            journey.Context, target, host.Options.AnswerTimeout, response => IsForCaller(response, entry),
-            lane.Abandoned).ConfigureAwait(false);
+            journey.Context, target with { Cluster = router.Cluster }, host.Options.AnswerTimeout,
+            response => IsForCaller(response, entry), lane.Abandoned).ConfigureAwait(false);
         if (result.Outcome == ForwardOutcome.Answered)
         {
             lane.EarnRetries(wasRetry: journey.Attempts > 1);

@@ -1,4 +1,5 @@
 using Divvy.Client.Hosting;
+using Divvy.Client.Http;
 using Divvy.Core.Keys;
 using Microsoft.AspNetCore.Http;
 
@@ -33,6 +34,8 @@ internal sealed class ShardHostMiddleware(
         }
         if (headers.Namespace is { } space && space != host.Namespace)
             return ShardProblems.ForeignAsync(context, host, space);
+        if (host.IsForeign(context.Request.Headers[ShardHeaders.Cluster]))
+            return ShardProblems.OtherClusterAsync(context, host);
         return (headers.Shard ?? host.FindShard(KeyHash.Of(key))) is { } shard
             ? door.HandleAsync(context, headers, shard, key, next)
             : ShardProblems.NoShardAsync(context, host, key!);

@@ -50,6 +50,14 @@ internal static class ShardProblems
     public static Task ForeignAsync(HttpContext context, ShardHost host, string space) =>
         UnknownAsync(context, host, $"Instance {host.InstanceId} serves namespace {host.Namespace}, not {space}.");
 
+    /// <summary>421 without a hint: the request is for another cluster, whose revisions mean nothing here.</summary>
+    public static Task OtherClusterAsync(HttpContext context, ShardHost host) =>
+        UnknownAsync(context, host, OtherClusterDetail(host));
+
+    public static string OtherClusterDetail(ShardHost host) =>
+        $"Instance {host.InstanceId} belongs to another cluster than the caller; the caller's instance at this address"
+            + " is gone.";
+
     /// <summary>The key leads nowhere here. 503 while this instance has heard of no shard because it has not
     /// registered; otherwise 421 without a hint.</summary>
     public static Task NoShardAsync(HttpContext context, ShardHost host, string key) =>

@@ -31,6 +31,10 @@ internal sealed class RoleDirectory
         set => isExclusive = value;
     }
 
+    /// <summary>The id of the session's cluster; empty: its server has named none; null: there was no session
+    /// yet.</summary>
+    public string? Cluster { get; set; }
+
     public void Apply(bool isFullSet, IReadOnlyList<RoleAssignment> changes)
     {
         lock (gate)

@@ -130,6 +130,7 @@ internal sealed class SessionStream(
         session = new SessionId(registered.Session);
         ttlMs = registered.TtlMs;
         takesReports = registered.TakesReports;
+        directory.Cluster = registered.Cluster;
         if (registered.ActivationTimeoutMs > 0)
             shell.Drive((machine, _) => machine.LimitActivation(registered.ActivationTimeoutMs));
         if (!shell.Drive((machine, now) => machine.SessionGranted(session, registered.TtlMs, now)))

@@ -148,6 +148,9 @@ public sealed class ShardHost : IAsyncDisposable
 
     internal ShardHostOptions Options => options;
 
+    /// <inheritdoc cref="RoleDirectory.Cluster"/>
+    internal string? Cluster => directory.Cluster;
+
     /// <summary>Whether the namespace lists its shards by name, so that no key leads to one; known with the
     /// session.</summary>
     public bool IsListed => directory.IsListed;
@@ -331,6 +334,10 @@ public sealed class ShardHost : IAsyncDisposable
             return null;
         return Decided(shard, new AdmitResult { Kind = AdmitKind.Serve, Admission = admission });
     }
+
+    /// <summary>Whether a request comes from another cluster, to an address that was one of its instances'.</summary>
+    internal bool IsForeign(string? cluster) =>
+        cluster is { Length: > 0 } && Cluster is { Length: > 0 } own && cluster != own;
 
     /// <summary>Whether requests for the shard are let in as they come.</summary>
     internal bool IsOpen(ShardId shard) => shell.FindGate(shard)?.IsOpen == true;

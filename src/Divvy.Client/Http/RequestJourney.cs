@@ -72,6 +72,7 @@ internal sealed class RequestJourney
         // What an earlier attempt said, or the caller itself, is replaced.
         var replaces = headers.NonValidated.Count > 0;
         Say(headers, ShardHeaders.Namespace, router.Namespace, replaces);
+        Say(headers, ShardHeaders.Cluster, router.Cluster, replaces);
         Say(headers, ShardHeaders.Shard, entry.Shard.Value, replaces);
         Say(headers, ShardHeaders.Generation, entry.Generation.Value.ToString(CultureInfo.InvariantCulture), replaces);
         Say(headers, ShardHeaders.Revision, entry.Revision.Value.ToString(CultureInfo.InvariantCulture), replaces);

@@ -6,6 +6,9 @@ public static class ShardHeaders
     /// <summary>Request: the sharded service.</summary>
     public const string Namespace = "Divvy-Namespace";
 
+    /// <summary>Request: the cluster of the router. An instance of another one rejects it with 421.</summary>
+    internal const string Cluster = "Divvy-Cluster";
+
     /// <summary>Request: the shard the router chose. Answer: the shard it is about.</summary>
     public const string Shard = "Divvy-Shard";
 

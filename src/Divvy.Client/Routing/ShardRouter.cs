@@ -71,6 +71,9 @@ public sealed class ShardRouter : IAsyncDisposable
 
     internal Random Dice => dice;
 
+    /// <summary>The id of the cluster that the table is of; null: its servers have not named one.</summary>
+    internal string? Cluster { get; private set; }
+
     /// <summary>The instance in this process, if any. That it reaches itself says nothing about the network.</summary>
     internal InstanceId LocalInstance { get; set; }
 
@@ -232,6 +235,7 @@ public sealed class ShardRouter : IAsyncDisposable
             ClientMetrics.RoutingUpdates.Add(1, new KeyValuePair<string, object?>("namespace", options.Namespace));
             rotation.Succeeded();
             LastFailure = null;
+            Cluster = update.Cluster.Length > 0 ? update.Cluster : null;
             if (update.Probes is { } targets)
                 probe(targets);
             var before = Table;

@@ -27,7 +27,8 @@ internal sealed class OpenShard(
         }
     }
 
-    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+    /// <summary>Read under the lock.</summary>
+    private long NowMs => values.Observe(time.GetUtcNow().ToUnixTimeMilliseconds());
 
     public StoredValue? Read(StateKey key)
     {

@@ -64,6 +64,8 @@ internal sealed class OpenShards : IDisposable
     {
         if (Find(shard.Range.Start) is { } open)
         {
+            // The next owner's clock may be behind this one, and would bring back what has just expired.
+            open.Expire();
             await open.Written.WaitAsync(Options.WriteTimeout, Time, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

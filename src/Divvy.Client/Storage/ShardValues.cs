@@ -18,7 +18,27 @@ internal sealed class ShardValues(string shard, long maxBytes)
     /// <summary>By how much the batches will change <see cref="storedBytes"/>.</summary>
     private long comingBytes;
 
+    private long lastNowMs;
+
     public WriteBatch? Newest => batches.Count > 0 ? batches[^1] : null;
+
+    /// <summary>Takes a reading of the wall clock and returns it. If the clock was set back, what had expired by the
+    /// reading before gets an expiry in the distant past, so that it stays expired until it is deleted.</summary>
+    public long Observe(long nowMs)
+    {
+        if (nowMs < lastNowMs)
+        {
+            foreach (var (_, key) in expiries.TakeWhile(expiry => expiry.AtMs <= lastNowMs).ToList())
+                Store(key, stored[key] with { ExpiresMs = 1 });
+            foreach (var batch in batches)
+            {
+                foreach (var (key, value) in batch.Changes.Where(one => one.Value?.IsLive(lastNowMs) == false).ToList())
+                    batch.Changes[key] = value! with { ExpiresMs = 1 };
+            }
+        }
+
+        return lastNowMs = nowMs;
+    }
 
     public StoredValue? Read(StateKey key, long nowMs) =>
         stored.TryGetValue(key, out var value) && value.IsLive(nowMs) ? value : null;

@@ -54,6 +54,9 @@ internal sealed class KeySpace
         Compaction.Load(compactedRevision);
     }
 
+    /// <summary>Passes over revisions that change nothing.</summary>
+    public void Skip(long revisions) => Revision = checked(Revision + revisions);
+
     public void BeginRevision()
     {
         changes.Clear();

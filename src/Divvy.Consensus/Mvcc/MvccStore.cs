@@ -97,6 +97,14 @@ public sealed class MvccStore
         };
     }
 
+    /// <summary>Passes over revisions in a store that is being restored, outside any log. An export has a change at
+    /// every revision from the compacted one on, so a change and a compaction to it must follow.</summary>
+    public void SkipRevisions(long count)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(count);
+        keys.Skip(count);
+    }
+
     /// <summary>Reads outside the log, in one go. A long range keeps the owner busy for as long: see <see
     /// cref="Begin"/>.</summary>
     public RangeResult Range(RangeOperation operation) => RangeReader.Read(keys, operation);

@@ -52,4 +52,15 @@ internal static partial class ControlLog
 
     [LoggerMessage(LogLevel.Critical, "The controller of namespace {Namespace} has failed and starts anew")]
     public static partial void ControllerFailed(this ILogger logger, Exception failure, string @namespace);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The store was restored. New sessions begin in {Seconds} s, when every earlier session has expired")]
+    public static partial void RestoreFound(this ILogger logger, double seconds);
+
+    [LoggerMessage(LogLevel.Information, "Raised all generations above {Floor}; sessions can begin")]
+    public static partial void GenerationsRaised(this ILogger logger, long floor);
+
+    [LoggerMessage(LogLevel.Warning, "Failed to raise the generations after a restore; retrying: {Reason}")]
+    public static partial void RaiseFailed(this ILogger logger, string reason);
 }

@@ -35,6 +35,22 @@ public sealed class StoreLayout
     /// <summary>End (exclusive) of the range that holds everything: '0' follows '/'.</summary>
     public string RangeEnd => Prefix + "/shards0";
 
+    /// <summary>Present from a restore until the generations are raised; no session begins meanwhile (R21). Holds a
+    /// number that all generations are to exceed.</summary>
+    public string Restored => Prefix + "/shard-distributor/restored";
+
+    /// <summary>What generations were last raised to.</summary>
+    internal string GenerationFloor => Prefix + "/shard-distributor/generation-floor";
+
+    /// <summary>Tells this cluster from others with the same namespaces; written with the first session.</summary>
+    internal string ClusterId => Prefix + "/shard-distributor/cluster";
+
+    /// <summary>Before the name of each namespace.</summary>
+    public string NamespacePrefix => Prefix + NamespacesRoot;
+
+    /// <summary>Before the name of each instance of a namespace.</summary>
+    public string ServicePrefix(string name) => $"{Prefix}{ServicesRoot}{name}/";
+
     public string Namespace(string name) => Prefix + NamespacesRoot + name;
 
     /// <summary>The election of a namespace's controller: candidates put a slash and their lease in hex behind

@@ -12,11 +12,15 @@ internal sealed class SnapshotEditor(StoreLayout layout, Action<string, string> 
     public MirrorUpdate Apply(StoreSnapshot before, Revision revision, IReadOnlyList<WatchEvent> batch)
     {
         var editors = new SortedDictionary<string, NamespaceEditor>(StringComparer.Ordinal);
+        var cluster = before.Cluster;
         foreach (var change in batch)
         {
             var key = layout.Parse(change.Key);
             if (key.Kind == StoreKeyKind.Unknown)
+            {
+                cluster = cluster.With(layout, change.Key, change.IsDelete ? null : change.Kv);
                 continue;
+            }
             var editor = Open(editors, before, key.Namespace);
             if (change.IsDelete)
                 editor.Delete(key);
@@ -32,23 +36,26 @@ internal sealed class SnapshotEditor(StoreLayout layout, Action<string, string> 
             else
                 namespaces[change.Name] = change.After;
         }
-        return new MirrorUpdate(new StoreSnapshot(revision, namespaces.ToImmutable()), changes);
+        return new MirrorUpdate(new StoreSnapshot(revision, namespaces.ToImmutable()) { Cluster = cluster }, changes);
     }
 
     /// <summary>The snapshot after everything was read anew, and how it differs from the one before.</summary>
     public MirrorUpdate Replace(StoreSnapshot before, Revision revision, IReadOnlyList<Kv> everything)
     {
         var editors = new SortedDictionary<string, NamespaceEditor>(StringComparer.Ordinal);
+        var cluster = ClusterFacts.None;
         foreach (var kv in everything)
         {
             var key = layout.Parse(kv.Key);
             if (key.Kind != StoreKeyKind.Unknown)
                 Open(editors, StoreSnapshot.Empty, key.Namespace).Put(key, kv);
+            else
+                cluster = cluster.With(layout, kv.Key, kv);
         }
         var namespaces = StoreSnapshot.Empty.Namespaces.ToBuilder();
         foreach (var (name, editor) in editors)
             namespaces[name] = editor.Finish().After;
-        var after = new StoreSnapshot(revision, namespaces.ToImmutable());
+        var after = new StoreSnapshot(revision, namespaces.ToImmutable()) { Cluster = cluster };
         var names = new SortedSet<string>(before.Namespaces.Keys.Concat(after.Namespaces.Keys), StringComparer.Ordinal);
         return new MirrorUpdate(
             after, [.. names.Select(name => NamespaceDifference.Between(before.Get(name), after.Get(name)))]);

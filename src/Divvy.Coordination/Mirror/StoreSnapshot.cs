@@ -12,6 +12,8 @@ public sealed record StoreSnapshot(
     public static readonly StoreSnapshot Empty = new(
         Revision.None, ImmutableSortedDictionary.Create<string, NamespaceSnapshot>(StringComparer.Ordinal));
 
+    internal ClusterFacts Cluster { get; init; } = ClusterFacts.None;
+
     /// <summary>The names of the namespaces that exist: those with a configuration.</summary>
     public IEnumerable<string> Names =>
         Namespaces.Values.Where(space => space.Config is not null).Select(space => space.Name);

@@ -54,6 +54,7 @@ internal sealed class RoutingSubscriber
             var update = new RoutingUpdate
             {
                 Revision = snapshot.Revision.Value,
+                Cluster = snapshot.Cluster.Id,
                 Mode = RoleMessages.ToMessage(space.Config?.Mode ?? OwnershipMode.Exclusive),
                 Layout = RoleMessages.ToMessage(space.Config?.Layout ?? NamespaceLayout.Fixed),
             };

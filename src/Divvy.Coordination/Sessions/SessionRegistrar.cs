@@ -86,7 +86,12 @@ internal sealed class SessionRegistrar(IEtcdClient store, StoreLayout layout, st
         var session = new SessionId(lease.Id);
         var value = StoreCodec.Encode(
             request.Record with { Session = session.ToString(), RegisteredBy = server });
-        var txn = EtcdTxn.If(EtcdCompare.Missing(key)).Then(EtcdOp.Put(key, value, lease.Id));
+        // The first session names the cluster: stores draw lease ids from a random number or the time.
+        var naming = EtcdTxn.If(EtcdCompare.Missing(layout.ClusterId))
+            .Then(EtcdOp.Put(layout.ClusterId, session.ToString()));
+        var txn = EtcdTxn.If(EtcdCompare.Missing(key), EtcdCompare.Missing(layout.Restored))
+            .Then(EtcdOp.Put(key, value, lease.Id), EtcdOp.Txn(naming))
+            .Else(EtcdOp.Get(layout.Restored));
         var result = await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
         if (result.Succeeded)
         {
@@ -94,7 +99,9 @@ internal sealed class SessionRegistrar(IEtcdClient store, StoreLayout layout, st
                 new SessionRef(request.Instance, session), lease.Ttl, Resumed: false, new Revision(result.Revision));
         }
         await store.RevokeAsync(lease.Id, cancellationToken).ConfigureAwait(false);
-        return null;
+        return result.Range(0).First is null ? null : throw new RpcException(
+            RpcStatusCode.Unavailable,
+            "the store was restored: new sessions begin when every earlier one has expired, after the longest TTL");
     }
 
     private async Task<Registration?> CarryOnOrRefuseAsync(

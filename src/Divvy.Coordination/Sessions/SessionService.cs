@@ -106,6 +106,7 @@ internal sealed class SessionService(
             Layout = RoleMessages.ToMessage(space.Config.Layout),
             ActivationTimeoutMs = space.Config.ToDeadlines().ActivationTimeoutMs,
             TakesReports = options.TakesReports,
+            Cluster = services.Mirror.Current.Cluster.Id,
         };
         if (registration.Resumed)
         {

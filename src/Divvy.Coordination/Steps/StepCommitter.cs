@@ -37,6 +37,9 @@ public sealed class StepCommitter
     /// <summary>Called with the number of steps of a transaction that have to be decided anew.</summary>
     public Action<string, int>? Conflicted { get; set; }
 
+    /// <summary>Applies the floor of generations to a step before it is written (R21).</summary>
+    internal Func<RecordStep, RecordStep> Raise { get; init; } = static step => step;
+
     /// <summary>Carries out the steps of a namespace, several transactions at a time, and returns what became of each,
     /// in their order.
     /// <exception cref="EtcdException">The store did not answer: some may have been done, some
@@ -59,6 +62,7 @@ public sealed class StepCommitter
     internal async Task<IReadOnlyList<StepResult>> CommitAsync(
         string space, IReadOnlyList<StoreStep> steps, LeaderKey? guard, CancellationToken cancellationToken)
     {
+        steps = [.. steps.Select(step => step with { Record = Raise(step.Record) })];
         var results = new Dictionary<StoreStep, StepResult>(ReferenceEqualityComparer.Instance);
         var gate = new Lock();
         var parallel = new ParallelOptions

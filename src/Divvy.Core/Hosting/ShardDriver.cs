@@ -93,18 +93,9 @@ internal sealed class ShardDriver
             effects.Forget(shard.Id);
         }
 
-        if (!shard.IsOwner && !shard.IsYielding)
+        if (!role.Inherits || !shard.IsOwner)
         {
-            // The keys have another owner, so requests that are still inside the parents must not respond.
-            foreach (var parent in inheritance.Release(shard))
-            {
-                LoseOwnership(parent, JournalEvent.Dropped, nowMs, nowMs);
-                Advance(parent, nowMs);
-            }
-        }
-        else if (!role.Inherits || !shard.IsOwner)
-        {
-            Release(shard, nowMs);
+            Release(shard, nowMs, isLost: !shard.IsOwner && !shard.IsYielding);
         }
 
         if (former?.Revision != role.Revision)
@@ -345,11 +336,16 @@ internal sealed class ShardDriver
         dues.Add(shard.DropForcedAtMs, DueKind.Shard, shard.Id, 0);
     }
 
-    /// <summary>The shard needs nothing of its parents any more.</summary>
-    private void Release(HostedShard heir, long nowMs)
+    /// <summary>The shard no longer needs its parents. If it is lost, their requests must not respond.</summary>
+    private void Release(HostedShard heir, long nowMs, bool isLost = false)
     {
         foreach (var parent in inheritance.Release(heir))
         {
+            if (isLost)
+            {
+                LoseOwnership(parent, JournalEvent.Dropped, nowMs, nowMs);
+            }
+
             Advance(parent, nowMs);
         }
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Runtime.CompilerServices;
+using Divvy.Client.Routing;
 using Divvy.Core.Routing;
 using Divvy.Gateway.Instances;
 using Divvy.Gateway.Problems;
@@ -18,16 +19,16 @@ internal sealed class DirectLane : IDisposable
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly string space;
+    private readonly ShardRouter router;
     private readonly ForwardingLimits limits;
     private readonly InstanceStandings instances;
     private readonly ConcurrentDictionary<string, InstanceLine> lines = new(StringComparer.Ordinal);
     private readonly ConditionalWeakTable<RouteEntry, Target> targets = [];
     private readonly Timer sweeper;
 
-    public DirectLane(string space, ForwardingLimits limits, InstanceStandings instances)
+    public DirectLane(ShardRouter router, ForwardingLimits limits, InstanceStandings instances)
     {
-        (this.space, this.limits, this.instances) = (space, limits, instances);
+        (this.router, this.limits, this.instances) = (router, limits, instances);
         sweeper = new Timer(_ => Sweep(), null, SweepInterval, SweepInterval);
     }
 
@@ -88,7 +89,7 @@ internal sealed class DirectLane : IDisposable
                 static (_, to) => new InstanceLine(new DnsEndPoint(to.Address.IdnHost, to.Address.Port), to.Limit),
                 (Address: address, Limit: limits.MaxConnections))
             : null;
-        return new Target(line, instances.Of(address.Authority), RequestHead.ShardLines(space, route));
+        return new Target(line, instances.Of(address.Authority), RequestHead.ShardLines(router, route));
     }
 
     private void Sweep()

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using Divvy.Client.Http;
+using Divvy.Client.Routing;
 using Divvy.Core.Routing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -23,13 +24,15 @@ internal static class RequestHead
     };
 
     /// <summary>What every request to a shard says of it, as bytes.</summary>
-    public static byte[] ShardLines(string space, RouteEntry route)
+    public static byte[] ShardLines(ShardRouter router, RouteEntry route)
     {
         var lines = string.Create(
             CultureInfo.InvariantCulture,
-            $"{ShardHeaders.Namespace}: {space}\r\n{ShardHeaders.Shard}: {route.Shard.Value}\r\n"
+            $"{ShardHeaders.Namespace}: {router.Namespace}\r\n{ShardHeaders.Shard}: {route.Shard.Value}\r\n"
                 + $"{ShardHeaders.Generation}: {route.Generation.Value}\r\n"
                 + $"{ShardHeaders.Revision}: {route.Revision.Value}\r\n");
+        if (router.Cluster is { } cluster)
+            lines += $"{ShardHeaders.Cluster}: {cluster}\r\n";
         return Encoding.UTF8.GetBytes(route.IsReplica ? $"{lines}{ShardHeaders.Replica}: 1\r\n" : lines);
     }
 

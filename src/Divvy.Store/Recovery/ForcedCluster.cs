@@ -19,9 +19,8 @@ namespace Divvy.Store.Recovery;
 /// </summary>
 internal static class ForcedCluster
 {
-    public static RecoveredMember Make(EmbeddedStoreOptions options)
+    public static RecoveredMember Make(MemberDisks disks, EmbeddedStoreOptions options, long bumpRevision)
     {
-        using var disks = MemberDisks.Open(options.DataDirectory!);
         var snapshots = disks.Snapshots!;
         snapshots.Sweep();
         var (log, content) = WriteAheadLog.Open(disks.Wal!, identity: null, options.Wal);
@@ -35,6 +34,7 @@ internal static class ForcedCluster
             var self = new NodeId(content.Identity.Member);
             var others = state.Members.All.Where(member => member.Id != self).ToList();
             KeepOnly(state, self, options.Name);
+            RestoreFence.Apply(state.Mvcc, bumpRevision);
             var capture = new StateCapture(head.ClusterId, state);
             SnapshotWriter.Write(snapshots, capture, static step => step());
             log.AppendSnapshot(state.Applied);

@@ -21,7 +21,7 @@ internal static class Restoring
 
     /// <exception cref="SnapshotDamagedException">The snapshot is not as it was written.</exception>
     /// <exception cref="DiskException">The folder is not empty, or cannot be written.</exception>
-    public static StoreIdentity Restore(string path, EmbeddedStoreOptions options)
+    public static StoreIdentity Restore(string path, EmbeddedStoreOptions options, long bumpRevision)
     {
         var folder = options.DataDirectory!;
         if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
@@ -32,14 +32,21 @@ internal static class Restoring
         }
 
         var (head, state) = KeptSnapshot.Load(path, options.WatchLimits);
-        var described = Describe(options, head);
+        using var disks = MemberDisks.Open(folder);
+        return Restore(head, state, disks, options, bumpRevision);
+    }
+
+    public static StoreIdentity Restore(
+        SnapshotHead head, StateMachine state, MemberDisks disks, EmbeddedStoreOptions options, long bumpRevision)
+    {
+        RestoreFence.Apply(state.Mvcc, bumpRevision);
+        var described = Describe(options, head, bumpRevision);
         var identity = described.Identity;
         state.Members.Load(DurableMember.FoundersOf(described, identity), []);
         // Alarms were about the old members; what is still wrong is found again.
         foreach (var alarm in state.Alarms.All.ToList())
             state.Alarms.Apply(new AlarmCommand(alarm, Raise: false));
         state.Load(beginning, MembershipState.Of([.. state.Members.All.Select(member => member.Id)]));
-        using var disks = MemberDisks.Open(folder);
         var capture = new StateCapture(identity.ClusterId, state);
         SnapshotWriter.Write(disks.Snapshots!, capture, static step => step());
         using var log = WriteAheadLog.Create(
@@ -47,15 +54,17 @@ internal static class Restoring
         return identity;
     }
 
-    private static EmbeddedStoreOptions Describe(EmbeddedStoreOptions options, SnapshotHead head)
+    private static EmbeddedStoreOptions Describe(EmbeddedStoreOptions options, SnapshotHead head, long bumpRevision)
     {
+        // Members with another bump, or restored by a version without the fence, have another state and are rejected.
+        var bump = bumpRevision > 0 ? $"/{bumpRevision}" : "";
         var members = options.InitialCluster.Count > 0
             ? options.InitialCluster
             : [new InitialMember(options.Name, options.AdvertisePeerUrls)];
         return options with
         {
             InitialCluster = members,
-            ClusterToken = $"{options.ClusterToken}/{head.ClusterId:x}/{head.Snapshot.Last}",
+            ClusterToken = $"{options.ClusterToken}/{head.ClusterId:x}/{head.Snapshot.Last}/fenced{bump}",
         };
     }
 }

@@ -1,4 +1,5 @@
 using Divvy.Store.Disk;
+using Divvy.Store.Node;
 using Divvy.Store.Snapshots;
 
 namespace Divvy.Store.Recovery;
@@ -7,6 +8,9 @@ namespace Divvy.Store.Recovery;
 /// from it, and make a cluster of the one member that is left.</summary>
 public static class StoreRecovery
 {
+    /// <summary>The most that the revision can be raised by at a time.</summary>
+    public const long MaxRevisionBump = 1_000_000_000_000;
+
     /// <summary>Reads and checks a snapshot, as the Maintenance API sent it or as it lies in a data folder.</summary>
     /// <exception cref="SnapshotDamagedException">It is not as it was written; names the file.</exception>
     /// <exception cref="DiskException">It cannot be opened.</exception>
@@ -32,7 +36,7 @@ public static class StoreRecovery
 
     /// <summary>Makes the data folder of a member of a new cluster. Each member restores the same snapshot with the
     /// same members; keys, their history, leases, users and roles are those of the snapshot, and revisions go on from
-    /// it.</summary>
+    /// it. The sessions of Divvy's instances end, and the servers raise all generations when they start.</summary>
     /// <param name="path">The snapshot.</param>
     /// <param name="options">Name, data folder and members (<see cref="EmbeddedStoreOptions.InitialCluster"/>; none:
     /// this one alone) of the new cluster.</param>
@@ -40,30 +44,45 @@ public static class StoreRecovery
     /// <exception cref="SnapshotDamagedException">It is not as it was written; names the file.</exception>
     /// <exception cref="DiskException">The folder is not empty, or cannot be written.</exception>
     /// <exception cref="ArgumentException">The options name no data folder, or cannot work.</exception>
-    public static (ulong ClusterId, ulong MemberId) Restore(string path, EmbeddedStoreOptions options)
+    public static (ulong ClusterId, ulong MemberId) Restore(string path, EmbeddedStoreOptions options) =>
+        Restore(path, options, bumpRevision: 0);
+
+    /// <summary>The same, with the revision raised by <paramref name="bumpRevision"/> and all history marked as
+    /// compacted, so that clients never see a revision twice and watchers read again. 0: neither is done. Every member
+    /// needs the same value.</summary>
+    public static (ulong ClusterId, ulong MemberId) Restore(
+        string path, EmbeddedStoreOptions options, long bumpRevision)
     {
-        RequireFolder(options);
+        Require(options, bumpRevision);
         if (options.InitialCluster.Count > 0 && options.InitialCluster.Count(one => one.Name == options.Name) != 1)
             throw new ArgumentException($"the members must name this one, '{options.Name}', once", nameof(options));
-        var identity = Restoring.Restore(path, options);
+        var identity = Restoring.Restore(path, options, bumpRevision);
         return (identity.ClusterId, identity.MemberId);
     }
 
     /// <summary>Makes the member of a data folder a cluster of its own, after the majority of its cluster was lost for
     /// good. Writes that it never received are gone. The folders of the other members must never be started
-    /// again.</summary>
+    /// again. Sessions end and generations are raised, as after a restore.</summary>
     /// <exception cref="IOException">The folder is in use, damaged, or holds no member; says which.</exception>
     /// <exception cref="ArgumentException">The options name no data folder.</exception>
-    public static RecoveredMember ForceNewCluster(EmbeddedStoreOptions options)
+    public static RecoveredMember ForceNewCluster(EmbeddedStoreOptions options) =>
+        ForceNewCluster(options, bumpRevision: 0);
+
+    /// <summary>The same, with the revision raised by <paramref name="bumpRevision"/> and all history marked as
+    /// compacted. 0: neither is done.</summary>
+    public static RecoveredMember ForceNewCluster(EmbeddedStoreOptions options, long bumpRevision)
     {
-        RequireFolder(options);
+        Require(options, bumpRevision);
         if (!EmbeddedStore.HoldsMember(options.DataDirectory!))
             throw new DiskException($"{Path.GetFullPath(options.DataDirectory!)} holds no member of a store");
-        return ForcedCluster.Make(options);
+        using var disks = MemberDisks.Open(options.DataDirectory!);
+        return ForcedCluster.Make(disks, options, bumpRevision);
     }
 
-    private static void RequireFolder(EmbeddedStoreOptions options)
+    private static void Require(EmbeddedStoreOptions options, long bumpRevision)
     {
+        ArgumentOutOfRangeException.ThrowIfNegative(bumpRevision);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(bumpRevision, MaxRevisionBump);
         if (options.DataDirectory is null)
             throw new ArgumentException($"{nameof(options.DataDirectory)} is missing", nameof(options));
     }

@@ -64,6 +64,36 @@ public sealed class NodeClusterTests : IAsyncLifetime
         (await SendAsync(0)).ShouldBe(3);
     }
 
+    [Fact]
+    public async Task Generations_RestoredTwiceAndThenLost_OnlyGrow()
+    {
+        var (backup, alone) = (folder.File("backup.db"), new[] { addresses[0] });
+        var generations = new List<long>();
+        await ReadyAsync(Start(0, peers: alone));
+        generations.Add(await GenerationAsync());
+        await StoreAsync("snapshot", "save", backup, "--endpoints", admin[0]);
+        foreach (var bump in new[] { "0", "1000" })
+        {
+            await LoseDisksAsync(0);
+            await StoreAsync(
+                "restore", backup, "--name", names[0], "--peers", $"{names[0]}=http://{raft[0]}", "--data-dir", folder.File("0"),
+                "--bump-revision", bump);
+            await ReadyAsync(Start(0, peers: alone));
+            generations.Add(await GenerationAsync());
+        }
+
+        await LoseDisksAsync(0);
+        await ReadyAsync(Start(0, peers: alone));
+        (await GenerationAsync()).ShouldBeLessThan(generations[^1]);
+        await StoreAsync("raise-generations", "--endpoints", admin[0]);
+        await started[^1].WaitForLineAsync(line => line.Contains("Raised all generations"), "the new floor", patience);
+        generations.Add(await GenerationAsync());
+
+        generations.ShouldBe(generations.Distinct().Order());
+
+        async Task<long> GenerationAsync() => (await PostAsync(0)).GetProperty("generation").GetInt64();
+    }
+
     private static string[] Ports() => [.. names.Select(_ => $"localhost:{FreePort.Probe()}")];
 
     private static Task ReadyAsync(params ChildProcess[] nodes) =>
@@ -75,7 +105,7 @@ public sealed class NodeClusterTests : IAsyncLifetime
         (await console.RunAsync(["store", .. words])).ShouldBe(ExitCode.Ok, console.Error);
     }
 
-    private ChildProcess Start(int node, string? name = null)
+    private ChildProcess Start(int node, string? name = null, string[]? peers = null)
     {
         started.Add(ChildProcess.Start(
             Path.Combine(AppContext.BaseDirectory, "divvy"),
@@ -86,18 +116,20 @@ public sealed class NodeClusterTests : IAsyncLifetime
                 ["RAFT_ADDRESS"] = raft[node],
                 ["RAFT_ID"] = name ?? names[node],
                 ["RAFT_DIR"] = folder.File($"{node}"),
-                ["PEER_ADDRESSES"] = string.Join(',', addresses),
+                ["PEER_ADDRESSES"] = string.Join(',', peers ?? addresses),
             }));
         return started[^1];
     }
 
     /// <summary>How many messages the key's owner has counted with this one.</summary>
-    private async Task<int> SendAsync(int node)
+    private async Task<int> SendAsync(int node) => (await PostAsync(node)).GetProperty("count").GetInt32();
+
+    private async Task<JsonElement> PostAsync(int node)
     {
         var url = $"http://{addresses[node]}/messages/ann";
         await Eventually.HoldsAsync(async () => (int)(await http.GetAsync(url)).StatusCode < 500, () => started[^1].Tail());
         using var answer = await http.PostAsync(url, new StringContent("hello"));
-        return (await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).GetProperty("count").GetInt32();
+        return await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>();
     }
 
     private async Task LoseDisksAsync(params int[] nodes)

@@ -11,6 +11,24 @@ public sealed class ControllerTests(StoreFixture stores) : IClassFixture<StoreFi
 {
     public static TheoryData<StoreKind> Stores => StoreFixture.Stores;
 
+    [Fact]
+    public async Task CommitTimesOut_LeaderResignsBeforeItPlansAgain()
+    {
+        LosingClient? losing = null;
+        await using var cluster = new TestCluster(stores, StoreKind.Embedded);
+        await cluster.AddServerAsync(wrap: client => losing = new LosingClient(client));
+        await cluster.First.Server.EnsureNamespaceAsync(TestCluster.Space, new NamespaceConfig { Shards = 2 });
+        await cluster.UntilAsync(space => space.Leader is not null, "a leader");
+        var elected = cluster.Now.Candidates.Values.Single().Created;
+        losing!.IsArmed = true;
+
+        await cluster.JoinAsync("a");
+        await cluster.SettledAsync(2);
+
+        losing.IsArmed.ShouldBeFalse();
+        cluster.Now.Candidates.Values.Single().Created.ShouldBeGreaterThan(elected, "the lost transaction's guard no longer holds");
+    }
+
     [Theory, MemberData(nameof(Stores))]
     public async Task LeaderDies_NoShardMoves_AndTheNextLeads(StoreKind kind)
     {
@@ -155,5 +173,19 @@ public sealed class ControllerTests(StoreFixture stores) : IClassFixture<StoreFi
         // What is kept are whole transactions, so a little more than was asked for may stay.
         await cluster.UntilAsync(
             space => space.Events.Values.Skip(1).Sum(entry => entry.Batch.Events.Count) <= 12, "the history trimmed");
+    }
+
+    /// <summary>Loses the next transaction that has more compares than a registration.</summary>
+    private sealed class LosingClient(IEtcdClient inner) : DelegatingEtcdClient(inner)
+    {
+        public bool IsArmed { get; set; }
+
+        public override Task<TxnResult> TxnAsync(EtcdTxn txn, CancellationToken cancellationToken = default)
+        {
+            if (!IsArmed || txn.Compares.Count <= 2)
+                return base.TxnAsync(txn, cancellationToken);
+            IsArmed = false;
+            throw new EtcdException(Rpc.RpcStatusCode.DeadlineExceeded, "timed out", outcomeUnknown: true);
+        }
     }
 }

@@ -14,7 +14,7 @@ public sealed class UnreachableInstanceTests(StoreFixture stores) : IClassFixtur
         var (a, b) = (await cluster.JoinAsync("a"), await cluster.JoinAsync("b"));
         await a.UntilAsync(self => self.Active == 2, "its share");
         var second = await cluster.AddServerAsync();
-        await second.Server.Mirror.WaitUntilAsync(state => state.IsSynced, default).Within("the mirror");
+        await second.Server.Mirror.WaitUntilAsync(state => state.Find(TestCluster.Space) is not null, default).Within("the mirror");
         using var http = await cluster.First.ServeAsync();
 
         await ReportAsync(ProbeResult.Unreachable);

@@ -210,6 +210,28 @@ public sealed class ShardStoreTests : IAsyncLifetime
         Task<bool> NextAsync() => watch.MoveNextAsync().AsTask().WaitAsync(Patience.Limit);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Expiry_WallClockIsSetBackBeforeTheValueIsDeleted_ItStaysExpired(bool isHandedOff)
+    {
+        var clock = new SteppedClock(bench.Time);
+        var instance = bench.Instance(time: clock);
+        var store = await bench.OwnAsync(instance, 1);
+        await store.SetAsync("expired", 1, TimeSpan.FromMinutes(1));
+        await store.SetAsync("live", 2, TimeSpan.FromHours(2));
+        clock.Offset = TimeSpan.FromHours(1);
+        store.Contains("expired").ShouldBeFalse();
+
+        clock.Offset = TimeSpan.FromHours(-1);
+        await store.SetAsync("new", 3, TimeSpan.FromMinutes(1));
+        if (isHandedOff)
+        {
+            await instance.FlushAsync(instance.All.Single().Shard, CancellationToken.None);
+            store = await bench.OwnAsync(bench.Instance(time: clock), 2);
+        }
+
+        (store.Contains("expired"), store.Contains("live"), store.Contains("new")).ShouldBe((false, true, true));
+    }
+
     [Theory, InlineData("a/b", 1, "a", 0), InlineData("game", 0, "a", 0), InlineData("game", 9, "b", 0), InlineData("game", 9, "a", -1)]
     public async Task Server_BadWrite_IsInvalid(string space, long sequence, string key, long expires)
     {

@@ -48,7 +48,7 @@ internal sealed class StoreBench : IAsyncDisposable
         long generation, HashRange range = default, ShardStoreOptions? options = null, CancellationToken ended = default) =>
         await OwnAsync(Instance(options), generation, range, ended);
 
-    public OpenShards Instance(ShardStoreOptions? options = null)
+    public OpenShards Instance(ShardStoreOptions? options = null, TimeProvider? time = null)
     {
         var way = new RpcServices()
             .Unary(ValueMethods.Read, (read, _) => Server.UnaryAsync(ValueMethods.Read, read))
@@ -58,7 +58,7 @@ internal sealed class StoreBench : IAsyncDisposable
                 return await Server.UnaryAsync(ValueMethods.Write, write);
             });
         var channel = new InProcessChannel(way, new ManualTimeProvider());
-        return new OpenShards(new ServerChannels([channel, channel]), options ?? new(), Time);
+        return new OpenShards(new ServerChannels([channel, channel]), options ?? new(), time ?? Time);
     }
 
     public async Task<ShardStore> OwnAsync(OpenShards instance, long generation, HashRange range = default, CancellationToken ended = default)

@@ -43,7 +43,7 @@ public sealed class SimulatorTests : IDisposable
         output.ShouldContain("60 of 60 seeds");
     }
 
-    [Theory, InlineData("store"), InlineData("distributor"), InlineData("nodes"), InlineData("streams")]
+    [Theory, InlineData("store"), InlineData("distributor"), InlineData("nodes"), InlineData("streams"), InlineData("restores")]
     public async Task Run_OneSeed_DoesSomethingAndRepeats(string workload)
     {
         var (exitCode, output) = await SimulatorProcess.RunAsync(
@@ -54,12 +54,14 @@ public sealed class SimulatorTests : IDisposable
         output.ShouldContain(" s simulated in ");
     }
 
-    [Fact]
-    public async Task Run_ChildrenAreClosedWhileTheirParentHasRequests_BreaksNoRule()
+    [Fact, Trait("Category", "Slow")]
+    public async Task Seeds_FortyOfRestores_BreakNoRuleAndRepeat()
     {
-        var (exitCode, output) = await SimulatorProcess.RunAsync(patience, "run", "--seed", "541822286");
+        var (exitCode, output) = await SimulatorProcess.RunAsync(
+            TimeSpan.FromMinutes(30), "seeds", "1..40", "--workload", "restores", "--jobs", "2", "--twice", "--keep-going");
 
         exitCode.ShouldBe(0, output);
+        output.ShouldContain("40 of 40 seeds");
     }
 
     [Fact]
@@ -104,7 +106,7 @@ public sealed class SimulatorTests : IDisposable
     }
 
     [Theory]
-    [InlineData("--workload x: must be store, distributor, nodes or streams", "run", "--seed", "1", "--workload", "x")]
+    [InlineData("--workload x: must be store, distributor, restores, nodes or streams", "run", "--seed", "1", "--workload", "x")]
     [InlineData("--seconds 0: must be above 0", "run", "--seed", "1", "--seconds", "0")]
     [InlineData("Cannot parse argument 'x' for option '--seconds'", "run", "--seed", "1", "--seconds", "x")]
     [InlineData("Cannot parse argument 'x' for option '--members'", "run", "--seed", "1", "--members", "x")]

@@ -40,6 +40,45 @@ public sealed class StoreRecoveryTests : IDisposable
     }
 
     [Fact]
+    public async Task Restore_BumpedRevision_KeepsTheKeysAndCompactsTheHistory()
+    {
+        await KeepAsync();
+
+        var bumped = StoreRecovery.Restore(Kept, Options(Target), bumpRevision: 1_000);
+
+        await using var store = EmbeddedStore.Open(Options(Target));
+        await using var channel = Connect(store);
+        (await GetAsync(channel, "a")).ShouldBe("2");
+        (await Should.ThrowAsync<RpcException>(GetAsync(channel, "a", revision: 1_003))).Detail.ShouldContain("compacted");
+        (await PutAsync(channel, "c", "4")).ShouldBe(1_005);
+        StoreRecovery.Restore(Kept, Options($"{Target}-plain")).ClusterId.ShouldNotBe(bumped.ClusterId);
+    }
+
+    [Fact]
+    public async Task Restore_KeysOfServersUnderAPrefix_EndsTheirSessionsAndWritesTheSameOnEveryMember()
+    {
+        await KeepAsync(async old =>
+        {
+            await old.UnaryAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 8, TTL = 500 });
+            await PutAsync(old, "/p/shard-distributor/namespaces/game", "{}");
+            await PutAsync(old, "/p/services/game/one", "{}", lease: 8);
+            await PutAsync(old, "/p/services/not-a-namespace/one", "kept", lease: 7);
+        });
+
+        StoreRecovery.Restore(Kept, Options(Target));
+        StoreRecovery.Restore(Kept, Options($"{Target}-again"));
+
+        SnapshotIn($"{Target}-again").ShouldBe(SnapshotIn(Target));
+        await using var store = EmbeddedStore.Open(Options(Target));
+        await using var channel = Connect(store);
+        (await GetAsync(channel, "/p/services/game/one")).ShouldBeNull();
+        (await GetAsync(channel, "/p/services/not-a-namespace/one")).ShouldBe("kept");
+        (await GetAsync(channel, "/p/shard-distributor/restored")).ShouldBe("0");
+
+        static byte[] SnapshotIn(string path) => File.ReadAllBytes(Directory.GetFiles(path, "*.snap", SearchOption.AllDirectories).Single());
+    }
+
+    [Fact]
     public async Task Restore_ThreeMembers_AgreeOnANewCluster()
     {
         var old = await KeepAsync();
@@ -170,7 +209,7 @@ public sealed class StoreRecoveryTests : IDisposable
         () => StoreRecovery.ForceNewCluster(Options(folder.Path))).Message.ShouldContain("holds no member");
 
     /// <summary>Keeps a snapshot with history and a lease; returns its cluster.</summary>
-    private async Task<ulong> KeepAsync()
+    private async Task<ulong> KeepAsync(Func<InProcessChannel, Task>? more = null)
     {
         await using var store = EmbeddedStore.Open(Options(Path.Combine(folder.Path, "old")));
         await using var channel = Connect(store);
@@ -178,6 +217,7 @@ public sealed class StoreRecoveryTests : IDisposable
         await PutAsync(channel, "a", "1");
         await PutAsync(channel, "a", "2");
         await PutAsync(channel, "b", "3", lease: 7);
+        await (more?.Invoke(channel) ?? Task.CompletedTask);
         await using var file = File.Create(Kept);
         await foreach (var piece in channel.ServerStreamAsync(EtcdMethods.Snapshot, new SnapshotRequest()))
             piece.Blob.WriteTo(file);

@@ -15,6 +15,9 @@ namespace Divvy.Client.AspNetCore.Forwarding;
 internal sealed class ForwardExchange(
     ForwardTarget target, string space, Func<HttpResponseMessage, bool> isForCaller) : HttpTransformer
 {
+    /// <summary>The id of the sender's cluster; null or empty: not known.</summary>
+    public string? Cluster { get; init; }
+
     /// <summary>What was sent; null: it did not come to that.</summary>
     public HttpRequestMessage? Sent { get; private set; }
 
@@ -38,6 +41,8 @@ internal sealed class ForwardExchange(
             proxyRequest.Headers.Host = null;
         OriginHeaders.Add(httpContext, proxyRequest);
         Set(proxyRequest, ShardHeaders.Namespace, space);
+        if (Cluster is { Length: > 0 })
+            Set(proxyRequest, ShardHeaders.Cluster, Cluster);
         Set(proxyRequest, ShardHeaders.Shard, target.Shard.Value);
         Set(proxyRequest, ShardHeaders.Revision, Text(target.Revision.Value));
         if (target.IsHandOff)

@@ -14,6 +14,9 @@ namespace Divvy.Client.AspNetCore.Forwarding;
 internal sealed record ForwardTarget(
     string Address, ShardId Shard, Generation Generation, Revision Revision, bool IsHandOff)
 {
+    /// <summary>The cluster of the routing table that named it; null: that of the host's session.</summary>
+    public string? Cluster { get; init; }
+
     /// <summary>As the host's own machine decided; null: the next owner takes no requests.</summary>
     /// <param name="admission">The decision.</param>
     /// <param name="known">What the request's sender knew: the next owner waits until it knows as much (R16).</param>

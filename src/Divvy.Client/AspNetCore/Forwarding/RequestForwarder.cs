@@ -57,7 +57,10 @@ internal sealed class RequestForwarder(ShardHost host)
                 || HttpMethods.IsConnect(context.Request.Method))
                 end = host.Ended.Register(silence.Cancel);
             return isForCaller(response);
-        });
+        })
+        {
+            Cluster = target.Cluster ?? host.Cluster,
+        };
         try
         {
             var error = await Forwarder.Value.SendAsync(

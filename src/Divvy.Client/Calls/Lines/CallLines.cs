@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
+using Divvy.Client.Http;
 
 namespace Divvy.Client.Calls.Lines;
 
@@ -24,6 +25,9 @@ internal sealed class CallLines : IDisposable
             disposeHandler: options.HttpHandler is null);
         ticker = new Ticker(time);
     }
+
+    /// <summary>The id of the caller's cluster; null or empty: not known.</summary>
+    public Func<string?> Cluster { get; init; } = static () => null;
 
     /// <summary>The line to an instance, if there is one.</summary>
     public CallLine? Find(string address) =>
@@ -112,6 +116,8 @@ internal sealed class CallLines : IDisposable
         request.Headers.Connection.Add("Upgrade");
         request.Headers.Upgrade.Add(new(CallPath.Protocol));
         request.Headers.Add(CallPath.MaxBytesHeader, options.MaxMessageBytes.ToString(CultureInfo.InvariantCulture));
+        if (Cluster() is { Length: > 0 } cluster)
+            request.Headers.Add(ShardHeaders.Cluster, cluster);
         options.PrepareConnection?.Invoke(request);
         var response = await http.SendAsync(request, cancellationToken).ConfigureAwait(false);
         if (response.StatusCode != HttpStatusCode.SwitchingProtocols)

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
+using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls.Lines;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Hosting;
+using Divvy.Client.Http;
 using Divvy.Client.Overload;
 using Divvy.Core.Identity;
 using Microsoft.AspNetCore.Http;
@@ -43,7 +45,7 @@ internal sealed class CallDoor : IDisposable
         // Deadlines need no clock that runs while the machine sleeps, and the system's costs less.
         Time = host.Time is BootTimeProvider ? TimeProvider.System : host.Time;
         Work = new WorkQueue(Time);
-        peers = new Lazy<CallLines>(() => new CallLines(host.Namespace, options, Time));
+        peers = new(() => new CallLines(host.Namespace, options, Time) { Cluster = () => host.Cluster });
         ticker = new Ticker(Time);
     }
 
@@ -111,6 +113,16 @@ internal sealed class CallDoor : IDisposable
         {
             response.StatusCode = StatusCodes.Status421MisdirectedRequest;
             await response.WriteAsync($"this instance serves namespace {Host.Namespace}").ConfigureAwait(false);
+            return;
+        }
+        // A connection outlives the check, so one that names a cluster is taken only once this instance knows its own.
+        if (context.Request.Headers[ShardHeaders.Cluster] is [var cluster, ..]
+            && (Host.Cluster is null || Host.IsForeign(cluster)))
+        {
+            response.StatusCode = StatusCodes.Status421MisdirectedRequest;
+            await response.WriteAsync(
+                Host.Cluster is null ? "this instance has not registered yet" : ShardProblems.OtherClusterDetail(Host))
+                .ConfigureAwait(false);
             return;
         }
         if (Options.AcceptConnection is { } accepts && !await accepts(context).ConfigureAwait(false))

@@ -1,4 +1,3 @@
-using Divvy.Simulation.Distribution;
 using Divvy.Simulation.Faults;
 using Divvy.Simulation.Runs;
 using Divvy.Simulation.World;

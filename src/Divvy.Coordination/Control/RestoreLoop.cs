@@ -20,7 +20,7 @@ internal sealed class RestoreLoop(
     /// <summary>Stores round a TTL up to whole seconds, and etcd grants at least two.</summary>
     private static readonly TimeSpan Rounding = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -32,10 +32,9 @@ internal sealed class RestoreLoop(
             logger.RestoreFound(LongestSession(marked).TotalSeconds);
             while (mirror.Current is var now && now.Cluster.Restore == marked.Cluster.Restore)
             {
-                var left = LongestSession(now) - time.GetElapsedTime(began);
-                if (left <= TimeSpan.Zero)
+                if (time.GetElapsedTime(began) >= LongestSession(now))
                     await RaiseAsync(now, cancellationToken).ConfigureAwait(false);
-                await Task.Delay(left > RetryDelay ? left : RetryDelay, time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(Interval, time, cancellationToken).ConfigureAwait(false);
             }
         }
     }

@@ -27,7 +27,8 @@ public sealed class StoredDataTests
         (await console.RunAsync("store", "restore", Released.File("backup.db"), "--data-dir", directory.File("restored")))
             .ShouldBe(ExitCode.Ok, console.Error);
 
-        (await ReadAsync(directory.File("restored"))).Where(key => !key.EndsWith("leased"))
+        (await ReadAsync(directory.File("restored")))
+            .Where(key => !key.EndsWith("leased") && !key.StartsWith("/shard-distributor/restored="))
             .ShouldBe(Released.Keys.Where(key => key.Lease is null).Select(key => key.ToString()));
     }
 

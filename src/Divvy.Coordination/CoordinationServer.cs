@@ -36,6 +36,7 @@ public sealed class CoordinationServer : IAsyncDisposable
     private readonly StoreMirror mirror;
     private readonly ServerLease lease;
     private readonly StepQueue steps;
+    private readonly RestoreLoop restores;
     private readonly ControllerHost controllers;
     private readonly StreamLimit streams;
     private readonly SessionService sessions;
@@ -44,6 +45,8 @@ public sealed class CoordinationServer : IAsyncDisposable
     private readonly RedistributionTracker redistributions;
     private readonly HealthWatch health;
     private readonly LoadPublisher publisher;
+    private readonly ProbeRegistry probes;
+    private readonly ProbePublisher probePublisher;
     private readonly ReportBook reports;
     private readonly AdminEndpoints admin;
     private readonly NamespaceAdmin namespaces;
@@ -75,7 +78,9 @@ public sealed class CoordinationServer : IAsyncDisposable
         {
             Committed = (space, done) => done.ToList().ForEach(step => metrics.Step(space, step.Kind)),
             Conflicted = metrics.Conflicts,
+            Raise = step => mirror.Current.Cluster.Floor.Apply(step, mirror.Current.Revision),
         };
+        restores = new RestoreLoop(store, layout, mirror, options.SessionTtl, time, logger);
         steps = new StepQueue(committer);
         streams = new StreamLimit(options.MaxStreams);
         redistributions = new RedistributionTracker(time, metrics);
@@ -86,6 +91,8 @@ public sealed class CoordinationServer : IAsyncDisposable
         routing = new RoutingPublisher(mirror, lookup, sender, streams, options, time);
         var loads = new LoadBook(time);
         publisher = new LoadPublisher(store, layout, loads, lease, options.ServerId, time);
+        probes = new ProbeRegistry(mirror, time);
+        probePublisher = new ProbePublisher(store, layout, probes, lease, options.ServerId, time);
         reports = new ReportBook(time);
         var sessionServices = new SessionServices
         {
@@ -135,6 +142,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         .Duplex(ShardingMethods.Session, sessions.HandleAsync)
         .ServerStream(ShardingMethods.WatchRouting, routing.HandleAsync)
         .Unary(ShardingMethods.ReportGateway, new GatewayService(reports, mirror).ReportAsync)
+        .Unary(ShardingMethods.ReportProbes, probes.ReportAsync)
         .Unary(ValueMethods.Write, values.WriteAsync)
         .Unary(ValueMethods.Read, values.ReadAsync)
         .Unary(ShardingMethods.AddShards, listing.AddAsync)
@@ -157,7 +165,9 @@ public sealed class CoordinationServer : IAsyncDisposable
         running = Task.WhenAll(
             SuperviseAsync("mirror", mirror.RunAsync),
             SuperviseAsync("step queue", steps.RunAsync),
+            SuperviseAsync("restores", restores.RunAsync),
             SuperviseAsync("loads", publisher.RunAsync),
+            SuperviseAsync("probes", probePublisher.RunAsync),
             options.TakesReports ? SuperviseAsync("reports", AdminServices.Reports.RunAsync) : Task.CompletedTask,
             SuperviseAsync("controllers", controllers.RunAsync));
         logger.Started(options.ServerId);

@@ -19,6 +19,7 @@ public sealed class StoreLayout
     private const string StatusRoot = "/shard-distributor/status/";
     private const string LoadsRoot = "/shard-distributor/loads/";
     private const string ViewersRoot = "/shard-distributor/viewers/";
+    private const string ProbesRoot = "/shard-distributor/probes/";
     private const string StatesRoot = "/states/";
     private const string EventsRoot = "/shard-distributor/events/";
 
@@ -34,6 +35,22 @@ public sealed class StoreLayout
     /// <summary>End (exclusive) of the range that holds everything: '0' follows '/'.</summary>
     public string RangeEnd => Prefix + "/shards0";
 
+    /// <summary>Present from a restore until the generations are raised; no session begins meanwhile (R21). Holds a
+    /// number that all generations are to exceed.</summary>
+    public string Restored => Prefix + "/shard-distributor/restored";
+
+    /// <summary>What generations were last raised to.</summary>
+    internal string GenerationFloor => Prefix + "/shard-distributor/generation-floor";
+
+    /// <summary>Tells this cluster from others with the same namespaces; written with the first session.</summary>
+    internal string ClusterId => Prefix + "/shard-distributor/cluster";
+
+    /// <summary>Before the name of each namespace.</summary>
+    public string NamespacePrefix => Prefix + NamespacesRoot;
+
+    /// <summary>Before the name of each instance of a namespace.</summary>
+    public string ServicePrefix(string name) => $"{Prefix}{ServicesRoot}{name}/";
+
     public string Namespace(string name) => Prefix + NamespacesRoot + name;
 
     /// <summary>The election of a namespace's controller: candidates put a slash and their lease in hex behind
@@ -48,6 +65,9 @@ public sealed class StoreLayout
 
     /// <summary>What a server's instances are asked for; hangs on the server's lease.</summary>
     public string Load(string name, string server) => $"{Prefix}{LoadsRoot}{name}/{server}";
+
+    /// <summary>Which instances a server's routers can reach; attached to the server's lease.</summary>
+    internal string Probe(string name, string server) => $"{Prefix}{ProbesRoot}{name}/{server}";
 
     /// <summary>Asks the other servers for their reports.</summary>
     public string Viewer(string name, string server) => $"{Prefix}{ViewersRoot}{name}/{server}";
@@ -106,6 +126,8 @@ public sealed class StoreLayout
             return Split(StoreKeyKind.Load, rest);
         if (TryTake(ref rest, ViewersRoot))
             return Split(StoreKeyKind.Viewer, rest);
+        if (TryTake(ref rest, ProbesRoot))
+            return Split(StoreKeyKind.Probe, rest);
         if (TryTake(ref rest, StatusRoot))
             return Split(StoreKeyKind.Status, rest);
         return TryTake(ref rest, NamespacesRoot) && rest.Length > 0 && !rest.Contains('/')

@@ -43,7 +43,7 @@ public sealed class SimulatorTests : IDisposable
         output.ShouldContain("60 of 60 seeds");
     }
 
-    [Theory, InlineData("store"), InlineData("distributor"), InlineData("nodes"), InlineData("streams")]
+    [Theory, InlineData("store"), InlineData("distributor"), InlineData("nodes"), InlineData("streams"), InlineData("restores")]
     public async Task Run_OneSeed_DoesSomethingAndRepeats(string workload)
     {
         var (exitCode, output) = await SimulatorProcess.RunAsync(
@@ -52,6 +52,30 @@ public sealed class SimulatorTests : IDisposable
         exitCode.ShouldBe(0, output);
         output.ShouldContain("seed 7: " + workload);
         output.ShouldContain(" s simulated in ");
+    }
+
+    [Fact, Trait("Category", "Slow")]
+    public async Task Seeds_FortyOfRestores_BreakNoRuleAndRepeat()
+    {
+        var (exitCode, output) = await SimulatorProcess.RunAsync(
+            TimeSpan.FromMinutes(30), "seeds", "1..40", "--workload", "restores", "--jobs", "2", "--twice", "--keep-going");
+
+        exitCode.ShouldBe(0, output);
+        output.ShouldContain("40 of 40 seeds");
+    }
+
+    [Fact]
+    public async Task Random_GivenStart_PrintsItAndCoversEveryWorkload()
+    {
+        var workloads = Enum.GetNames<Runs.WorkloadKind>();
+
+        var (exitCode, output) = await SimulatorProcess.RunAsync(
+            patience, "random", $"{workloads.Length}", "--start", "7", "--jobs", "1");
+
+        exitCode.ShouldBe(0, output);
+        output.ShouldStartWith("start 7;");
+        foreach (var (index, name) in workloads.Index())
+            output.ShouldContain($"seeds {7 + index}..{7 + index} --workload {name}");
     }
 
     [Fact]
@@ -82,7 +106,7 @@ public sealed class SimulatorTests : IDisposable
     }
 
     [Theory]
-    [InlineData("--workload x: must be store, distributor, nodes or streams", "run", "--seed", "1", "--workload", "x")]
+    [InlineData("--workload x: must be store, distributor, restores, nodes or streams", "run", "--seed", "1", "--workload", "x")]
     [InlineData("--seconds 0: must be above 0", "run", "--seed", "1", "--seconds", "0")]
     [InlineData("Cannot parse argument 'x' for option '--seconds'", "run", "--seed", "1", "--seconds", "x")]
     [InlineData("Cannot parse argument 'x' for option '--members'", "run", "--seed", "1", "--members", "x")]

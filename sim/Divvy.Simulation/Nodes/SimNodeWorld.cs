@@ -106,12 +106,15 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
     private EmbeddedStore Open(EmbeddedStoreOptions options)
     {
         var platter = machine.MemberDisk;
+        Action<Message> sent = run.Raft.Sent;
+        if (machine.IsForked)
+            sent = static _ => { };
         var snapshots = platter.Mount(process, StoreMember.SnapshotFolder);
         return EmbeddedStore.OpenIn(options, new MemberEnvironment
         {
             Disks = MemberDisks.Of(platter.Mount(process, StoreMember.LogFolder), snapshots),
             Transport = identity => new SimPeerTransport(
-                run.Network, process, new NodeId(identity.MemberId), snapshots, machine.IsForked ? _ => { } : run.Raft.Sent),
+                run.Network, process, new NodeId(identity.MemberId), snapshots, sent),
             Clock = Time,
             Loops = new SimWorkLoops(
                 process, loop => loop == "divvy log" ? platter.SyncTime() : TimeSpan.FromMicroseconds(20))

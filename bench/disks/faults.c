@@ -94,8 +94,3 @@ int fsync(int fd) {
     errno = error;
     return failed ? -1 : REAL(fsync)(fd);
 }
-
-// .NET looks up the functions of DllImport("libc") in libc itself, which would bypass this library.
-void *dlopen(const char *name, int flags) {
-    return REAL(dlopen)(name && !strcmp(name, "libc.so.6") ? getenv("LD_PRELOAD") : name, flags);
-}

@@ -18,6 +18,12 @@ internal static partial class DiskSync
     /// <summary>FILE_FLAG_BACKUP_SEMANTICS, which Windows requires to open a directory.</summary>
     private const FileOptions WindowsDirectory = (FileOptions)0x0200_0000;
 
+    /// <summary>Looks the functions up in the whole process, as a C program does. A lookup in libc itself would bypass
+    /// preloaded libraries, such as those that inject faults.</summary>
+    static DiskSync() => NativeLibrary.SetDllImportResolver(
+        typeof(DiskSync).Assembly,
+        static (name, _, _) => name == "libc" && OperatingSystem.IsLinux() ? NativeLibrary.GetMainProgramHandle() : 0);
+
     /// <exception cref="DiskException">The content may not be durable.</exception>
     public static void SyncFile(SafeFileHandle file, string path) => Check(Sync(file), path);
 

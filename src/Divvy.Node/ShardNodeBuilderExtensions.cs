@@ -46,7 +46,8 @@ public static class ShardNodeBuilderExtensions
         services.AddHostedService<ShardNodeService>();
         services.AddShardHost<THandler>(space).AddShardStore(space).AddShardCalls(space);
         services.AddOptions<ShardHostOptions>()
-            .Configure<ShardNode>((host, node) => (host.Servers, host.InstanceId) = ([ServerOf(node)], node.Name));
+            .Configure<ShardNode>((host, node) => (host.Servers, host.InstanceId) = ([ServerOf(node)], node.Name))
+            .Configure<ShardNode>((host, node) => host.StoreProblem = () => node.Loop.Server?.Store.DiskProblem);
         services.AddOptions<Client.Routing.ShardRouterOptions>(space)
             .PostConfigure<ShardNode>((router, node) => router.Servers = [ServerOf(node)]);
         return builder;

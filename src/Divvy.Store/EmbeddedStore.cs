@@ -163,6 +163,9 @@ public sealed class EmbeddedStore : IAsyncDisposable
     /// its cluster rejects it (<see cref="MemberRejectedException"/>). All requests fail from then on.</summary>
     public Task<Exception> Failed => node.Failed;
 
+    /// <summary>Says that its disk does not respond, for health checks; null: it does.</summary>
+    public string? DiskProblem => node.DiskProblem;
+
     /// <summary>Its disk does not respond and the cluster goes on without it, so it rejects requests for now.</summary>
     public bool IsLeftBehind => node.IsLeftBehind;
 

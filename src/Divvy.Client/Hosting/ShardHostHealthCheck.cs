@@ -31,6 +31,8 @@ internal sealed class ShardHostHealthCheck(ShardHost host) : IHealthCheck
     /// <summary>Why the host serves nothing, or soon will not; null: it serves.</summary>
     private string? Absence()
     {
+        if (host.Options.StoreProblem?.Invoke() is { } problem)
+            return $"{host.InstanceId} cannot write: {problem}";
         if (!host.HasSession)
             return $"{host.InstanceId} is not registered in {host.Namespace}: "
                 + (host.RegistrationProblem ?? "no server has answered");

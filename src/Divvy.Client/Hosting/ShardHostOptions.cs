@@ -122,4 +122,7 @@ public sealed class ShardHostOptions
     /// <summary>What requests to other instances go through, shared by hosts of one process, not disposed by them;
     /// null: the host makes its own.</summary>
     public HttpMessageHandler? PeerHandler { get; set; }
+
+    /// <summary>On a node: why its store cannot write, for the health check; null from it: it can.</summary>
+    internal Func<string?>? StoreProblem { get; set; }
 }

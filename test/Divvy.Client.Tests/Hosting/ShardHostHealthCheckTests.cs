@@ -34,6 +34,15 @@ public sealed class ShardHostHealthCheckTests
     }
 
     [Fact]
+    public async Task Check_OwnStoreCannotWrite_SaysWhy()
+    {
+        await using var fixture = new HostFixture(configure: options => options.StoreProblem = () => "the disk hangs");
+        await fixture.StartAsync();
+        var entry = await CheckAsync(fixture, HealthStatus.Unhealthy);
+        (entry.Status, entry.Description).ShouldBe((HealthStatus.Unhealthy, "a cannot write: the disk hangs"));
+    }
+
+    [Fact]
     public async Task Check_ShardThatCannotBeLoaded_IsDegradedWithTheReason()
     {
         await using var fixture = new HostFixture();

@@ -103,10 +103,15 @@ internal sealed class DistributionWorkload : IWorkload
     private static async Task ConvergeAsync(
         SimWorld world, DistributionCluster cluster, RunReport report, string when, TimeSpan within)
     {
-        var began = world.Now;
+        var (began, progressed, least) = (world.Now, world.Now, int.MaxValue);
         while (Convergence.Missing(cluster) is { } missing)
         {
-            if (world.Now - began > within)
+            // The budget of moves decides how long balancing takes. A dead end, or a cycle, brings no new minimum.
+            var most = cluster.Records.Shards.Values.CountBy(shard => shard.Record.Owner?.Session.Value ?? 0)
+                .Select(owner => owner.Value).DefaultIfEmpty().Max();
+            if (most < least)
+                (progressed, least) = (world.Now, most);
+            if (world.Now - progressed > within)
             {
                 report.Violated("everything works again", $"{within.TotalSeconds:0} s {when}: {missing}");
                 return;

@@ -16,6 +16,8 @@ internal sealed class SimHttpExchange(SimNetwork network, ClientConnection conne
     /// <exception cref="HttpRequestException">The connection could not be made, or broke.</exception>
     public async Task<SimHttpResponse> RunAsync(CancellationToken cancellationToken)
     {
+        // Otherwise the reset would be sent before the request.
+        cancellationToken.ThrowIfCancellationRequested();
         var number = connection.Begin(this);
         using var registration = cancellationToken.UnsafeRegister(
             static (state, token) => ((SimHttpExchange)state!).Cancel(token), this);

@@ -68,7 +68,7 @@ internal sealed partial class Replica : IPeerReceiver, IAsyncDisposable
         applierLoop = options.Loops.Start(Applier.LoopName, applier.RunOnce, Fail);
     }
 
-    /// <summary>Ends with the reason when the replica stops because its disk failed or its cluster rejects it.</summary>
+    /// <summary>Ends with the reason when its disk has failed or its cluster rejects it.</summary>
     public Task<Exception> Failed => failed.Task;
 
     /// <summary>It takes no part any more, and nothing that is asked of it will succeed.</summary>

@@ -49,7 +49,9 @@ internal sealed class SickDays(SimWorld world, DistributionCluster cluster, Oper
         await operators.TakeBackAllAsync().ConfigureAwait(false);
         cluster.Records.Changed -= Count;
         var takesNothing = everybody || sick[0].Sickness!.TakesNothing;
-        if (takesNothing && begun - inFlight > sick.Count * MostTrials)
+        // An instance that was healthy may get a full budget of moves before its first failure is known.
+        var firstMoves = everybody ? cluster.Settings.Namespace.ToPolicy().MaxMovesPerInstance : 0;
+        if (takesNothing && begun - inFlight > sick.Count * (firstMoves + MostTrials))
             report.Violated("sick instances", $"{begun - inFlight} moves began to {sick.Count} instances that take nothing");
         if (!everybody && sick[0].Sickness!.Kinds.Contains(HandlerKind.PrepareDrop) && asked > MostTrials)
             report.Violated("sick instances", $"{asked} moves began from {sick[0].Name}, which lets go of nothing");

@@ -55,7 +55,8 @@ internal sealed class RestoreRun
 
     public IEnumerable<ShardLayout> Shards => FixedLayout.Shards(settings.Namespace.Shards);
 
-    public StoreCluster NewStore(int members) => new(world, Network, settings.Store, report, members);
+    public StoreCluster NewStore(int members) =>
+        new(world, Network, settings.Store, report, members) { Salt = random.Next() };
 
     public ServerNode StartServer(string name)
     {

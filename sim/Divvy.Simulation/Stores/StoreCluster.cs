@@ -25,6 +25,10 @@ internal sealed class StoreCluster
 
     public StoreShape Shape { get; }
 
+    /// <summary>Added to the salts of its members. Members of a later cluster have the same names, and so would repeat
+    /// the lease ids of the former, which real processes draw at random.</summary>
+    public ulong Salt { get; init; }
+
     public RunReport Report { get; }
 
     public RaftInvariants Raft { get; }

@@ -134,7 +134,7 @@ internal sealed class StoreMember(StoreCluster cluster, string name)
                 cluster.Network, process, new NodeId(identity.MemberId), snapshots, Sent),
             Clock = process.Clock,
             Loops = new SimWorkLoops(process, StepTime) { Hangs = loop => loop == "divvy log" && Platter.Faults.IsHung },
-            Salt = random.Next(),
+            Salt = random.Next() + cluster.Salt,
             Observer = cluster.Raft.Observe(name),
         };
         return EmbeddedStore.OpenIn(OptionsOf(), environment);

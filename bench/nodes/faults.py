@@ -11,6 +11,7 @@ import tempfile, time, urllib.request
 DIVVY = pathlib.Path(__file__).resolve().parents[2] / "src/Divvy.Cli/bin/Release/net10.0/divvy"
 TTL, RATE, KEYS = 4, 500, [f"key-{number}" for number in range(100)]
 now, http = time.monotonic, urllib.request.build_opener(urllib.request.ProxyHandler({}))
+failures = collections.Counter()
 unused_ports = random.sample(range(10_000, 32_000), 22_000)
 
 
@@ -49,12 +50,14 @@ class Node:
         try:
             reader, writer = idle.pop() if idle else await asyncio.open_connection("127.0.0.1", self.port)
             writer.write(f"{method} {path} HTTP/1.1\r\nHost: node\r\nContent-Length: 0\r\n\r\n".encode())
-            if (await reader.readuntil(b"\r\n\r\n"))[9:12] != b"200":
+            if (status := (await reader.readuntil(b"\r\n\r\n"))[9:12]) != b"200":
+                failures[method, self.name, status.decode()] += 1
                 return writer.close()
             chunks = (await reader.readuntil(b"\r\n0\r\n\r\n")).split(b"\r\n")
             idle.append((reader, writer))
             return json.loads(b"".join(chunks[1::2]))
-        except (OSError, EOFError):
+        except (OSError, EOFError) as failure:
+            failures[method, self.name, type(failure).__name__] += 1
             return None
 
 
@@ -317,14 +320,15 @@ async def replaced(rounds=10):
             announce(nodes)
             new.start()
             async with asyncio.timeout(120):
-                while "Node is ready" not in pathlib.Path(nodes.folder, f"{new.name}.log").read_text():
+                # As the readiness probe of the manifests requires.
+                while f"{new.name} has session" not in pathlib.Path(nodes.folder, f"{new.name}.log").read_text():
                     await asyncio.sleep(0.02)
             new.is_called, old.is_called = True, False
             await old.end(signal.SIGTERM)
             assert old.process.returncode == 0
             nodes.remove(old)
         await load.judge()
-        assert not load.failed
+        assert not load.failed, {cause: count for cause, count in failures.items() if cause[0] == "POST"}
 
 
 scenarios = {one.__name__: one for one in (starts, kills, pauses, minority, rolling, seven, hot, hung, replaced)}

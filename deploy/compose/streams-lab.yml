@@ -1,4 +1,4 @@
-# docs/streams.md: a stream, a producer and three workers; more with --scale worker=5.
+# docs/guides/streams.md: a stream, a producer and three workers; more with --scale worker=5.
 # As one asserting run: docker compose -f FILE run --rm check
 name: divvy-streams-lab
 services:

@@ -1,4 +1,4 @@
-# A service on the servers of servers.yaml, such as samples/GameSessions. Needs the Secret game-token: see docs/deployment.md.
+# A service on the servers of servers.yaml, such as samples/GameSessions. Needs the Secret game-token: see docs/operate/deployment.md.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: game}

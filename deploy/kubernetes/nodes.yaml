@@ -1,5 +1,5 @@
 # A service that is its own cluster, such as `dotnet new divvy-node`. Needs the Secrets divvy-users and game-nodes:
-# see docs/deployment.md.
+# see docs/operate/deployment.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: game}
@@ -42,12 +42,12 @@ spec:
             - {name: Divvy__Node__Peers, value: "dns:game-peers"}
             # As many as start the first time.
             - {name: Divvy__Node__BootstrapExpect, value: "3"}
-            # Cannot be changed later: see docs/sizing.md.
+            # Cannot be changed later: see docs/operate/sizing.md.
             - {name: Divvy__Node__Shards, value: "60"}
             - {name: Divvy__Node__DataDirectory, value: /var/lib/divvy/node}
             - {name: Divvy__Node__Admin, value: "[::]:2379"}
             - {name: Divvy__Node__Access__UsersFile, value: /etc/divvy/users.json}
-            # A running cluster without a secret must be stopped as a whole to get one: see docs/nodes.md.
+            # A running cluster without a secret must be stopped as a whole to get one: see docs/operate/nodes.md.
             - {name: Divvy__Node__SecretFile, value: /etc/divvy-nodes/secret}
           ports:
             - {name: http, containerPort: 8080}

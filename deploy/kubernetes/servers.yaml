@@ -1,4 +1,4 @@
-# Three servers that keep the store together. Needs the Secret divvy-users: see docs/deployment.md.
+# Three servers that keep the store together. Needs the Secret divvy-users: see docs/operate/deployment.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: divvy}

@@ -1,4 +1,4 @@
-// A server and two replicas of a service under Aspire: see docs/aspire.md.
+// A server and two replicas of a service under Aspire: see docs/guides/aspire.md.
 using Divvy.Hosting.Aspire;
 
 var builder = DistributedApplication.CreateBuilder(args);

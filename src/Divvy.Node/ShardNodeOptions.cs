@@ -6,7 +6,7 @@ using Divvy.Server;
 namespace Divvy.Node;
 
 /// <summary>Settings of a node: the configuration's section <c>Divvy:Node</c>. Without any, the copies that run
-/// in one directory form a cluster on loopback. docs/nodes.md explains them.</summary>
+/// in one directory form a cluster on loopback. docs/operate/nodes.md explains them.</summary>
 public sealed class ShardNodeOptions
 {
     /// <summary>Names the node, and no other. Default: its host and port.</summary>

@@ -6,7 +6,7 @@ using Divvy.Store;
 
 namespace Divvy.Server;
 
-/// <summary>One server. Its settings are those of <c>divvy server</c>; docs/cli.md explains them.</summary>
+/// <summary>One server. Its settings are those of <c>divvy server</c>; docs/reference/cli.md explains them.</summary>
 public sealed class ShardServerOptions
 {
     /// <summary>Where instances and routers connect, and, on the embedded store, etcd clients.</summary>

@@ -8,7 +8,7 @@ public sealed partial class ContentTests
     private static readonly (Regex Pattern, string Why, bool ShippedOnly)[] Banned =
     [
         (Sleep(), "waits by sleeping: await the event, or drive virtual time", false),
-        (Leftover(), "a note to do something later: do it, or write it down in docs/decisions", false),
+        (Leftover(), "a note to do something later: do it, or write it down in docs/design/decisions", false),
         (NotImplemented(), "a stub", false),
         (Region(), "a region: split the file instead", false),
         (SyncOverAsync(), "blocks a thread on a task", true),

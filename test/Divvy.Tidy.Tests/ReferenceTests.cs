@@ -1,6 +1,6 @@
 namespace Divvy.Tidy.Tests;
 
-/// <summary>References point one way (docs/ARCHITECTURE.md, Projects).</summary>
+/// <summary>References point one way (docs/design/architecture.md, Projects).</summary>
 public sealed class ReferenceTests
 {
     private static readonly Dictionary<string, string[]> Allowed = new()
@@ -93,7 +93,7 @@ public sealed class ReferenceTests
     [Fact]
     public void Architecture_NamesEveryShippedProject()
     {
-        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs/ARCHITECTURE.md"));
+        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs/design/architecture.md"));
         Repository.Projects.Where(project => project.IsShipped && !page.Contains($"src/{project.Name} ", StringComparison.Ordinal))
             .Select(project => project.Name)
             .ShouldBeEmpty();

@@ -4,7 +4,7 @@ using Divvy.Rpc.Tls;
 
 namespace Divvy.Access.Users;
 
-/// <summary>The content of a users file; docs/users.md has its form.</summary>
+/// <summary>The content of a users file; docs/operate/users.md has its form.</summary>
 public sealed record UsersFile
 {
     public const int MaxNameLength = 256;

@@ -10,7 +10,7 @@ using Google.Protobuf;
 namespace Divvy.Cli.StoreAdmin;
 
 /// <summary><c>divvy store raise-generations</c>: does to a running store, or any etcd, what <c>restore</c> does to a
-/// backup (R21 of docs/handoff.md).</summary>
+/// backup (R21 of docs/design/handoff.md).</summary>
 internal static class RaiseGenerationsCommand
 {
     /// <summary>Leaves generations room to grow.</summary>

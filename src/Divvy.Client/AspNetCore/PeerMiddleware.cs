@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Divvy.Client.AspNetCore;
 
 /// <summary>Tells peers from public callers, once for each request, and serves Divvy's own routes to peers alone.
-/// docs/trust.md has the rules. Thread-safe.</summary>
+/// docs/operate/trust.md has the rules. Thread-safe.</summary>
 /// <remarks>What only a peer may say is removed from a public caller's request here, so nothing behind this has to
 /// check, and nothing of it is forwarded under this instance's credential.</remarks>
 internal sealed class PeerMiddleware(RequestDelegate next, ShardHost host, IEnumerable<IPeerEndpoint> more)

@@ -15,7 +15,7 @@ namespace Divvy.Client.Calls;
 /// <summary>Calls typed handlers at the owners of keys, over one connection to each instance, or directly where the
 /// owner is this process. Thread-safe.</summary>
 /// <remarks>
-/// The rules are those of requests over HTTP (docs/handoff.md, R13 to R19): the owner lets a call in, lets it wait,
+/// The rules are those of requests over HTTP (docs/design/handoff.md, R13 to R19): the owner lets a call in, lets it wait,
 /// sends it on once, or says where the shard is. A call is made again, until its deadline, while it was certainly not
 /// executed; one that may have been only if its request type says that this does no harm
 /// (<see cref="ShardCallAttribute"/>).

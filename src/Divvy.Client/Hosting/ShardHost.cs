@@ -13,7 +13,7 @@ namespace Divvy.Client.Hosting;
 /// <summary>One instance of a sharded service: holds a session, gets and gives away shards through its
 /// <see cref="IShardHandler"/>, and lets requests in where it owns the shard.</summary>
 /// <remarks>
-/// <see cref="HostMachine"/> decides, by the contract in docs/handoff.md; this type gives it a clock, a stream to a
+/// <see cref="HostMachine"/> decides, by the contract in docs/design/handoff.md; this type gives it a clock, a stream to a
 /// server and tasks for the handler. A process may have many hosts, which share channels. In an ASP.NET Core
 /// application <c>AddShardHost</c> and <c>UseShardHost</c> do all of it. Thread-safe.
 /// <para>Life: <see cref="Start"/> (or <see cref="StartAsync"/>) once, then <see cref="DrainAsync"/>, which moves the

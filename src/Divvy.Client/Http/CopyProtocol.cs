@@ -1,6 +1,6 @@
 namespace Divvy.Client.Http;
 
-/// <summary>How a gateway that keeps copies of answers and the owners of their keys speak of them; docs/handoff.md has
+/// <summary>How a gateway that keeps copies of answers and the owners of their keys speak of them; docs/design/handoff.md has
 /// the rules.</summary>
 /// <remarks>
 /// <para>A read says <c>Divvy-Copies: GATEWAY TTL</c>, with the milliseconds for which the gateway would keep the

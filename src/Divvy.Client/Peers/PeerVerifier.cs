@@ -9,7 +9,7 @@ using Google.Protobuf;
 
 namespace Divvy.Client.Peers;
 
-/// <summary>Decides whom an instance accepts as a peer, by the keys that come with its session (docs/trust.md).
+/// <summary>Decides whom an instance accepts as a peer, by the keys that come with its session (docs/operate/trust.md).
 /// Thread-safe.</summary>
 /// <remarks>No clock decides whether a credential is valid: it is valid until the servers retire its key, so nothing
 /// expires while they are down. Before its first session an instance accepts only itself, for its warm-up.</remarks>

@@ -1,6 +1,6 @@
 namespace Divvy.Commands.Output;
 
-/// <summary>What the process's exit code says. The one mapping from outcomes to codes; docs/cli.md repeats
+/// <summary>What the process's exit code says. The one mapping from outcomes to codes; docs/reference/cli.md repeats
 /// it.</summary>
 internal enum ExitCode
 {

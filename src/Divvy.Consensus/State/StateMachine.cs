@@ -12,7 +12,7 @@ namespace Divvy.Consensus.State;
 /// <para>Its one owner feeds it the entries of the log in order. Everything it answers follows from the entries before
 /// and from nothing else, so members that applied the same log agree to the last byte, refusals included; a member
 /// that refuses by what only it knows (its clock, its disk, its memory) would part from the others. etcd had that bug
-/// four times (see docs/testing.md).</para>
+/// four times (see docs/design/testing.md).</para>
 /// </summary>
 public sealed class StateMachine
 {

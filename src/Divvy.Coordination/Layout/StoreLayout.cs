@@ -3,7 +3,7 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Coordination.Layout;
 
-/// <summary>Where everything is in the store (docs/operations.md lists it for people). All keys, with the prefix
+/// <summary>Where everything is in the store (docs/operate/operations.md lists it for people). All keys, with the prefix
 /// removed, lie between <c>/services/</c> and <c>/shards0</c>, but for the states of listed shards: one range read and
 /// one watch over <see cref="RangeStart"/>..<see cref="RangeEnd"/> show all of it in the order it happened.
 /// Immutable.</summary>

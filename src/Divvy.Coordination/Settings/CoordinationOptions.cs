@@ -12,7 +12,7 @@ public sealed record CoordinationOptions
     public static readonly TimeSpan LongestTtl = TimeSpan.FromHours(1);
 
     /// <summary>4 s: an election in the store fits between a heartbeat and the session's end, and so does the wait for
-    /// a processor on a very busy machine (docs/performance.md).</summary>
+    /// a processor on a very busy machine (docs/reference/performance.md).</summary>
     public static readonly TimeSpan DefaultSessionTtl = TimeSpan.FromSeconds(4);
 
     /// <summary>Names this server in keys, logs and answers: letters, digits, '-', '_', '.', ':'. Unique among the

@@ -3,7 +3,7 @@ using Divvy.Core.Assignment;
 
 namespace Divvy.Coordination.Telemetry;
 
-/// <summary>What a server measures about coordination (docs/operations.md lists it). Thread-safe.</summary>
+/// <summary>What a server measures about coordination (docs/operate/operations.md lists it). Thread-safe.</summary>
 public sealed class CoordinationMetrics : IDisposable
 {
     public const string MeterName = "Divvy.Coordination";

@@ -4,7 +4,7 @@ using Divvy.Core.Keys;
 
 namespace Divvy.Core.Assignment;
 
-/// <summary>The steps of a shard's life. docs/handoff.md is the contract; the rule numbers are its.</summary>
+/// <summary>The steps of a shard's life. docs/design/handoff.md is the contract; the rule numbers are its.</summary>
 /// <remarks>
 /// The problem: two processes must never believe at the same time that they own a shard, although the servers that
 /// tell them are late, stale, repeated and replaceable, although processes pause and return, and although nobody can

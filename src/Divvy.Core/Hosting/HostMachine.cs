@@ -3,7 +3,7 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Core.Hosting;
 
-/// <summary>The instance's side of the handoff: one a process, namespace and session holder. docs/handoff.md is the
+/// <summary>The instance's side of the handoff: one a process, namespace and session holder. docs/design/handoff.md is the
 /// contract; the rule numbers are its.</summary>
 /// <remarks>
 /// The problem: this process may be paused, cut off or replaced at any instant, and messages reach it late, twice and

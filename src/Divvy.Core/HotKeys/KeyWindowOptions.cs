@@ -11,7 +11,7 @@ public sealed record KeyWindowOptions
     public int EpochMs { get; init; } = 1_000;
 
     /// <summary>Keys followed in each part: a power of two from 8 to 65,536, at 32 bytes a key. Default 256, in 8 KB:
-    /// enough to find every key with 1 % of the accesses among a million (see docs/performance.md).</summary>
+    /// enough to find every key with 1 % of the accesses among a million (see docs/reference/performance.md).</summary>
     public int Keys { get; init; } = 256;
 
     /// <summary>Whether fewer requests are looked at when there are many: one in 8 above 50,000 a second, and one in 64

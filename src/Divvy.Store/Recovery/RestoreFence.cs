@@ -4,7 +4,7 @@ using Divvy.Consensus.Mvcc;
 namespace Divvy.Store.Recovery;
 
 /// <summary>Ends the sessions in a state that has gone back in time, and marks it as restored (R21 of
-/// docs/handoff.md).</summary>
+/// docs/design/handoff.md).</summary>
 /// <remarks>Members restore one backup at different times and must get the same state, so nothing here reads a clock.
 /// The first server that finds the mark raises the generations. This is the only code of the store that knows the
 /// servers' keys; a store without them is left as it is.</remarks>

@@ -5,7 +5,7 @@ using Divvy.Core.Tests.Assignment.World;
 
 namespace Divvy.Core.Tests.Assignment;
 
-/// <summary>The ways a naive handoff breaks, C01 to C11 of docs/handoff.md, each played on the real steps, roles and host
+/// <summary>The ways a naive handoff breaks, C01 to C11 of docs/design/handoff.md, each played on the real steps, roles and host
 /// machines. The world checks after each action that nobody else believes; the tests say what must happen instead.</summary>
 public sealed class CounterexampleTests
 {

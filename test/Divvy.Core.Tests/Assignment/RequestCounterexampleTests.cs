@@ -6,7 +6,7 @@ using Divvy.Core.Tests.Assignment.World;
 
 namespace Divvy.Core.Tests.Assignment;
 
-/// <summary>C12 to C17 of docs/handoff.md: requests between two instances, closing, ownership mode, session time.</summary>
+/// <summary>C12 to C17 of docs/design/handoff.md: requests between two instances, closing, ownership mode, session time.</summary>
 public sealed class RequestCounterexampleTests
 {
     private const string Shard = "s1";

@@ -95,7 +95,7 @@ public sealed partial class TransparencyTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Leaves out the differences that docs/trust.md and docs/gateway.md state.</summary>
+    /// <summary>Leaves out the differences that docs/operate/trust.md and docs/guides/gateway.md state.</summary>
     private static string Describe(GeneratedRequest request, RawResponse response, bool isGateway)
     {
         // Whoever rejects a request that has no endpoint or no key does so in its own words. An instance protects /_divvy.

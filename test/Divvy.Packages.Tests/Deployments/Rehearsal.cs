@@ -45,10 +45,10 @@ internal sealed class Rehearsal(Stage stage)
         Start(machine, program, unit["ExecStart"].Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..], variables);
     }
 
-    /// <summary>Writes the users, tokens and certificates that docs/deployment.md asks for.</summary>
+    /// <summary>Writes the users, tokens and certificates that docs/operate/deployment.md asks for.</summary>
     public async Task WriteSecretsAsync()
     {
-        var commands = Page.Blocks("docs/deployment.md", "sh").Single(block => block.Contains("divvy users add"));
+        var commands = Page.Blocks("docs/operate/deployment.md", "sh").Single(block => block.Contains("divvy users add"));
         await ChildProcess.RunAsync("bash", ["-ec", $"PATH=$0:$PATH; cd \"$1\"\n{commands}", Path.GetDirectoryName(Stage.Divvy)!, stage.Folder.Path]);
         await File.WriteAllTextAsync(stage.Folder.File("secret"), Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)));
         foreach (var use in new[] { "server", "peer" })

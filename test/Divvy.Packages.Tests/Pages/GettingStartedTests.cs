@@ -14,7 +14,7 @@ public sealed class GettingStartedTests(PackageFeed feed, ITestOutputHelper outp
     {
         var ports = new[] { "5001", "5002", "5003", "7400" }.ToDictionary(port => port, _ => $"{FreePort.Probe()}");
         var commands = Regex.Replace(
-            string.Concat(Page.Blocks("docs/getting-started.md", "sh")[1..]), string.Join('|', ports.Keys), port => ports[port.Value]);
+            string.Concat(Page.Blocks("docs/start/getting-started.md", "sh")[1..]), string.Join('|', ports.Keys), port => ports[port.Value]);
         await using var shell = ChildProcess.Start(
             "bash",
             ["-ec", $"trap 'tail *.log; kill -9 $(jobs -p)' ERR\n{commands}"],

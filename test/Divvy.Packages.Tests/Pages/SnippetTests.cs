@@ -19,7 +19,7 @@ public sealed class SnippetTests
             .DistinctBy(Path.GetFileName).Select(path => MetadataReference.CreateFromFile(path));
         var given = CSharpSyntaxTree.ParseText(Page.Text("test/Divvy.Packages.Tests/Pages/given.txt"), path: "given.txt");
         var empty = CSharpCompilation.Create("page", [given], libraries);
-        var blocks = Directory.GetFiles(PackageFeed.Repository("docs"), "*.md").Append("README.md")
+        var blocks = Directory.GetFiles(PackageFeed.Repository("docs"), "*.md", SearchOption.AllDirectories).Append("README.md")
             .SelectMany(page => Page.Blocks(page, "csharp").Select((code, index) =>
                 CSharpSyntaxTree.ParseText(code, path: $"{Path.GetFileName(page)}, block {index + 1}")))
             .ToList();

@@ -3,7 +3,7 @@ using Divvy.TestKit;
 namespace Divvy.Packages.Tests.Upgrades;
 
 /// <summary>Three members of a store, a server that uses it as its etcd, and instances of two services, each of whichever
-/// version. They are named as in docs/upgrades.md.</summary>
+/// version. They are named as in docs/operate/upgrades.md.</summary>
 internal sealed class Fleet(Stage stage)
 {
     /// <summary>A server of the release may wait for ever for a question of another one, after it has given all else up.

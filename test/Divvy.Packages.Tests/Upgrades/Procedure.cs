@@ -3,7 +3,7 @@ using Divvy.TestKit;
 
 namespace Divvy.Packages.Tests.Upgrades;
 
-/// <summary>Runs the commands of docs/upgrades.md; their <c>replace</c> is the fleet's.</summary>
+/// <summary>Runs the commands of docs/operate/upgrades.md; their <c>replace</c> is the fleet's.</summary>
 internal sealed class Procedure(Stage stage, Fleet fleet, string released, IEnumerable<string> instances)
 {
     private const string Supplied =
@@ -14,7 +14,7 @@ internal sealed class Procedure(Stage stage, Fleet fleet, string released, IEnum
 
         """;
 
-    private readonly string[] blocks = Page.Blocks("docs/upgrades.md", "sh");
+    private readonly string[] blocks = Page.Blocks("docs/operate/upgrades.md", "sh");
 
     public Task UpgradeAsync() => RunAsync(blocks[1]);
 

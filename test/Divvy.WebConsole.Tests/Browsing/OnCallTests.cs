@@ -10,7 +10,7 @@ public sealed class OnCallTests(Chromium chromium)
 {
     private const string Number = "[0-9.,]+";
 
-    /// <summary>With <c>DIVVY_PICTURES=FOLDER</c> the cluster is larger, and the pictures of docs/console.md are taken.</summary>
+    /// <summary>With <c>DIVVY_PICTURES=FOLDER</c> the cluster is larger, and the pictures of docs/operate/console.md are taken.</summary>
     [BrowserFact]
     public async Task TenQuestions_OfABadNight_AreAnsweredAccessiblyWithinTwoClicks()
     {

@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Divvy.WebConsole.Tests.Browsing;
 
-/// <summary>Takes the pictures of docs/console.md.</summary>
+/// <summary>Takes the pictures of docs/operate/console.md.</summary>
 internal static class Pictures
 {
     private static readonly (string Name, string Path, string Shows, bool IsDark)[] screens =

@@ -11,7 +11,7 @@ using Divvy.Core.Keys;
 namespace Divvy.Client.Calls.Owner;
 
 /// <summary>A call that was not let in at once: the shard is on its way here or away, or elsewhere. It waits, is sent
-/// on, or is told where it belongs, as a request over HTTP is (docs/handoff.md, R15 to R17).</summary>
+/// on, or is told where it belongs, as a request over HTTP is (docs/design/handoff.md, R15 to R17).</summary>
 internal sealed class WaitingCall : OngoingCall
 {
     private readonly OwnerLine line;

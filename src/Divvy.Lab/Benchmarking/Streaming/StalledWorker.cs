@@ -14,7 +14,7 @@ internal static class StalledWorker
     private const double KilobytesPerMegabyte = 1024;
     private static readonly TimeSpan probe = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The runtime's settings for a worker with little memory, as docs/streams.md recommends them: methods are
+    /// <summary>The runtime's settings for a worker with little memory, as docs/guides/streams.md recommends them: methods are
     /// compiled once, the heap has a limit, and the collector does not wait until what was allocated fills the
     /// processor's cache. The compiler gives back what it has worked in.</summary>
     private static readonly Dictionary<string, string> smallSettings = new()

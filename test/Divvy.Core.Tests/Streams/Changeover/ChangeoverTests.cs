@@ -1,6 +1,6 @@
 namespace Divvy.Core.Tests.Streams.Changeover;
 
-/// <summary>A fleet of three is changed over one worker at a time, as docs/streams.md says; at several phases of the
+/// <summary>A fleet of three is changed over one worker at a time, as docs/guides/streams.md says; at several phases of the
 /// KCL's timers.</summary>
 public sealed class ChangeoverTests
 {

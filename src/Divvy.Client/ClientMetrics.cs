@@ -11,11 +11,11 @@ internal static class ClientMetrics
 
     /// <summary>Handler calls, by namespace, operation and outcome.</summary>
     public static readonly Histogram<double> HandlerDuration = Meter.CreateHistogram<double>(
-        "divvy.client.host.handler.duration", "s", "How long handler calls took.");
+        "divvy.client.host.handler.duration", "s", "Duration of shard handler calls.");
 
     /// <summary>Requests that came for a shard, by namespace and decision.</summary>
     public static readonly Counter<long> Admissions = Meter.CreateCounter<long>(
-        "divvy.client.host.requests", "{request}", "Requests by what became of them.");
+        "divvy.client.host.requests", "{request}", "Requests, by outcome.");
 
     public static readonly Counter<long> SessionsLost = Meter.CreateCounter<long>(
         "divvy.client.host.sessions.lost", "{session}", "Sessions that ended without having been closed.");
@@ -29,10 +29,10 @@ internal static class ClientMetrics
 
     /// <summary>Attempts repeated by the HttpClient handler, by namespace and reason.</summary>
     public static readonly Counter<long> Retries = Meter.CreateCounter<long>(
-        "divvy.client.routing.retries", "{retry}", "Requests sent again, by reason.");
+        "divvy.client.routing.retries", "{retry}", "Request retries, by reason.");
 
     private static readonly Counter<long> Refusals = Meter.CreateCounter<long>(
-        "divvy.client.overload.refusals", "{request}", "Requests and calls that were refused unexecuted, by reason.");
+        "divvy.client.overload.refusals", "{request}", "Requests and calls rejected before execution, by reason.");
 
     public static void Refused(string space, string reason) =>
         Refusals.Add(1, new("namespace", space), new("reason", reason));

@@ -1,12 +1,12 @@
 namespace Divvy.Gateway;
 
-/// <summary>Which reads a gateway answers from memory.</summary>
+/// <summary>Specifies which reads a gateway serves from its cache.</summary>
 public enum CacheMode
 {
-    /// <summary>Those of keys that are hot at present.</summary>
+    /// <summary>Only reads of keys that are currently hot.</summary>
     Auto,
 
-    /// <summary>All.</summary>
+    /// <summary>All reads.</summary>
     On,
 
     /// <summary>None: every request reaches the owner of its key.</summary>

@@ -1,6 +1,6 @@
 namespace Divvy.Gateway;
 
-/// <summary>What the cache does at present. Changed as a whole, while requests run.</summary>
-/// <param name="Mode">Which reads are answered from memory.</param>
-/// <param name="TimeToLive">How long an answer is served that says nothing itself.</param>
+/// <summary>The current cache settings. They can be replaced as a whole while requests run.</summary>
+/// <param name="Mode">Which reads are served from the cache.</param>
+/// <param name="TimeToLive">How long a response is cached, unless its headers specify less.</param>
 public sealed record CacheSettings(CacheMode Mode, TimeSpan TimeToLive);

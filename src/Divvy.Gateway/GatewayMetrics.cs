@@ -19,18 +19,18 @@ internal sealed class GatewayMetrics : IDisposable
     {
         space = new("namespace", name);
         requests = meter.CreateCounter<long>(
-            "divvy.gateway.requests", "{request}", "Requests by how they were answered: from memory, or by the owner.");
+            "divvy.gateway.requests", "{request}", "Requests by how they were served: from the cache or by the owner.");
         meter.CreateObservableGauge(
             "divvy.gateway.cache.answers", () => new Measurement<int>(gateway.CacheCount, space), "{answer}",
-            "Answers kept.");
+            "Number of cached responses.");
         meter.CreateObservableGauge(
             "divvy.gateway.cache.size", () => new Measurement<long>(gateway.CacheBytes, space), "By",
-            "Memory that kept answers take.");
+            "Memory used by cached responses.");
         meter.CreateObservableGauge(
             "divvy.gateway.hot_key.demand",
             () => gateway.Heat.Keys.Take(Ranks).Select((key, place) => new Measurement<double>(
                 key.Verdict.PerSecond, space, new KeyValuePair<string, object?>("rank", place + 1))),
-            "{request}/s", "Requests a second for the hottest keys.");
+            "{request}/s", "Requests per second for the hottest keys.");
     }
 
     public void Answered(bool fromMemory) =>

@@ -19,14 +19,12 @@ using Yarp.ReverseProxy.Forwarder;
 
 namespace Divvy.Gateway;
 
-/// <summary>Brings HTTP requests to the owners of their keys. Thread-safe.</summary>
-/// <remarks>
-/// <para>Every request goes to the instance that owns its shard, and again when the shard has moved, by the routing
-/// handler of the client. Bodies are streamed both ways.</para>
-/// <para>Reads may be answered from memory (<see cref="CacheMode"/>): identical ones that come together then cost the
-/// owner one, and nobody reads an older value than was written (see <c>ReadCache</c> and <c>CopyAgent</c>). By default
-/// this is done for hot keys alone, which <c>HeatWatch</c> finds.</para>
-/// </remarks>
+/// <summary>Forwards HTTP requests to the owners of their keys. Thread-safe.</summary>
+/// <remarks><para>Each request is sent to the owner of its shard, and retried if the shard has moved. Request and
+/// response bodies are streamed.</para>
+/// <para>Reads can be served from a cache (<see cref="CacheMode"/>). Concurrent identical reads then cost the owner one
+/// request, and no read returns a value older than an acknowledged write. By default, only hot keys are
+/// cached.</para></remarks>
 public sealed class ShardGateway : IDisposable
 {
     /// <summary>The states of resources take at most <c>CacheBytes</c> divided by this, in addition.</summary>
@@ -46,12 +44,12 @@ public sealed class ShardGateway : IDisposable
     private readonly GatewayMetrics metrics;
     private CacheSettings cache;
 
-    /// <param name="router">Knows where shards are. Not disposed here.</param>
-    /// <param name="options">Checked here.</param>
-    /// <param name="forwarder">Streams requests and answers.</param>
-    /// <param name="time">The clock; the system's when null.</param>
-    /// <param name="logger">Hears of keys that get hot and cool; null: nothing is logged.</param>
-    /// <exception cref="ArgumentException">Options are wrong; the message names each.</exception>
+    /// <param name="router">The router that locates shards. The gateway does not dispose it.</param>
+    /// <param name="options">The options, which are validated here.</param>
+    /// <param name="forwarder">Streams requests and responses.</param>
+    /// <param name="time">The clock, or null for the system clock.</param>
+    /// <param name="logger">Logs when keys become hot or stop being hot. Null disables logging.</param>
+    /// <exception cref="ArgumentException">Options are invalid. The message lists them.</exception>
     public ShardGateway(
         ShardRouter router,
         ShardGatewayOptions options,
@@ -95,7 +93,7 @@ public sealed class ShardGateway : IDisposable
         metrics = new GatewayMetrics(this, router.Namespace);
     }
 
-    /// <summary>What the cache does at present. To switch it off forgets what it has.</summary>
+    /// <summary>The current cache settings. Turning the cache off clears it.</summary>
     public CacheSettings Cache
     {
         get => Volatile.Read(ref cache);
@@ -109,20 +107,20 @@ public sealed class ShardGateway : IDisposable
         }
     }
 
-    /// <summary>How many answers are kept.</summary>
+    /// <summary>The number of cached responses.</summary>
     public int CacheCount => desk.Count;
 
-    /// <summary>The memory they take, in bytes.</summary>
+    /// <summary>The memory used by cached responses, in bytes.</summary>
     public long CacheBytes => desk.Bytes;
 
     internal HeatWatch Heat { get; }
 
     internal ShardRouter Router => router;
 
-    /// <summary>Forgets the answers that are kept.</summary>
+    /// <summary>Clears the cache.</summary>
     public void ForgetAnswers() => desk.Clear();
 
-    /// <summary>Answers a request for a key.</summary>
+    /// <summary>Handles a request for a key.</summary>
     public Task HandleAsync(HttpContext context, string key)
     {
         ArgumentNullException.ThrowIfNull(context);

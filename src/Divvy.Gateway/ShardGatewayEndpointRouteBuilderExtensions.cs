@@ -11,9 +11,9 @@ public static class ShardGatewayEndpointRouteBuilderExtensions
 {
     /// <summary>Sends requests to the owners of their keys.</summary>
     /// <param name="endpoints">The application's endpoints.</param>
-    /// <param name="pattern">Which requests: <c>/players/{player}/{**rest}</c>.</param>
-    /// <param name="key">Where their key is.</param>
-    /// <param name="space">The namespace whose gateway to use; null: the first one added.</param>
+    /// <param name="pattern">The route pattern, such as <c>/players/{player}/{**rest}</c>.</param>
+    /// <param name="key">Where to read the key.</param>
+    /// <param name="space">The namespace whose gateway to use, or null for the first one added.</param>
     public static IEndpointConventionBuilder MapShardGateway(
         this IEndpointRouteBuilder endpoints, string pattern, ShardKey key, string? space = null)
     {

@@ -1,36 +1,36 @@
 namespace Divvy.Gateway;
 
-/// <summary>How a gateway treats requests. Bound to the section <c>Divvy:Gateway</c> of the configuration.</summary>
+/// <summary>Options for a gateway, bound to the <c>Divvy:Gateway</c> configuration section.</summary>
 public sealed class ShardGatewayOptions
 {
-    /// <summary>Which reads are answered from memory. Default: those of hot keys.</summary>
+    /// <summary>Specifies which reads are served from the cache. Default: reads of hot keys.</summary>
     public CacheMode Cache { get; set; } = CacheMode.Auto;
 
-    /// <summary>How long an answer is served from memory, if it says nothing itself. Default 1 s. Writes through this
-    /// gateway, and moves of the shard, end it at once; what others write is seen after this time.</summary>
+    /// <summary>How long a response is cached, unless its headers specify less. Writes and shard moves invalidate it
+    /// immediately. Changes that bypass the owner are visible after this time. Default: 1 second.</summary>
     public TimeSpan CacheTtl { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The most answers kept. Default 10,000.</summary>
+    /// <summary>The maximum number of cached responses. Default: 10,000.</summary>
     public int CacheEntries { get; set; } = 10_000;
 
-    /// <summary>The most memory that kept answers take. Default 64 MiB.</summary>
+    /// <summary>The maximum memory for cached responses, in bytes. Default: 64 MiB.</summary>
     public long CacheBytes { get; set; } = 64L << 20;
 
-    /// <summary>Larger answers are passed on and not kept. Default 1 MiB.</summary>
+    /// <summary>The maximum size of a cached response. Larger ones are forwarded but not cached.
+    /// Default: 1 MiB.</summary>
     public int MaxAnswerBytes { get; set; } = 1 << 20;
 
-    /// <summary>How many requests a second of one hot key reach its owner; those beyond are refused with 429. Reads
-    /// that are answered from memory do not count. Default null: no limit.</summary>
+    /// <summary>The maximum requests per second for one hot key that reach its owner. Additional requests are rejected
+    /// with 429. Cache hits do not count. Default: no limit.</summary>
     public double? KeyLimit { get; set; }
 
-    /// <summary>How long a request may take until its answer begins, waiting for an owner included. Default
-    /// 10 s.</summary>
+    /// <summary>The time limit for a response to start, including waiting for an owner. Default: 10 seconds.</summary>
     public TimeSpan Deadline { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Connections to one instance. Default 256: requests beyond them wait.</summary>
+    /// <summary>The maximum number of connections to one instance. Additional requests wait. Default: 256.</summary>
     public int MaxConnectionsPerInstance { get; set; } = 256;
 
-    /// <summary>Requests under way to one instance, those that wait included. Default 1,024: what comes beyond them is
-    /// refused at once with 503, so that an instance that hangs holds up nobody else's requests.</summary>
+    /// <summary>The maximum number of in-flight and queued requests for one instance. Additional requests get 503
+    /// immediately, so that an unresponsive instance does not delay other traffic. Default: 1,024.</summary>
     public int MaxRequestsPerInstance { get; set; } = 1_024;
 }

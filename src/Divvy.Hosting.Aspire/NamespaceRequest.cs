@@ -14,6 +14,6 @@ internal sealed record NamespaceRequest(string Name, int? Shards, int? Standbys,
         if (answer.IsSuccessStatusCode || answer.StatusCode == HttpStatusCode.Conflict)
             return;
         var reason = await answer.Content.ReadAsStringAsync(cancellationToken);
-        throw new DistributedApplicationException($"The server refuses the namespace '{Name}': {reason}");
+        throw new DistributedApplicationException($"The server rejected the namespace '{Name}': {reason}");
     }
 }

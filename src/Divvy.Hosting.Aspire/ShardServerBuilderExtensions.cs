@@ -4,17 +4,18 @@ using Aspire.Hosting.ApplicationModel;
 
 namespace Divvy.Hosting.Aspire;
 
-/// <summary>Puts a Divvy server into an app host, and connects services to it.</summary>
+/// <summary>Extension methods that add a Divvy server to an app host and connect services to it.</summary>
 public static class ShardServerBuilderExtensions
 {
     private static readonly string version = typeof(ShardServerResource).Assembly
         .GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
 
-    /// <summary>Adds a server with its state in memory: the tool <c>divvy</c> in this package's version, from the app
-    /// host's package sources. A published application gets the parameter <c>NAME-servers</c> in its place.</summary>
+    /// <summary>Adds a server that keeps its state in memory. It runs this package's version of the <c>divvy</c> tool
+    /// from the app host's package sources. When published, it is replaced by the parameter
+    /// <c>NAME-servers</c>.</summary>
     /// <param name="builder">The app host's builder.</param>
     /// <param name="name">The resource's name.</param>
-    /// <param name="httpPort">The port of the admin API and the console; null: a free one.</param>
+    /// <param name="httpPort">The port of the admin API and the console, or null for a free port.</param>
     public static IResourceBuilder<ShardServerResource> AddDivvy(
         this IDistributedApplicationBuilder builder, [ResourceName] string name, int? httpPort = null)
     {
@@ -36,14 +37,14 @@ public static class ShardServerBuilderExtensions
             .ExcludeFromManifest();
     }
 
-    /// <summary>Creates a namespace before those who wait for the server start; one that exists stays as it is.
-    /// </summary>
+    /// <summary>Creates a namespace, unless it exists, before the resources that wait for the server start.</summary>
     /// <param name="server">The server.</param>
     /// <param name="name">The namespace.</param>
-    /// <param name="shards">How many shards it has; null: 20.</param>
-    /// <param name="standbys">Warm standbys of each shard; null: none.</param>
-    /// <param name="sessionTtl">How long an instance may be silent, as at a breakpoint; null: 4 s.</param>
-    /// <exception cref="ArgumentException">The namespace was named before.</exception>
+    /// <param name="shards">The number of shards. Default: 20.</param>
+    /// <param name="standbys">The number of standbys per shard. Default: none.</param>
+    /// <param name="sessionTtl">How long an instance can be unresponsive, as at a breakpoint.
+    /// Default: 4 seconds.</param>
+    /// <exception cref="ArgumentException">The namespace was already added.</exception>
     public static IResourceBuilder<ShardServerResource> WithNamespace(
         this IResourceBuilder<ShardServerResource> server,
         string name,
@@ -56,10 +57,11 @@ public static class ShardServerBuilderExtensions
         var request = new NamespaceRequest(name, shards, standbys, (long?)sessionTtl?.TotalMilliseconds);
         return server.Resource.Namespaces.TryAdd(name, request)
             ? server
-            : throw new ArgumentException($"{server.Resource.Name} has the namespace '{name}' already.", nameof(name));
+            : throw new ArgumentException($"{server.Resource.Name} already has the namespace '{name}'.", nameof(name));
     }
 
-    /// <summary>Keeps namespaces and values from run to run. A relative path begins at the app host's folder.</summary>
+    /// <summary>Persists namespaces and values across runs. A relative path starts at the app host's
+    /// directory.</summary>
     public static IResourceBuilder<ShardServerResource> WithDataDirectory(
         this IResourceBuilder<ShardServerResource> server, string path)
     {
@@ -69,7 +71,8 @@ public static class ShardServerBuilderExtensions
         return server;
     }
 
-    /// <summary>Runs this <c>divvy</c>, a full path or a name on the PATH, and fetches none.</summary>
+    /// <summary>Runs the specified <c>divvy</c> (a full path or a name on the PATH) instead of downloading
+    /// one.</summary>
     public static IResourceBuilder<ShardServerResource> WithProgram(
         this IResourceBuilder<ShardServerResource> server, string program)
     {
@@ -78,8 +81,7 @@ public static class ShardServerBuilderExtensions
         return server.WithCommand(program);
     }
 
-    /// <summary>Tells a service where the server is: sets <c>Divvy:Servers</c>, which shard hosts and routers read.
-    /// </summary>
+    /// <summary>Sets <c>Divvy:Servers</c> for a service, so that its shard hosts and routers find the server.</summary>
     public static IResourceBuilder<TService> WithReference<TService>(
         this IResourceBuilder<TService> service, IResourceBuilder<ShardServerResource> server)
         where TService : IResourceWithEnvironment

@@ -13,7 +13,7 @@ public sealed class ShardServerResource : ExecutableResource
     {
     }
 
-    /// <summary>Where instances, routers and etcd's clients connect.</summary>
+    /// <summary>The endpoint for instances, routers and etcd clients.</summary>
     public EndpointReference GrpcEndpoint => new(this, GrpcName);
 
     /// <summary>The admin API, the console and the metrics.</summary>

@@ -9,11 +9,11 @@ using Microsoft.AspNetCore.Mvc.Testing.Handlers;
 
 namespace Divvy.Testing;
 
-/// <summary>Several instances of an application and their server, in this process and in memory. Clusters share
-/// nothing, so tests may run in parallel.</summary>
-/// <remarks>Shards move only when the test causes it. Every operation completes when all shards are served again, or
-/// throws a <see cref="TimeoutException"/> that says why one is not. Requests may run at any time; start one operation
-/// at a time.</remarks>
+/// <summary>Runs several instances of an application and their server in memory, in this process. Clusters share
+/// nothing, so tests can run in parallel.</summary>
+/// <remarks>Shards move only when the test causes it. Each operation completes when all shards are served again, or
+/// throws a <see cref="TimeoutException"/> that explains why one is not. Requests can run at any time, but start only
+/// one operation at a time.</remarks>
 public sealed class TestCluster : IAsyncDisposable
 {
     private readonly Action<TestInstance> launch;
@@ -24,7 +24,7 @@ public sealed class TestCluster : IAsyncDisposable
     private TestCluster(Action<TestInstance> launch, TestClusterOptions options) =>
         (this.launch, Options, Server) = (launch, options, new ClusterServer(options.Timeout));
 
-    /// <summary>The instances that run, oldest first.</summary>
+    /// <summary>The running instances, oldest first.</summary>
     public IReadOnlyList<TestInstance> Instances => running;
 
     internal TestClusterOptions Options { get; }
@@ -35,13 +35,13 @@ public sealed class TestCluster : IAsyncDisposable
 
     /// <summary>Starts instances of an application, and waits until they serve all shards.</summary>
     /// <typeparam name="TProgram">A type in the application's assembly, usually <c>Program</c>.</typeparam>
-    /// <param name="instances">How many; at least one.</param>
+    /// <param name="instances">The number of instances, at least one.</param>
     /// <param name="configure">Sets the clock, the number of shards or test services.</param>
     public static Task<TestCluster> StartAsync<TProgram>(
         int instances = 3, Action<TestClusterOptions>? configure = null)
         where TProgram : class => StartAsync(new WebApplicationFactory<TProgram>(), instances, configure);
 
-    /// <summary>The same with the customizations of a factory, which is neither started nor disposed.</summary>
+    /// <summary>Starts instances with a factory's customizations. The factory is not started or disposed.</summary>
     public static async Task<TestCluster> StartAsync<TProgram>(
         WebApplicationFactory<TProgram> factory, int instances = 3, Action<TestClusterOptions>? configure = null)
         where TProgram : class
@@ -63,12 +63,11 @@ public sealed class TestCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>A client that sends each request to the next instance in turn. It keeps cookies and follows redirects.
-    /// </summary>
+    /// <summary>Creates a round-robin client for the instances. It keeps cookies and follows redirects.</summary>
     public HttpClient CreateClient() => CreateClient(CreateHandler());
 
-    /// <summary>The same as a handler, for gRPC, SignalR and WebSocket clients. Use it with <c>http://localhost</c>.
-    /// </summary>
+    /// <summary>Creates a round-robin handler for gRPC, SignalR and WebSocket clients. Use it with
+    /// <c>http://localhost</c>.</summary>
     public HttpMessageHandler CreateHandler() => new BalancingHandler(() => running is [_, ..] all
         ? all[(int)((uint)(Interlocked.Increment(ref requests) - 1) % all.Count)].Invoker
         : throw new HttpRequestException("No instance of the test cluster is running."));
@@ -85,10 +84,10 @@ public sealed class TestCluster : IAsyncDisposable
 
     /// <summary>Moves the shard of a key, with state transfer, and returns its new owner.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="to">The new owner. Default: the instance after the present one.</param>
+    /// <param name="to">The new owner. Default: the instance after the current owner.</param>
     /// <param name="space">The key's namespace, if the application hosts several.</param>
-    /// <exception cref="InvalidOperationException">There is no other instance, or a handler failed and the shard has
-    /// stayed.</exception>
+    /// <exception cref="InvalidOperationException">There is no other instance, or a handler failed and the shard did
+    /// not move.</exception>
     public async Task<TestInstance> MoveAsync(string key, TestInstance? to = null, string? space = null)
     {
         space = NamespaceOf(space);
@@ -125,7 +124,7 @@ public sealed class TestCluster : IAsyncDisposable
     /// <param name="failure"><see cref="ShardStoreFailure.Refused"/> or <see cref="ShardStoreFailure.Full"/>.</param>
     public void FailNextWrite(ShardStoreFailure failure = ShardStoreFailure.Refused) => Server.FailNextWrite(failure);
 
-    /// <summary>Ends all instances at once, without moving shards.</summary>
+    /// <summary>Stops all instances immediately, without moving shards.</summary>
     public async ValueTask DisposeAsync()
     {
         running = [];

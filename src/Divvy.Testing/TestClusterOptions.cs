@@ -9,14 +9,14 @@ public sealed class TestClusterOptions
     /// server, or else 20.</summary>
     public int? Shards { get; set; }
 
-    /// <summary>Becomes the <see cref="System.TimeProvider"/> service of every instance, and decides when stored values
-    /// expire. Sessions and timeouts do not follow it. Default: the application's own.</summary>
+    /// <summary>The <see cref="System.TimeProvider"/> service of every instance, which controls when stored values
+    /// expire. Sessions and timeouts do not use it. Default: the application's own.</summary>
     public TimeProvider? TimeProvider { get; set; }
 
     /// <summary>Configures each instance, as <c>WebApplicationFactory.WithWebHostBuilder</c> does.</summary>
     public Action<IWebHostBuilder>? ConfigureWebHost { get; set; }
 
-    /// <summary>How long an operation waits until every shard is served, unless a debugger is attached. Default 60 s.
-    /// </summary>
+    /// <summary>How long an operation waits until every shard is served. It does not apply while a debugger is
+    /// attached. Default: 60 seconds.</summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(60);
 }

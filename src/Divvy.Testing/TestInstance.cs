@@ -37,13 +37,13 @@ public sealed class TestInstance
 
     internal HttpMessageInvoker Invoker { get; }
 
-    /// <summary>A client whose requests go to this instance, which forwards those for other owners.</summary>
+    /// <summary>Creates a client for this instance, which forwards requests for shards that it does not own.</summary>
     public HttpClient CreateClient() => TestCluster.CreateClient(CreateHandler());
 
-    /// <summary>The same as a handler, for gRPC, SignalR and WebSocket clients.</summary>
+    /// <summary>Creates a handler that connects gRPC, SignalR and WebSocket clients to this instance.</summary>
     public HttpMessageHandler CreateHandler() => new BalancingHandler(() => Invoker);
 
-    /// <summary>Stops the application as a deployment does: it hands its shards over first. Completes when the other
+    /// <summary>Stops the instance gracefully, as a deployment does, after moving its shards. Completes when the other
     /// instances serve them.</summary>
     public async Task DrainAsync()
     {
@@ -52,8 +52,8 @@ public sealed class TestInstance
         await cluster.WaitUntilServedAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Ends the instance as a crash does: its connections break, and nothing is handed over. Completes when
-    /// the other instances serve its shards, without a wait for the session's TTL.</summary>
+    /// <summary>Simulates a crash: connections are dropped and no state is transferred. Completes when the other
+    /// instances serve its shards, without waiting for the session TTL.</summary>
     public async Task CrashAsync()
     {
         cluster.Remove(this);

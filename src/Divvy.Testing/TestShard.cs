@@ -6,8 +6,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Testing;
 
-/// <summary>A <see cref="Client.AspNetCore.Shard"/> and a <see cref="ShardStore"/> for a unit test, without an
-/// application. The store is the real one, in memory. Its one shard has every key.</summary>
+/// <summary>Provides a <see cref="Client.AspNetCore.Shard"/> and a <see cref="ShardStore"/> for unit tests, without an
+/// application. The store is the real implementation, in memory. Its single shard covers every key.</summary>
 public sealed class TestShard : IAsyncDisposable
 {
     private const string Namespace = "test";
@@ -27,18 +27,18 @@ public sealed class TestShard : IAsyncDisposable
         (host, Store) = (services.GetRequiredService<ShardHost>(), services.GetRequiredService<ShardStore>());
     }
 
-    /// <summary>What an endpoint or a call handler gets.</summary>
+    /// <summary>The shard to pass to an endpoint or a call handler.</summary>
     public Shard Shard { get; private set; } = null!;
 
-    /// <summary>What an <see cref="IShardHandler"/> gets.</summary>
+    /// <summary>The context to pass to an <see cref="IShardHandler"/>.</summary>
     public ShardContext Context => host.ContextOf(admission!);
 
-    /// <summary>Empty at first.</summary>
+    /// <summary>The store, which is initially empty.</summary>
     public ShardStore Store { get; }
 
-    /// <summary>Creates a shard that is owned.</summary>
+    /// <summary>Creates an owned shard.</summary>
     /// <param name="key">Becomes <see cref="Shard.Key"/>.</param>
-    /// <param name="time">Decides when values expire. Default: the system's clock.</param>
+    /// <param name="time">Controls when values expire. Default: the system clock.</param>
     /// <param name="configure">Sets the store's serializer and limits.</param>
     public static async Task<TestShard> CreateAsync(
         string? key = null, TimeProvider? time = null, Action<ShardStoreOptions>? configure = null)

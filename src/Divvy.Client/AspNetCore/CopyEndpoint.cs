@@ -18,7 +18,7 @@ internal sealed class CopyEndpoint(ShardHost host) : IPeerEndpoint
             || words is not [{ Length: > 0 } gateway, var first, var second]
             || !CopyWords.TryNumber(first, out var token) || !CopyWords.TryNumber(second, out var seen))
         {
-            await ShardProblems.InvalidAsync(context, host, "This is not a gateway's question for this instance.")
+            await ShardProblems.InvalidAsync(context, host, "This is not a valid cache lease request.")
                 .ConfigureAwait(false);
             return;
         }
@@ -28,7 +28,7 @@ internal sealed class CopyEndpoint(ShardHost host) : IPeerEndpoint
                 is not { } news)
             {
                 await ShardProblems.UnavailableAsync(
-                    context, host, "Too many gateways keep copies of this instance's answers.", wasExecuted: false)
+                    context, host, "Too many gateways cache this instance's responses.", wasExecuted: false)
                     .ConfigureAwait(false);
                 return;
             }

@@ -20,5 +20,5 @@ internal sealed class CurrentShard
         (host, admission, Key) = (enteredHost, given, requestKey);
 
     private static InvalidOperationException Missing(string type) => new(
-        $"a {type} was asked for where no shard is: the endpoint needs RequireShard(...) or [RequireShard]");
+        $"a {type} was requested outside a shard: the endpoint needs RequireShard(...) or [RequireShard]");
 }

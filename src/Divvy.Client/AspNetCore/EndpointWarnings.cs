@@ -21,6 +21,6 @@ internal sealed partial class EndpointWarnings(ILogger logger)
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "Endpoint {Endpoint} was reached without a key and runs outside of every shard. If it works on a"
-            + " shard's state, end its mapping with RequireShard(...); if not, all is well. This is said once")]
+            + " shard's state, add RequireShard(...) to its mapping; otherwise ignore this. This is logged once")]
     private partial void LogReachedWithoutKey(string endpoint);
 }

@@ -24,7 +24,7 @@ internal sealed class HandOverEndpoint(ShardHost host) : IPeerEndpoint
             || !HandOverPath.TryParse(path, out var space, out var shard) || space != host.Namespace
             || !TryRead(request.Headers, out var yielding, out var session))
         {
-            await ShardProblems.InvalidAsync(context, host, "This is not a hand-over for this instance.")
+            await ShardProblems.InvalidAsync(context, host, "This is not a state transfer for this instance.")
                 .ConfigureAwait(false);
             return;
         }

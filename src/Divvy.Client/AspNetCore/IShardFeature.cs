@@ -2,20 +2,20 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Client.AspNetCore;
 
-/// <summary>The shard a request runs in; in <c>HttpContext.Features</c> and by
+/// <summary>The shard that a request runs in. Get it from <c>HttpContext.Features</c> or with
 /// <see cref="ShardHttpContextExtensions.GetShard"/>.</summary>
 public interface IShardFeature
 {
     /// <summary>The shard.</summary>
     ShardId Shard { get; }
 
-    /// <summary>The fencing token: goes with everything the request writes elsewhere.</summary>
+    /// <summary>The fencing token. Include it in every write to an external system.</summary>
     Generation Generation { get; }
 
-    /// <summary>Cancelled when the shard is lost while the request runs. Its answer is then withheld.</summary>
+    /// <summary>Cancelled if the shard is lost during the request. The response is then not sent.</summary>
     CancellationToken OwnershipEnded { get; }
 
-    /// <summary>This instance is a standby of the shard and answers a read beside the owner: what it has was loaded by
-    /// <c>PrepareAddAsync</c>, and it must not write.</summary>
+    /// <summary>Whether this instance is a standby that serves a read. Its state was loaded by <c>PrepareAddAsync</c>,
+    /// and it must not write.</summary>
     bool IsReplica => false;
 }

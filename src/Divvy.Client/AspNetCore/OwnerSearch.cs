@@ -78,7 +78,7 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, ShardDoor 
             : ForwardTarget.Owner(entry);
         if (target is not null)
             return await SendAsync(journey, target, entry, table, cancellationToken).ConfigureAwait(false);
-        journey.Reason = $"shard {shard} has no owner at present";
+        journey.Reason = $"shard {shard} currently has no owner";
         await router.WaitForChangeAsync(table, cancellationToken).ConfigureAwait(false);
         return false;
     }
@@ -182,7 +182,7 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, ShardDoor 
 
         public int Attempts { get; set; }
 
-        public string Reason { get; set; } = "it was not tried";
+        public string Reason { get; set; } = "no attempt was made";
 
         public bool MayHaveRun { get; set; }
 

@@ -10,35 +10,34 @@ public sealed class RequireShardAttribute : Attribute, IShardRule, IResourceFilt
 {
     private readonly string? parameter;
 
-    /// <summary>The key comes from <see cref="Header"/> or <see cref="Query"/>.</summary>
+    /// <summary>Reads the key from <see cref="Header"/> or <see cref="Query"/>.</summary>
     public RequireShardAttribute()
     {
     }
 
-    /// <param name="routeParameter">The part of the path that is the key.</param>
+    /// <param name="routeParameter">The route parameter that contains the key.</param>
     public RequireShardAttribute(string routeParameter) => parameter = routeParameter;
 
-    /// <summary>The header that is the key; for a gRPC service, the entry of the metadata.</summary>
+    /// <summary>The header that contains the key, or the metadata entry for a gRPC service.</summary>
     public string? Header { get; set; }
 
-    /// <summary>The parameter of the query string that is the key.</summary>
+    /// <summary>The query string parameter that contains the key.</summary>
     public string? Query { get; set; }
 
     /// <summary>The namespace of the shard. Required if the application hosts several.</summary>
     public string? Namespace { get; set; }
 
-    /// <exception cref="InvalidOperationException">It names no source, or several.</exception>
+    /// <exception cref="InvalidOperationException">Not exactly one key source is set.</exception>
     ShardKey IShardRule.Key => (parameter, Header, Query) switch
     {
         ({ } route, null, null) => ShardKey.Route(route),
         (null, { } header, null) => ShardKey.Header(header),
         (null, null, { } query) => ShardKey.Query(query),
         _ => throw new InvalidOperationException(
-            "[RequireShard] names one source of the key: a route parameter, Header or Query"),
+            "[RequireShard] needs exactly one key source: a route parameter, Header or Query"),
     };
 
-    /// <summary>The rule is enforced before the controller is reached. This notices an application that has nothing to
-    /// enforce it with.</summary>
+    /// <summary>Detects a missing shard host. The rule itself is enforced before the controller runs.</summary>
     void IResourceFilter.OnResourceExecuting(ResourceExecutingContext context)
     {
         if (context.HttpContext.Features.Get<IShardFeature>() is null)

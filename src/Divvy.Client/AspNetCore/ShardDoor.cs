@@ -249,7 +249,7 @@ internal sealed class ShardDoor(ShardHost host, ShardRouter? router = null)
         if (result.Outcome == ForwardOutcome.NotSent)
             host.ForwardingFailed(admission.Shard);
         await ShardProblems.UnavailableAsync(
-            context, host, $"Shard {admission.Shard} moves to another instance, but {result.Reason}.",
+            context, host, $"Shard {admission.Shard} is moving to another instance, but {result.Reason}.",
             wasExecuted: result.Outcome != ForwardOutcome.NotSent).ConfigureAwait(false);
     }
 
@@ -264,7 +264,7 @@ internal sealed class ShardDoor(ShardHost host, ShardRouter? router = null)
         await ShardProblems.UnavailableAsync(
             context, host,
             admission.IsOverdue
-                ? $"Shard {admission.Shard} is moving, and the request did not end within MoveGracePeriod."
+                ? $"Shard {admission.Shard} is moving, and the request did not finish within MoveGracePeriod."
                 : $"Instance {host.InstanceId} lost shard {admission.Shard} while the request ran.",
             wasExecuted).ConfigureAwait(false);
     }

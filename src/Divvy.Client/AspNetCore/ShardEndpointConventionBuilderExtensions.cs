@@ -4,36 +4,38 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Client.AspNetCore;
 
-/// <summary>Ties endpoints to shards.</summary>
+/// <summary>Extension methods that route an endpoint's requests to the owner of a shard.</summary>
 public static class ShardEndpointConventionBuilderExtensions
 {
-    /// <summary>Requests run at the owner of their key's shard and nowhere else. Any instance may be called: it sends
-    /// on what is not its own. Works for single endpoints, route groups, controllers and gRPC services, and needs
-    /// <c>AddShardHost</c> and no middleware.</summary>
+    /// <summary>Runs requests only on the owner of their key's shard. Any instance accepts a request and forwards it to
+    /// the owner. Applies to endpoints, route groups, controllers and gRPC services. Requires <c>AddShardHost</c>, but
+    /// no middleware.</summary>
     /// <param name="builder">The endpoints.</param>
-    /// <param name="routeParameter">The part of the path that is the key: <c>player</c> in
+    /// <param name="routeParameter">The route parameter that contains the key: <c>player</c> in
     /// <c>/players/{player}</c>.</param>
     public static T RequireShard<T>(this T builder, string routeParameter)
         where T : IEndpointConventionBuilder =>
         builder.RequireShard(ShardKey.Route(routeParameter));
 
-    /// <summary>The same, with a key that a function finds; see <see cref="ShardKey.From"/>.</summary>
+    /// <summary>Runs requests on the owner of the key that a function returns. See
+    /// <see cref="ShardKey.From"/>.</summary>
     public static T RequireShard<T>(this T builder, Func<HttpContext, string?> key)
         where T : IEndpointConventionBuilder =>
         builder.RequireShard(ShardKey.From(key));
 
-    /// <summary>The same, with a key from anywhere: <c>ShardKey.Header("X-Tenant")</c>.</summary>
+    /// <summary>Runs requests on the owner of a key from any source: <c>ShardKey.Header("X-Tenant")</c>.</summary>
     public static T RequireShard<T>(this T builder, ShardKey key)
         where T : IEndpointConventionBuilder =>
         builder.RequireShard(key, space: null);
 
-    /// <summary>The same, in one of several hosted namespaces: <c>RequireShard("player", space: "game")</c>.</summary>
+    /// <summary>Runs requests on the key's owner in a namespace: <c>RequireShard("player", space:
+    /// "game")</c>.</summary>
     public static T RequireShard<T>(this T builder, string routeParameter, string? space)
         where T : IEndpointConventionBuilder =>
         builder.RequireShard(ShardKey.Route(routeParameter), space);
 
-    /// <summary>The same, with a key from anywhere, in one of several hosted namespaces; null stands for the only one.
-    /// </summary>
+    /// <summary>Runs requests on the owner of a key from any source, in the specified namespace. Pass null if the
+    /// application hosts only one.</summary>
     public static T RequireShard<T>(this T builder, ShardKey key, string? space)
         where T : IEndpointConventionBuilder
     {

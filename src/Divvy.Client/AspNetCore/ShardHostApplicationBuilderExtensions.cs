@@ -6,14 +6,13 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Client.AspNetCore;
 
-/// <summary>Puts a shard host in front of an application's endpoints.</summary>
+/// <summary>Extension methods that add the shard host middleware.</summary>
 public static class ShardHostApplicationBuilderExtensions
 {
-    /// <summary>Lets requests to shards in where this instance owns them, and takes states handed over. Requests that
-    /// name neither a shard nor a key pass. Comes before whatever answers requests to shards, and before
-    /// compression.</summary>
+    /// <summary>Admits requests for shards that this instance owns, and receives state transfers. Requests without a
+    /// shard or key pass through. Call it before compression and anything that handles shard requests.</summary>
     /// <param name="app">The application.</param>
-    /// <param name="configure">How the key of a request is found.</param>
+    /// <param name="configure">Configures how the key of a request is found.</param>
     public static IApplicationBuilder UseShardHost(
         this IApplicationBuilder app, Action<ShardMiddlewareOptions>? configure = null)
     {
@@ -22,7 +21,7 @@ public static class ShardHostApplicationBuilderExtensions
         return app.UseShardHost(app.ApplicationServices.GetRequiredService<ShardHost>(), configure);
     }
 
-    /// <summary>The same, with a host that is not in the container.</summary>
+    /// <summary>Adds the shard host middleware for a host that is not in the service container.</summary>
     public static IApplicationBuilder UseShardHost(
         this IApplicationBuilder app, ShardHost host, Action<ShardMiddlewareOptions>? configure = null)
     {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Primitives;
 
 namespace Divvy.Client.AspNetCore;
 
-/// <summary>Where an endpoint finds the key of a request, and with it the shard. Immutable.</summary>
+/// <summary>Specifies where an endpoint reads the key that determines a request's shard. Immutable.</summary>
 public sealed class ShardKey : IShardRule
 {
     private readonly Func<HttpContext, StringValues> read;
@@ -28,43 +28,44 @@ public sealed class ShardKey : IShardRule
 
     ShardKey IShardRule.Key => this;
 
-    /// <summary>A part of the path: <c>player</c> in <c>/players/{player}</c>. The key is what the handler's
-    /// parameter of that name holds; a <see cref="Guid"/> or an integer counts as its <c>ToString()</c>.</summary>
+    /// <summary>Uses a route parameter: <c>player</c> in <c>/players/{player}</c>. The key is the value bound to the
+    /// handler's parameter of that name. A <see cref="Guid"/> or an integer is converted with
+    /// <c>ToString()</c>.</summary>
     public static ShardKey Route(string parameter) => OfRoute(parameter, isText: false);
 
-    /// <summary>A part of the path as the caller wrote it, with an escaped slash as a slash. <c>007</c> and <c>7</c>
-    /// are different keys, also where the handler binds a number.</summary>
+    /// <summary>Uses a route parameter as the caller wrote it, with escaped slashes decoded. <c>007</c> and <c>7</c>
+    /// are different keys, even if the handler binds a number.</summary>
     public static ShardKey RouteText(string parameter) => OfRoute(parameter, isText: true);
 
-    /// <summary>A header of the request; for a gRPC call, an entry of its metadata.</summary>
+    /// <summary>Uses a request header, or a metadata entry for a gRPC call.</summary>
     public static ShardKey Header(string name)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         return new ShardKey($"the header '{name}'", context => context.Request.Headers[name]);
     }
 
-    /// <summary>A parameter of the query string: <c>tenant</c> in <c>?tenant=7</c>.</summary>
+    /// <summary>Uses a query string parameter: <c>tenant</c> in <c>?tenant=7</c>.</summary>
     public static ShardKey Query(string name)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         return new ShardKey($"the query parameter '{name}'", context => context.Request.Query[name]);
     }
 
-    /// <summary>Whatever the function says; null: the request has no key. Every instance must come to the same key, and
-    /// the body must not be read: it may have to be sent on.</summary>
+    /// <summary>Uses a function, which returns null if the request has no key. It must return the same key on every
+    /// instance, and must not read the body, which may have to be forwarded.</summary>
     public static ShardKey From(Func<HttpContext, string?> selector)
     {
         ArgumentNullException.ThrowIfNull(selector);
         return new ShardKey("the endpoint's key function", context => selector(context));
     }
 
-    /// <summary>The key, or why there is none.</summary>
+    /// <summary>Reads the key of a request, or returns false and describes the problem.</summary>
     public bool TryRead(HttpContext context, out string key, out string problem)
     {
         var values = read(context);
         key = values.Count == 1 ? values[0] ?? "" : "";
-        problem = values.Count > 1 ? $"{Source} is there {values.Count} times, and a request has one key."
-            : key.Length == 0 ? $"{Source} is missing or empty, and it says which shard the request is for."
+        problem = values.Count > 1 ? $"{Source} occurs {values.Count} times, but a request has one key."
+            : key.Length == 0 ? $"{Source} is missing or empty; it determines the request's shard."
             : "";
         return problem.Length == 0;
     }

@@ -3,13 +3,12 @@ using Microsoft.AspNetCore.Http;
 
 namespace Divvy.Client.AspNetCore;
 
-/// <summary>How requests are told which shard they are for.</summary>
+/// <summary>Options for the shard host middleware.</summary>
 public sealed class ShardMiddlewareOptions
 {
-    /// <summary>The key of a request that does not name its shard, such as
-    /// <c>context => context.GetRouteValue("key") as string</c>; null: the request is none of the shards' and passes.
-    /// Default: the header <see cref="ShardHeaders.Key"/>. Must not read the body, which may have to be sent
-    /// on.</summary>
+    /// <summary>Gets the key of a request that does not specify its shard. Example: <c>context =>
+    /// context.GetRouteValue("key") as string</c>. If it returns null, the request passes through. It must not read the
+    /// body, which may be forwarded. Default: the <see cref="ShardHeaders.Key"/> header.</summary>
     public Func<HttpContext, string?> KeySelector { get; set; } =
         context => context.Request.Headers[ShardHeaders.Key].FirstOrDefault();
 }

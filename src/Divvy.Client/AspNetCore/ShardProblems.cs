@@ -84,15 +84,15 @@ internal static class ShardProblems
         : host.HasSession
             ? UnknownAsync(context, host, $"Instance {host.InstanceId} knows no shard for key '{key}'.")
         : UnavailableAsync(
-            context, host, NotRegisteredDetail(host, host.RegistrationProblem ?? "no server has answered"),
+            context, host, NotRegisteredDetail(host, host.RegistrationProblem ?? "no server has responded"),
             wasExecuted: false);
 
     public static string ListedDetail(ShardHost host) =>
-        $"Namespace {host.Namespace} lists its shards by name, so no key leads to one: name the shard in the header"
+        $"Namespace {host.Namespace} lists its shards by name, so keys do not map to shards: set the header"
             + $" {ShardHeaders.Shard}.";
 
     public static string NotRegisteredDetail(ShardHost host, string problem) =>
-        $"Instance {host.InstanceId} is not registered yet in namespace {host.Namespace} and tries on: {problem}";
+        $"Instance {host.InstanceId} is not registered yet in namespace {host.Namespace} and is retrying: {problem}";
 
     public static Task InvalidAsync(HttpContext context, ShardHost host, string detail) =>
         WriteAsync(context, host, StatusCodes.Status400BadRequest, "Bad request", detail);
@@ -108,11 +108,11 @@ internal static class ShardProblems
     /// <summary>Why a request that came to nothing came to nothing.</summary>
     public static string Describe(ShardAdmission admission, ShardHost host) => admission.Kind switch
     {
-        AdmitKind.Fenced => $"Instance {host.InstanceId} has no session at present and serves no shard.",
+        AdmitKind.Fenced => $"Instance {host.InstanceId} currently has no session and serves no shard.",
         _ when host.Failures.Find(admission.Shard) is { } failing =>
             $"Instance {host.InstanceId} cannot load shard {admission.Shard}: its handler failed {failing.Failures}"
                 + $" times, {failing.Error}",
-        _ => $"Too many requests wait for shard {admission.Shard} at instance {host.InstanceId},"
+        _ => $"Too many requests are waiting for shard {admission.Shard} at instance {host.InstanceId},"
             + " or this one waited too long.",
     };
 

@@ -32,7 +32,7 @@ internal sealed class WarmStart(ShardHost host, IServiceProvider services, ILogg
                 return;
             logger.StartsCold(
                 failure, options.InstanceId,
-                late.IsCancellationRequested ? $"WarmUpTimeout ({options.WarmUpTimeout}) is over" : "WarmUp failed");
+                late.IsCancellationRequested ? $"WarmUpTimeout ({options.WarmUpTimeout}) expired" : "WarmUp failed");
         }
     }
 

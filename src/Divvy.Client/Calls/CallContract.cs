@@ -28,5 +28,5 @@ internal static class CallContract
     public static string Checked(string name) =>
         name.Length > 0 && Encoding.UTF8.GetByteCount(name) <= CallHead.MaxMethodBytes
             ? name
-            : throw new ArgumentException($"the call name '{name}' has not 1 to {CallHead.MaxMethodBytes} bytes");
+            : throw new ArgumentException($"the call name '{name}' must have 1 to {CallHead.MaxMethodBytes} bytes");
 }

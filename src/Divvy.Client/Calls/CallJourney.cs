@@ -36,7 +36,7 @@ internal sealed class CallJourney(
         {
             throw Failure(
                 ShardCallFailure.NoSuchShard,
-                "the namespace lists its shards by name, so no key leads to one: name the shard");
+                "the namespace lists its shards by name, so keys do not map to shards: specify the shard");
         }
         lastReason = seen.Count == 0 ? "no server has sent the routing table yet" : "it has no owner";
         await InTimeAsync(token => router.WaitForChangeAsync(seen, token), cancellationToken).ConfigureAwait(false);
@@ -50,8 +50,8 @@ internal sealed class CallJourney(
         ClientMetrics.Refused(router.Namespace, "queue");
         return Failure(
             ShardCallFailure.Overloaded,
-            $"it cannot be answered within {options.Deadline.TotalSeconds:0.###} s; {address} is overloaded:"
-                + $" {underWay} calls are under way there");
+            $"it cannot complete within {options.Deadline.TotalSeconds:0.###} s; {address} is overloaded:"
+                + $" {underWay} calls are in flight there");
     }
 
     /// <summary>Returns when another attempt should be made.</summary>
@@ -79,7 +79,7 @@ internal sealed class CallJourney(
         if (status is CallStatus.Expired or CallStatus.Cancelled)
         {
             mayHaveRun = true;
-            lastReason = $"{entry.Address} has not answered";
+            lastReason = $"{entry.Address} has not responded";
             throw Late();
         }
         if (status is CallStatus.Broken or CallStatus.Lost or CallStatus.Interrupted or CallStatus.Abandoned)
@@ -144,7 +144,7 @@ internal sealed class CallJourney(
 
     private ShardCallException Late() => Failure(
         ShardCallFailure.DeadlineExceeded,
-        $"no answer within {options.Deadline.TotalSeconds:0.###} s and {attempts} attempts; {lastReason}");
+        $"no response within {options.Deadline.TotalSeconds:0.###} s and {attempts} attempts; {lastReason}");
 
     private ShardCallException HandlerFailure(CallRefusal refusal)
     {

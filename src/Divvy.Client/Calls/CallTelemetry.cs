@@ -12,11 +12,11 @@ internal static class CallTelemetry
 
     /// <summary>By namespace, call and outcome, as the caller sees it.</summary>
     public static readonly Histogram<double> CallerDuration = Meter.CreateHistogram<double>(
-        "divvy.client.call.duration", "s", "How long calls to shards took, with all their attempts.");
+        "divvy.client.call.duration", "s", "Duration of calls to shards, including retries.");
 
     /// <summary>By namespace, call and outcome.</summary>
     public static readonly Histogram<double> OwnerDuration = Meter.CreateHistogram<double>(
-        "divvy.client.host.call.duration", "s", "How long handlers of calls took.");
+        "divvy.client.host.call.duration", "s", "Duration of call handlers.");
 
     public static Activity? StartCaller(string call, string? key) => Source.HasListeners()
         ? Source.StartActivity(call, ActivityKind.Client)?.SetTag("key", key)

@@ -2,14 +2,14 @@ using Divvy.Client.AspNetCore;
 
 namespace Divvy.Client.Calls;
 
-/// <summary>Answers one kind of call at the owner of its key's shard. A class may implement it for many kinds, and may
-/// be the shard handler itself. One object answers all calls, many at once.</summary>
+/// <summary>Handles one type of call on the owner of the key's shard. A class can implement it for several types, and
+/// can also be the shard handler. One object handles all calls concurrently.</summary>
 public interface IShardCallHandler<TRequest, TReply>
 {
-    /// <summary>Runs while the instance owns the shard.</summary>
-    /// <param name="shard">The shard, the call's key, and the fencing token for what is written elsewhere.</param>
-    /// <param name="request">A copy of what the caller has sent, unless it is immutable.</param>
-    /// <param name="cancellationToken">Cancelled when the caller's time is over, when it has given up or gone, and when
-    /// the shard is lost.</param>
+    /// <summary>Handles a call while this instance owns the shard.</summary>
+    /// <param name="shard">The shard, the call's key, and the fencing token for external writes.</param>
+    /// <param name="request">A copy of the caller's request, or the same object if it is immutable.</param>
+    /// <param name="cancellationToken">Cancelled when the deadline passes, the caller cancels or disconnects, or the
+    /// shard is lost.</param>
     ValueTask<TReply> HandleAsync(Shard shard, TRequest request, CancellationToken cancellationToken);
 }

@@ -5,9 +5,9 @@ using Divvy.Client.Calls.Json;
 
 namespace Divvy.Client.Calls;
 
-/// <summary>JSON by System.Text.Json, extended to all the state of an object: fields, private setters and get-only
-/// properties too. A value that would not be read back as it is cannot be written. A trimmed application passes a
-/// generated context: <c>new JsonCallSerializer(GameJson.Default.Options)</c>.</summary>
+/// <summary>A System.Text.Json serializer that includes all of an object's state: fields, private setters and get-only
+/// properties. It rejects values that would not round-trip. In a trimmed application, pass a generated context: <c>new
+/// JsonCallSerializer(GameJson.Default.Options)</c>.</summary>
 public sealed class JsonCallSerializer : IShardCallSerializer
 {
     [ThreadStatic]
@@ -31,8 +31,8 @@ public sealed class JsonCallSerializer : IShardCallSerializer
     public static JsonCallSerializer Unchecked(JsonSerializerOptions options) =>
         new(StateResolver.WithFallback(options), isExtended: false);
 
-    /// <exception cref="NotSupportedException">The value would not be read back as it is. The message names the type
-    /// and the member.</exception>
+    /// <exception cref="NotSupportedException">The value would not round-trip. The message names the type and the
+    /// member.</exception>
     public void Write<T>(IBufferWriter<byte> output, T value)
     {
         // The reader names the type again, so a root that is declared as object loses nothing.

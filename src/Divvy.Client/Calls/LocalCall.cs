@@ -85,7 +85,7 @@ internal static class LocalCall
     private static CallStatus RejectRequest(PendingCall call, CopyFailure failure, ShardCallOptions options)
     {
         call.Failure = failure.Cause ?? new ArgumentException(
-            $"it has {failure.Bytes} bytes, and the instance takes {options.MaxMessageBytes}");
+            $"it has {failure.Bytes} bytes, and the instance accepts {options.MaxMessageBytes}");
         return failure.Cause is null ? CallStatus.RequestTooLarge : CallStatus.InvalidRequest;
     }
 
@@ -96,7 +96,7 @@ internal static class LocalCall
         {
             { Cause: null } => (
                 CallStatus.ReplyTooLarge,
-                $"it has {failure.Bytes} bytes, and the caller takes {options.MaxMessageBytes}"),
+                $"it has {failure.Bytes} bytes, and the caller accepts {options.MaxMessageBytes}"),
             { Bytes: null } => (CallStatus.HandlerFailed, $"its reply cannot be written: {failure.Cause.Message}"),
             _ => (CallStatus.InvalidReply, failure.Cause.Message),
         };

@@ -5,16 +5,16 @@ using Google.Protobuf;
 
 namespace Divvy.Client.Calls;
 
-/// <summary>Protocol buffers: requests and replies are generated messages.</summary>
+/// <summary>A Protocol Buffers serializer. Requests and replies must be generated messages.</summary>
 public sealed class ProtobufCallSerializer : IShardCallSerializer
 {
     private readonly ConcurrentDictionary<Type, MessageParser> parsers = [];
 
-    /// <exception cref="NotSupportedException">The type is no generated message.</exception>
+    /// <exception cref="NotSupportedException">The type is not a generated message.</exception>
     public void Write<T>(IBufferWriter<byte> output, T value) =>
         (value as IMessage ?? throw NoMessage(typeof(T))).WriteTo(output);
 
-    /// <exception cref="NotSupportedException">The type is no generated message.</exception>
+    /// <exception cref="NotSupportedException">The type is not a generated message.</exception>
     public T Read<T>(ReadOnlySpan<byte> input) =>
         (T)parsers.GetOrAdd(typeof(T), static type => ParserOf(type)).ParseFrom(input);
 
@@ -24,5 +24,5 @@ public sealed class ProtobufCallSerializer : IShardCallSerializer
         type.GetProperty("Parser")?.GetValue(null) as MessageParser ?? throw NoMessage(type);
 
     private static NotSupportedException NoMessage(Type type) =>
-        new($"{type} is no message that protoc generated, and calls use {nameof(ProtobufCallSerializer)}");
+        new($"{type} is not a message that protoc generated, but calls use {nameof(ProtobufCallSerializer)}");
 }

@@ -1,39 +1,40 @@
 namespace Divvy.Client.Calls;
 
-/// <summary>Why a call has no reply.</summary>
+/// <summary>The reason why a call failed.</summary>
 public enum ShardCallFailure
 {
-    /// <summary>No owner answered before the deadline; the message has the last reason.</summary>
+    /// <summary>No owner responded before the deadline. The message contains the last reason.</summary>
     DeadlineExceeded,
 
-    /// <summary>The connection broke, or the owner lost the shard, while the call was under way.</summary>
+    /// <summary>The connection failed, or the owner lost the shard, while the call was in flight.</summary>
     Interrupted,
 
-    /// <summary>The handler threw; the message has its exception's.</summary>
+    /// <summary>The handler threw an exception. The message includes the exception's message.</summary>
     HandlerFailed,
 
-    /// <summary>The owner has no handler for this call: it is not registered there, or of a later version.</summary>
+    /// <summary>The owner has no handler for this call: it is not registered, or the owner runs an older
+    /// version.</summary>
     UnknownCall,
 
-    /// <summary>The owner could not read the request, or this process could not write it.</summary>
+    /// <summary>The owner could not deserialize the request, or this process could not serialize it.</summary>
     InvalidRequest,
 
-    /// <summary>The reply could not be read.</summary>
+    /// <summary>The reply could not be deserialized.</summary>
     InvalidReply,
 
-    /// <summary>The request has more bytes than the owner takes.</summary>
+    /// <summary>The request exceeds the owner's size limit.</summary>
     RequestTooLarge,
 
-    /// <summary>The reply has more bytes than this process takes.</summary>
+    /// <summary>The reply exceeds this process's size limit.</summary>
     ReplyTooLarge,
 
-    /// <summary>No key leads to a shard in a namespace that lists its shards by name, or a shard has gone during a
-    /// call to every shard.</summary>
+    /// <summary>A key was used in a namespace that lists its shards by name, or a shard was removed during a call to
+    /// all shards.</summary>
     NoSuchShard,
 
-    /// <summary>More calls wait for the owner than it can answer before this one's deadline.</summary>
+    /// <summary>More calls are waiting for the owner than it can handle before this call's deadline.</summary>
     Overloaded,
 
-    /// <summary>The handler has an authorization policy that this caller does not meet.</summary>
+    /// <summary>The caller does not satisfy the handler's authorization policy.</summary>
     Forbidden,
 }

@@ -2,58 +2,58 @@ using Microsoft.AspNetCore.Http;
 
 namespace Divvy.Client.Calls;
 
-/// <summary>How calls are made and taken. Callers and owners share them where they are one process.</summary>
+/// <summary>Options for making and handling calls. A process that does both uses the same options.</summary>
 public sealed class ShardCallOptions
 {
-    /// <summary>How long a call may take with all its attempts, waiting for an owner included. Noticed up to 20 ms
-    /// late. Default 10 s, as for HTTP.</summary>
+    /// <summary>The time limit for a call, including retries and waiting for an owner. Expiry is detected up to 20 ms
+    /// late. Default: 10 seconds.</summary>
     public TimeSpan Deadline { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>After which share of the deadline an attempt that may be repeated is given up and made again; above 0,
-    /// up to 1. Set it well above what the slowest handler needs. Default 1: only when the owner has lost its
-    /// session.</summary>
+    /// <summary>The fraction of the deadline after which an idempotent attempt is abandoned and retried. Must be above
+    /// 0 and at most 1. Allow well more time than the slowest handler needs. Default: 1, which abandons an attempt only
+    /// when the owner loses its session.</summary>
     public double AttemptShare { get; set; } = 1;
 
-    /// <summary>How long to wait for a connection to an instance. Default 2 s.</summary>
+    /// <summary>The timeout for connecting to an instance. Default: 2 seconds.</summary>
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The first pause between attempts; doubles up to <see cref="RetryMax"/>. A change of the table ends a
-    /// pause. Default 5 ms.</summary>
+    /// <summary>The initial delay between retries. It doubles up to <see cref="RetryMax"/>. A routing table change ends
+    /// the delay early. Default: 5 ms.</summary>
     public TimeSpan RetryMin { get; set; } = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>The longest pause between attempts. Default 250 ms.</summary>
+    /// <summary>The maximum delay between retries. Default: 250 ms.</summary>
     public TimeSpan RetryMax { get; set; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The largest request that is taken, and the largest reply. Default 4 MiB.</summary>
+    /// <summary>The maximum size of a request or reply, in bytes. Default: 4 MiB.</summary>
     public int MaxMessageBytes { get; set; } = 4 * 1024 * 1024;
 
-    /// <summary>Caller: how many calls may be under way to one instance; fewer while it falls behind. More wait for a
-    /// place. Default 1,024.</summary>
+    /// <summary>The maximum number of calls in flight from a caller to one instance. The limit drops while the instance
+    /// falls behind. Additional calls wait. Default: 1,024.</summary>
     public int MaxCallsUnderWay { get; set; } = 1_024;
 
-    /// <summary>Whether an instance whose answers get late is sent less. False for long polls, whose time says nothing
-    /// of its load. Default true.</summary>
+    /// <summary>Whether to lower the concurrency limit for an instance whose responses slow down. Set it to false for
+    /// long polling, where latency does not indicate load. Default: true.</summary>
     public bool AdaptsLimit { get; set; } = true;
 
-    /// <summary>Owner: how many calls may be unanswered here, over all connections; more are refused at once, and made
-    /// again by their callers. Default 16,384.</summary>
+    /// <summary>The maximum number of calls in progress on an owner, across all connections. Additional calls are
+    /// rejected immediately, and their callers retry. Default: 16,384.</summary>
     public int MaxCallsTaken { get; set; } = 16_384;
 
-    /// <summary>Owner: how many callers may be connected; each takes about 100 KB. Default 4,096.</summary>
+    /// <summary>The maximum number of callers connected to an owner. Each uses about 100 KB. Default: 4,096.</summary>
     public int MaxConnections { get; set; } = 4_096;
 
-    /// <summary>Default: <see cref="JsonCallSerializer"/>.</summary>
+    /// <summary>The serializer for requests and replies. Default: <see cref="JsonCallSerializer"/>.</summary>
     public IShardCallSerializer Serializer { get; set; } = new JsonCallSerializer();
 
-    /// <summary>Caller: completes the request that opens a connection, for example with credentials.</summary>
+    /// <summary>Modifies the request with which a caller opens a connection, for example to add credentials.</summary>
     public Action<HttpRequestMessage>? PrepareConnection { get; set; }
 
-    /// <summary>Owner: whether a peer may open a connection; calls do not pass the application's middleware. Default:
-    /// every instance and router of the namespace may.</summary>
+    /// <summary>Decides whether an owner accepts a peer's connection. Calls bypass the application's middleware.
+    /// Default: all instances and routers of the namespace are accepted.</summary>
     public Func<HttpContext, ValueTask<bool>>? AcceptConnection { get; set; }
 
-    /// <summary>Caller: opens the connections; must speak HTTP/1.1 upgrades, as <see cref="SocketsHttpHandler"/> does.
-    /// Not disposed. Null: one of its own.</summary>
+    /// <summary>The HTTP handler that opens a caller's connections. It must support HTTP/1.1 upgrades, as
+    /// <see cref="SocketsHttpHandler"/> does, and is not disposed. Default: the caller creates its own.</summary>
     public HttpMessageHandler? HttpHandler { get; set; }
 
     /// <summary>What is wrong, in sentences; empty when all is well.</summary>

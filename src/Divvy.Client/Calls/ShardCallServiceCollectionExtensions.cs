@@ -11,8 +11,7 @@ using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Calls;
 
-/// <summary>Puts calls to shards into an application: on the side that makes them, and on the side that
-/// answers.</summary>
+/// <summary>Extension methods that register callers and call handlers.</summary>
 public static class ShardCallServiceCollectionExtensions
 {
     private const DynamicallyAccessedMemberTypes HandlerMembers = DynamicallyAccessedMemberTypes.PublicConstructors
@@ -21,13 +20,13 @@ public static class ShardCallServiceCollectionExtensions
     private static readonly SettingsSection section =
         new("Divvy:Calls", new SettingsBinder().Object<ShardCallOptions>(), typeof(ShardCallOptions));
 
-    /// <summary>Makes a <see cref="ShardCaller"/> for a namespace, under its name as a keyed service, and the first one
-    /// added without a key, unless several are for hosted namespaces. It needs the namespace's router
-    /// (<c>AddShardRouter</c>) or, in an instance of it, its host (<c>AddShardHost</c>).</summary>
+    /// <summary>Registers a <see cref="ShardCaller"/> as a service keyed by the namespace name. The first one is also
+    /// registered without a key, unless several are for hosted namespaces. Requires the namespace's router
+    /// (<c>AddShardRouter</c>) or host (<c>AddShardHost</c>).</summary>
     /// <param name="services">The application's services.</param>
     /// <param name="space">The namespace: the sharded service's name on the servers.</param>
-    /// <param name="configure">Deadline, limits, serializer; for the handlers of this namespace in this application,
-    /// too.</param>
+    /// <param name="configure">Configures the deadline, limits and serializer. Also applies to this application's
+    /// handlers for the namespace.</param>
     public static IServiceCollection AddShardCalls(
         this IServiceCollection services, string space, Action<ShardCallOptions>? configure = null)
     {
@@ -49,16 +48,16 @@ public static class ShardCallServiceCollectionExtensions
         return services;
     }
 
-    /// <summary>Answers calls with a class: one kind for each <see cref="IShardCallHandler{TRequest, TReply}"/> that it
-    /// implements. It is a singleton, and may be the class that <c>AddShardHost</c> was given. <c>[Authorize]</c> on
-    /// the class or on a method restricts who may call.</summary>
-    /// <param name="services">The application's services; they need a shard host. Limits and serializer are those of
-    /// <see cref="AddShardCalls"/> for the same namespace.</param>
+    /// <summary>Registers a singleton that handles one call type for each
+    /// <see cref="IShardCallHandler{TRequest, TReply}"/> that it implements. It can be the class passed to
+    /// <c>AddShardHost</c>. Use <c>[Authorize]</c> on the class or a method to restrict callers.</summary>
+    /// <param name="services">The application's services, which must include a shard host. The limits and serializer
+    /// come from <see cref="AddShardCalls"/> for the same namespace.</param>
     public static IServiceCollection AddShardCallHandler<[DynamicallyAccessedMembers(HandlerMembers)] THandler>(
         this IServiceCollection services)
         where THandler : class => services.AddShardCallHandler<THandler>(space: null);
 
-    /// <summary>The same for one of several hosted namespaces; null stands for the only one.</summary>
+    /// <summary>Registers a call handler in the specified namespace. Pass null if only one is hosted.</summary>
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(CallMethod<,>))]
     public static IServiceCollection AddShardCallHandler<[DynamicallyAccessedMembers(HandlerMembers)] THandler>(
         this IServiceCollection services, string? space)
@@ -69,7 +68,7 @@ public static class ShardCallServiceCollectionExtensions
             .Where(type => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IShardCallHandler<,>))
             .ToList();
         if (kinds.Count == 0)
-            throw new ArgumentException($"{typeof(THandler)} implements no IShardCallHandler<TRequest, TReply>");
+            throw new ArgumentException($"{typeof(THandler)} does not implement IShardCallHandler<TRequest, TReply>");
         services.TryAddSingleton<THandler>();
         foreach (var kind in kinds)
         {
@@ -84,15 +83,15 @@ public static class ShardCallServiceCollectionExtensions
         return services.AddDoor();
     }
 
-    /// <summary>Answers one kind of call with a function.</summary>
-    /// <param name="services">The application's services; they need a shard host.</param>
+    /// <summary>Registers a function that handles one type of call.</summary>
+    /// <param name="services">The application's services, which must include a shard host.</param>
     /// <param name="handle">See <see cref="IShardCallHandler{TRequest, TReply}.HandleAsync"/>. It may have
     /// <c>[Authorize]</c>.</param>
     public static IServiceCollection AddShardCallHandler<TRequest, TReply>(
         this IServiceCollection services, Func<Shard, TRequest, CancellationToken, ValueTask<TReply>> handle) =>
         services.AddShardCallHandler(space: null, handle);
 
-    /// <summary>The same for one of several hosted namespaces; null stands for the only one.</summary>
+    /// <summary>Registers a call handler in the specified namespace. Pass null if only one is hosted.</summary>
     public static IServiceCollection AddShardCallHandler<TRequest, TReply>(
         this IServiceCollection services,
         string? space,

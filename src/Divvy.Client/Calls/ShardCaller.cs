@@ -12,14 +12,12 @@ using Divvy.Core.Routing;
 
 namespace Divvy.Client.Calls;
 
-/// <summary>Calls typed handlers at the owners of keys, over one connection to each instance, or directly where the
-/// owner is this process. Thread-safe.</summary>
-/// <remarks>
-/// The rules are those of requests over HTTP (docs/design/handoff.md, R13 to R19): the owner lets a call in, lets it wait,
-/// sends it on once, or says where the shard is. A call is made again, until its deadline, while it was certainly not
-/// executed; one that may have been only if its request type says that this does no harm
-/// (<see cref="ShardCallAttribute"/>).
-/// </remarks>
+/// <summary>Calls typed handlers on the owners of keys. It uses one connection per instance, or calls directly if this
+/// process is the owner. Thread-safe.</summary>
+/// <remarks>Calls follow the same rules as HTTP requests (docs/design/handoff.md, R13 to R19): an instance admits a
+/// call, queues it, forwards it once, or returns the shard's location. A call that was not executed is retried until
+/// its deadline. A call that may have been executed is retried only if it is idempotent
+/// (<see cref="ShardCallAttribute"/>).</remarks>
 public sealed class ShardCaller : IDisposable
 {
     private readonly ShardRouter router;
@@ -28,9 +26,9 @@ public sealed class ShardCaller : IDisposable
     private readonly CallLines lines;
     private readonly long deadlineMs;
 
-    /// <param name="router">Knows where shards are; started by whoever made it. Not disposed here.</param>
-    /// <param name="options">The defaults when null; read once.</param>
-    /// <exception cref="ArgumentException">Options are wrong; the message names each.</exception>
+    /// <param name="router">The router that locates shards. You must start and dispose it.</param>
+    /// <param name="options">The options, which are read once, or null for the defaults.</param>
+    /// <exception cref="ArgumentException">Options are invalid. The message lists them.</exception>
     public ShardCaller(ShardRouter router, ShardCallOptions? options = null)
         : this(router, options ?? new ShardCallOptions(), null)
     {
@@ -56,10 +54,11 @@ public sealed class ShardCaller : IDisposable
     /// <summary>The container's door, resolved at the first call: its handlers may depend on this caller.</summary>
     internal Lazy<CallDoor?>? LateDoor { get; init; }
 
-    /// <summary>Calls the handler for <typeparamref name="TRequest"/> at the owner of the key's shard.</summary>
-    /// <exception cref="ShardCallException">There is no reply; it says why, and whether anything may have been
-    /// executed.</exception>
-    /// <exception cref="OperationCanceledException">The token was cancelled; the handler's is then, too.</exception>
+    /// <summary>Calls the handler for <typeparamref name="TRequest"/> on the owner of the key's shard.</summary>
+    /// <exception cref="ShardCallException">The call failed. The exception reports why, and whether the handler may
+    /// have run.</exception>
+    /// <exception cref="OperationCanceledException">The token was cancelled, which also cancels the
+    /// handler's.</exception>
     public ValueTask<TReply> CallAsync<TRequest, TReply>(
         string key, TRequest request, CancellationToken cancellationToken = default)
     {
@@ -67,16 +66,16 @@ public sealed class ShardCaller : IDisposable
         return CallAsync<TRequest, TReply>(null, key, request, isFanOut: false, cancellationToken);
     }
 
-    /// <summary>The same for a shard that is known by name.</summary>
+    /// <summary>Calls the handler on the owner of the specified shard.</summary>
     /// <inheritdoc cref="CallAsync{TRequest, TReply}(string, TRequest, CancellationToken)"/>
     public ValueTask<TReply> CallShardAsync<TRequest, TReply>(
         ShardId shard, TRequest request, CancellationToken cancellationToken = default) =>
         CallAsync<TRequest, TReply>(shard, null, request, isFanOut: false, cancellationToken);
 
-    /// <summary>Calls the handler for <typeparamref name="TRequest"/> once in every shard. Each of these calls has its
-    /// own deadline. The results cover every key once, also while shards are split or merged.</summary>
-    /// <param name="request">Sent to every shard; do not change it meanwhile.</param>
-    /// <param name="maxConcurrency">How many calls are in flight at a time.</param>
+    /// <summary>Calls the handler for <typeparamref name="TRequest"/> once in every shard. Each call has its own
+    /// deadline. The results cover every key exactly once, even during splits and merges.</summary>
+    /// <param name="request">The request to send to every shard. Do not modify it during the call.</param>
+    /// <param name="maxConcurrency">The maximum number of calls in flight.</param>
     /// <param name="cancellationToken">Cancels the calls in flight and the rest.</param>
     /// <returns>Each shard's reply or failure, in the order of the shards' ranges.</returns>
     /// <exception cref="ShardCallException">The shards were not known within the deadline.</exception>
@@ -249,7 +248,7 @@ public sealed class ShardCaller : IDisposable
         if (scratch.Written.Length > line.MaxRequestBytes)
         {
             call.Failure = new ArgumentException(
-                $"it has {scratch.Written.Length} bytes, and the instance takes {line.MaxRequestBytes}");
+                $"it has {scratch.Written.Length} bytes, and the instance accepts {line.MaxRequestBytes}");
             return new(CallStatus.RequestTooLarge);
         }
         Span<byte> shard = stackalloc byte[CallHead.MaxShardBytes];
@@ -259,7 +258,7 @@ public sealed class ShardCaller : IDisposable
         if (keyLength > CallHead.MaxKeyBytes)
         {
             call.Failure = new ArgumentException(
-                $"its key has {keyLength} bytes, and {CallHead.MaxKeyBytes} is the most");
+                $"its key has {keyLength} bytes, and the limit is {CallHead.MaxKeyBytes}");
             return new(CallStatus.InvalidRequest);
         }
         Span<byte> trace = stackalloc byte[TraceContext.Bytes];

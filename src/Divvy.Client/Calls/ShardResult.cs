@@ -14,13 +14,13 @@ public sealed class ShardResult<TReply>
 
     public ShardId Shard { get; }
 
-    /// <summary>The keys of the shard.</summary>
+    /// <summary>The shard's key hash range.</summary>
     public HashRange Range { get; }
 
     [MemberNotNullWhen(false, nameof(Failure))]
     public bool IsSuccess => Failure is null;
 
-    /// <summary>Null if the shard has replied.</summary>
+    /// <summary>The failure, or null if the shard replied.</summary>
     public ShardCallException? Failure { get; }
 
     /// <exception cref="ShardCallException">The call has failed, so a total would be incomplete.</exception>

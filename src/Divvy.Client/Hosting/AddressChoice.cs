@@ -32,12 +32,12 @@ internal sealed record AddressChoice(Uri Address, string Source)
         if (bindings.FirstOrDefault() is not { } any)
         {
             throw new InvalidOperationException(
-                $"Set {Setting}, or Address of the shard host: where callers reach this instance cannot be told from"
+                $"Set {Setting}, or Address of the shard host: this instance's address cannot be inferred from"
                     + $" what the server listens on ({string.Join(", ", listening.DefaultIfEmpty("nothing"))}).");
         }
         if (!string.IsNullOrWhiteSpace(pod))
             return new AddressChoice(Complete(pod.Trim(), any, PodAddress), PodAddress);
-        var source = machine is null ? "loopback, the only address there is" : "this machine's address";
+        var source = machine is null ? "loopback, the only available address" : "this machine's address";
         return new AddressChoice(Join(any, Bracketed((machine ?? IPAddress.Loopback).ToString())), source);
     }
 
@@ -55,7 +55,7 @@ internal sealed record AddressChoice(Uri Address, string Source)
             || address.AbsolutePath != "/" || address.Host is "0.0.0.0" or "[::]")
         {
             throw new InvalidOperationException(
-                $"{source} is '{text}', which is not where callers reach this instance: say 10.0.0.7, 10.0.0.7:8080 or"
+                $"{source} is '{text}', which is not where callers reach this instance: use 10.0.0.7, 10.0.0.7:8080 or"
                     + " http://10.0.0.7:8080.");
         }
         // Uri does not tell a default port that was typed from none.

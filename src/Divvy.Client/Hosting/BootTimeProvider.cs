@@ -3,11 +3,10 @@ using System.Runtime.InteropServices;
 
 namespace Divvy.Client.Hosting;
 
-/// <summary>A monotonic clock that goes on while the machine sleeps: CLOCK_BOOTTIME on Linux, CLOCK_MONOTONIC_RAW on
-/// macOS. .NET's own stops in suspend on both, so that a laptop lid or a snapshotted machine would stretch a session
-/// beyond its lease (R20). Elsewhere it is <see cref="Stopwatch"/>, which counts sleep on Windows. Wall clock and
-/// timers are the system's. No clock of a guest sees a hypervisor's pause: against that only the generation
-/// helps.</summary>
+/// <summary>A monotonic clock that keeps running while the machine sleeps: CLOCK_BOOTTIME on Linux and
+/// CLOCK_MONOTONIC_RAW on macOS. The .NET clock stops during suspend on both, which would extend a session beyond its
+/// lease. Other systems use <see cref="Stopwatch"/>, which counts sleep on Windows. The wall clock and timers are the
+/// system's. No guest clock detects a hypervisor pause; only the generation protects against that.</summary>
 public sealed partial class BootTimeProvider : TimeProvider
 {
     private const int LinuxBootTime = 7;

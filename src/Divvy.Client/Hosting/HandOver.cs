@@ -1,7 +1,7 @@
 namespace Divvy.Client.Hosting;
 
-/// <summary>State that goes from a shard's owner to the next one. It may be lost with either of them: it saves a
-/// reload, it does not replace a store.</summary>
-/// <param name="State">The bytes, up to <see cref="ShardHostOptions.MaxHandOverBytes"/>; more are not sent, and the
-/// next owner starts cold.</param>
+/// <summary>State that is transferred from a shard's owner to the next owner. It can be lost if either fails, so it
+/// avoids a reload but does not replace durable storage.</summary>
+/// <param name="State">The state. If it exceeds <see cref="ShardHostOptions.MaxHandOverBytes"/>, it is not sent, and
+/// the next owner starts cold.</param>
 public sealed record HandOver(ReadOnlyMemory<byte> State);

@@ -24,7 +24,7 @@ internal sealed class HandOverSender(
                 () => Request(shard, yielding, next, address, handOver), late.Token).ConfigureAwait(false);
             return response.StatusCode == HttpStatusCode.NoContent
                 ? null
-                : $"it answered {(int)response.StatusCode} {response.ReasonPhrase}";
+                : $"it returned {(int)response.StatusCode} {response.ReasonPhrase}";
         }
         catch (Exception failure) when (failure is HttpRequestException or UriFormatException)
         {
@@ -32,7 +32,7 @@ internal sealed class HandOverSender(
         }
         catch (OperationCanceledException)
         {
-            return $"no answer within {options.HandOverTimeout.TotalSeconds:0.#} s";
+            return $"no response within {options.HandOverTimeout.TotalSeconds:0.#} s";
         }
     }
 

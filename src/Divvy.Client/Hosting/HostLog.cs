@@ -9,23 +9,23 @@ internal static partial class HostLog
     [LoggerMessage(
         Level = LogLevel.Information,
         Message = "{Instance} has session {Session} in namespace {Namespace} through server {Server},"
-            + " for {TtlMs} ms a renewal")]
+            + " with a TTL of {TtlMs} ms")]
     public static partial void SessionGranted(
         this ILogger logger, string instance, SessionId session, string @namespace, string server, long ttlMs);
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "{Instance} lost its stream to {Server}, going on: {Failure}")]
+    [LoggerMessage(Level = LogLevel.Debug, Message = "{Instance} lost its stream to {Server}, retrying: {Failure}")]
     public static partial void StreamLost(this ILogger logger, string instance, string server, string failure);
 
     [LoggerMessage(
-        Level = LogLevel.Error, Message = "{Instance} gives up its stream to {Server}, on which something went wrong")]
+        Level = LogLevel.Error, Message = "{Instance} is closing its stream to {Server} after an unexpected error")]
     public static partial void StreamFailed(this ILogger logger, Exception failure, string instance, string server);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Instance} cannot register at {Server}, trying on: {Failure}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Instance} cannot register at {Server}, retrying: {Failure}")]
     public static partial void RegistrationFailed(this ILogger logger, string instance, string server, string failure);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "{Instance} still cannot register at {Server}, after {Count} refusals of this kind: {Failure}")]
+        Message = "{Instance} still cannot register at {Server}, after {Count} failures of this kind: {Failure}")]
     public static partial void RegistrationStillFails(
         this ILogger logger, string instance, string server, int count, string failure);
 
@@ -37,8 +37,8 @@ internal static partial class HostLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "{Instance} says that it is reached at {Address}, which means another machine to everybody but this"
-            + " one, while the server {Server} is elsewhere: set {Setting}, or listen on all addresses")]
+        Message = "{Instance} advertises {Address}, which is reachable only from this"
+            + " machine, but the server {Server} is elsewhere: set {Setting}, or listen on all addresses")]
     public static partial void AddressIsLoopback(
         this ILogger logger, string instance, Uri address, Uri server, string setting);
 
@@ -77,16 +77,16 @@ internal static partial class HostLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "{Instance} leaves without closing its session, which ends by itself: {Reason}")]
+        Message = "{Instance} leaves without closing its session, which will expire: {Reason}")]
     public static partial void LeavingUnregistered(this ILogger logger, string instance, string reason);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "{Instance} drops {Count} shards: its session was not renewed in time. If the process or its servers"
-            + " stand still for so long in normal work, raise the namespace's session TTL")]
+            + " pause for this long in normal operation, raise the namespace's session TTL")]
     public static partial void RenewedTooLate(this ILogger logger, string instance, int count);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Instance} registers without having warmed up: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Instance} is registering without warm-up: {Reason}")]
     public static partial void StartsCold(this ILogger logger, Exception failure, string instance, string reason);
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "{Instance} could not call itself to warm up")]

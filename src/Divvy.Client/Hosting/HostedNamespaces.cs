@@ -51,7 +51,7 @@ internal sealed class HostedNamespaces
             ([], _) => throw new InvalidOperationException($"{subject} needs a shard host: call AddShardHost, too"),
             ([var only], null) => only,
             (var all, null) => throw new InvalidOperationException(
-                $"{subject} names no namespace, but the application hosts {Join(all)}: write {remedy}"),
+                $"{subject} names no namespace, but the application hosts {Join(all)}: use {remedy}"),
             (var all, _) => all.Contains(name) ? name : throw new InvalidOperationException(
                 $"{subject} is for namespace '{name}', but the application only hosts {Join(all)}"),
         };

@@ -1,54 +1,48 @@
 namespace Divvy.Client.Hosting;
 
-/// <summary>What an application does when it gets and gives away shards. One object serves all shards of a
+/// <summary>Callbacks that run when an instance activates or releases a shard. One object handles all shards of a
 /// host.</summary>
-/// <remarks>
-/// <para>Calls for one shard never overlap and come in order: prepare-add, add, prepare-drop, drop. Any prefix may be
-/// followed by drop: a preparation that was called off, a lost session. Add comes again, without a prepare-add, after a
-/// prepare-drop that was called off. Calls for different shards run side by side, at most
-/// <see cref="ShardHostOptions.MaxConcurrentHandlers"/> at once. Every call must return; a shard waits for its
-/// own.</para>
-/// <para>A call that throws is logged and tried again with growing pauses (prepare-add for a planned move: another
-/// instance is chosen instead). Work that a handler starts and leaves behind must stop at
-/// <see cref="ShardContext.OwnershipEnded"/>, and what it writes elsewhere must carry
-/// <see cref="ShardContext.Generation"/>: a paused process may wake up inside a write, and only the receiver of a stale
-/// generation can refuse it.</para>
-/// </remarks>
+/// <remarks><para>Calls for one shard never overlap and occur in this order: prepare-add, add, prepare-drop, drop. Drop
+/// can follow any step, for example after a cancelled preparation or a lost session. After a cancelled prepare-drop,
+/// add is called again without prepare-add. Calls for different shards run concurrently, up to
+/// <see cref="ShardHostOptions.MaxConcurrentHandlers"/>. Every call must return, because its shard waits for it.</para>
+/// <para>A call that throws is logged and retried with exponential backoff. If prepare-add throws during a planned
+/// move, another instance is chosen instead. Background work must stop when <see cref="ShardContext.OwnershipEnded"/>
+/// is cancelled, and external writes must include <see cref="ShardContext.Generation"/>: a paused process can resume in
+/// the middle of a write, and only the receiver can reject a stale generation.</para></remarks>
 public interface IShardHandler
 {
-    /// <summary>Load what the shard needs, serve nothing yet: the present owner still works. Always comes before the
-    /// first <see cref="AddAsync"/>. Ends quietly when <paramref name="cancellationToken"/> says that it took too long
-    /// or that nobody wants the shard here any more.</summary>
+    /// <summary>Loads what the shard needs while the current owner still serves it. Always called before the first
+    /// <see cref="AddAsync"/>. Stop when <paramref name="cancellationToken"/> is cancelled, which means that the call
+    /// timed out or the shard is no longer assigned here.</summary>
     ValueTask PrepareAddAsync(ShardContext shard, CancellationToken cancellationToken) => ValueTask.CompletedTask;
 
-    /// <summary>The shard is owned from here on, and requests are let in as soon as this returns.</summary>
-    /// <param name="shard">The shard; its generation is the fencing token of all writes.</param>
-    /// <param name="state">What the former owner's <see cref="PrepareDropAsync"/> returned; null when it handed nothing
-    /// over, when that failed, or when it died: start from what is stored.</param>
-    /// <param name="cancellationToken">Cancelled when the call takes too long or the shard is lost.</param>
+    /// <summary>Activates the shard, which this instance now owns. Requests are admitted when this returns.</summary>
+    /// <param name="shard">The shard. Its generation is the fencing token for all writes.</param>
+    /// <param name="state">The result of the previous owner's <see cref="PrepareDropAsync"/>. Null if it returned no
+    /// state, the transfer failed, or it crashed; in that case, load from storage.</param>
+    /// <param name="cancellationToken">Cancelled when the call times out or the shard is lost.</param>
     ValueTask AddAsync(ShardContext shard, HandOver? state, CancellationToken cancellationToken) =>
         ValueTask.CompletedTask;
 
-    /// <summary>The shard was split from another, or merged from several, which this instance served until now; only in
-    /// namespaces of layout <c>ranges</c>. Comes instead of <see cref="AddAsync"/>, and means the same: the shard is
-    /// owned from here on. Each of the former shards has been through <see cref="PrepareDropAsync"/>, and is dropped
-    /// once all that go on with it have been through this.</summary>
-    /// <param name="shard">The shard; take over what belongs to its range.</param>
-    /// <param name="former">The shards it goes on with.</param>
-    /// <param name="cancellationToken">Cancelled when the call takes too long or the shard is lost.</param>
-    /// <remarks>By default <see cref="AddAsync"/> without a state: start from what is stored. That is right for an
-    /// application that stores what it has in <see cref="PrepareDropAsync"/>. A shard that comes to be while its former
-    /// owner dies is added in the same way, so what is only ever in memory is lost then.</remarks>
+    /// <summary>Activates a shard that was split or merged from shards that this instance served. Called instead of
+    /// <see cref="AddAsync"/>, and only in namespaces with the <c>ranges</c> layout. <see cref="PrepareDropAsync"/> has
+    /// run for each former shard, which is dropped after all of its successors are activated.</summary>
+    /// <param name="shard">The new shard. Take over the state that belongs to its range.</param>
+    /// <param name="former">The shards that it inherits keys from.</param>
+    /// <param name="cancellationToken">Cancelled when the call times out or the shard is lost.</param>
+    /// <remarks>The default implementation calls <see cref="AddAsync"/> without state, which suits applications that
+    /// save their state in <see cref="PrepareDropAsync"/>. If the former owner crashes during the split or merge, the
+    /// new shard is added the same way, so state that exists only in memory is lost.</remarks>
     ValueTask InheritAsync(
         ShardContext shard, IReadOnlyList<FormerShard> former, CancellationToken cancellationToken) =>
         AddAsync(shard, null, cancellationToken);
 
-    /// <summary>The last request has left and new ones go elsewhere: stop what runs in the background, store what must
-    /// be stored, and return what the next owner should begin with. The next owner begins after this
-    /// returned.</summary>
+    /// <summary>Prepares to release the shard after its last request has completed. Stop background work, save state,
+    /// and return the state to transfer. The next owner is activated after this returns.</summary>
     ValueTask<HandOver?> PrepareDropAsync(ShardContext shard, CancellationToken cancellationToken) =>
         ValueTask.FromResult<HandOver?>(null);
 
-    /// <summary>Forget the shard.</summary>
+    /// <summary>Releases the shard. Discard its in-memory state.</summary>
     ValueTask DropAsync(ShardContext shard, CancellationToken cancellationToken) => ValueTask.CompletedTask;
 }

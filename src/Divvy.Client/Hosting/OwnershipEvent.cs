@@ -3,18 +3,17 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Client.Hosting;
 
-/// <summary>One entry of an instance's ownership journal. Times are the machine's wall clock, taken so that a check
-/// from outside is sound: that of <see cref="JournalEvent.Activated"/> is not after the first request can be served,
-/// those of the events that end ownership are not before the last one can.</summary>
+/// <summary>An entry in an instance's ownership journal. Times are wall-clock times that are safe for external checks:
+/// <see cref="JournalEvent.Activated"/> is no later than the first request that can be served, and events that end
+/// ownership are no earlier than the last.</summary>
 /// <param name="Event">What happened.</param>
 /// <param name="Namespace">The sharded service.</param>
-/// <param name="Session">Whose ownership.</param>
-/// <param name="Shard">Of which shard.</param>
-/// <param name="Generation">Under which fencing token.</param>
-/// <param name="UnixNanoseconds">When it took effect, since 1970. A lost lease counts from the session's
-/// deadline.</param>
-/// <param name="NoticedUnixNanoseconds">When the process noticed: later than the former for a lost lease if the process
-/// was paused.</param>
+/// <param name="Session">The owner's session.</param>
+/// <param name="Shard">The shard.</param>
+/// <param name="Generation">The fencing token.</param>
+/// <param name="UnixNanoseconds">When the event took effect. For a lost lease, this is the session's deadline.</param>
+/// <param name="NoticedUnixNanoseconds">When the process detected the event. This is later for a lost lease if the
+/// process was paused.</param>
 public sealed record OwnershipEvent(
     JournalEvent Event,
     string Namespace,

@@ -65,7 +65,7 @@ internal sealed class SessionLoop(
 
     /// <summary>What the servers said last, as an exception.</summary>
     public ShardHostException Failure(string what, Exception? cause = null) => new(
-        $"{options.InstanceId} {what} in namespace {options.Namespace}: {lastRefusal ?? "no server has answered"}",
+        $"{options.InstanceId} {what} in namespace {options.Namespace}: {lastRefusal ?? "no server has responded"}",
         idTaken,
         cause);
 
@@ -216,7 +216,7 @@ internal sealed class SessionLoop(
         // Servers hear of a new user one after another, so each is asked.
         denials = failure.IsDenial ? denials + 1 : 0;
         if (failure.Code == RpcStatusCode.InvalidArgument || denials >= servers.Count)
-            granted.TrySetException(Failure("was refused", failure));
+            granted.TrySetException(Failure("was rejected", failure));
         return null;
     }
 

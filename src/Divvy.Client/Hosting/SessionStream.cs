@@ -58,7 +58,7 @@ internal sealed class SessionStream(
             await call.WriteAsync(new InstanceMessage { Register = Registration() }, both.Token).ConfigureAwait(false);
             var answer = await call.ReadAsync(both.Token).ConfigureAwait(false);
             if (answer?.Registered is not { } registered)
-                throw new RpcException(RpcStatusCode.Internal, "the server did not answer the registration");
+                throw new RpcException(RpcStatusCode.Internal, "the server did not respond to the registration");
             Accept(registered);
             return registered;
         }
@@ -67,7 +67,7 @@ internal sealed class SessionStream(
         {
             throw new RpcException(
                 RpcStatusCode.Unavailable,
-                $"{channel.Target} did not answer the registration within {options.ServerTimeout.TotalSeconds:0.#} s");
+                $"{channel.Target}: no response to registration within {options.ServerTimeout.TotalSeconds:0.#} s");
         }
     }
 
@@ -84,7 +84,7 @@ internal sealed class SessionStream(
         if (reading.IsCompletedSuccessfully)
             return await reading.ConfigureAwait(false);
         if (overflowed.IsCancellationRequested)
-            throw new RpcException(RpcStatusCode.ResourceExhausted, "the server takes messages too slowly");
+            throw new RpcException(RpcStatusCode.ResourceExhausted, "the server reads messages too slowly");
         await first.ConfigureAwait(false);
         return null;
     }
@@ -141,7 +141,7 @@ internal sealed class SessionStream(
         if (!shell.Drive((machine, now) => machine.SessionGranted(session, registered.TtlMs, now)))
         {
             throw new RpcException(
-                RpcStatusCode.Internal, $"the server granted session {session}, which nobody asked for");
+                RpcStatusCode.Internal, $"the server granted session {session}, which was not requested");
         }
         // A resumed session has no more time than its last heartbeat gave it, and a new one that was asked for more
         // than once counts from the first time: such a session asks for more at once.
@@ -202,7 +202,7 @@ internal sealed class SessionStream(
                     break;
             }
         }
-        throw new RpcException(RpcStatusCode.Unavailable, "the server ended the stream");
+        throw new RpcException(RpcStatusCode.Unavailable, "the server closed the stream");
     }
 
     private void OnHeartbeatAck(HeartbeatAck ack)

@@ -3,8 +3,8 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Client.Hosting;
 
-/// <summary>What becomes of a request, and, if it is served, its stay in the shard: the shard is not given away before
-/// the stay was disposed, so dispose it when the answer has left. Thread-safe.</summary>
+/// <summary>The result of admitting a request. A served request holds its shard until this object is disposed, so
+/// dispose it after the response is sent. Thread-safe.</summary>
 public sealed class ShardAdmission : IDisposable
 {
     private readonly HostShell? shell;
@@ -31,7 +31,7 @@ public sealed class ShardAdmission : IDisposable
 
     public ShardId Shard { get; }
 
-    /// <summary>Serve, forward, misdirected, fenced or overloaded; the waiting is over.</summary>
+    /// <summary>The final outcome: serve, forward, misdirected, fenced or overloaded.</summary>
     public AdmitKind Kind => result.Kind;
 
     public bool IsServed => Kind == AdmitKind.Serve;
@@ -42,13 +42,13 @@ public sealed class ShardAdmission : IDisposable
     /// <summary>Served by a standby, beside the owner.</summary>
     internal bool IsReplica { get; init; }
 
-    /// <summary>Served: the fencing token for what the request writes. Otherwise the newest one known.</summary>
+    /// <summary>The fencing token for a served request's writes; otherwise, the newest known generation.</summary>
     public Generation Generation => IsServed ? result.Admission.Generation : result.Generation;
 
     /// <summary>The newest revision of the shard's record known here.</summary>
     public Revision Revision => IsServed ? result.Admission.Revision : result.Revision;
 
-    /// <summary>Forward: to whom. Misdirected: the owner as far as known.</summary>
+    /// <summary>The instance to forward to or, for a misdirected request, the last known owner.</summary>
     public SessionRef? Owner => result.Owner;
 
     public string? OwnerAddress => result.OwnerAddress;
@@ -56,7 +56,7 @@ public sealed class ShardAdmission : IDisposable
     /// <summary>The address that a router may learn (R28).</summary>
     internal string? HintedAddress => result.IsBusy ? null : OwnerAddress;
 
-    /// <summary>Served: cancelled when the shard is lost, or has waited for this request for
+    /// <summary>For a served request, cancelled when the shard is lost or a move has waited for the request for
     /// <see cref="ShardHostOptions.MoveGracePeriod"/>.</summary>
     public CancellationToken OwnershipEnded =>
         departure?.OverdueOr(shell!.Tenures, result.Admission.Tenure) ?? TenureEnded;
@@ -71,8 +71,8 @@ public sealed class ShardAdmission : IDisposable
     internal CancellationToken TenureEnded =>
         shell?.Tenures.TokenOf(result.Admission.Tenure) ?? new CancellationToken(canceled: true);
 
-    /// <summary>Whether the answer may go out: the shard has been owned all the time (R19). Ask right before it
-    /// goes.</summary>
+    /// <summary>Whether the shard was owned throughout, so the response may be sent. Call it just before
+    /// sending.</summary>
     public bool MayRelease() =>
         shell is not null && !isEvicted && !IsOverdue && result.Admission.MayRelease(shell.NowMs);
 

@@ -3,7 +3,7 @@ using Divvy.Core.Keys;
 
 namespace Divvy.Client.Hosting;
 
-/// <summary>The shard a handler call is about. Immutable.</summary>
+/// <summary>Describes the shard that a handler is called for. Immutable.</summary>
 public sealed class ShardContext
 {
     internal ShardContext()
@@ -14,29 +14,29 @@ public sealed class ShardContext
 
     public required ShardId Shard { get; init; }
 
-    /// <summary>The keys of the shard.</summary>
+    /// <summary>The shard's key hash range.</summary>
     public required HashRange Range { get; init; }
 
-    /// <summary>The fencing token, from <see cref="IShardHandler.AddAsync"/> on: it goes with everything that is
-    /// written for the shard. While preparing it is still the present owner's.</summary>
+    /// <summary>The fencing token, valid from <see cref="IShardHandler.AddAsync"/> on. Include it in every write for
+    /// the shard. During preparation, it is still the current owner's generation.</summary>
     public required Generation Generation { get; init; }
 
-    /// <summary>1, and more for a repeated try after a failure.</summary>
+    /// <summary>The attempt number. It starts at 1 and increases with each retry.</summary>
     public required int Attempt { get; init; }
 
-    /// <summary>Why the shard comes or goes, for people.</summary>
+    /// <summary>A human-readable reason why the shard is added or dropped.</summary>
     public required string Reason { get; init; }
 
-    /// <summary>Cancelled when the shard is no longer this instance's business: it was given away, its preparation was
-    /// called off, or the session's time ran out. The same token from the preparation on to the end.</summary>
+    /// <summary>Cancelled when the shard is released, its preparation is cancelled, or the session expires. The same
+    /// token is used from preparation until release.</summary>
     public required CancellationToken OwnershipEnded { get; init; }
 
     internal Action<string?>? Progress { get; init; }
 
-    /// <summary>Tells the host that <see cref="IShardHandler.PrepareAddAsync"/>, <see cref="IShardHandler.AddAsync"/>
-    /// or <see cref="IShardHandler.InheritAsync"/> is making progress. Its timeout starts again, so it is cancelled
-    /// only when it stalls. Cheap and thread-safe; it has no effect anywhere else.</summary>
-    /// <param name="status">How far the load is, for the log, the health check and the list of shards.</param>
+    /// <summary>Reports that <see cref="IShardHandler.PrepareAddAsync"/>, <see cref="IShardHandler.AddAsync"/> or
+    /// <see cref="IShardHandler.InheritAsync"/> is making progress. This restarts its timeout, so it is cancelled only
+    /// if it stalls. Inexpensive and thread-safe. It has no effect in other methods.</summary>
+    /// <param name="status">Progress text for the log, the health check and the shard list.</param>
     public void ReportProgress(string? status = null) => Progress?.Invoke(status);
 
     public override string ToString() => $"{Namespace}/{Shard} generation {Generation}";

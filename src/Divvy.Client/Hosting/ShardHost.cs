@@ -10,15 +10,13 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Client.Hosting;
 
-/// <summary>One instance of a sharded service: holds a session, gets and gives away shards through its
-/// <see cref="IShardHandler"/>, and lets requests in where it owns the shard.</summary>
-/// <remarks>
-/// <see cref="HostMachine"/> decides, by the contract in docs/design/handoff.md; this type gives it a clock, a stream to a
-/// server and tasks for the handler. A process may have many hosts, which share channels. In an ASP.NET Core
-/// application <c>AddShardHost</c> and <c>UseShardHost</c> do all of it. Thread-safe.
-/// <para>Life: <see cref="Start"/> (or <see cref="StartAsync"/>) once, then <see cref="DrainAsync"/>, which moves the
-/// shards away, then <see cref="StopAsync"/>, which gives up what is left and closes the session.</para>
-/// </remarks>
+/// <summary>One instance of a sharded service. It holds a session, activates and releases shards through its
+/// <see cref="IShardHandler"/>, and admits requests for the shards that it owns.</summary>
+/// <remarks><see cref="HostMachine"/> implements the protocol in docs/design/handoff.md; this type provides its clock,
+/// server stream and handler tasks. A process can have many hosts that share channels. In ASP.NET Core,
+/// <c>AddShardHost</c> and <c>UseShardHost</c> manage the host for you. Thread-safe.
+/// <para>Call <see cref="Start"/> or <see cref="StartAsync"/> once. To shut down, call <see cref="DrainAsync"/> to move
+/// the shards away, then <see cref="StopAsync"/> to release the rest and close the session.</para></remarks>
 public sealed class ShardHost : IAsyncDisposable
 {
     private readonly ShardHostOptions options;
@@ -37,14 +35,14 @@ public sealed class ShardHost : IAsyncDisposable
     private bool ended;
     private int disposed;
 
-    /// <param name="options">Checked here, all of them at once; <see cref="ShardHostOptions.Servers"/> is not looked
-    /// at, because the channels are given.</param>
-    /// <param name="handler">Gets the shards.</param>
-    /// <param name="servers">Shared, not disposed by the host.</param>
-    /// <param name="time">The clock; a monotonic one that runs while the machine sleeps when null.</param>
-    /// <param name="logger">Null: nothing is logged.</param>
-    /// <param name="dice">Where nonces and the jitter of pauses come from; the system's when null.</param>
-    /// <exception cref="ArgumentException">Options are wrong; the message names each.</exception>
+    /// <param name="options">The options, which are validated here. <see cref="ShardHostOptions.Servers"/> is ignored
+    /// because the channels are passed in.</param>
+    /// <param name="handler">The handler for the shards.</param>
+    /// <param name="servers">The server channels. The host does not dispose them.</param>
+    /// <param name="time">The clock. Default: a monotonic clock that runs while the machine sleeps.</param>
+    /// <param name="logger">The logger, or null to disable logging.</param>
+    /// <param name="dice">The random source for nonces and retry jitter, or null for the system's.</param>
+    /// <exception cref="ArgumentException">Options are invalid. The message lists them.</exception>
     public ShardHost(
         ShardHostOptions options,
         IShardHandler handler,
@@ -93,8 +91,8 @@ public sealed class ShardHost : IAsyncDisposable
         Stamps = new StampClock(clock.Time, shell.FindGate);
     }
 
-    /// <summary>Told of each ownership event, in order, by whichever thread caused it, before anybody else learns of
-    /// it: it must be quick and must not call back into the host. Subscribe before the start.</summary>
+    /// <summary>Raised for each ownership event, in order, on the thread that caused it, before the change is visible
+    /// elsewhere. Handlers must be fast and must not call the host. Subscribe before starting the host.</summary>
     public event Action<OwnershipEvent>? OwnershipChanged
     {
         add => shell.OwnershipChanged += value;
@@ -105,20 +103,20 @@ public sealed class ShardHost : IAsyncDisposable
 
     public InstanceId InstanceId => new(options.InstanceId);
 
-    /// <summary>The session in force; none before the first and between two.</summary>
+    /// <summary>The current session. There is none before registration and between sessions.</summary>
     public SessionId Session => shell.Read(machine => machine.Session);
 
-    /// <summary>Whether the session is believed at this moment. While not, every request is refused.</summary>
+    /// <summary>Whether the session is currently valid. Without a valid session, every request is rejected.</summary>
     public bool HasSession => shell.Read(machine => machine.DeadlineMs) > clock.NowMs;
 
     /// <summary>Until when the session is believed, counted from the making of the host.</summary>
     internal TimeSpan SessionDeadline =>
         TimeSpan.FromMilliseconds(Math.Max(0, shell.Read(machine => machine.DeadlineMs)));
 
-    /// <summary>What is held, in order of shards.</summary>
+    /// <summary>The shards that this host holds, in shard order.</summary>
     public IReadOnlyList<HostedShardView> Shards => shell.Read(machine => machine.View());
 
-    /// <summary>How many requests wait here.</summary>
+    /// <summary>The number of queued requests.</summary>
     public int WaitingRequests => shell.Read(machine => machine.WaitingRequests);
 
     /// <summary>What the servers said last to a host that has no session; null: nothing, or all is well.</summary>
@@ -165,24 +163,22 @@ public sealed class ShardHost : IAsyncDisposable
     /// <inheritdoc cref="RoleDirectory.Cluster"/>
     internal string? Cluster => directory.Cluster;
 
-    /// <summary>Whether the namespace lists its shards by name, so that no key leads to one; known with the
-    /// session.</summary>
+    /// <summary>Whether the namespace lists its shards by name instead of by key. Known after registration.</summary>
     public bool IsListed => directory.IsListed;
 
-    /// <summary>The shard whose range covers a key's hash, among those this instance has heard of; null: none, as
-    /// always
-    /// in a listed namespace.</summary>
+    /// <summary>Finds the known shard that covers a key's hash. Returns null if there is none, and always in a listed
+    /// namespace.</summary>
     public ShardId? FindShard(ulong hash) => directory.Find(hash);
 
-    /// <summary>Begins to ask for a session and returns; what goes wrong is logged and tried again.</summary>
-    /// <exception cref="InvalidOperationException">Started before, or there is no address.</exception>
+    /// <summary>Starts registering and returns immediately. Failures are logged and retried.</summary>
+    /// <exception cref="InvalidOperationException">The host was already started or has no address.</exception>
     public void Start()
     {
         lock (gate)
         {
             ObjectDisposedException.ThrowIf(ended, this);
             if (session is not null)
-                throw new InvalidOperationException($"{options.InstanceId} was started before");
+                throw new InvalidOperationException($"{options.InstanceId} was already started");
             if (options is { TakesRequests: true, Address: null })
             {
                 throw new InvalidOperationException(
@@ -198,10 +194,10 @@ public sealed class ShardHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Begins, and waits for the session.</summary>
-    /// <exception cref="ShardHostException">There was none within <see cref="ShardHostOptions.RegisterTimeout"/>; the
-    /// message says what the servers answered, and names the holder of a taken instance id. The host has
-    /// stopped.</exception>
+    /// <summary>Starts the host and waits for a session.</summary>
+    /// <exception cref="ShardHostException">No session was granted within
+    /// <see cref="ShardHostOptions.RegisterTimeout"/>, and the host has stopped. The message contains the servers'
+    /// response and, if the instance id is in use, its holder.</exception>
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
         Start();
@@ -223,10 +219,8 @@ public sealed class ShardHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Asks for the shards to be moved away and waits until they are, at most
-    /// <see cref="ShardHostOptions.DrainTimeout"/>, and no longer than somebody can take them. False: some are still
-    /// here.
-    /// </summary>
+    /// <summary>Moves the shards to other instances. Waits up to <see cref="ShardHostOptions.DrainTimeout"/>, and only
+    /// while another instance can take them. Returns false if shards remain.</summary>
     public async Task<bool> DrainAsync(CancellationToken cancellationToken = default)
     {
         shell.Drive((machine, _) => machine.Leave());
@@ -274,8 +268,8 @@ public sealed class ShardHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Gives up every shard, waits for the handlers, then closes the session so that others need not wait for
-    /// its lease to end (R3). When handlers do not end in time the session is left to end by itself.</summary>
+    /// <summary>Releases all shards, waits for the handlers, and closes the session so that other instances need not
+    /// wait for it to expire. If the handlers do not finish in time, the session is left to expire.</summary>
     public async Task StopAsync(CancellationToken cancellationToken = default)
     {
         if (!TryEnd(out var loop))
@@ -303,9 +297,8 @@ public sealed class ShardHost : IAsyncDisposable
         await EndAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Ends as a crash would: nothing is said to the servers, the session runs out by itself. Requests are
-    /// refused and tokens cancelled when this returns; handlers that run are left to end. For demonstrations and
-    /// tests.</summary>
+    /// <summary>Simulates a crash, for tests and demos: the servers are not notified, and the session expires. When
+    /// this returns, requests are rejected and tokens are cancelled. Running handlers are left to finish.</summary>
     public void Kill()
     {
         if (!TryEnd(out _))
@@ -316,9 +309,9 @@ public sealed class ShardHost : IAsyncDisposable
         shell.Dispose();
     }
 
-    /// <summary>Asks for a request to be let in. Waits while the shard is on its way here, or while the request knows
-    /// more than this instance. The answer must be disposed when the request has been answered.</summary>
-    /// <exception cref="OperationCanceledException">The caller went away while waiting.</exception>
+    /// <summary>Admits a request. Waits while the shard is moving here, or while the request has newer routing
+    /// information than this instance. Dispose the result after the response is sent.</summary>
+    /// <exception cref="OperationCanceledException">The caller cancelled while waiting.</exception>
     public ValueTask<ShardAdmission> EnterAsync(ShardRequest request, CancellationToken cancellationToken = default)
     {
         return TryEnter(request.Shard) is { } served
@@ -344,10 +337,10 @@ public sealed class ShardHost : IAsyncDisposable
             return $"it is meant for session {meantFor}, which is not the one of {options.InstanceId}";
         if (directory.Find(shard) is not { Role: ShardRole.Preparing or ShardRole.Prepared } role
             || role.Revision > yielding)
-            return $"shard {shard} is not about to come to {options.InstanceId} under revision {yielding}";
+            return $"shard {shard} is not moving to {options.InstanceId} under revision {yielding}";
         return inbox.TryKeep(shard, yielding, state)
             ? null
-            : $"{options.InstanceId} holds states of {options.MaxHandOverBytesHeld} bytes already";
+            : $"{options.InstanceId} already holds {options.MaxHandOverBytesHeld} bytes of state";
     }
 
     /// <summary>Lets a request in where the shard is owned and open; null: <see cref="EnterAsync"/> decides.</summary>

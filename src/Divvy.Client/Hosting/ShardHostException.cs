@@ -1,6 +1,6 @@
 namespace Divvy.Client.Hosting;
 
-/// <summary>A host could not get its session. The message says what the servers answered and what to do.</summary>
+/// <summary>A host could not get a session. The message contains the servers' response and a remedy.</summary>
 public sealed class ShardHostException : Exception
 {
     public ShardHostException(string message, bool instanceIdTaken = false, Exception? inner = null)

@@ -46,7 +46,7 @@ internal sealed class ShardHostHealthCheck(params ShardHost[] hosts) : IHealthCh
             return $"{host.InstanceId} cannot write: {problem}";
         if (!host.HasSession)
             return $"{host.InstanceId} is not registered in {host.Namespace}: "
-                + (host.RegistrationProblem ?? "no server has answered");
+                + (host.RegistrationProblem ?? "no server has responded");
         if (host.IsDraining)
             return $"{host.InstanceId} is moving its shards of {host.Namespace} away";
         return Idleness(host) is { } idle ? $"{host.InstanceId} serves no shard of {host.Namespace}: {idle}" : null;
@@ -63,9 +63,9 @@ internal sealed class ShardHostHealthCheck(params ShardHost[] hosts) : IHealthCh
             return problem.Error;
         var isToServe = shards.Any(shard => shard.Role is ShardRole.Preparing or ShardRole.Prepared
             or ShardRole.Activating or ShardRole.Active);
-        return isToServe || host.Age < firstShardWithin ? "it waits for the first one" : null;
+        return isToServe || host.Age < firstShardWithin ? "it is waiting for the first one" : null;
     }
 
     private static string Describe(HostedShardView shard) =>
-        shard.Failures > 0 ? $"{shard.Shard} failed {shard.Failures} times, {shard.Error}" : $"{shard.Shard} loads";
+        shard.Failures > 0 ? $"{shard.Shard} failed {shard.Failures} times, {shard.Error}" : $"{shard.Shard} loading";
 }

@@ -3,134 +3,135 @@ using Divvy.Rpc.Client;
 
 namespace Divvy.Client.Hosting;
 
-/// <summary>How an instance takes part in a sharded service. Read once, when the host is made.</summary>
+/// <summary>Options for an instance of a sharded service. They are read once, when the host is created.</summary>
 public sealed class ShardHostOptions
 {
-    /// <summary>The sharded service; it must exist on the servers. Given to <c>AddShardHost</c>.</summary>
+    /// <summary>The namespace to host, which must exist on the servers. Set by <c>AddShardHost</c>.</summary>
     public string Namespace { get; set; } = "";
 
-    /// <summary>The servers, any of which will do; the next one is tried when one fails.</summary>
+    /// <summary>The addresses of the Divvy servers. If one fails, the next is tried.</summary>
     public IList<Uri> Servers { get; set; } = [];
 
-    /// <summary>A token and certificates for the servers; <c>DIVVY_TOKEN</c> and its like fill what is not said.
-    /// </summary>
+    /// <summary>The token and certificates for connecting to the servers. Unset values come from environment variables
+    /// such as <c>DIVVY_TOKEN</c>.</summary>
     public ServerCredentials Credentials { get; set; } = new();
 
-    /// <summary>Names the instance, for people and for pins: 1 to 128 letters, digits, '-', '_', '.', ':'. Only one
-    /// process at a time can hold an id. Default: machine name and process id.</summary>
+    /// <summary>The unique name of this instance, used for display and pins. Use 1 to 128 letters, digits, '-', '_',
+    /// '.' or ':'. Only one process at a time can hold an id. Default: machine name and process id.</summary>
     public string InstanceId { get; set; } =
         string.Create(
             CultureInfo.InvariantCulture, $"{Environment.MachineName.ToLowerInvariant()}-{Environment.ProcessId}");
 
-    /// <summary>Where callers and other instances reach this one, such as <c>http://10.0.0.7:8080</c>. Null in an
-    /// ASP.NET Core application: the first address the server listens on, if that is not a wildcard. May be set until
-    /// the start.</summary>
+    /// <summary>The URL at which callers and other instances reach this instance. Example: <c>http://10.0.0.7:8080</c>.
+    /// It can be set until the host starts. Default in ASP.NET Core: derived from the addresses that the server listens
+    /// on.</summary>
     public Uri? Address { get; set; }
 
-    /// <summary>Whether anybody calls this instance. False: it works for itself, as a consumer of a stream does; it
-    /// needs
-    /// no <see cref="Address"/>, and routers learn who owns its shards, but not where. Default true.</summary>
+    /// <summary>Whether this instance accepts requests. Set it to false for a worker such as a stream consumer: it then
+    /// needs no <see cref="Address"/>, and routers see the owner of its shards without an address. Default:
+    /// true.</summary>
     public bool TakesRequests { get; set; } = true;
 
-    /// <summary>The failure domain; standbys are kept in other zones than owners where possible.</summary>
+    /// <summary>The failure domain of this instance. Standbys are placed outside the owner's zone if
+    /// possible.</summary>
     public string Zone { get; set; } = "";
 
-    /// <summary>How much this instance can carry relative to the others; above 0. Default 1.</summary>
+    /// <summary>The capacity of this instance relative to the others. Must be above 0. Default: 1.</summary>
     public double Capacity { get; set; } = 1;
 
-    /// <summary>For people and tools; at most 64.</summary>
+    /// <summary>Labels that describe this instance to operators and tools. At most 64.</summary>
     public IDictionary<string, string> Labels { get; set; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
-    /// <summary>Runs what is slow the first time (serializers, connections, caches) when the application listens and
-    /// before the instance registers; with <c>AddShardHost</c>. A failure is logged, and the instance starts
+    /// <summary>A callback that warms up serializers, connections or caches before the instance registers.
+    /// <c>AddShardHost</c> runs it once the application listens. If it fails, this is logged and the instance starts
     /// cold.</summary>
     public Func<IServiceProvider, CancellationToken, Task>? WarmUp { get; set; }
 
-    /// <summary>How long warming up may take: the instance's requests to itself, then <see cref="WarmUp"/>. Zero:
-    /// neither is done. Default 30 s.</summary>
+    /// <summary>The time limit for warm-up. It covers the instance's requests to itself and then <see cref="WarmUp"/>.
+    /// Zero disables both. Default: 30 seconds.</summary>
     public TimeSpan WarmUpTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How many handler calls may run at once, over all shards. Default 16.</summary>
+    /// <summary>The maximum number of concurrent shard handler calls, across all shards. Default: 16.</summary>
     public int MaxConcurrentHandlers { get; set; } = 16;
 
-    /// <summary>After this a handler's token is cancelled, but for <see cref="IShardHandler.PrepareDropAsync"/>, which
-    /// the shard waits for: giving it away while its handler works could make two owners. Default 30 s.</summary>
+    /// <summary>The time after which a shard handler call is cancelled. <see cref="IShardHandler.PrepareDropAsync"/> is
+    /// exempt, because releasing a shard while its handler runs could create two owners. Default: 30 seconds.</summary>
     public TimeSpan HandlerTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long requests for a shard that moved away are sent on to its new owner. Routers learn of a move
-    /// within milliseconds; this is for those that were cut off. Default 5 s.</summary>
+    /// <summary>How long requests are forwarded to a shard's new owner after a move. This helps disconnected routers;
+    /// others learn of a move within milliseconds. Default: 5 seconds.</summary>
     public TimeSpan ForwardFor { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How many requests may wait for one shard while it arrives; more are refused with 503. Default
-    /// 1,024.</summary>
+    /// <summary>The maximum number of requests queued for one arriving shard. Others get 503. Default: 1,024.</summary>
     public int QueueLimit { get; set; } = 1_024;
 
-    /// <summary>How many requests may wait in all. At least <see cref="QueueLimit"/>. Default 16,384.</summary>
+    /// <summary>The maximum number of queued requests in total. At least <see cref="QueueLimit"/>.
+    /// Default: 16,384.</summary>
     public int TotalQueueLimit { get; set; } = 16_384;
 
-    /// <summary>How long one request may wait. Default 10 s, what routers wait for an answer.</summary>
+    /// <summary>How long a request can wait in the queue. Default: 10 seconds, the routers' default deadline.</summary>
     public TimeSpan MaxQueueTime { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a shard that is moving waits for the requests inside it. They are then cancelled and get 503.
-    /// The shard's other requests wait meanwhile, so keep it below <see cref="MaxQueueTime"/> and callers' deadlines.
-    /// Streams are ended at once. Up to a day. Default 8 s.</summary>
+    /// <summary>How long a moving shard waits for in-flight requests before they are cancelled with 503. The shard's
+    /// other requests wait meanwhile, so keep it below <see cref="MaxQueueTime"/> and callers' deadlines. Streams are
+    /// closed immediately. At most one day. Default: 8 seconds.</summary>
     public TimeSpan MoveGracePeriod { get; set; } = TimeSpan.FromSeconds(8);
 
-    /// <summary>How long a stopping host waits for its shards to move away. Default 30 s, the generic host's own limit
-    /// for stopping; the application must allow at least that (<c>HostOptions.ShutdownTimeout</c>).</summary>
+    /// <summary>How long a stopping host waits for its shards to move away. <c>HostOptions.ShutdownTimeout</c> must be
+    /// at least as long. Default: 30 seconds, the same as that timeout's default.</summary>
     public TimeSpan DrainTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a drained host stays to send on what routers still send to it. Default 250 ms.</summary>
+    /// <summary>How long a drained host keeps running to forward late requests. Default: 250 ms.</summary>
     public TimeSpan DrainLinger { get; set; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How long <see cref="ShardHost.StartAsync"/> tries to get a session. Default 30 s: longer than the lease
-    /// of a crashed predecessor with the same id.</summary>
+    /// <summary>How long <see cref="ShardHost.StartAsync"/> tries to get a session. Default: 30 seconds, which outlasts
+    /// the session of a crashed instance with the same id.</summary>
     public TimeSpan RegisterTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a server may take to answer a registration before the next is tried. Default 5 s.</summary>
+    /// <summary>How long to wait for a server's registration response before trying the next.
+    /// Default: 5 seconds.</summary>
     public TimeSpan ServerTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The pause after all servers failed once; doubles up to <see cref="ReconnectMax"/>. Default 50
-    /// ms.</summary>
+    /// <summary>The initial reconnect delay after all servers fail. It doubles up to <see cref="ReconnectMax"/>.
+    /// Default: 50 ms.</summary>
     public TimeSpan ReconnectMin { get; set; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The longest pause between tries. Default 1 s: well within any session's time.</summary>
+    /// <summary>The maximum reconnect delay. Default: 1 second.</summary>
     public TimeSpan ReconnectMax { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The largest state sent or taken in a hand-over. Default 4 MiB.</summary>
+    /// <summary>The maximum size of one state transfer, sent or received. Default: 4 MiB.</summary>
     public int MaxHandOverBytes { get; set; } = 4 * 1024 * 1024;
 
-    /// <summary>How much received state may wait for its shards, in all. Default 256 MiB; more is refused, and those
-    /// shards start cold.</summary>
+    /// <summary>The maximum total size of received state that is waiting for its shards. Additional transfers are
+    /// rejected, and those shards start cold. Default: 256 MiB.</summary>
     public long MaxHandOverBytesHeld { get; set; } = 256L * 1024 * 1024;
 
-    /// <summary>How long sending a state may take. Default 10 s.</summary>
+    /// <summary>The timeout for sending a state transfer. Default: 10 seconds.</summary>
     public TimeSpan HandOverTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a forwarded request may take to reach the next owner and be answered, and how long the owner
-    /// of a request to an endpoint with <c>RequireShard</c> is searched for. Default 30 s.</summary>
+    /// <summary>The timeout for a request that is forwarded to a shard's next owner. It also limits the search for the
+    /// owner of a <c>RequireShard</c> request. Default: 30 seconds.</summary>
     public TimeSpan ForwardTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long the owner may be silent before it begins to answer a request that another instance sent on for
-    /// an endpoint with <c>RequireShard</c>. Default 100 s, what HttpClient waits.</summary>
+    /// <summary>How long an owner can be silent before it starts responding to a forwarded <c>RequireShard</c> request.
+    /// Default: 100 seconds, as in HttpClient.</summary>
     public TimeSpan AnswerTimeout { get; set; } = TimeSpan.FromSeconds(100);
 
-    /// <summary>How much of a request's body is kept while it is sent on, so that it can be sent again when the shard
-    /// has moved meanwhile. A larger body is streamed all the same, and its request is sent once. Default 1 MiB, at
-    /// most 1 GiB.</summary>
+    /// <summary>The maximum size of a forwarded request body that is buffered for retries. A retry is needed if the
+    /// shard moves meanwhile. A larger body is streamed and sent only once. At most 1 GiB. Default: 1 MiB.</summary>
     public int MaxRepeatedBytes { get; set; } = 1024 * 1024;
 
-    /// <summary>How many messages may wait for the stream to the server. Beyond it the stream is given up and opened
-    /// anew, which repeats what matters. Default 65,536.</summary>
+    /// <summary>The maximum number of messages queued for the stream to the server. Beyond it, the stream is reopened
+    /// and the current state is resent. Default: 65,536.</summary>
     public int MaxPendingMessages { get; set; } = 65_536;
 
-    /// <summary>Whether typed calls, state transfers and routing headers are accepted without a credential while a
-    /// server, an instance or a router of an older version is connected. Anybody who reaches this instance's port can
-    /// send them during that time. Default true, so that a rolling upgrade fails no request.</summary>
+    /// <summary>Whether to accept peers without a credential while an older server, instance or router is connected.
+    /// During that time, anyone who can reach this instance's port can send typed calls, state transfers and routing
+    /// headers. Default: true, so that no request fails during a rolling upgrade.</summary>
     public bool AcceptOlderPeers { get; set; } = true;
 
-    /// <summary>What requests to other instances go through, shared by hosts of one process, not disposed by them;
-    /// null: the host makes its own.</summary>
+    /// <summary>The HTTP handler for requests to other instances. Hosts can share it and do not dispose it. Default:
+    /// the host creates its own.</summary>
     public HttpMessageHandler? PeerHandler { get; set; }
 
     /// <summary>Whether a key of a shard that is served here has stored values; null: there is no store.</summary>

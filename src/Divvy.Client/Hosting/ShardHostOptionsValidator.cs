@@ -3,7 +3,7 @@ using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Hosting;
 
-/// <summary>Checks all options and the relations between them, and reports everything at once.</summary>
+/// <summary>Validates <see cref="ShardHostOptions"/> and reports all errors together.</summary>
 public sealed class ShardHostOptionsValidator : IValidateOptions<ShardHostOptions>
 {
     private const int MaxLabels = 64;
@@ -15,7 +15,7 @@ public sealed class ShardHostOptionsValidator : IValidateOptions<ShardHostOption
         return errors.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(errors);
     }
 
-    /// <summary>What is wrong, in sentences; empty when all is well.</summary>
+    /// <summary>Returns the validation errors, or an empty sequence if the options are valid.</summary>
     public static IEnumerable<string> Errors(ShardHostOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -38,7 +38,7 @@ public sealed class ShardHostOptionsValidator : IValidateOptions<ShardHostOption
         if (!(options.Capacity > 0 && double.IsFinite(options.Capacity)))
             yield return $"Capacity: {options.Capacity} is not above 0.";
         if (options.Labels.Count > MaxLabels)
-            yield return $"Labels: there are {options.Labels.Count}; at most {MaxLabels} are taken.";
+            yield return $"Labels: there are {options.Labels.Count}; at most {MaxLabels} are allowed.";
     }
 
     private static IEnumerable<string> LimitErrors(ShardHostOptions options)
@@ -46,11 +46,11 @@ public sealed class ShardHostOptionsValidator : IValidateOptions<ShardHostOption
         if (options.MaxConcurrentHandlers < 1)
             yield return $"MaxConcurrentHandlers: {options.MaxConcurrentHandlers} is below 1.";
         if (options.QueueLimit < 0)
-            yield return $"QueueLimit: {options.QueueLimit} is negative; 0 lets no request wait.";
+            yield return $"QueueLimit: {options.QueueLimit} is negative; 0 disables queuing.";
         if (options.TotalQueueLimit < options.QueueLimit)
             yield return $"TotalQueueLimit: {options.TotalQueueLimit} is below QueueLimit ({options.QueueLimit}).";
         if (options.MaxHandOverBytes < 0)
-            yield return $"MaxHandOverBytes: {options.MaxHandOverBytes} is negative; 0 hands nothing over.";
+            yield return $"MaxHandOverBytes: {options.MaxHandOverBytes} is negative; 0 disables state transfer.";
         if (options.MaxHandOverBytesHeld < options.MaxHandOverBytes)
             yield return $"MaxHandOverBytesHeld: {options.MaxHandOverBytesHeld} is below MaxHandOverBytes"
                 + $" ({options.MaxHandOverBytes}).";
@@ -77,11 +77,11 @@ public sealed class ShardHostOptionsValidator : IValidateOptions<ShardHostOption
         foreach (var (name, value) in positive.Where(time => time.Value <= TimeSpan.Zero))
             yield return $"{name}: {value} is not above 0.";
         if (options.WarmUpTimeout < TimeSpan.Zero || options.WarmUpTimeout > TimeSpan.FromDays(1))
-            yield return $"WarmUpTimeout: {options.WarmUpTimeout} is not from 0 to a day; 0 warms nothing up.";
+            yield return $"WarmUpTimeout: {options.WarmUpTimeout} is not from 0 to a day; 0 disables warm-up.";
         if (options.MoveGracePeriod <= TimeSpan.Zero || options.MoveGracePeriod > TimeSpan.FromDays(1))
             yield return $"MoveGracePeriod: {options.MoveGracePeriod} is not above 0 and at most a day.";
         if (options.ForwardFor < TimeSpan.Zero)
-            yield return $"ForwardFor: {options.ForwardFor} is negative; 0 sends nothing on.";
+            yield return $"ForwardFor: {options.ForwardFor} is negative; 0 disables forwarding.";
         if (options.DrainLinger < TimeSpan.Zero || options.DrainLinger > options.DrainTimeout)
             yield return $"DrainLinger: {options.DrainLinger} is not from 0 to DrainTimeout ({options.DrainTimeout}).";
         if (options.ReconnectMax < options.ReconnectMin)

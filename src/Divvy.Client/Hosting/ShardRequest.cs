@@ -3,15 +3,14 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Client.Hosting;
 
-/// <summary>A request that asks to be let into a shard.</summary>
+/// <summary>A request for admission to a shard.</summary>
 /// <param name="Shard">The shard.</param>
-/// <param name="Generation">The generation its router knew; 0: none.</param>
-/// <param name="Revision">The record revision its router knew; 0: none. A host that knows less waits for the
-/// news.</param>
-/// <param name="Forwarded">Another instance sent it on; it is not sent on again.</param>
-/// <param name="Nested">A handler of this shard in this process sent it. It is let in beside that handler even while
-/// the shard yields, because the yield waits for the handler (R13).</param>
-/// <param name="MaxWait">How long it may wait here; null: <see cref="ShardHostOptions.MaxQueueTime"/>.</param>
+/// <param name="Generation">The generation known to the router, or 0 if none.</param>
+/// <param name="Revision">The record revision known to the router, or 0. A host that is behind waits for it.</param>
+/// <param name="Forwarded">Whether another instance forwarded the request. It is not forwarded again.</param>
+/// <param name="Nested">Whether a handler of this shard in this process sent the request. It is admitted even while the
+/// shard is being released, because the release waits for that handler.</param>
+/// <param name="MaxWait">The maximum queue time, or null for <see cref="ShardHostOptions.MaxQueueTime"/>.</param>
 public readonly record struct ShardRequest(
     ShardId Shard,
     Generation Generation = default,

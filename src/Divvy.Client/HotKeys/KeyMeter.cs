@@ -4,12 +4,11 @@ using Divvy.Core.HotKeys;
 
 namespace Divvy.Client.HotKeys;
 
-/// <summary>Counts which keys a process is asked for, and knows the most frequent and the most expensive of the last
-/// seconds. Cheap enough for every request: it allocates nothing, its size does not grow with the keys, and above
-/// 50,000 requests a second on one processor it looks at one in 8 and then 64 of them, and counts it as that many.
-/// Thread-safe.</summary>
-/// <remarks>A hot key is by definition one that all processors write, so each has its own table; a thread that finds
-/// the one of its processor taken, because its holder was interrupted, uses the next.</remarks>
+/// <summary>Counts requests by key and reports the most frequent and most expensive recent keys. It is cheap enough for
+/// every request: it does not allocate, and its size is fixed. Above 50,000 requests per second on one processor, it
+/// samples 1 in 8 and then 1 in 64 requests, and scales the counts. Thread-safe.</summary>
+/// <remarks>Each processor has its own table, which avoids contention on hot keys. If that table is in use by a
+/// preempted thread, the next one is used.</remarks>
 public sealed class KeyMeter
 {
     private const int MostStripes = 16;
@@ -22,8 +21,8 @@ public sealed class KeyMeter
     private readonly TimeProvider? time;
     private readonly KeyStripe[] stripes;
 
-    /// <param name="options">What to keep; read once.</param>
-    /// <param name="time">The clock; null: the system's.</param>
+    /// <param name="options">The options, which are read once.</param>
+    /// <param name="time">The clock, or null for the system clock.</param>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     public KeyMeter(KeyMeterOptions options, TimeProvider? time = null)
     {
@@ -43,7 +42,7 @@ public sealed class KeyMeter
     /// <summary>Counts a request.</summary>
     /// <param name="key">Its key.</param>
     /// <param name="hash">The key's hash, <see cref="Core.Keys.KeyHash"/>.</param>
-    /// <param name="costMicroseconds">What it took; 0: not measured.</param>
+    /// <param name="costMicroseconds">The request's cost, or 0 if it was not measured.</param>
     public void Record(string key, ulong hash, long costMicroseconds = 0)
     {
         ArgumentNullException.ThrowIfNull(key);
@@ -53,11 +52,10 @@ public sealed class KeyMeter
         Count(place, key, hash, oneIn, costMicroseconds);
     }
 
-    /// <summary>The whole window, up to now.</summary>
+    /// <summary>Reports on the whole window, up to now.</summary>
     public KeyReport Read() => Read(window);
 
-    /// <summary>The last part of the window, in whole tenths of it: a key that has just become hot shows there
-    /// first.</summary>
+    /// <summary>Reports on the latest part of the window, in whole tenths. Newly hot keys appear there first.</summary>
     public KeyReport Read(TimeSpan last)
     {
         var tally = new KeyTally();

@@ -2,28 +2,29 @@ using Divvy.Core.HotKeys;
 
 namespace Divvy.Client.HotKeys;
 
-/// <summary>How far back a <see cref="KeyMeter"/> looks, and how much it keeps.</summary>
+/// <summary>Options for a <see cref="KeyMeter"/>.</summary>
 public sealed class KeyMeterOptions
 {
     private const int Parts = 10;
 
-    /// <summary>How long the window is. It moves on by tenths. 100 ms to 10 min. Default 10 s: short enough to
-    /// follow what is hot now, long enough to tell 1 % from 2 % at 200 requests a second.</summary>
+    /// <summary>The length of the sliding window, which advances in tenths. From 100 ms to 10 minutes.
+    /// Default: 10 seconds, which follows current traffic and distinguishes 1% from 2% at 200 requests per
+    /// second.</summary>
     public TimeSpan Window { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How many keys are told apart in each tenth of the window; a power of two from 8 to 65,536. Up to
-    /// about a quarter as many the counts are exact. Default 256, which finds every key with 1 % of the requests among
-    /// a million. A meter takes 320 bytes a key and processor, twice as much when costs are recorded.</summary>
+    /// <summary>The number of keys tracked in each tenth of the window. Use a power of two from 8 to 65,536. Counts are
+    /// exact up to about a quarter as many keys. A meter uses 320 bytes per key and processor, or twice that with
+    /// costs. Default: 256, which finds every key with 1% of the requests among a million keys.</summary>
     public int Keys { get; set; } = 256;
 
-    /// <summary>How many keys a report lists. 1 to 10,000. Default 64.</summary>
+    /// <summary>The number of keys in a report. From 1 to 10,000. Default: 64.</summary>
     public int Top { get; set; } = 64;
 
-    /// <summary>Whether only some requests are looked at when there are many, see <see cref="KeyMeter"/>. Default true;
-    /// false costs some 40 ns for each request at any rate.</summary>
+    /// <summary>Whether to sample requests at high rates. See <see cref="KeyMeter"/>. Without sampling, each request
+    /// costs about 40 ns at any rate. Default: true.</summary>
     public bool Samples { get; set; } = true;
 
-    /// <summary>Everything that is wrong, as sentences; empty when all is well.</summary>
+    /// <summary>Returns the validation errors, or an empty list if the options are valid.</summary>
     public IReadOnlyList<string> Validate()
     {
         var errors = new List<string>();

@@ -65,7 +65,7 @@ internal sealed class RequestJourney
     public void Direct(RouteEntry entry, InstanceLanes instance)
     {
         Attempts++;
-        LastReason = "its owner did not answer";
+        LastReason = "its owner did not respond";
         Request.RequestUri = uri.At(entry.Address!);
         if (takesAnyVersion && entry.Owner is { Session.IsNone: false } owner && owner.Session == instance.Http2Session)
             (Request.Version, Request.VersionPolicy) = (HttpVersion.Version20, HttpVersionPolicy.RequestVersionExact);
@@ -111,6 +111,6 @@ internal sealed class RequestJourney
     }
 
     private HttpRequestException NoKeys() => new(
-        $"{Request.Method} for key '{key}' of {router.Namespace}: the namespace lists its shards by name, so no key"
-            + $" leads to one; name the shard with request.SetShard(...) or the header {ShardHeaders.Shard}");
+        $"{Request.Method} for key '{key}' of {router.Namespace}: the namespace lists its shards by name, so keys"
+            + $" do not map to shards; use request.SetShard(...) or the header {ShardHeaders.Shard}");
 }

@@ -1,6 +1,6 @@
 namespace Divvy.Client.Http;
 
-/// <summary>The HTTP headers that requests to shards and their answers carry.</summary>
+/// <summary>The HTTP headers of shard requests and responses.</summary>
 public static class ShardHeaders
 {
     /// <summary>Request: the sharded service.</summary>
@@ -12,50 +12,48 @@ public static class ShardHeaders
     /// <summary>Request: the caller as the instance or gateway that forwards it saw it.</summary>
     internal const string Origin = "Divvy-Origin";
 
-    /// <summary>Request: the shard the router chose. Answer: the shard it is about.</summary>
+    /// <summary>Request: the shard that the router chose. Response: the shard that it applies to.</summary>
     public const string Shard = "Divvy-Shard";
 
-    /// <summary>Request: the generation in the router's table. Answer: the owner's; the fencing token.</summary>
+    /// <summary>Request: the generation in the router's table. Response: the owner's generation (fencing
+    /// token).</summary>
     public const string Generation = "Divvy-Generation";
 
     /// <summary>Request: the record revision in the router's table. 421: the newest one known.</summary>
     public const string Revision = "Divvy-Revision";
 
-    /// <summary>Request: the key the router hashed. Decides the shard when <see cref="Shard"/> is absent; an endpoint
-    /// with <c>RequireShard</c> refuses a request whose key it reads differently.</summary>
+    /// <summary>Request: the key that the router hashed. It determines the shard if <see cref="Shard"/> is absent. An
+    /// endpoint with <c>RequireShard</c> rejects the request if it reads a different key.</summary>
     public const string Key = "Divvy-Key";
 
-    /// <summary>Request: the same for a key that cannot stand in a header as it is, escaped as in a URI.</summary>
+    /// <summary>Request: the URI-escaped key, for keys that are not valid header values.</summary>
     public const string EscapedKey = "Divvy-Key-Escaped";
 
-    /// <summary>Request: an instance sent it on; it is not sent on again.</summary>
+    /// <summary>Request: an instance forwarded it, so it is not forwarded again.</summary>
     public const string Forwarded = "Divvy-Forwarded";
 
-    /// <summary>Request: the shards whose handlers it was sent from, outermost first (<c>a,b</c>). A shard that gives
-    /// itself away answers such a request itself, instead of waiting for the next owner, who waits for it
-    /// (R13).</summary>
+    /// <summary>Request: the shards whose handlers sent it, outermost first (<c>a,b</c>). A shard that is being
+    /// released serves such a request itself, because waiting for the next owner would deadlock.</summary>
     public const string Within = "Divvy-Within";
 
-    /// <summary>Request: <c>1</c> says that a standby may answer it, which only a read may say. Answer: a standby
-    /// has.</summary>
+    /// <summary>Request: <c>1</c> allows a standby to serve it (reads only). Response: a standby served it.</summary>
     public const string Replica = "Divvy-Replica";
 
-    /// <summary>Answer: the instance that gave it.</summary>
+    /// <summary>Response: the instance that sent it.</summary>
     public const string Instance = "Divvy-Instance";
 
-    /// <summary>Answer over HTTP/1.1 without TLS: <c>1</c> says that this port speaks HTTP/2 too.</summary>
+    /// <summary>Response over HTTP/1.1 without TLS: <c>1</c> means that this port also supports HTTP/2.</summary>
     public const string Http2 = "Divvy-Http2";
 
-    /// <summary>421: the owner's instance id, as far as known.</summary>
+    /// <summary>421: the instance id of the last known owner.</summary>
     public const string Owner = "Divvy-Owner";
 
-    /// <summary>421: where the owner serves.</summary>
+    /// <summary>421: the owner's address.</summary>
     public const string OwnerAddress = "Divvy-Owner-Address";
 
-    /// <summary>503: <c>1</c> says that nothing of the request was executed, so that any method may be tried
-    /// again.</summary>
+    /// <summary>503: <c>1</c> means that the request was not executed, so any method can be retried.</summary>
     public const string NotExecuted = "Divvy-Not-Executed";
 
-    /// <summary>Hand-over: the session the state is meant for, in hexadecimal.</summary>
+    /// <summary>State transfer: the target session, in hexadecimal.</summary>
     public const string Session = "Divvy-Session";
 }

@@ -2,7 +2,7 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Client.Http;
 
-/// <summary>What a caller says about a request that goes through <see cref="ShardRoutingHandler"/>.</summary>
+/// <summary>Extension methods that control how <see cref="ShardRoutingHandler"/> routes a request.</summary>
 public static class ShardRequestExtensions
 {
     private static readonly HttpRequestOptionsKey<string> KeyOption = new("Divvy.Key");
@@ -11,8 +11,8 @@ public static class ShardRequestExtensions
     private static readonly HttpRequestOptionsKey<TimeSpan> DeadlineOption = new("Divvy.Deadline");
     private static readonly HttpRequestOptionsKey<object> OriginOption = new("Divvy.Origin");
 
-    /// <summary>The request goes to the shard that covers this key. The header <see cref="ShardHeaders.Key"/> says the
-    /// same.</summary>
+    /// <summary>Routes the request to the shard that covers this key. Equivalent to setting the
+    /// <see cref="ShardHeaders.Key"/> header.</summary>
     public static HttpRequestMessage SetShardKey(this HttpRequestMessage request, string key)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -21,7 +21,7 @@ public static class ShardRequestExtensions
         return request;
     }
 
-    /// <summary>The request goes to this shard, whatever its key.</summary>
+    /// <summary>Routes the request to this shard, regardless of its key.</summary>
     public static HttpRequestMessage SetShard(this HttpRequestMessage request, ShardId shard)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -29,8 +29,8 @@ public static class ShardRequestExtensions
         return request;
     }
 
-    /// <summary>The request may be sent again although it may have been executed: doing it twice does no harm. Methods
-    /// that are idempotent by definition (GET, HEAD, PUT, DELETE, OPTIONS, TRACE) need not say so.</summary>
+    /// <summary>Marks the request as idempotent, so that it can be retried even if it may have been executed. GET,
+    /// HEAD, PUT, DELETE, OPTIONS and TRACE requests are always treated as idempotent.</summary>
     public static HttpRequestMessage MarkRetryable(this HttpRequestMessage request)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -38,8 +38,7 @@ public static class ShardRequestExtensions
         return request;
     }
 
-    /// <summary>How long all attempts together may take, instead of
-    /// <see cref="ShardRoutingOptions.Deadline"/>.</summary>
+    /// <summary>Sets the time limit for all attempts, overriding <see cref="ShardRoutingOptions.Deadline"/>.</summary>
     public static HttpRequestMessage SetShardDeadline(this HttpRequestMessage request, TimeSpan deadline)
     {
         ArgumentNullException.ThrowIfNull(request);

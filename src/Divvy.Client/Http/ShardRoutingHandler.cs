@@ -5,16 +5,12 @@ using Divvy.Core.Routing;
 
 namespace Divvy.Client.Http;
 
-/// <summary>Sends each request to the instance that owns its shard, and again when the shard has moved.
-/// Thread-safe.</summary>
-/// <remarks>
-/// A request names its key (<see cref="ShardRequestExtensions.SetShardKey"/> or the header
-/// <see cref="ShardHeaders.Key"/>) or its shard; scheme and host of its URI are replaced by the owner's. It carries
-/// what the table knew, so that an instance that knows less waits for the news and one that knows more says so with 421
-/// (R16). Attempts are repeated after 421, after a 503 of a shard host, and after failures of the connection, as
-/// <c>RetryRules</c> allow, until the deadline. A shard without an owner is waited for, and so is a place among
-/// the requests to an instance that falls behind.
-/// </remarks>
+/// <summary>Sends each request to the owner of its shard, and retries if the shard has moved. Thread-safe.</summary>
+/// <remarks>A request specifies its shard or its key (<see cref="ShardRequestExtensions.SetShardKey"/> or the
+/// <see cref="ShardHeaders.Key"/> header). The scheme and host of its URI are replaced with the owner's. The request
+/// includes the router's revision: an instance that is behind waits to catch up, and one that knows of a move returns
+/// 421. Where it is safe, a request is retried until its deadline after a 421, a 503 from a shard host, or a connection
+/// failure. Requests wait while the shard has no owner or the instance is at its concurrency limit.</remarks>
 public sealed class ShardRoutingHandler : DelegatingHandler
 {
     private readonly ShardRouter router;
@@ -22,11 +18,11 @@ public sealed class ShardRoutingHandler : DelegatingHandler
     private readonly TimeProvider time;
     private readonly Random dice;
 
-    /// <param name="router">Knows where shards are. Not disposed here.</param>
-    /// <param name="options">The defaults when null. Read at every request.</param>
-    /// <param name="time">The clock of deadlines and pauses; the system's when null.</param>
-    /// <param name="dice">Where the jitter of pauses comes from; the system's when null.</param>
-    /// <exception cref="ArgumentException">Options are wrong; the message names each.</exception>
+    /// <param name="router">The router that locates shards. The handler does not dispose it.</param>
+    /// <param name="options">The options, which are read for every request, or null for the defaults.</param>
+    /// <param name="time">The clock for deadlines and delays, or null for the system clock.</param>
+    /// <param name="dice">The random source for retry jitter, or null for the system's.</param>
+    /// <exception cref="ArgumentException">Options are invalid. The message lists them.</exception>
     public ShardRoutingHandler(
         ShardRouter router, ShardRoutingOptions? options = null, TimeProvider? time = null, Random? dice = null)
     {
@@ -39,8 +35,8 @@ public sealed class ShardRoutingHandler : DelegatingHandler
             throw new ArgumentException(string.Join(' ', errors), nameof(options));
     }
 
-    /// <exception cref="ShardDeadlineException">No attempt succeeded before the deadline; the message says of which
-    /// shard, the inner exception is the last attempt's.</exception>
+    /// <exception cref="ShardDeadlineException">No attempt succeeded before the deadline. The message names the shard,
+    /// and the inner exception is from the last attempt.</exception>
     protected override Task<HttpResponseMessage> SendAsync(
         HttpRequestMessage request, CancellationToken cancellationToken)
     {
@@ -93,7 +89,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         catch (OperationCanceledException)
             when (late.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
-            throw journey.Late("was not answered", deadline);
+            throw journey.Late("got no response", deadline);
         }
     }
 
@@ -143,7 +139,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
     {
         using (response)
         {
-            journey.LastReason = $"{entry.Address} answered {(int)response.StatusCode}";
+            journey.LastReason = $"{entry.Address} returned {(int)response.StatusCode}";
             if (MisdirectedHint.Read(response, entry) is { } hint)
                 router.Learn(hint);
             return Again(response.StatusCode == HttpStatusCode.MisdirectedRequest ? "misdirected" : "unavailable");
@@ -159,8 +155,8 @@ public sealed class ShardRoutingHandler : DelegatingHandler
     private ShardDeadlineException Overloaded(RequestJourney journey, LaneTurn turn, string address, TimeSpan deadline)
     {
         ClientMetrics.Refused(router.Namespace, "queue");
-        journey.LastReason = $"{address} is overloaded: {turn.UnderWay} requests are under way there";
-        return journey.Late("cannot be answered", deadline);
+        journey.LastReason = $"{address} is overloaded: {turn.UnderWay} requests are in flight there";
+        return journey.Late("cannot complete", deadline);
     }
 
     private static void Cancel(object? source) => ((CancellationTokenSource)source!).Cancel();

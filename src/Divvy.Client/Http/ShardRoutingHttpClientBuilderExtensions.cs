@@ -8,10 +8,10 @@ namespace Divvy.Client.Http;
 /// <summary>Routes an HttpClient's requests to shards.</summary>
 public static class ShardRoutingHttpClientBuilderExtensions
 {
-    /// <summary>Sends requests to the owners of their shards, by the router of a namespace
+    /// <summary>Sends requests to the owners of their shards, using a namespace's router
     /// (<see cref="ShardRouterServiceCollectionExtensions.AddShardRouter"/>).</summary>
     /// <param name="builder">The client.</param>
-    /// <param name="space">The namespace whose router to use; null: the first one added.</param>
+    /// <param name="space">The namespace whose router to use, or null for the first one added.</param>
     /// <param name="configure">Deadlines and retries.</param>
     public static IHttpClientBuilder AddShardRouting(
         this IHttpClientBuilder builder, string? space = null, Action<ShardRoutingOptions>? configure = null)

@@ -1,40 +1,41 @@
 namespace Divvy.Client.Http;
 
-/// <summary>How an HttpClient reaches shards.</summary>
+/// <summary>Options for routing an HttpClient's requests to shards.</summary>
 public sealed class ShardRoutingOptions
 {
-    /// <summary>The host name in request URIs that stands for "wherever the shard is": <c>http://shards/orders/7</c>.
-    /// Requests to other hosts that name neither key nor shard pass unchanged.</summary>
+    /// <summary>The placeholder host name that is replaced with the shard owner's address. Example:
+    /// <c>http://shards/orders/7</c>. Requests to other hosts without a key or shard are sent unchanged.</summary>
     public string Host { get; set; } = "shards";
 
-    /// <summary>How long all attempts together may take, waiting for an owner included. Default 10 s.</summary>
+    /// <summary>The time limit for a request, including retries and waiting for an owner.
+    /// Default: 10 seconds.</summary>
     public TimeSpan Deadline { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>After which share of the deadline an attempt that may be repeated is given up and made again; above 0,
-    /// up to 1. Set it well above what the slowest handler needs. Default 1: only when the owner has lost its
-    /// session.</summary>
+    /// <summary>The fraction of the deadline after which an idempotent attempt is abandoned and retried. Must be above
+    /// 0 and at most 1. Allow well more time than the slowest handler needs. Default: 1, which abandons an attempt only
+    /// when the owner loses its session.</summary>
     public double AttemptShare { get; set; } = 1;
 
-    /// <summary>How often a request is sent at most. Default 64: what the pauses allow within the default deadline, so
-    /// that two instances that point at each other end a request and not the other way round.</summary>
+    /// <summary>The maximum number of attempts per request. It stops routing loops between instances. Default: 64,
+    /// about as many as the retry delays allow within the default deadline.</summary>
     public int MaxAttempts { get; set; } = 64;
 
-    /// <summary>The first pause between attempts; doubles up to <see cref="RetryMax"/>. A change of the table ends a
-    /// pause. Default 5 ms.</summary>
+    /// <summary>The initial delay between retries. It doubles up to <see cref="RetryMax"/>. A routing table change ends
+    /// the delay early. Default: 5 ms.</summary>
     public TimeSpan RetryMin { get; set; } = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>The longest pause between attempts. Default 250 ms.</summary>
+    /// <summary>The maximum delay between retries. Default: 250 ms.</summary>
     public TimeSpan RetryMax { get; set; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How many requests are under way from this process to one instance at most; each takes a connection.
-    /// Fewer while it falls behind. Others wait. Default 1,024.</summary>
+    /// <summary>The maximum number of requests in flight from this process to one instance. Each uses a connection. The
+    /// limit drops while the instance falls behind. Additional requests wait. Default: 1,024.</summary>
     public int MaxRequestsPerInstance { get; set; } = 1_024;
 
-    /// <summary>Whether an instance whose answers get late is sent less. False for long polls, whose time says nothing
-    /// of its load. Default true.</summary>
+    /// <summary>Whether to lower the concurrency limit for an instance whose responses slow down. Set it to false for
+    /// long polling, where latency does not indicate load. Default: true.</summary>
     public bool AdaptsLimit { get; set; } = true;
 
-    /// <summary>The largest request body kept for another attempt. Requests with larger ones, and with bodies of
-    /// unknown length, are sent again only when nothing was sent. Default 1 MiB.</summary>
+    /// <summary>The maximum size of a request body that is buffered for retries. Requests with a larger body, or one of
+    /// unknown length, are retried only if nothing was sent. Default: 1 MiB.</summary>
     public long MaxBufferedBytes { get; set; } = 1024 * 1024;
 }

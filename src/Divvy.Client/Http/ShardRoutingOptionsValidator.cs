@@ -2,7 +2,7 @@ using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Http;
 
-/// <summary>Checks all options of shard routing and reports everything at once.</summary>
+/// <summary>Validates <see cref="ShardRoutingOptions"/> and reports all errors together.</summary>
 public sealed class ShardRoutingOptionsValidator : IValidateOptions<ShardRoutingOptions>
 {
     public ValidateOptionsResult Validate(string? name, ShardRoutingOptions options)
@@ -11,7 +11,7 @@ public sealed class ShardRoutingOptionsValidator : IValidateOptions<ShardRouting
         return errors.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(errors);
     }
 
-    /// <summary>What is wrong, in sentences; empty when all is well.</summary>
+    /// <summary>Returns the validation errors, or an empty sequence if the options are valid.</summary>
     public static IEnumerable<string> Errors(ShardRoutingOptions options)
     {
         if (Uri.CheckHostName(options.Host) == UriHostNameType.Unknown)

@@ -1,13 +1,13 @@
 namespace Divvy.Client.Listing;
 
-/// <summary>What became of a shard that was to be added.</summary>
+/// <summary>The result of adding a shard.</summary>
 public enum AdditionOutcome
 {
     Added,
 
-    /// <summary>It is there, and stays as it is.</summary>
+    /// <summary>The shard already exists and is unchanged.</summary>
     Exists,
 
-    /// <summary>It was there and is finished: its name is not used again until it is forgotten.</summary>
+    /// <summary>The shard is finished. Its name cannot be reused until it is forgotten.</summary>
     Finished,
 }

@@ -7,11 +7,10 @@ using Google.Protobuf;
 
 namespace Divvy.Client.Listing;
 
-/// <summary>Adds, reads and finishes the shards of one listed namespace, and keeps their states. Thread-safe.</summary>
-/// <remarks>A listed namespace has the shards that were added to it by name. A
-/// <see cref="Hosting.ShardHost"/> gets them as it gets any; this client is for what is decided at run time: which
-/// shards there are, when one is finished, how far the work on one is. Every call is tried at one server after the
-/// other until its time is over. All may be repeated, so a lost answer does no harm.</remarks>
+/// <summary>Adds, reads and finishes the shards of a listed namespace, and stores their state. Thread-safe.</summary>
+/// <remarks>A listed namespace contains shards that were added by name. A <see cref="Hosting.ShardHost"/> hosts them
+/// like any other shards. Use this client to manage them at run time and to record progress. Each call tries the
+/// servers in turn until it times out. All calls are idempotent, so a lost response is harmless.</remarks>
 public sealed class ListedShardClient
 {
     private readonly string space;
@@ -22,11 +21,11 @@ public sealed class ListedShardClient
     private int preferred;
 
     /// <param name="space">The namespace.</param>
-    /// <param name="servers">Shared, not disposed by the client.</param>
-    /// <param name="options">The defaults when null.</param>
-    /// <param name="time">The clock of timeouts and pauses; the system's when null.</param>
-    /// <param name="dice">Where the jitter of pauses comes from; the system's when null.</param>
-    /// <exception cref="ArgumentException">The namespace is no name, or a time is not above 0.</exception>
+    /// <param name="servers">The server channels. The client does not dispose them.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="time">The clock for timeouts and delays, or null for the system clock.</param>
+    /// <param name="dice">The random source for retry jitter, or null for the system's.</param>
+    /// <exception cref="ArgumentException">The namespace name is invalid, or a duration is not positive.</exception>
     public ListedShardClient(
         string space,
         ServerChannels servers,
@@ -46,13 +45,13 @@ public sealed class ListedShardClient
         this.dice = dice ?? Random.Shared;
     }
 
-    /// <summary>Adds shards. One that is there stays as it is, and so does one that is finished: a name is used once,
-    /// until it is forgotten.</summary>
-    /// <param name="shards">At most 10,000, each named once.</param>
-    /// <param name="create">Not null: the namespace is created unless it exists.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>What became of each, in their order.</returns>
-    /// <exception cref="ListedShardException">A server refused, or none answered in time.</exception>
+    /// <summary>Adds shards. Existing and finished shards are unchanged: a name cannot be reused until it is
+    /// forgotten.</summary>
+    /// <param name="shards">At most 10,000 shards with distinct names.</param>
+    /// <param name="create">If not null, the namespace is created if it does not exist.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The outcome for each shard, in the same order.</returns>
+    /// <exception cref="ListedShardException">The call was rejected or timed out.</exception>
     public async Task<IReadOnlyList<AdditionOutcome>> AddAsync(
         IReadOnlyList<NewShard> shards, NewNamespace? create = null, CancellationToken cancellationToken = default)
     {
@@ -76,13 +75,13 @@ public sealed class ListedShardClient
         })];
     }
 
-    /// <summary>All shards with their states, as of one revision of the store, finished ones too.</summary>
-    /// <exception cref="ListedShardException">A server refused, or none answered in time.</exception>
+    /// <summary>Reads all shards and their state at one store revision, including finished shards.</summary>
+    /// <exception cref="ListedShardException">The call was rejected or timed out.</exception>
     public Task<ShardList> ReadAllAsync(CancellationToken cancellationToken = default) =>
         ReadAsync(new ReadShardsRequest { Namespace = space, All = true }, cancellationToken);
 
-    /// <summary>One shard with its state; null: it was never there, or is forgotten.</summary>
-    /// <exception cref="ListedShardException">A server refused, or none answered in time.</exception>
+    /// <summary>Reads a shard and its state. Returns null if it never existed or was forgotten.</summary>
+    /// <exception cref="ListedShardException">The call was rejected or timed out.</exception>
     public async Task<ShardInfo?> ReadAsync(ShardId shard, CancellationToken cancellationToken = default)
     {
         var list = await ReadAsync(
@@ -91,21 +90,20 @@ public sealed class ListedShardClient
         return list.Shards.Count > 0 ? list.Shards[0] : null;
     }
 
-    /// <summary>The instances that live, in order, as the server that is asked knows them.</summary>
-    /// <exception cref="ListedShardException">A server refused, or none answered in time.</exception>
+    /// <summary>Lists the live instances, in order, as known to the server that responds.</summary>
+    /// <exception cref="ListedShardException">The call was rejected or timed out.</exception>
     public async Task<IReadOnlyList<InstanceId>> InstancesAsync(CancellationToken cancellationToken = default) =>
         (await ReadAsync(new ReadShardsRequest { Namespace = space }, cancellationToken).ConfigureAwait(false))
             .Instances;
 
     /// <summary>Replaces a shard's state, which only its owner may do.</summary>
-    /// <param name="owner">Who writes: the instance and its session.</param>
+    /// <param name="owner">The writer's instance and session.</param>
     /// <param name="shard">The shard.</param>
     /// <param name="generation">The generation in which the writer owns it.</param>
     /// <param name="state">At most 16 KiB.</param>
-    /// <param name="replaced">Revision of the state that is replaced; 0: there is none.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="ListedShardException">A server refused the call as such, or none answered in time: nothing is
-    /// known about the write then.</exception>
+    /// <param name="replaced">The revision of the state to replace, or 0 if there is none.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ListedShardException">The call was rejected or timed out. The outcome is unknown.</exception>
     public async Task<StateWrite> WriteStateAsync(
         SessionRef owner,
         ShardId shard,
@@ -125,11 +123,9 @@ public sealed class ListedShardClient
             : write;
     }
 
-    /// <summary>The owner has done all there was to do: the shard goes and takes no place any more, its name stays
-    /// used,
-    /// its last state stays. The children are added in the same transaction.</summary>
-    /// <exception cref="ListedShardException">A server refused the call as such, or none answered in time: nothing is
-    /// known about the shard then.</exception>
+    /// <summary>Marks a shard as finished, so that it is no longer assigned. Its name and last state are kept. Its
+    /// children are added in the same transaction.</summary>
+    /// <exception cref="ListedShardException">The call was rejected or timed out. The outcome is unknown.</exception>
     public async Task<StateWrite> FinishAsync(
         SessionRef owner,
         ShardId shard,
@@ -146,10 +142,10 @@ public sealed class ListedShardClient
         return StateWrite.From(response);
     }
 
-    /// <summary>Removes what is left of finished shards, each if its state is still the one that is named. Their names
-    /// can be used again.</summary>
-    /// <returns>How many.</returns>
-    /// <exception cref="ListedShardException">A server refused, or none answered in time.</exception>
+    /// <summary>Deletes each finished shard whose state has not changed since it was read. Their names can then be
+    /// reused.</summary>
+    /// <returns>The number of shards deleted.</returns>
+    /// <exception cref="ListedShardException">The call was rejected or timed out.</exception>
     public async Task<int> ForgetAsync(IEnumerable<ShardInfo> shards, CancellationToken cancellationToken = default)
     {
         const int MaxPerCall = 60;
@@ -240,8 +236,8 @@ public sealed class ListedShardClient
     }
 
     private ListedShardException Unanswered(string what, RpcException? last) => new(
-        $"could not {what} in namespace {space}: no server did it within {options.Timeout.TotalSeconds:0.#} s;"
-            + $" last: {last?.Message ?? "nothing was answered"}",
+        $"could not {what} in namespace {space}: no server succeeded in {options.Timeout.TotalSeconds:0.#} s;"
+            + $" last: {last?.Message ?? "no response"}",
         last);
 
     private static bool MayBeTriedAgain(RpcStatusCode code) => code is RpcStatusCode.Unavailable

@@ -1,19 +1,20 @@
 namespace Divvy.Client.Listing;
 
-/// <summary>How long a <see cref="ListedShardClient"/> tries.</summary>
+/// <summary>Timeout and retry options for a <see cref="ListedShardClient"/>.</summary>
 public sealed record ListedShardClientOptions
 {
-    /// <summary>Time for a whole call, over all servers. Default 10 s, as for a request of a router.</summary>
+    /// <summary>The time limit for a call, across all servers. Default: 10 seconds.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long one server may take before the next is tried. Default 3 s: a store elects a new leader within
-    /// that.</summary>
+    /// <summary>How long to wait for one server before trying the next. Default: 3 seconds, enough for the store to
+    /// elect a new leader.</summary>
     public TimeSpan ServerTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>The pause after all servers failed once; doubles up to <see cref="RetryMax"/>. Default 50 ms.</summary>
+    /// <summary>The initial retry delay after all servers fail. It doubles up to <see cref="RetryMax"/>.
+    /// Default: 50 ms.</summary>
     public TimeSpan RetryMin { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The longest pause. Default 1 s.</summary>
+    /// <summary>The maximum delay between retries. Default: 1 second.</summary>
     public TimeSpan RetryMax { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Throws an <see cref="ArgumentException"/> that lists everything that is wrong.</summary>

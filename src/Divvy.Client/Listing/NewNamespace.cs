@@ -1,6 +1,6 @@
 namespace Divvy.Client.Listing;
 
-/// <summary>What a listed namespace is created with when shards are added and it does not exist.</summary>
-/// <param name="SessionTtl">How long an instance may be silent before its shards go to others, 1 s to 1 h; null: what
-/// the servers were started with.</param>
+/// <summary>Settings for creating a listed namespace that does not exist when shards are added.</summary>
+/// <param name="SessionTtl">How long an instance can be unresponsive before its shards are reassigned, from 1 second to
+/// 1 hour. Null uses the servers' default.</param>
 public sealed record NewNamespace(TimeSpan? SessionTtl = null);

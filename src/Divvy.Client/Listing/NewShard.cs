@@ -9,14 +9,14 @@ namespace Divvy.Client.Listing;
 /// <param name="Shard">1 to 128 letters, digits, '-', '_', '.', ':'.</param>
 public sealed record NewShard(ShardId Shard)
 {
-    /// <summary>Finished shards whose work it goes on with: an instance does not give it away before it has dropped
-    /// them. Not for a shard that is to run beside its parents.</summary>
+    /// <summary>The finished shards whose work this shard continues. An instance does not release this shard until it
+    /// has dropped them. Do not set it for a shard that runs alongside its parents.</summary>
     public ImmutableArray<ShardId> Parents { get; init; } = [];
 
-    /// <summary>For people and tools: no key leads to a listed shard.</summary>
+    /// <summary>An informational hash range. Keys are not routed to listed shards.</summary>
     public HashRange Range { get; init; } = HashRange.Full;
 
-    /// <summary>The first state, at most 16 KiB.</summary>
+    /// <summary>The initial state, at most 16 KiB.</summary>
     public ReadOnlyMemory<byte> State { get; init; }
 
     internal Rpc.Sharding.ShardAddition ToMessage()

@@ -3,23 +3,23 @@ using Divvy.Rpc.Sharding;
 
 namespace Divvy.Client.Listing;
 
-/// <summary>A shard of a listed namespace as it was read.</summary>
+/// <summary>A snapshot of a shard in a listed namespace.</summary>
 /// <param name="Shard">Its name.</param>
 public sealed record ShardInfo(ShardId Shard)
 {
-    /// <summary>What its owners wrote last, or what it was added with.</summary>
+    /// <summary>The state that an owner last wrote, or the initial state.</summary>
     public ReadOnlyMemory<byte> State { get; init; }
 
-    /// <summary>Revision of the state; what a write names as the one it replaces.</summary>
+    /// <summary>The revision of the state. Pass it to a write that replaces this state.</summary>
     public long StateRevision { get; init; }
 
-    /// <summary>It takes no place any more: only its state is left.</summary>
+    /// <summary>Whether the shard is finished. It is then no longer assigned, and only its state remains.</summary>
     public bool IsFinished { get; init; }
 
-    /// <summary>Who owns it; null: nobody.</summary>
+    /// <summary>The owner, or null if there is none.</summary>
     public InstanceId? Owner { get; init; }
 
-    /// <summary>Where a planned move leads; null: none is under way.</summary>
+    /// <summary>The target of a planned move, or null if no move is in progress.</summary>
     public InstanceId? Next { get; init; }
 
     /// <summary>Its owner's fencing token.</summary>

@@ -2,12 +2,12 @@ using Divvy.Rpc.Sharding;
 
 namespace Divvy.Client.Listing;
 
-/// <summary>What became of a state that was to be written.</summary>
-/// <param name="Outcome">Written, changed (another state is there than the one to be replaced), or refused (the writer
-/// does not own the shard in its generation).</param>
-/// <param name="StateRevision">Of the state that is there now; not when it was refused.</param>
-/// <param name="Present">Changed: the state that is there.</param>
-/// <param name="Reason">Refused: why, for people.</param>
+/// <summary>The result of writing a shard's state.</summary>
+/// <param name="Outcome">Whether the state was written, had changed since it was read, or was rejected because the
+/// writer does not own the shard in that generation.</param>
+/// <param name="StateRevision">The revision of the current state. Not set if the write was rejected.</param>
+/// <param name="Present">The current state, if it had changed.</param>
+/// <param name="Reason">A human-readable reason, if the write was rejected.</param>
 public sealed record StateWrite(
     StateWriteOutcome Outcome, long StateRevision, ReadOnlyMemory<byte> Present, string Reason)
 {

@@ -1,11 +1,11 @@
 namespace Divvy.Client.Listing;
 
-/// <summary>What became of a state that was to be written.</summary>
+/// <summary>The outcome of writing a shard's state.</summary>
 public enum StateWriteOutcome
 {
     Written,
 
-    /// <summary>Another state is there than the one that was to be replaced.</summary>
+    /// <summary>The stored state is not the one that the write expected to replace.</summary>
     Changed,
 
     /// <summary>The writer does not own the shard, or not in that generation.</summary>

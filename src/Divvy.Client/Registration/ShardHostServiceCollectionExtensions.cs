@@ -9,7 +9,7 @@ using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Hosting;
 
-/// <summary>Puts shard hosts into an application.</summary>
+/// <summary>Extension methods that register shard hosts.</summary>
 public static class ShardHostServiceCollectionExtensions
 {
     /// <summary>Makes the application an instance of a sharded service. The handler is a singleton. Call it again to
@@ -17,8 +17,8 @@ public static class ShardHostServiceCollectionExtensions
     /// service under the namespace's name, and needs no key if there is only one.</summary>
     /// <param name="services">The application's services.</param>
     /// <param name="space">The namespace: the sharded service's name on the servers.</param>
-    /// <param name="configure">Overrides the configuration's section <c>Divvy</c> for this namespace. At least
-    /// <see cref="ShardHostOptions.Servers"/> must be set. Options are validated at the start.</param>
+    /// <param name="configure">Overrides the <c>Divvy</c> configuration section for this namespace.
+    /// <see cref="ShardHostOptions.Servers"/> must be set in one of them. Options are validated at startup.</param>
     /// <exception cref="InvalidOperationException">The class already handles another namespace.</exception>
     public static IServiceCollection AddShardHost<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
@@ -106,8 +106,8 @@ public static class ShardHostServiceCollectionExtensions
         {
             // Whatever the application's constructor throws: the trace alone is all container and names no handler.
             throw new InvalidOperationException(
-                $"The shard handler of namespace {space} could not be made, so the application"
-                    + $" does not start. Its constructor, or what it asks for, failed: {failure.Message}",
+                $"The shard handler of namespace {space} could not be created, so the application"
+                    + $" does not start. Its constructor, or a dependency, failed: {failure.Message}",
                 failure);
         }
     }

@@ -13,13 +13,13 @@ internal static partial class RoutingLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "No routing stream of {Namespace} from {Server}, going on with revision {Revision}: {Failure}")]
+        Message = "No routing stream of {Namespace} from {Server}, continuing with revision {Revision}: {Failure}")]
     public static partial void StreamLost(
         this ILogger logger, string @namespace, string server, long revision, string failure);
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "Giving up the routing stream of {Namespace} from {Server}, on which something went wrong")]
+        Message = "Closing the routing stream of {Namespace} from {Server} after an unexpected error")]
     public static partial void StreamFailed(
         this ILogger logger, Exception failure, string @namespace, string server);
 

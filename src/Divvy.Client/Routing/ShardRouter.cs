@@ -12,10 +12,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Client.Routing;
 
-/// <summary>Knows where each key is served: a table in memory, kept current by a stream from any server.</summary>
-/// <remarks>Lookups read one immutable table and neither wait nor allocate. The table only ever moves forward (R16),
-/// and is kept while every server is down: shards do not move then either, but for a crashed instance's.
-/// Thread-safe.</remarks>
+/// <summary>Finds the owner of a key in an in-memory routing table that a server stream keeps up to date.</summary>
+/// <remarks>Lookups read an immutable table, and do not block or allocate. The table never reverts to an older version.
+/// It is kept while all servers are down, when it stays valid except for crashed instances. Thread-safe.</remarks>
 public sealed class ShardRouter : IAsyncDisposable
 {
     private const int MaxLanes = 4_096;
@@ -35,12 +34,12 @@ public sealed class ShardRouter : IAsyncDisposable
     private Task? running;
     private bool disposed;
 
-    /// <param name="options">Checked here, all of them at once.</param>
-    /// <param name="servers">Shared, not disposed by the router.</param>
-    /// <param name="time">The clock; the system's when null.</param>
-    /// <param name="logger">Null: nothing is logged.</param>
-    /// <param name="dice">Where the jitter of pauses comes from; the system's when null.</param>
-    /// <exception cref="ArgumentException">Options are wrong; the message names each.</exception>
+    /// <param name="options">The options, which are validated here.</param>
+    /// <param name="servers">The server channels. The router does not dispose them.</param>
+    /// <param name="time">The clock, or null for the system clock.</param>
+    /// <param name="logger">The logger, or null to disable logging.</param>
+    /// <param name="dice">The random source for retry jitter, or null for the system's.</param>
+    /// <exception cref="ArgumentException">Options are invalid. The message lists them.</exception>
     public ShardRouter(
         ShardRouterOptions options,
         ServerChannels servers,
@@ -61,10 +60,10 @@ public sealed class ShardRouter : IAsyncDisposable
 
     public string Namespace => options.Namespace;
 
-    /// <summary>Why no server keeps the table current; null: one does, or none was asked yet.</summary>
+    /// <summary>Why the table is not being updated, or null if it is or no server has been tried yet.</summary>
     public RpcException? LastFailure { get; private set; }
 
-    /// <summary>What is known now; empty before the first snapshot came.</summary>
+    /// <summary>The current routing table. It is empty until the first snapshot arrives.</summary>
     public RoutingTable Table => Volatile.Read(ref table);
 
     internal TimeProvider Time => time;
@@ -85,29 +84,29 @@ public sealed class ShardRouter : IAsyncDisposable
     /// <summary>Checks whether an address accepts connections.</summary>
     internal Func<string, CancellationToken, Task<bool>> Probe { get; init; } = PortProbe.ConnectAsync;
 
-    /// <summary>Where a key is served; null when no shard is known to cover it.</summary>
+    /// <summary>Finds the route for a key. Returns null if no known shard covers it.</summary>
     public RouteEntry? Find(ReadOnlySpan<char> key) => Table.Find(key);
 
-    /// <summary>Where a shard is served; null when it is unknown.</summary>
+    /// <summary>Finds the route for a shard. Returns null if the shard is unknown.</summary>
     public RouteEntry? Find(ShardId shard) => Table.Find(shard);
 
-    /// <summary>Begins to follow the table and returns. Once.</summary>
+    /// <summary>Starts tracking the routing table and returns immediately. Call it only once.</summary>
     public void Start()
     {
         lock (gate)
         {
             ObjectDisposedException.ThrowIf(disposed, this);
             if (running is not null)
-                throw new InvalidOperationException($"the router of {options.Namespace} was started before");
+                throw new InvalidOperationException($"the router of {options.Namespace} was already started");
             running = RunAsync(stopping.Token);
         }
     }
 
-    /// <summary>The table, once the first snapshot has come.</summary>
+    /// <summary>Waits for the first snapshot and returns the table.</summary>
     public Task<RoutingTable> WaitForTableAsync(CancellationToken cancellationToken = default) =>
         first.Task.WaitAsync(cancellationToken);
 
-    /// <summary>Waits until the table is another one than the caller has seen.</summary>
+    /// <summary>Waits until the table differs from the one that the caller has seen.</summary>
     public async Task<RoutingTable> WaitForChangeAsync(RoutingTable seen, CancellationToken cancellationToken = default)
     {
         await ChangeAfter(seen).WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -121,7 +120,7 @@ public sealed class ShardRouter : IAsyncDisposable
             return ReferenceEquals(table, seen) ? changed.Task : Task.CompletedTask;
     }
 
-    /// <summary>Takes up what the answer to a misdirected request said, if it is newer than what is known.</summary>
+    /// <summary>Applies the route from a 421 response if it is newer than the known route.</summary>
     public void Learn(RouteEntry hint) => Update(current => current.WithNewer(hint));
 
     /// <summary>The requests of this process to an instance. Lanes that nobody uses go when instances have come and
@@ -158,7 +157,7 @@ public sealed class ShardRouter : IAsyncDisposable
         return false;
     }
 
-    /// <summary>Stops following. The table stays.</summary>
+    /// <summary>Stops updating the table. The last table remains available.</summary>
     public async ValueTask DisposeAsync()
     {
         lock (gate)

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Routing;
 
-/// <summary>Checks all options of a router and reports everything at once.</summary>
+/// <summary>Validates <see cref="ShardRouterOptions"/> and reports all errors together.</summary>
 public sealed class ShardRouterOptionsValidator : IValidateOptions<ShardRouterOptions>
 {
     public ValidateOptionsResult Validate(string? name, ShardRouterOptions options)
@@ -12,7 +12,7 @@ public sealed class ShardRouterOptionsValidator : IValidateOptions<ShardRouterOp
         return errors.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(errors);
     }
 
-    /// <summary>What is wrong, in sentences; empty when all is well.</summary>
+    /// <summary>Returns the validation errors, or an empty sequence if the options are valid.</summary>
     public static IEnumerable<string> Errors(ShardRouterOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);

@@ -3,15 +3,14 @@ using Divvy.Rpc.Client;
 
 namespace Divvy.Client.Servers;
 
-/// <summary>The channels to the servers of one cluster. Any server carries any session and any routing stream, so hosts
-/// and routers of one process share them: connections are multiplexed. Thread-safe. Disposing it ends their
-/// calls.</summary>
+/// <summary>The channels to a cluster's servers. Connections are multiplexed and any server can carry any session or
+/// routing stream, so hosts and routers in a process share them. Disposing cancels their calls. Thread-safe.</summary>
 public sealed class ServerChannels : IAsyncDisposable
 {
     private readonly IReadOnlyList<IRpcChannel> channels;
 
     /// <param name="channels">At least one; disposed with this object.</param>
-    /// <exception cref="ArgumentException">There is none.</exception>
+    /// <exception cref="ArgumentException">The list is empty.</exception>
     public ServerChannels(IReadOnlyList<IRpcChannel> channels)
     {
         ArgumentNullException.ThrowIfNull(channels);
@@ -24,9 +23,9 @@ public sealed class ServerChannels : IAsyncDisposable
 
     public IRpcChannel this[int index] => channels[index];
 
-    /// <summary>Channels over HTTP/2. Nothing connects until it is used.</summary>
+    /// <summary>Creates HTTP/2 channels that connect on first use.</summary>
     /// <param name="servers">Base addresses such as <c>http://127.0.0.1:2379</c>; at least one.</param>
-    /// <param name="options">TLS, limits and times; when null, the defaults, with the credentials of
+    /// <param name="options">TLS, limits and timeouts. Null uses the defaults and the credentials from
     /// <see cref="ServerCredentials.OrVariables"/>.</param>
     public static ServerChannels Connect(IEnumerable<Uri> servers, HttpChannelOptions? options = null)
     {

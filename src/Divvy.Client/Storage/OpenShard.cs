@@ -115,7 +115,7 @@ internal sealed class OpenShard(
     }
 
     private ShardStoreException Left(bool wasSent) => wasSent
-        ? new(ShardStoreFailure.OutcomeUnknown, $"{shard} left this instance while a write was under way.")
+        ? new(ShardStoreFailure.OutcomeUnknown, $"{shard} left this instance while a write was in flight.")
         : new(ShardStoreFailure.NotOwner, $"{shard} has left this instance.");
 
     private async Task SendAsync(WriteBatch? batch)

@@ -6,10 +6,10 @@ using Divvy.Core.Keys;
 
 namespace Divvy.Client.Storage;
 
-/// <summary>Durable values by key, for the keys whose shards this instance owns. Reads come from memory. A write
-/// returns when most members of the store have it on disk; the store refuses that of a former owner. A singleton;
-/// thread-safe. What fails throws <see cref="ShardStoreException"/>. To cancel a write ends the waiting, not the write.
-/// </summary>
+/// <summary>A durable key-value store for the shards that this instance owns. Reads come from memory. A write completes
+/// when a majority of store members have it on disk; writes from a former owner are rejected. Failures throw
+/// <see cref="ShardStoreException"/>. Cancelling a write stops the wait, not the write. A thread-safe
+/// singleton.</summary>
 public sealed class ShardStore
 {
     [ThreadStatic]
@@ -21,46 +21,46 @@ public sealed class ShardStore
     internal ShardStore(OpenShards shards, Func<bool> hasSession) =>
         (this.shards, this.hasSession) = (shards, hasSession);
 
-    /// <summary>A copy of the stored value; the type's default if there is none.</summary>
+    /// <summary>Gets a copy of the stored value, or the type's default if there is none.</summary>
     public T? Get<T>(StateKey key) => Read<T>(ShardOf(key.Key), key.Resolve());
 
     /// <summary>Whether a value is stored.</summary>
     public bool Contains(StateKey key) => ShardOf(key.Key).Read(key.Resolve()) is not null;
 
-    /// <summary>The values that a key has, in the order of their names.</summary>
+    /// <summary>Lists the values stored under a key, ordered by name.</summary>
     public IReadOnlyList<StateKey> List(string key) => ShardOf(key).List(RequestKey.Resolve(key));
 
-    /// <summary>The values of one shard, as the handler of a call to every shard needs them.</summary>
+    /// <summary>Lists the values in one shard, for example in the handler of a call to all shards.</summary>
     public IReadOnlyList<StateKey> ListShard(ShardId shard) =>
         (MayAnswer() ? shards.All.FirstOrDefault(open => open.Shard.Shard == shard) : null)?.List(null)
         ?? throw new ShardStoreException(ShardStoreFailure.NotOwner, $"This instance does not own shard {shard}.");
 
-    /// <summary>The values of all shards that are here, shard by shard.</summary>
+    /// <summary>Lists the values in all shards that this instance owns, grouped by shard.</summary>
     public IReadOnlyList<StateKey> ListOwned()
     {
         RequestKey.Current?.HasListedOwned = true;
         return MayAnswer() ? [.. shards.All.SelectMany(shard => shard.List(null))] : [];
     }
 
-    /// <summary>Stores a value, for <paramref name="expiresIn"/> from now on, or for ever.</summary>
+    /// <summary>Stores a value. It expires after <paramref name="expiresIn"/>, or never if that is null.</summary>
     public Task SetAsync<T>(
         StateKey key, T value, TimeSpan? expiresIn = null, CancellationToken cancellationToken = default) =>
         TransactAsync(key.Key, transaction => Set(transaction, key, value, expiresIn), cancellationToken);
 
-    /// <summary>Stores and returns what <paramref name="update"/> makes of the value, or of the type's default if there
-    /// is none. It runs as the function of <see cref="TransactAsync"/> does.</summary>
+    /// <summary>Applies <paramref name="update"/> to the value, or to the type's default if there is none, and stores
+    /// and returns the result. The function runs under the same rules as in <see cref="TransactAsync"/>.</summary>
     public Task<T> UpdateAsync<T>(
         StateKey key, Func<T?, T> update, TimeSpan? expiresIn = null, CancellationToken cancellationToken = default) =>
         TransactAsync(
             key.Key, transaction => Set(transaction, key, update(transaction.Get<T>(key)), expiresIn),
             cancellationToken);
 
-    /// <summary>Deletes a value. False: there was none.</summary>
+    /// <summary>Deletes a value. Returns false if it did not exist.</summary>
     public Task<bool> DeleteAsync(StateKey key, CancellationToken cancellationToken = default) =>
         TransactAsync(key.Key, transaction => transaction.Delete(key), cancellationToken);
 
-    /// <summary>Changes several values of a key's shard at once. <paramref name="body"/> runs once, while the rest of
-    /// the shard waits, so it must be quick. If it throws, nothing changes.</summary>
+    /// <summary>Atomically changes several values in a key's shard. <paramref name="body"/> runs once and blocks the
+    /// shard, so it must be fast. If it throws, nothing changes.</summary>
     public async Task<T> TransactAsync<T>(
         string key, Func<ShardTransaction, T> body, CancellationToken cancellationToken = default)
     {
@@ -83,9 +83,9 @@ public sealed class ShardStore
         }
     }
 
-    /// <summary>The value now, then the newest one after each change; a slow reader skips some. Ends without an
-    /// exception when the shard has left or the token is cancelled. In a request, pass its token or
-    /// <c>Shard.Leaving</c>: a move waits for the request.</summary>
+    /// <summary>Yields the current value, then the latest value after each change. A slow reader skips values.
+    /// Completes without an exception when the shard is released or the token is cancelled. In a request, pass the
+    /// request's token or <c>Shard.Leaving</c>, because a move waits for the request.</summary>
     public async IAsyncEnumerable<T?> WatchAsync<T>(
         StateKey key, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {

@@ -1,26 +1,27 @@
 namespace Divvy.Client.Storage;
 
-/// <summary>Why a <see cref="ShardStore"/> failed. But for <see cref="OutcomeUnknown"/> nothing was written.</summary>
+/// <summary>Why a <see cref="ShardStore"/> operation failed. Except for <see cref="OutcomeUnknown"/>, nothing was
+/// written.</summary>
 public enum ShardStoreFailure
 {
-    /// <summary>The key's shard is not owned here, or no longer.</summary>
+    /// <summary>This instance does not own the key's shard.</summary>
     NotOwner,
 
-    /// <summary>A key, a value or a transaction is above its limit.</summary>
+    /// <summary>A key, value or transaction exceeds its size limit.</summary>
     TooLarge,
 
-    /// <summary>The shard or the store has no room.</summary>
+    /// <summary>The shard or the store is full.</summary>
     Full,
 
-    /// <summary>Too many writes of the shard wait for the store.</summary>
+    /// <summary>Too many writes are queued for the shard.</summary>
     Overloaded,
 
-    /// <summary>The servers do not take it; the message says why.</summary>
+    /// <summary>The servers rejected the operation. The message contains the reason.</summary>
     Refused,
 
-    /// <summary>The write may have happened, or may still happen; once at most.</summary>
+    /// <summary>The write may have been applied, or may still be applied, at most once.</summary>
     OutcomeUnknown,
 
-    /// <summary>The stored value does not fit the type that it is read as, and no migration applies.</summary>
+    /// <summary>The stored value does not match the requested type, and no migration applies.</summary>
     Unreadable,
 }

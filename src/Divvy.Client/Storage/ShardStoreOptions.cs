@@ -4,26 +4,26 @@ using Divvy.Rpc;
 
 namespace Divvy.Client.Storage;
 
-/// <summary>Settings of a <see cref="ShardStore"/>: the configuration's section <c>Divvy:Store</c>.</summary>
+/// <summary>Options for a <see cref="ShardStore"/>, bound to the <c>Divvy:Store</c> configuration section.</summary>
 public sealed class ShardStoreOptions
 {
-    /// <summary>Turns values into bytes and back; the same in all instances. Default: JSON.</summary>
+    /// <summary>The serializer for stored values. All instances must use the same one. Default: JSON.</summary>
     public IShardCallSerializer Serializer { get; set; } = new JsonCallSerializer();
 
-    /// <summary>The largest value, up to 1,000,000. Default 256 KiB.</summary>
+    /// <summary>The maximum size of a value, in bytes. At most 1,000,000. Default: 256 KiB.</summary>
     public int MaxValueBytes { get; set; } = 256 * 1024;
 
-    /// <summary>What the namespace may hold in all, from 1 MiB. A shard may hold its share by the width of its range,
-    /// and 1 MiB at least. Default 512 MiB, a quarter of the store's default quota, or half of the memory that
-    /// this process may use if that is less: one instance may come to own every shard.</summary>
+    /// <summary>The maximum total size of the namespace's values, in bytes. At least 1 MiB. Each shard gets a share
+    /// proportional to its range, and at least 1 MiB. Default: 512 MiB (a quarter of the store's default quota), or
+    /// half of the process's available memory if that is less, because one instance might own every shard.</summary>
     public long MaxBytes { get; set; } = Math.Min(512L << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2);
 
-    /// <summary>How long a write waits for the store, up to an hour. Default 10 s.</summary>
+    /// <summary>How long a write waits for the store. At most one hour. Default: 10 seconds.</summary>
     public TimeSpan WriteTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Whether a request or call that uses a key of another shard fails with
-    /// <see cref="ShardStoreFailure.NotOwner"/> even when this instance owns both shards. Default: true under a
-    /// test host; otherwise the access succeeds and logs a warning.</summary>
+    /// <summary>Whether a request or call fails when it uses another shard's key, even if this instance owns both. The
+    /// failure is <see cref="ShardStoreFailure.NotOwner"/>. Default: true under a test host; otherwise the access
+    /// succeeds and logs a warning.</summary>
     public bool RejectForeignKeys { get; set; }
 
     /// <summary>Each is an <see cref="IValueMigration{T}"/>.</summary>

@@ -8,17 +8,17 @@ using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Storage;
 
-/// <summary>Puts a <see cref="ShardStore"/> into an application.</summary>
+/// <summary>Extension methods that register a <see cref="ShardStore"/>.</summary>
 public static class ShardStoreServiceCollectionExtensions
 {
     private static readonly SettingsSection section =
         new("Divvy:Store", new SettingsBinder().Object<ShardStoreOptions>(), typeof(ShardStoreOptions));
 
-    /// <summary>Keeps values with the shards of a namespace, and hosts that namespace if the application does not. The
-    /// store is a keyed service under the namespace's name, and needs no key if there is only one.</summary>
+    /// <summary>Registers a store for a namespace, and hosts the namespace if the application does not already. The
+    /// store is a service keyed by the namespace name, and needs no key if there is only one.</summary>
     /// <param name="services">The application's services.</param>
     /// <param name="space">The namespace.</param>
-    /// <param name="configure">Overrides the configuration's section <c>Divvy:Store</c> for this namespace.</param>
+    /// <param name="configure">Overrides the <c>Divvy:Store</c> configuration section for this namespace.</param>
     public static IServiceCollection AddShardStore(
         this IServiceCollection services, string space, Action<ShardStoreOptions>? configure = null)
     {

@@ -5,8 +5,8 @@ using Divvy.Core.Keys;
 
 namespace Divvy.Client.Storage;
 
-/// <summary>Reads and changes values of one shard, with nobody in between; all changes are stored or none. It ends with
-/// the function that it was given to.</summary>
+/// <summary>An isolated, atomic transaction over the values of one shard. It is valid only until the function that
+/// receives it returns.</summary>
 public sealed class ShardTransaction
 {
     private const int MaxKeyBytes = 1024;
@@ -23,18 +23,18 @@ public sealed class ShardTransaction
 
     internal bool IsOver { get; set; }
 
-    /// <summary>The value; the type's default if there is none.</summary>
+    /// <summary>Gets the value, or the type's default if there is none.</summary>
     public T? Get<T>(StateKey key) => ValueReader.Read<T>(key, Find(key), options);
 
     /// <summary>Whether there is a value.</summary>
     public bool Contains(StateKey key) => Find(key) is not null;
 
-    /// <summary>Sets a value, for <paramref name="expiresIn"/> from now on, or for ever.</summary>
+    /// <summary>Sets a value. It expires after <paramref name="expiresIn"/>, or never if that is null.</summary>
     public void Set<T>(StateKey key, T value, TimeSpan? expiresIn = null)
     {
         Check(key = key.Resolve());
         if (expiresIn <= TimeSpan.Zero)
-            throw new ArgumentOutOfRangeException(nameof(expiresIn), expiresIn, "A value must live for some time.");
+            throw new ArgumentOutOfRangeException(nameof(expiresIn), expiresIn, "The expiration must be positive.");
         var output = new ArrayBufferWriter<byte>();
         options.Serializer.Write(output, value);
         if (output.WrittenCount > options.MaxValueBytes)
@@ -49,7 +49,7 @@ public sealed class ShardTransaction
         Changes[key] = new StoredValue(output.WrittenSpan.ToArray(), expires) { Fits = typeof(T) };
     }
 
-    /// <summary>Deletes a value. False: there was none.</summary>
+    /// <summary>Deletes a value. Returns false if it did not exist.</summary>
     public bool Delete(StateKey key)
     {
         if (!Contains(key))
@@ -84,7 +84,7 @@ public sealed class ShardTransaction
         ArgumentNullException.ThrowIfNull(key);
         var status = Utf8.FromUtf16(key, stackalloc byte[MaxKeyBytes], out _, out _, replaceInvalidSequences: false);
         if (status == OperationStatus.InvalidData)
-            throw new ArgumentException("Half a surrogate pair cannot be stored in a key or name.", nameof(key));
+            throw new ArgumentException("A key or name must not contain an unpaired surrogate.", nameof(key));
         if (status != OperationStatus.Done)
             throw new ShardStoreException(ShardStoreFailure.TooLarge, $"A key or name has over {MaxKeyBytes} bytes.");
     }

@@ -86,7 +86,7 @@ internal sealed class ShardValues(string shard, long maxBytes)
             throw new ShardStoreException(
                 ShardStoreFailure.Full,
                 $"Shard {shard} would hold more than {maxBytes} bytes, its share of Divvy:Store:MaxBytes: delete"
-                + " values, or raise that.");
+                + " values, or raise the limit.");
         }
 
         var batch = BatchFor(changes.Count, bytes);
@@ -167,7 +167,7 @@ internal sealed class ShardValues(string shard, long maxBytes)
         if (batches.Count == MaxBatches)
         {
             throw new ShardStoreException(
-                ShardStoreFailure.Overloaded, $"{MaxBatches} batches of shard {shard} wait for the store: try later.");
+                ShardStoreFailure.Overloaded, $"{MaxBatches} batches of shard {shard} are queued; retry later.");
         }
 
         batches.Add(new WriteBatch());

@@ -2,9 +2,9 @@ using Divvy.Client.Hosting;
 
 namespace Divvy.Client.Storage;
 
-/// <summary>Names a value of a <see cref="ShardStore"/>. A string is the key's value without a name.</summary>
-/// <param name="Key">Decides the shard: the key that requests are routed by.</param>
-/// <param name="Name">Tells several values of one key apart. They are always in one shard.</param>
+/// <summary>Identifies a value in a <see cref="ShardStore"/>. A string converts to a key with an empty name.</summary>
+/// <param name="Key">The key that requests are routed by. It determines the shard.</param>
+/// <param name="Name">Distinguishes several values of one key. They are always in the same shard.</param>
 public readonly record struct StateKey(string Key, string Name = "") : IComparable<StateKey>
 {
     public static implicit operator StateKey(string key) => new(key);

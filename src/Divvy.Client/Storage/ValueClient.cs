@@ -71,7 +71,7 @@ internal sealed class ValueClient(ServerChannels servers, TimeProvider time)
         {
             throw new ShardStoreException(
                 isInDoubt ? ShardStoreFailure.OutcomeUnknown : ShardStoreFailure.NotOwner,
-                $"The store takes no more writes of {shard}: the shard has a later owner.");
+                $"The store rejects writes of {shard}: the shard has a later owner.");
         }
     }
 
@@ -111,7 +111,7 @@ internal sealed class ValueClient(ServerChannels servers, TimeProvider time)
     {
         RpcStatusCode.ResourceExhausted when failure.Detail.Contains("space exceeded", StringComparison.Ordinal) =>
             new(ShardStoreFailure.Full, failure.Detail),
-        RpcStatusCode.Unimplemented => new(ShardStoreFailure.Refused, "The servers keep no values: upgrade them."),
+        RpcStatusCode.Unimplemented => new(ShardStoreFailure.Refused, "The servers cannot store values: upgrade them."),
         RpcStatusCode.InvalidArgument or RpcStatusCode.PermissionDenied or RpcStatusCode.Unauthenticated
             or RpcStatusCode.DataLoss => new(ShardStoreFailure.Refused, failure.Detail),
         _ => null,

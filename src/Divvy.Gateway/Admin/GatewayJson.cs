@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Divvy.Gateway.Admin;
 
-/// <summary>The JSON of a gateway's own endpoints. Unknown members are refused: they are misspelt settings.</summary>
+/// <summary>The JSON context of the gateway's admin endpoints. Unknown members are rejected to catch typos.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     PropertyNameCaseInsensitive = true,

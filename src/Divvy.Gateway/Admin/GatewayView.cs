@@ -1,33 +1,32 @@
 namespace Divvy.Gateway.Admin;
 
-/// <summary>What a gateway does at present.</summary>
-/// <param name="Namespace">The sharded service before which it stands.</param>
-/// <param name="Cache">What it answers from memory.</param>
-/// <param name="HotKeys">The keys that are hot, the most wanted first.</param>
-/// <param name="Shards">What is asked of each shard, and what of it reaches the owner.</param>
+/// <summary>The current status of a gateway.</summary>
+/// <param name="Namespace">The sharded service behind the gateway.</param>
+/// <param name="Cache">The status of the cache.</param>
+/// <param name="HotKeys">The hot keys, most requested first.</param>
+/// <param name="Shards">The request rate for each shard, and how much of it reaches the owner.</param>
 public sealed record GatewayView(
     string Namespace, CacheView Cache, IReadOnlyList<HotKeyView> HotKeys, IReadOnlyList<ShardTrafficView> Shards);
 
 /// <summary>The cache of a gateway.</summary>
 /// <param name="Mode"><c>auto</c>, <c>on</c> or <c>off</c>.</param>
-/// <param name="TtlSeconds">How long an answer is served that says nothing itself.</param>
-/// <param name="Answers">How many are kept.</param>
-/// <param name="Bytes">The memory they take.</param>
+/// <param name="TtlSeconds">How long a response is cached, unless its headers specify less.</param>
+/// <param name="Answers">The number of cached responses.</param>
+/// <param name="Bytes">The memory that they use.</param>
 public sealed record CacheView(string Mode, double TtlSeconds, int Answers, long Bytes);
 
-/// <summary>A hot key, and what is done about it.</summary>
+/// <summary>A hot key and its mitigation.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="Shard">Its shard.</param>
-/// <param name="PerSecond">Requests for it a second.</param>
-/// <param name="Share">Its part of what is asked of the shard, 0 to 1.</param>
+/// <param name="PerSecond">Its requests per second.</param>
+/// <param name="Share">Its fraction of the shard's requests, from 0 to 1.</param>
 /// <param name="Reason">Why it counts as hot and, if most of its reads cannot share a response, why not.</param>
-/// <param name="Since">Since when.</param>
-/// <param name="Mitigation"><c>cache</c>: its reads are answered from memory; <c>replicas</c>: they are spread over the
-/// owner and standbys that answer reads; <c>none</c>: an operator, or the mode of
-/// the cache, says no; <c>writes</c>: nearly all of its requests are writes, which only its owner can answer;
-/// <c>uncacheable</c>: most of its reads cannot share a response.</param>
-/// <param name="PredictedLoad">Requests a second that should reach the owner.</param>
-/// <param name="MeasuredLoad">Those that did, on average since it became hot.</param>
+/// <param name="Since">When it became hot.</param>
+/// <param name="Mitigation"><c>cache</c>: reads are served from the cache; <c>replicas</c>: reads are spread over the
+/// owner and standbys; <c>none</c>: disabled by an operator or the cache mode; <c>writes</c>: nearly all requests are
+/// writes, which only the owner can handle; <c>uncacheable</c>: most reads cannot share a response.</param>
+/// <param name="PredictedLoad">The requests per second that are expected to reach the owner.</param>
+/// <param name="MeasuredLoad">The average requests per second that reached the owner since it became hot.</param>
 public sealed record HotKeyView(
     string Key,
     string Shard,
@@ -39,14 +38,14 @@ public sealed record HotKeyView(
     double PredictedLoad,
     double MeasuredLoad);
 
-/// <summary>Requests a second for one shard.</summary>
+/// <summary>The request rates of one shard.</summary>
 /// <param name="Shard">The shard.</param>
-/// <param name="Owner">Who has it; null: nobody at present.</param>
-/// <param name="Demand">Those that came.</param>
-/// <param name="Load">Those that reached the owner.</param>
+/// <param name="Owner">The owner, or null if there is none.</param>
+/// <param name="Demand">The requests per second that the gateway received.</param>
+/// <param name="Load">The requests per second that reached the owner.</param>
 public sealed record ShardTrafficView(string Shard, string? Owner, double Demand, double Load);
 
-/// <summary>Changes the cache. What is not said stays.</summary>
+/// <summary>A change to the cache settings. Null values leave a setting unchanged.</summary>
 /// <param name="Mode"><c>auto</c>, <c>on</c> or <c>off</c>.</param>
 /// <param name="TtlSeconds">Above 0.</param>
 public sealed record CacheChange(string? Mode, double? TtlSeconds);

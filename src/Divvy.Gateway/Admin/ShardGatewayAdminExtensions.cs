@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Divvy.Gateway.Admin;
 
-/// <summary>Maps a gateway's own endpoints: what is hot, what is done about it, and the switches.</summary>
+/// <summary>Maps a gateway's admin endpoints, which report hot keys and control the cache.</summary>
 public static class ShardGatewayAdminExtensions
 {
     /// <summary>People read it, and nobody puts it into a page.</summary>
@@ -17,7 +17,7 @@ public static class ShardGatewayAdminExtensions
     });
 
     /// <summary>Maps <c>GET /api/v1/gateway</c>, <c>POST /api/v1/gateway/cache</c>, and <c>POST</c> or <c>DELETE
-    /// /api/v1/gateway/keys/{key}/cooling</c>. They are for operators: map them where callers do not come.</summary>
+    /// /api/v1/gateway/keys/{key}/cooling</c>. They are for operators; do not expose them to clients.</summary>
     public static void MapShardGatewayAdmin(this IEndpointRouteBuilder endpoints, ShardGateway gateway)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
@@ -55,7 +55,7 @@ public static class ShardGatewayAdminExtensions
     {
         var mode = settings.Mode;
         if (change.Mode is { } name && (!Enum.TryParse(name, ignoreCase: true, out mode) || !Enum.IsDefined(mode)))
-            throw new ArgumentException($"'{name}' is no mode of the cache: write auto, on or off");
+            throw new ArgumentException($"'{name}' is not a cache mode: use auto, on or off");
         if (change.TtlSeconds is not (null or (> 0 and <= 86_400)))
             throw new ArgumentException($"ttlSeconds is {change.TtlSeconds}; it must be above 0 and at most 86400");
         return new CacheSettings(

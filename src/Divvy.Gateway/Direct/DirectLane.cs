@@ -66,7 +66,7 @@ internal sealed class DirectLane : IDisposable
         target.Standing.Hangs.Failed();
         await GatewayProblems.LateAsync(
             context,
-            $"The owner of key '{key}', {route.Address}, did not answer"
+            $"The owner of key '{key}', {route.Address}, did not respond"
                 + $" within {limits.Deadline.TotalSeconds:0.###} s.")
             .ConfigureAwait(false);
         return true;

@@ -31,7 +31,7 @@ internal sealed class OwnerForwarder(
         var place = owner is { } instance ? load.TryEnter(instance) : null;
         if (place is null && owner is { } busy)
         {
-            await GatewayProblems.BusyAsync(context, $"{load.Limit} requests are under way to instance {busy}.")
+            await GatewayProblems.BusyAsync(context, $"{load.Limit} requests are in flight to instance {busy}.")
                 .ConfigureAwait(false);
             return true;
         }

@@ -10,7 +10,7 @@ internal static class GatewayProblems
     private const string ContentType = "application/problem+json";
 
     public static Task InvalidAsync(HttpContext context, string detail) =>
-        WriteAsync(context, StatusCodes.Status400BadRequest, "Which shard?", detail);
+        WriteAsync(context, StatusCodes.Status400BadRequest, "Bad request", detail);
 
     /// <summary>Too much is under way to the owner.</summary>
     public static Task BusyAsync(HttpContext context, string detail)
@@ -25,11 +25,11 @@ internal static class GatewayProblems
         context.Response.Headers.RetryAfter = "1";
         return WriteAsync(
             context, StatusCodes.Status429TooManyRequests, "Too many requests for this key",
-            $"Key '{key}' is limited to {limit:0.###} requests a second.");
+            $"Key '{key}' is limited to {limit:0.###} requests per second.");
     }
 
     public static Task LateAsync(HttpContext context, string detail) =>
-        WriteAsync(context, StatusCodes.Status504GatewayTimeout, "No answer in time", detail);
+        WriteAsync(context, StatusCodes.Status504GatewayTimeout, "No response in time", detail);
 
     /// <summary>An attempt to reach the owner came to nothing.</summary>
     public static Task UnansweredAsync(HttpContext context, Exception? failure) => failure switch
@@ -37,8 +37,8 @@ internal static class GatewayProblems
         InstanceHangsException hangs => BusyAsync(context, Sentence(hangs.Message)),
         ShardDeadlineException late => LateAsync(context, Sentence(late.Message)),
         _ => WriteAsync(
-            context, StatusCodes.Status502BadGateway, "The owner broke off",
-            Sentence(failure?.Message ?? "the answer of the owner broke off")),
+            context, StatusCodes.Status502BadGateway, "Connection to the owner failed",
+            Sentence(failure?.Message ?? "the owner's response was interrupted")),
     };
 
     private static Task WriteAsync(HttpContext context, int status, string title, string detail)

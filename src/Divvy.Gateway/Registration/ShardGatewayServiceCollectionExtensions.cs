@@ -10,21 +10,21 @@ using Yarp.ReverseProxy.Forwarder;
 
 namespace Divvy.Gateway;
 
-/// <summary>Puts gateways into an application.</summary>
+/// <summary>Extension methods that register gateways.</summary>
 public static class ShardGatewayServiceCollectionExtensions
 {
-    /// <summary>Where the settings are in the application's configuration.</summary>
+    /// <summary>The configuration section that contains the gateway options.</summary>
     public const string Section = "Divvy:Gateway";
 
     private static readonly SettingsSection settings =
         new(Section, new SettingsBinder().Object<ShardGatewayOptions>(), typeof(ShardGatewayOptions));
 
-    /// <summary>Adds a gateway to a sharded service, and the router it needs. It is there as <see cref="ShardGateway"/>
-    /// (the first one added) and under its namespace as a keyed service.</summary>
+    /// <summary>Registers a <see cref="ShardGateway"/> and its router. The gateway is a service keyed by the namespace
+    /// name. The first gateway is also registered without a key.</summary>
     /// <param name="services">The application's services.</param>
     /// <param name="space">The namespace: the sharded service's name on the servers.</param>
-    /// <param name="configure">Goes before the configuration.</param>
-    /// <param name="configureRouter">Where the servers are, if the section <c>Divvy</c> does not say it.</param>
+    /// <param name="configure">Overrides values from configuration.</param>
+    /// <param name="configureRouter">Sets the servers, if the <c>Divvy</c> section does not.</param>
     public static IServiceCollection AddShardGateway(
         this IServiceCollection services,
         string space,

@@ -126,10 +126,10 @@ public sealed class BadCallTests : IAsyncLifetime
         cluster.Work = (_, work, _) => new(new string('x', work.Size));
         var reply = await FailsAsync(cluster.Caller.CallAsync<Work, string>("a", new Work("x", MaxBytes)));
         reply.Failure.ShouldBe(ShardCallFailure.ReplyTooLarge);
-        reply.Message.ShouldContain($"{MaxBytes + 2} bytes, and the caller takes {MaxBytes}");
+        reply.Message.ShouldContain($"{MaxBytes + 2} bytes, and the caller accepts {MaxBytes}");
         var request = await FailsAsync(cluster.Caller.CallAsync<Work, string>("a", new Work(new string('x', MaxBytes))));
         request.Failure.ShouldBe(ShardCallFailure.RequestTooLarge);
-        request.Message.ShouldContain($"the instance takes {MaxBytes}");
+        request.Message.ShouldContain($"the instance accepts {MaxBytes}");
         (await cluster.Caller.CallAsync<Add, long>("a", new Add(1))).ShouldBe(1);
     }
 

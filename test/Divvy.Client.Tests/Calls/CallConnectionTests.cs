@@ -53,7 +53,7 @@ public sealed class CallConnectionTests
         var head = new CallHead { Shard = "s1"u8, Method = "add"u8 };
         (await Eventually.Within(line.SendAsync(call, head, default, default).AsTask(), "the end of the line"))
             .ShouldBe(CallStatus.Broken);
-        call.Failure!.Message.ShouldContain("nothing was heard");
+        call.Failure!.Message.ShouldContain("nothing was received");
         line.IsOpen.ShouldBeFalse();
     }
 

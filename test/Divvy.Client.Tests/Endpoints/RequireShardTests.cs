@@ -211,7 +211,7 @@ public sealed class RequireShardTests : IAsyncLifetime
     [Theory]
     [InlineData("/search", "the query parameter 'tenant' is missing")]
     [InlineData("/search?tenant=", "the query parameter 'tenant' is missing or empty")]
-    [InlineData("/search?tenant=a&tenant=b", "the query parameter 'tenant' is there 2 times")]
+    [InlineData("/search?tenant=a&tenant=b", "the query parameter 'tenant' occurs 2 times")]
     [InlineData("/tenants/whoami", "the header 'X-Tenant' is missing")]
     [InlineData("/function", "key function")]
     public async Task NoKey_AnyEndpoint_Gets400WithTheReason(string path, string reason)

@@ -110,7 +110,7 @@ public sealed class ShardHostHealthCheckTests
     {
         await using var fixture = new HostFixture();
         await fixture.StartAsync();
-        (await CheckAsync(fixture)).Description!.ShouldContain("waits for the first one");
+        (await CheckAsync(fixture)).Description!.ShouldContain("waiting for the first one");
         fixture.Time.Advance(TimeSpan.FromSeconds(5));
         (await CheckAsync(fixture)).Status.ShouldBe(HealthStatus.Healthy);
     }

@@ -298,7 +298,7 @@ public sealed class ListedShardsTests(StoreFixture stores) : IClassFixture<Store
             new ServerChannels([down]),
             new ListedShardClientOptions { Timeout = TimeSpan.FromMilliseconds(200) });
         (await Should.ThrowAsync<ListedShardException>(() => alone.ReadAllAsync())).Message
-            .ShouldContain("no server did it within 0.2 s");
+            .ShouldContain("no server succeeded in 0.2 s");
     }
 
     private static NewShard Shard(string name) => new(new ShardId(name));

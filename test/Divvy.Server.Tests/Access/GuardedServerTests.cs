@@ -115,7 +115,7 @@ public sealed class GuardedServerTests
         await File.WriteAllTextAsync(file, GuardedServer.TokenOf("host:game") + "\r\n", System.Text.Encoding.Unicode);
         using var viewer = Application(server, $"Token={GuardedServer.TokenOf("view:game")}");
         (await Should.ThrowAsync<ShardHostException>(viewer.Services.GetRequiredService<ShardHost>().StartAsync()))
-            .Message.ShouldContain("was refused in namespace game: this needs the role host:game");
+            .Message.ShouldContain("was rejected in namespace game: this needs the role host:game");
         using var application = Application(server, $"TokenFile={file}");
         await application.StartAsync();
         var host = application.Services.GetRequiredService<ShardHost>();

@@ -52,7 +52,7 @@ internal sealed class RepeatableBody(Stream source, int limit) : Stream
 
     /// <summary>Refused, as the server's own body does: it would block a thread.</summary>
     public override int Read(byte[] buffer, int offset, int count) =>
-        throw new InvalidOperationException("the body of a request is read with ReadAsync");
+        throw new InvalidOperationException("the request body must be read with ReadAsync");
 
     public override void Flush()
     {

@@ -43,7 +43,7 @@ internal sealed class RequestForwarder(ShardHost host)
         using var silence = new CancellationTokenSource(patience, host.Time);
         var body = BodyOf(context);
         if (!body.IsComplete)
-            return new ForwardResult(ForwardOutcome.NotSent, false, "its body was read here and is too large to keep");
+            return new ForwardResult(ForwardOutcome.NotSent, false, "its body was read and is too large to buffer");
         body.Progress = () => silence.CancelAfter(patience);
         if (!RetryRules.IsIdempotent(HttpMethod.Parse(context.Request.Method)))
             abandoned = default;
@@ -92,9 +92,9 @@ internal sealed class RequestForwarder(ShardHost host)
         context.Response.StatusCode = StatusCodes.Status200OK;
         exchange.Arrival.ForgetOwnerHeaders();
         if (exchange.IsRefused)
-            return new ForwardResult(ForwardOutcome.Refused, body.IsComplete, $"{target.Address} did not take it");
+            return new ForwardResult(ForwardOutcome.Refused, body.IsComplete, $"{target.Address} rejected it");
         if (wasSilent)
-            return new ForwardResult(ForwardOutcome.Unknown, false, $"{target.Address} did not answer in time");
+            return new ForwardResult(ForwardOutcome.Unknown, false, $"{target.Address} did not respond in time");
         var broken = failure as HttpRequestException ?? failure?.InnerException as HttpRequestException;
         // Nothing but a connection that does not come about ends in a TimeoutException.
         var wasSent = failure?.InnerException is not TimeoutException
@@ -103,7 +103,7 @@ internal sealed class RequestForwarder(ShardHost host)
             && RetryRules.MayRetry(sent, broken, isResendable: true);
         return new ForwardResult(
             wasSent ? ForwardOutcome.Unknown : ForwardOutcome.NotSent, body.IsComplete && (!wasSent || mayRunTwice),
-            $"{target.Address} cannot be reached ({failure?.Message ?? "the answer broke off"})");
+            $"{target.Address} cannot be reached ({failure?.Message ?? "the response was interrupted"})");
     }
 
     /// <summary>The body, so wrapped that another attempt can read it again. One that was buffered, because something

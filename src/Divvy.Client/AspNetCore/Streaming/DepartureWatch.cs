@@ -87,7 +87,7 @@ internal sealed class DepartureWatch : IHttpRequestLifetimeFeature
         if (aborted is not null && !isCancelled)
             context.Response.RegisterForDispose(aborted);
         if (looks > 0 && control.Kind == StreamKind.Grpc)
-            GrpcCall.SetStatus(context, RpcStatusCode.Unavailable, $"Shard {admission.Shard} is moving: call again.");
+            GrpcCall.SetStatus(context, RpcStatusCode.Unavailable, $"Shard {admission.Shard} is moving; retry.");
     }
 
     private void Arm()

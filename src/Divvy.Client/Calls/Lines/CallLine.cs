@@ -115,7 +115,7 @@ internal sealed class CallLine : ITicked
         var quietMs = nowMs - Volatile.Read(ref heardMs);
         if (pingedMs > heardMs && nowMs - pingedMs > SilentMs)
         {
-            Close(new IOException($"nothing was heard for {quietMs} ms"));
+            Close(new IOException($"nothing was received for {quietMs} ms"));
         }
         else if (quietMs > QuietMs && pingedMs <= heardMs)
         {

@@ -102,7 +102,7 @@ internal sealed class CallLines : IDisposable
         catch (OperationCanceledException late)
         {
             promise.SetException(new HttpRequestException(
-                $"{address} did not answer within {options.ConnectTimeout.TotalSeconds:0.###} s", late));
+                $"{address} did not respond within {options.ConnectTimeout.TotalSeconds:0.###} s", late));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -149,12 +149,12 @@ internal sealed class CallLines : IDisposable
         string address, HttpResponseMessage response, CancellationToken cancellationToken)
     {
         var said = await response.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false);
-        var answer = $"{address} takes no calls, it answered {(int)response.StatusCode}";
+        var answer = $"{address} does not accept calls, it returned {(int)response.StatusCode}";
         return response.StatusCode switch
         {
             HttpStatusCode.NotFound => $"{answer}: it has no call handlers (AddShardCallHandler)",
             HttpStatusCode.BadRequest when said.Contains("HTTP/2", StringComparison.Ordinal) =>
-                $"{answer}: its port speaks HTTP/2 only, and calls need HTTP/1.1",
+                $"{answer}: its port supports HTTP/2 only, and calls need HTTP/1.1",
             _ => said.Length is > 0 and < 500 ? $"{answer}: {said}" : answer,
         };
     }

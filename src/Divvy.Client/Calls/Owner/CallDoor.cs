@@ -40,7 +40,7 @@ internal sealed class CallDoor : IPeerEndpoint, IDisposable
             if (!byName.TryAdd(method.Name, method))
             {
                 throw new InvalidOperationException(
-                    $"two handlers answer calls named '{method.Name}': give one of the request types a name of its own"
+                    $"two handlers handle calls named '{method.Name}': give one of the request types its own name"
                         + " with [ShardCall(\"...\")]");
             }
         }
@@ -91,7 +91,7 @@ internal sealed class CallDoor : IPeerEndpoint, IDisposable
     }
 
     public string DescribeUnknown(ReadOnlySpan<byte> name) =>
-        $"instance {Host.InstanceId} answers no calls named '{Encoding.UTF8.GetString(name)}'";
+        $"instance {Host.InstanceId} has no handler for calls named '{Encoding.UTF8.GetString(name)}'";
 
     /// <summary>Lets a call in where the shard is owned and open; null: the host decides what else becomes of
     /// it.</summary>
@@ -159,7 +159,7 @@ internal sealed class CallDoor : IPeerEndpoint, IDisposable
         {
             response.StatusCode = StatusCodes.Status426UpgradeRequired;
             response.Headers.Upgrade = CallPath.Protocol;
-            await response.WriteAsync($"this path takes HTTP/1.1 upgrades to {CallPath.Protocol}")
+            await response.WriteAsync($"this path accepts HTTP/1.1 upgrades to {CallPath.Protocol}")
                 .ConfigureAwait(false);
             return;
         }

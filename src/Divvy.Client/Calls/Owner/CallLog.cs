@@ -10,6 +10,6 @@ internal static partial class CallLog
     public static partial void HandlerFailed(
         this ILogger logger, Exception failure, string call, ShardId shard, string? key);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "A caller's connection was ended: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "A caller's connection was closed: {Reason}")]
     public static partial void LineRefused(this ILogger logger, string reason);
 }

@@ -68,7 +68,7 @@ internal sealed class OwnerLine : ITicked
         {
             Refuse(
                 number, CallStatus.ReplyTooLarge,
-                new CallRefusal($"it has {scratch.Written.Length} bytes, and the caller takes {maxReplyBytes}"),
+                new CallRefusal($"it has {scratch.Written.Length} bytes, and the caller accepts {maxReplyBytes}"),
                 admission);
             return;
         }
@@ -212,7 +212,7 @@ internal sealed class OwnerLine : ITicked
     private bool TakeCall(uint number, ReadOnlySpan<byte> body)
     {
         if (!CallHead.TryRead(body, out var head, out var payload))
-            throw new InvalidDataException("what came is no call");
+            throw new InvalidDataException("the received frame is not a call");
         payload = incoming.Complete(number, payload);
         if (Door.Find(head.Method) is not { } method)
         {

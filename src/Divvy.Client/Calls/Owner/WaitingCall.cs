@@ -126,7 +126,7 @@ internal sealed class WaitingCall : OngoingCall
                 Host.ForwardingFailed(admission.Shard);
             Refuse(
                 status == CallStatus.NotSent ? CallStatus.NotExecuted : CallStatus.Interrupted,
-                $"shard {admission.Shard} moves from {Host.InstanceId} to {target.Address}, but {reason}");
+                $"shard {admission.Shard} is moving from {Host.InstanceId} to {target.Address}, but {reason}");
         }
     }
 

@@ -42,7 +42,7 @@ internal sealed class FrameBuffer(int maxMessageBytes)
     {
         var length = Frame.Measure(buffer.AsSpan(start, end - start));
         if (length < 0)
-            throw new InvalidDataException("what came is no frame, or a frame above the limit");
+            throw new InvalidDataException("the received frame is invalid or too large");
         var frame = buffer.AsSpan(start, length);
         start += length;
         return frame;
@@ -53,7 +53,7 @@ internal sealed class FrameBuffer(int maxMessageBytes)
     public void Keep(uint number, ReadOnlySpan<byte> piece)
     {
         if (piecesBytes > 0 && piecesOf != number)
-            throw new InvalidDataException("pieces of two messages are mixed");
+            throw new InvalidDataException("fragments of two messages are interleaved");
         if (piecesBytes + piece.Length > maxMessageBytes)
             throw new InvalidDataException($"a message is larger than {maxMessageBytes} bytes");
         if (piecesBytes + piece.Length > pieces.Length)

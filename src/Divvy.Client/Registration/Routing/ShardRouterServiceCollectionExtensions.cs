@@ -8,16 +8,15 @@ using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Routing;
 
-/// <summary>Puts routers into an application.</summary>
+/// <summary>Extension methods that register routers.</summary>
 public static class ShardRouterServiceCollectionExtensions
 {
-    /// <summary>Follows the routing table of a namespace. The router is there as <see cref="ShardRouter"/> (the first
-    /// one added) and under its namespace as a keyed service.</summary>
+    /// <summary>Registers a <see cref="ShardRouter"/> that tracks a namespace's routing table, as a service keyed by
+    /// the namespace name. The first router is also registered without a key.</summary>
     /// <param name="services">The application's services.</param>
     /// <param name="space">The namespace: the sharded service's name on the servers.</param>
-    /// <param name="configure">Sets what the configuration's section <c>Divvy</c> does not, or sets it otherwise; at
-    /// least <see cref="ShardRouterOptions.Servers"/> has to be said. Options are checked at the start, all errors at
-    /// once.</param>
+    /// <param name="configure">Overrides the <c>Divvy</c> configuration section.
+    /// <see cref="ShardRouterOptions.Servers"/> must be set in one of them. Options are validated at startup.</param>
     public static IServiceCollection AddShardRouter(
         this IServiceCollection services, string space, Action<ShardRouterOptions>? configure = null)
     {

@@ -1,10 +1,10 @@
 namespace Divvy.Core.Streams;
 
-/// <summary>Looks for keys that no lease covers: a shard of which nobody created the lease.</summary>
+/// <summary>Finds hash keys that no lease covers, which means that a shard's lease is missing.</summary>
 public static class HashRangeAudit
 {
-    /// <summary>The parts of the key space that no unfinished lease covers, in order. Leases that do not say their
-    /// range (written before the KCL kept it) make an answer impossible: then none.</summary>
+    /// <summary>Returns the ranges that no unfinished lease covers, in order. Returns none if a lease does not record
+    /// its range (as written by old KCL versions).</summary>
     public static IReadOnlyList<HashKeyRange> Holes(IEnumerable<StreamLease> leases)
     {
         var holes = new List<HashKeyRange>();

@@ -33,12 +33,12 @@ internal sealed record LeaseKeyPlan(
             .Join(plain, static lease => StreamIdentity.ShardOf(lease.Key), static lease => lease.Key, AreCopies)
             .Contains(true));
         if (halfMoved is not null && format == LeaseKeyFormat.AsFound)
-            return new(keys, [], "a change of the format of its lease keys is not finished: say it by LeaseKeyFormat");
+            return new(keys, [], "a change of the format of its lease keys is not finished: set LeaseKeyFormat");
         var owners = halfMoved is not null ? [halfMoved] : Owners(found, plain, original);
         if (owners.Count > 1)
         {
             var names = string.Join(" or ", owners.Select(static one => one.Name.Name));
-            return new(keys, [], $"its leases may be of stream {names}: name the one it has read by OriginalStream");
+            return new(keys, [], $"its leases may be of stream {names}: set OriginalStream to the one that it read");
         }
 
         var owner = owners.SingleOrDefault();

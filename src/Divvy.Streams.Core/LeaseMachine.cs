@@ -4,19 +4,19 @@ namespace Divvy.Core.Streams;
 /// One worker of a fleet that shares a lease table: what it reads and writes when, and what its holder is told.
 /// <para><b>States of a lease, seen from here</b>: somebody's (its counter moves), free (no owner, or its counter has
 /// stood still for the lease's duration by this worker's clock), coming (asked for, its owner still finishes), held,
-/// yielding (asked for by another worker; the holder finishes and may checkpoint), finished with (the row is yet to say
-/// so).</para>
-/// <para><b>Who may do what</b>: <see cref="LeaseWrite"/> says which writes there are and why two workers cannot both
-/// succeed; <see cref="LeaseShares"/> says who is meant to have what; <see cref="LeaseDecision"/> when it is taken or
+/// yielding (asked for by another worker; the holder finishes and may checkpoint), finished with (the row is not yet
+/// updated).</para>
+/// <para><b>Who may do what</b>: <see cref="LeaseWrite"/> defines which writes there are and why two workers cannot
+/// both succeed; <see cref="LeaseShares"/> assigns leases to workers; <see cref="LeaseDecision"/> when it is taken or
 /// asked for.</para>
 /// <para><b>Self-fencing.</b> A lease that could not be renewed ends here, by the worker's own clock and before anybody
 /// else may take it: the duration is counted from the moment the last confirmed write was <em>sent</em>, everybody
-/// else's from the moment they <em>saw</em> it. A process that stood still finds out at its next step, and whatever it
-/// writes before that is refused by the counter.</para>
-/// <para><b>Lost answers.</b> After a write without an answer the row is read before the next one is made: it has the
-/// counter from before, or the one the write leaves; anything else says that the lease is lost. A write that arrives
-/// late is refused by the counter.</para>
-/// <para>Calls come one after the other. <see cref="Step"/> says what to do now, <see cref="NextWake"/> when to ask
+/// else's from the moment they <em>saw</em> it. A suspended process finds out at its next step, and whatever it writes
+/// before that is rejected by the counter.</para>
+/// <para><b>Lost responses.</b> After a write without a response the row is read before the next one is made: it has
+/// the counter from before, or the one the write leaves; anything else means that the lease is lost. A write that
+/// arrives late is rejected by the counter.</para>
+/// <para>Calls must be sequential. <see cref="Step"/> returns what to do now, <see cref="NextWake"/> when to call it
 /// again; every call may bring the latter forward.</para>
 /// </summary>
 public sealed class LeaseMachine
@@ -45,7 +45,7 @@ public sealed class LeaseMachine
     private long beats;
     private long terms;
 
-    /// <param name="settings">How it deals with leases.</param>
+    /// <param name="settings">The lease settings.</param>
     /// <param name="now">The time by the worker's monotonic clock; so is every other <c>now</c>.</param>
     public LeaseMachine(LeaseSettings settings, TimeSpan now)
     {
@@ -66,8 +66,8 @@ public sealed class LeaseMachine
     /// <summary>Everybody who takes part, this worker included.</summary>
     public IReadOnlyList<string> Workers(TimeSpan now) => view.Staying(leavingSince is null && !isReplaced, now);
 
-    /// <summary>Whether this worker does what one of them does for all: it has the lowest id of those that stay,
-    /// workers of the Java KCL left out.</summary>
+    /// <summary>Whether this worker runs the shared tasks: it has the lowest id among the workers that are not leaving,
+    /// excluding Java KCL workers.</summary>
     public bool IsFirst(TimeSpan now) => leavingSince is null && !isReplaced && view.IsFirst(now);
 
     /// <summary>How many leases the fleet holds although the cap forbids it: <see cref="LeaseCap.Overload"/>.</summary>
@@ -139,7 +139,7 @@ public sealed class LeaseMachine
 
     /// <summary>The table was read.</summary>
     /// <param name="rows">All leases.</param>
-    /// <param name="workers">All beats.</param>
+    /// <param name="workers">All heartbeats.</param>
     /// <param name="asked">When the reading began.</param>
     /// <param name="now">The time.</param>
     public void See(IReadOnlyList<StreamLease> rows, IReadOnlyList<WorkerBeat> workers, TimeSpan asked, TimeSpan now)
@@ -188,7 +188,7 @@ public sealed class LeaseMachine
 
     /// <summary>Begins a write of the holder's.</summary>
     /// <param name="key">The lease.</param>
-    /// <param name="term">The holding.</param>
+    /// <param name="term">The lease term.</param>
     /// <param name="change">Makes the write from the row as it is; null: there is nothing to write.</param>
     /// <param name="now">The time.</param>
     /// <param name="write">What to write; null when there is nothing to write, or nothing may be written now.</param>
@@ -208,8 +208,8 @@ public sealed class LeaseMachine
 
     /// <summary>A write ended.</summary>
     /// <param name="write">The write.</param>
-    /// <param name="outcome">What became of it.</param>
-    /// <param name="row">If it was refused: the row as it is; null: there is none.</param>
+    /// <param name="outcome">The outcome of the write.</param>
+    /// <param name="row">If the write was rejected, the current row; null if there is none.</param>
     /// <param name="sent">When it was sent.</param>
     /// <param name="now">The time.</param>
     public void Completed(LeaseWrite write, LeaseOutcome outcome, StreamLease? row, TimeSpan sent, TimeSpan now)
@@ -266,16 +266,16 @@ public sealed class LeaseMachine
         decideAt = now;
     }
 
-    /// <summary>The worker wants to end: others may ask for its leases, and what nobody asks for is released.</summary>
+    /// <summary>The worker is stopping: others may request its leases, and the rest are released.</summary>
     public void BeginLeaving(TimeSpan now)
     {
         leavingSince ??= now;
         nextBeat = nextRead = now;
     }
 
-    /// <summary>Gives workers of KCL 3 their share of what this one leaves, with <see cref="BeginLeaving"/>. They ask
-    /// for nothing, and their leader gives them only what nobody has: so each lease for which one of them is the worker
-    /// with the fewest is finished and assigned to it.</summary>
+    /// <summary>Gives KCL 3 workers their share of this worker's leases, together with <see cref="BeginLeaving"/>. They
+    /// never request leases, and their leader assigns only unowned ones. So a lease is yielded and assigned to one of
+    /// them whenever that worker has the fewest.</summary>
     /// <param name="heirs">The workers of KCL 3 that live, those without a lease too.</param>
     /// <param name="now">The time.</param>
     public void Bequeath(IReadOnlyList<string> heirs, TimeSpan now)
@@ -419,7 +419,7 @@ public sealed class LeaseMachine
             return;
         if (row.StreamEpoch > holding.Row.StreamEpoch)
         {
-            Lose(row.Key, "its stream was deleted and made again");
+            Lose(row.Key, "its stream was deleted and re-created");
             return;
         }
 

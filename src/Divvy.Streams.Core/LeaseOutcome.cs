@@ -1,17 +1,17 @@
 namespace Divvy.Core.Streams;
 
-/// <summary>What became of a conditional write.</summary>
+/// <summary>The outcome of a conditional write.</summary>
 public enum LeaseOutcome
 {
-    /// <summary>It was made.</summary>
+    /// <summary>The write was applied.</summary>
     Applied,
 
     /// <summary>The row was not as expected, or is gone.</summary>
     Refused,
 
-    /// <summary>It was not made, and the table says so: throttled.</summary>
+    /// <summary>The table reported that the write was not applied (throttled).</summary>
     NotWritten,
 
-    /// <summary>No answer came: it may have been made, or may still be.</summary>
+    /// <summary>There was no response: the write may have been applied, or may still be.</summary>
     Unknown,
 }

@@ -6,9 +6,9 @@ public enum LeasePermission
     /// <summary>It may.</summary>
     Granted,
 
-    /// <summary>Another write of the row is under way, or the outcome of one is being found out: ask again.</summary>
+    /// <summary>Another write of the row is in flight, or its outcome is being determined. Retry later.</summary>
     Later,
 
-    /// <summary>The holding is over.</summary>
+    /// <summary>The lease term has ended.</summary>
     Lost,
 }

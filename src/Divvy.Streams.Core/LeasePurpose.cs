@@ -3,7 +3,7 @@ namespace Divvy.Core.Streams;
 /// <summary>Why a lease's row is written.</summary>
 public enum LeasePurpose
 {
-    /// <summary>To show that its owner lives.</summary>
+    /// <summary>To show that its owner is alive.</summary>
     Renew,
 
     /// <summary>To own it: nobody does, its owner is silent, or it was handed over.</summary>
@@ -12,18 +12,18 @@ public enum LeasePurpose
     /// <summary>To ask its owner for it.</summary>
     Ask,
 
-    /// <summary>To let the one that asked have it.</summary>
+    /// <summary>To hand it off to the worker that requested it.</summary>
     HandOver,
 
-    /// <summary>To let anybody have it.</summary>
+    /// <summary>To release it for any worker.</summary>
     Release,
 
-    /// <summary>To say how far its shard is processed.</summary>
+    /// <summary>To record how far its shard is processed.</summary>
     Checkpoint,
 
     /// <summary>To announce a checkpoint, the first of two phases.</summary>
     Announce,
 
-    /// <summary>To say that its shard is processed to its end.</summary>
+    /// <summary>To record that its shard is fully processed.</summary>
     Finish,
 }

@@ -1,11 +1,11 @@
 namespace Divvy.Core.Streams;
 
-/// <summary>How a worker deals with leases. All times are of its own monotonic clock.</summary>
-/// <param name="Worker">The worker's id, unlike that of every other one.</param>
+/// <summary>A worker's lease settings. All times use the worker's monotonic clock.</summary>
+/// <param name="Worker">The worker's unique id.</param>
 public sealed record LeaseSettings(string Worker)
 {
-    /// <summary>After how long without a change of its counter a lease counts as left by its owner. All workers of an
-    /// application must have the same. Default: the KCL's 10 s.</summary>
+    /// <summary>How long a lease's counter can stay unchanged before the lease expires. Must be the same on all workers
+    /// of an application. Default: 10 seconds, as in the KCL.</summary>
     public TimeSpan Duration { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How long before the end of <see cref="Duration"/> an owner gives up a lease it could not renew, for
@@ -13,11 +13,11 @@ public sealed record LeaseSettings(string Worker)
     public TimeSpan FenceMargin => Duration / 20;
 
     /// <summary>How long after its last confirmed write a lease is renewed. Default: half the duration. A checkpoint is
-    /// such a write. The KCL renews at a third; here a renewal that fails is repeated every <see cref="RetryAfter"/>,
-    /// so half is early enough and costs a third less.</summary>
+    /// such a write. The KCL renews at a third; here a renewal that fails is retried every <see cref="RetryAfter"/>, so
+    /// half is early enough and costs a third less.</summary>
     public TimeSpan RenewAfter => Duration / 2;
 
-    /// <summary>After how long a write or read that failed is repeated.</summary>
+    /// <summary>The delay before a failed write or read is retried.</summary>
     public TimeSpan RetryAfter => Duration / 40;
 
     /// <summary>How often the table is read. Default 0.8 s, so that a child shard begins and a silent worker is noticed
@@ -33,14 +33,14 @@ public sealed record LeaseSettings(string Worker)
     internal TimeSpan RestAfter(TimeSpan took, int leases) => TimeSpan.FromSeconds(
         Math.Min(Math.Max(took.TotalSeconds * 3, leases / 250.0), Duration.TotalSeconds / 4));
 
-    /// <summary>How often a lease that was asked for is looked at.</summary>
+    /// <summary>How often a requested lease is checked.</summary>
     public TimeSpan HandoffPollInterval { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>How long an owner that lives may take to hand over a lease before it is taken from it. Default: the
     /// KCL's 30 s.</summary>
     public TimeSpan HandoffTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How often a worker shows that it lives.</summary>
+    /// <summary>How often a worker writes its heartbeat.</summary>
     public TimeSpan BeatInterval => Duration / 3;
 
     /// <summary>For how long no worker may have joined before leases are asked for: those that start together are

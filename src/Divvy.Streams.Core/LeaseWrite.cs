@@ -9,13 +9,13 @@ namespace Divvy.Core.Streams;
 /// write; whoever takes it adds to it as well. So of all writes that were decided on one state of the row one succeeds,
 /// and a worker that lost its lease can write nothing any more: its checkpoint is fenced.</para>
 /// <para><b>Handing over</b> (3.x): who wants a lease that somebody processes writes itself as the owner and that one
-/// as the checkpoint owner, and leaves the counter alone. The checkpoint owner goes on renewing and checkpointing until
+/// as the checkpoint owner, and leaves the counter alone. The checkpoint owner keeps renewing and checkpointing until
 /// its processor has finished, then removes itself. Both attributes are part of the condition of every write here, so
 /// that a request for a lease cannot be overwritten unread. A worker of KCL 2 looks at the counter alone and sees no
 /// request: its lease is taken, as those take each other's.</para>
 /// <para><b>One rule beyond the KCL's</b>: a worker that takes a lease whose row names itself (its process was started
-/// again, or a take's answer was lost) adds two. A process that still waits for the answer of a write of its own
-/// expects one more than before, and so cannot mistake the other process's row for its own.</para>
+/// again, or the response to a take was lost) adds two. A process that still waits for the response to a write of its
+/// own expects one more than before, and so cannot mistake the other process's row for its own.</para>
 /// </summary>
 /// <param name="Purpose">Why it is written.</param>
 /// <param name="Before">The row as it was read.</param>
@@ -29,11 +29,11 @@ public sealed record LeaseWrite(LeasePurpose Purpose, StreamLease Before, Stream
     /// lose against renewals.</summary>
     public bool GuardsCounter => Purpose != LeasePurpose.Ask;
 
-    /// <summary>Shows that the owner lives.</summary>
+    /// <summary>Shows that the owner is alive.</summary>
     public static LeaseWrite Renew(StreamLease row) =>
         new(LeasePurpose.Renew, row, row with { Counter = row.Counter + 1 });
 
-    /// <summary>Makes the worker the owner, whatever is under way.</summary>
+    /// <summary>Makes the worker the owner, even during a handoff.</summary>
     public static LeaseWrite Take(StreamLease row, string worker) => new(LeasePurpose.Take, row, row with
     {
         Owner = worker,
@@ -47,7 +47,7 @@ public sealed record LeaseWrite(LeasePurpose Purpose, StreamLease Before, Stream
     public static LeaseWrite Ask(StreamLease row, string worker) =>
         new(LeasePurpose.Ask, row, row with { Owner = worker, YieldingOwner = row.Owner });
 
-    /// <summary>Lets the one that asked have the lease.</summary>
+    /// <summary>Hands off the lease to the worker that requested it.</summary>
     public static LeaseWrite HandOver(StreamLease row) => new(LeasePurpose.HandOver, row, row with
     {
         YieldingOwner = null,
@@ -59,7 +59,7 @@ public sealed record LeaseWrite(LeasePurpose Purpose, StreamLease Before, Stream
     internal static LeaseWrite Assign(StreamLease row, string worker) =>
         HandOver(row with { Owner = worker }) with { Before = row };
 
-    /// <summary>Lets anybody have the lease.</summary>
+    /// <summary>Releases the lease for any worker.</summary>
     public static LeaseWrite Release(StreamLease row) => new(
         LeasePurpose.Release, row, row with { Owner = null, YieldingOwner = null, Counter = row.Counter + 1 });
 
@@ -90,8 +90,8 @@ public sealed record LeaseWrite(LeasePurpose Purpose, StreamLease Before, Stream
     public StreamLease ApplyTo(StreamLease row) =>
         GuardsCounter ? After : row with { Owner = After.Owner, YieldingOwner = After.YieldingOwner };
 
-    /// <summary>Whether a row is what this write leaves: one that was refused had been made before, by an attempt whose
-    /// answer was lost and that a client library repeated.</summary>
+    /// <summary>Whether the row is the result of this write. If so, a rejected write was already applied by an attempt
+    /// whose response was lost and that a client library retried.</summary>
     public bool IsMadeIn(StreamLease row) =>
         row.Owner == After.Owner
         && row.YieldingOwner == After.YieldingOwner

@@ -1,6 +1,6 @@
 namespace Divvy.Core.Streams;
 
-/// <summary>What the rows of a lease table say of each other: who came from whom.</summary>
+/// <summary>The parent-child relationships between the rows of a lease table.</summary>
 public sealed class Lineage
 {
     private readonly Dictionary<string, StreamLease> rows = new(StringComparer.Ordinal);
@@ -43,7 +43,7 @@ public sealed class Lineage
     public bool IsDraining(StreamLease lease) =>
         !lease.IsFinished && (lease.Children.Length > 0 || parents.Contains(lease.Key));
 
-    /// <summary>Whether a finished lease may be deleted: its children are under way, and its own parents are gone. With
+    /// <summary>Whether a finished lease may be deleted: its children have started, and its own parents are gone. With
     /// neither child it may go only when its shard is gone too.</summary>
     public bool IsRemovable(StreamLease lease, bool shardIsListed)
     {

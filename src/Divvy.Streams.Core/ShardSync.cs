@@ -6,17 +6,17 @@ namespace Divvy.Core.Streams;
 /// children get theirs when it is finished. A parent that neither has a lease nor is listed is gone, and does not hold
 /// its children up; of a merged shard both parents have to be finished or gone. When parents need not come first, all
 /// shards get leases at once.</para>
-/// <para>A shard needs none when one of its descendants has one and none of its ancestors: the application began behind
+/// <para>A shard needs none when one of its descendants has one and none of its ancestors: the application began after
 /// it, or finished it and removed its lease, which it does from the oldest on. With an ancestor that has a lease the
 /// shard has never had one, whatever its descendants have. So a lease may only be created when those of the shard's
 /// ancestors are there (<see cref="Generations"/>): whoever is interrupted would leave one out for ever.</para>
-/// <para><b>Where a shard begins.</b> What the application was told holds for the shards that there are when it begins.
-/// A shard that came from one of these goes on with its records, so it begins at its oldest one: behind the newest
-/// would leave out what came before somebody noticed it. With <see cref="Checkpoint.AtTimestamp"/> the time holds for
-/// it too until a record of its ancestors is known to be processed: the time may lie later than the shard's
+/// <para><b>Where a shard begins.</b> The initial position applies for the shards that there are when it begins. A
+/// shard that came from one of these continues its records, so it begins at its oldest one: starting after the newest
+/// would skip records written before it was noticed. With <see cref="Checkpoint.AtTimestamp"/> the time holds for it
+/// too until a record of its ancestors is known to be processed: the time may lie later than the shard's
 /// beginning.</para>
-/// <para>To call it again with what it made changes nothing, and a lease too many cannot come of an old listing: rows
-/// are created only where none is.</para>
+/// <para>The operation is idempotent, and a stale listing cannot cause an extra lease: rows are created only where none
+/// exists.</para>
 /// </summary>
 public sealed class ShardSync
 {

@@ -12,11 +12,11 @@ public sealed record StreamIdentity(string Name, string Account = "000000000000"
     public string LeaseKey(string shardId, bool severalStreams) =>
         severalStreams ? $"{Prefix}{shardId}" : shardId;
 
-    /// <summary>Whether a lease key in the form of several streams is one of this stream's.</summary>
+    /// <summary>Whether a multi-stream lease key belongs to this stream.</summary>
     public bool Owns(string leaseKey) => leaseKey.StartsWith(Prefix, StringComparison.Ordinal);
 
-    /// <summary>Whether a lease key in the form of several streams is of another stream of this one's name, created at
-    /// another time.</summary>
+    /// <summary>Whether a multi-stream lease key belongs to another stream with the same name but a different creation
+    /// time.</summary>
     public bool IsNamesake(string leaseKey) =>
         leaseKey.StartsWith($"{Account}:{Name}:", StringComparison.Ordinal) && !Owns(leaseKey);
 

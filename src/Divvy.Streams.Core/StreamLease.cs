@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Divvy.Core.Streams;
 
-/// <summary>Who processes one shard of a stream and how far it is: a row of the lease table, whichever store it is in.
+/// <summary>The owner and progress of one shard of a stream: a row of the lease table, in either store.
 /// Immutable.</summary>
 /// <param name="Key">The shard's id; with several streams <c>account:stream:creationEpoch:shardId</c>, as the Java KCL
 /// writes it.</param>
@@ -37,11 +37,11 @@ public sealed record StreamLease(string Key)
     /// <summary>Shards that came from it, by lease key; known once it is finished.</summary>
     public ImmutableArray<string> Children { get; init; } = [];
 
-    /// <summary>The keys its shard holds; null when the row does not say.</summary>
+    /// <summary>The shard's hash key range. Null if the row does not record it.</summary>
     public HashKeyRange? HashKeys { get; init; }
 
-    /// <summary>When the stream was created that its shard is of, in seconds since 1970: tells it from a lease of an
-    /// earlier stream of the same name. Null: written by the Java KCL or by a version that did not keep it.</summary>
+    /// <summary>The stream's creation time in seconds since 1970, which distinguishes this lease from one of an earlier
+    /// stream with the same name. Null if written by the Java KCL or by a version that did not record it.</summary>
     public long? StreamEpoch { get; init; }
 
     /// <summary>Whether a worker of KCL 3 has noted a throughput in it, as those do when they renew. Unlike those of

@@ -1,6 +1,6 @@
 namespace Divvy.Core.Assignment;
 
-/// <summary>What an instance says about a role it was given.</summary>
+/// <summary>What an instance acknowledges about a role that it was given.</summary>
 public enum AckKind
 {
     /// <summary>Prepared: may become the owner.</summary>
@@ -10,7 +10,7 @@ public enum AckKind
     /// measurements.</summary>
     Active,
 
-    /// <summary>The last local handler returned and its answers left (R13).</summary>
+    /// <summary>The last local handler returned and its responses were sent (R13).</summary>
     Yielded,
 
     /// <summary>Holds nothing of the shard any more. For events.</summary>

@@ -2,8 +2,8 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Core.Assignment;
 
-/// <summary>From where a new record's generations grow, so that no token is ever issued twice (R9). A record that is
-/// deleted takes its counter with it; the store's revision is the memory that stays.</summary>
+/// <summary>The starting point for a new record's generations, so that no token is issued twice (R9). Deleting a record
+/// deletes its counter, so the floor comes from the store's revision.</summary>
 public static class GenerationFloor
 {
     /// <summary>For a shard that may have existed before: any store revision read after its record went. A shard's

@@ -6,19 +6,19 @@ namespace Divvy.Core.Assignment;
 
 /// <summary>The steps of a shard's life. docs/design/handoff.md is the contract; the rule numbers are its.</summary>
 /// <remarks>
-/// The problem: two processes must never believe at the same time that they own a shard, although the servers that
-/// tell them are late, stale, repeated and replaceable, although processes pause and return, and although nobody can
-/// ask the owner anything at the moment it matters.
+/// The problem: two processes must never believe at the same time that they own a shard, although the servers that tell
+/// them are late, stale, duplicated and replaceable, although processes pause and return, and although nobody can ask
+/// the owner anything at the moment it matters.
 ///
-/// The answer is one record a shard, changed only by compare-and-swap, and instances that act on nothing but roles
+/// The solution is one record a shard, changed only by compare-and-swap, and instances that act on nothing but roles
 /// derived from it. Three things make it safe:
 ///
 ///   An owner is a session (R1), that is a store lease, and not an instance's name. A takeover compares inside its own
-///   transaction that the old owner's session is gone (R6), and the owner stops on its own before the store can let
-///   its lease go (R18). So a takeover needs nobody's word.
+///   transaction that the old owner's session is gone (R6), and the owner stops on its own before the store can expire
+///   its lease (R18). So a takeover needs no acknowledgement.
 ///
-///   A planned flip needs the owner's word, and the word names the mod revision of the record it answers (R7). Whatever
-///   happened to the record in between, a cancel, a second attempt, a rewrite of its reason, makes the word void.
+///   A planned flip needs the owner's acknowledgement, which names the mod revision of the record (R7). Whatever
+///   happened to the record in between, a cancel, a second attempt, a rewrite of its reason, invalidates it.
 ///
 ///   The generation grows at each change of owner and only there, so each generation belongs to one session for ever.
 ///
@@ -45,8 +45,8 @@ public static class Handoff
     /// <summary>The most standbys a record may carry.</summary>
     public const int MaxStandbys = 2;
 
-    /// <summary>A shard comes to be. Its generations grow from <paramref name="floor"/> (see <see
-    /// cref="GenerationFloor"/>).</summary>
+    /// <summary>Creates a shard. Its generations grow from <paramref name="floor"/> (see
+    /// <see cref="GenerationFloor"/>).</summary>
     public static RecordStep Create(
         ShardId shard,
         HashRange range,
@@ -74,14 +74,13 @@ public static class Handoff
             Reason = reason,
         };
 
-    /// <summary>A listed shard comes to be: without an owner and without generations. The first owner's generation
-    /// comes
+    /// <summary>Creates a listed shard without an owner and without generations. The first owner's generation comes
     /// from the record's own revision (<see cref="GenerationFloor.Of"/>).</summary>
     public static RecordStep Add(ShardId shard, HashRange range, ImmutableArray<ShardId> parents, string reason) =>
         Create(shard, range, default, null, reason, parents);
 
-    /// <summary>An unowned shard gets an owner. This step and those like it may name the standbys as well; without a
-    /// word of them they stay.</summary>
+    /// <summary>Gives an unowned shard an owner. This step and similar ones can also set the standbys; if none are
+    /// specified, they are unchanged.</summary>
     public static StepOutcome Assign(
         in VersionedShard shard, SessionRef owner, string reason, ImmutableArray<SessionRef> standbys = default)
     {
@@ -95,7 +94,7 @@ public static class Handoff
             standbys, Step(shard, ColdAt(unowned, owner), StepKind.Assign, reason) with { MustLive = [owner] });
     }
 
-    /// <summary>The owner's session is gone and somebody else owns the shard, whatever move was under way. The new
+    /// <summary>The owner's session is gone and somebody else owns the shard, whatever move was in progress. The new
     /// owner starts cold: nobody knows how much of a hand-over had arrived (R14). Only who served before an owner that
     /// never did goes on with what it has kept (R23).</summary>
     public static StepOutcome Takeover(
@@ -120,7 +119,7 @@ public static class Handoff
         return Naming(standbys, takeover);
     }
 
-    /// <summary>A planned move begins: the next owner prepares while the owner serves on.</summary>
+    /// <summary>A planned move begins: the next owner prepares while the owner keeps serving.</summary>
     public static StepOutcome BeginMove(
         in VersionedShard shard, SessionRef next, string reason, ImmutableArray<SessionRef> standbys = default)
     {
@@ -160,8 +159,8 @@ public static class Handoff
         return Step(shard, yielding, StepKind.Fail, reason) with { MustLive = [to] };
     }
 
-    /// <summary>The owner cannot begin to serve and goes on trying: everybody is to know it, and the planner may find
-    /// somebody better.</summary>
+    /// <summary>Records that the owner cannot activate the shard and keeps retrying, so that the planner can choose
+    /// another instance.</summary>
     public static StepOutcome NoteFailure(in VersionedShard shard, ShardTrouble trouble)
     {
         ArgumentNullException.ThrowIfNull(trouble);
@@ -208,7 +207,7 @@ public static class Handoff
     /// acknowledgement of the move given up names a revision that is no more.</summary>
     public static StepOutcome Cancel(in VersionedShard shard, string reason) => Cancel(shard, null, reason);
 
-    /// <summary>The same, because an instance could not do its part.</summary>
+    /// <summary>Cancels a planned move because an instance could not do its part.</summary>
     public static StepOutcome Cancel(in VersionedShard shard, ShardTrouble? trouble, string reason)
     {
         var record = shard.Record;
@@ -224,12 +223,12 @@ public static class Handoff
     }
 
     /// <summary>The owner did not acknowledge in time and the namespace values availability more: flip, or remove,
-    /// without its word. Two owners are then possible until the old one hears of it.</summary>
+    /// without its acknowledgement. Two owners are then possible until the old one hears of it.</summary>
     /// <param name="shard">A shard in phase yielding or closing.</param>
-    /// <param name="mode">The namespace's mode; exclusive refuses.</param>
+    /// <param name="mode">The namespace's mode. The step is rejected in exclusive mode.</param>
     /// <param name="namespaceRevision">Mod revision of the configuration the mode was read from; the step compares it,
     /// so that a server with another namespace's configuration of the same name changes nothing (R10).</param>
-    /// <param name="reason">Why, for people.</param>
+    /// <param name="reason">The reason, as readable text.</param>
     public static StepOutcome ProceedWithoutAcknowledgement(
         in VersionedShard shard, OwnershipMode mode, Revision namespaceRevision, string reason)
     {
@@ -281,10 +280,10 @@ public static class Handoff
         return Step(shard, closing, StepKind.Close, reason);
     }
 
-    /// <summary>The owner has done all there was to do and will never serve the shard again: its record goes at once,
-    /// whatever move was under way. That is the owner's word, as an acknowledgement is (R9), but it answers no role: it
-    /// stays true whatever becomes of the record meanwhile, so it names the session and the generation it is true of
-    /// (R1), and not a revision.</summary>
+    /// <summary>The owner has completed its work and will never serve the shard again, so the record is deleted
+    /// immediately, even during a move. Like an acknowledgement, this is the owner's consent (R9), but it does not
+    /// depend on a role or on later record changes. It therefore names a session and generation (R1), not a
+    /// revision.</summary>
     public static StepOutcome Finish(in VersionedShard shard, SessionRef owner, Generation generation, string reason)
     {
         if (shard.Record.Owner != owner || shard.Record.Generation != generation)
@@ -425,7 +424,7 @@ public static class Handoff
         if (record.Phase == ShardPhase.Yielding)
         {
             var yield = new ShardTrouble(ack.Session, TroubleKind.Yield, ack.Error);
-            return Cancel(shard, yield, $"{name} could not let go: {ack.Error}");
+            return Cancel(shard, yield, $"{name} could not release it: {ack.Error}");
         }
 
         var trouble = new ShardTrouble(ack.Session, TroubleKind.Activate, ack.Error);

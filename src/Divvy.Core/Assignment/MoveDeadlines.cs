@@ -3,15 +3,15 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Core.Assignment;
 
-/// <summary>Watches how long each shard stays in a phase, and says what follows: every phase has a deadline and an
+/// <summary>Tracks how long each shard stays in a phase and decides what follows. Every phase has a deadline and an
 /// exit.</summary>
 /// <remarks>
 /// The clock is the observer's own: a record carries no times (nothing volatile belongs in it, R7). Another server that
-/// takes over the watch begins anew, which makes a deadline longer at worst. Preparing ends in a cancel that names who
-/// was late. Yielding and closing do not end in an exclusive namespace: the owner's word or its session's end is the
-/// only exit, and the wait is reported again and again. In an affinity namespace the shard goes on without the owner.
-/// An owner that does not begin to serve gives the shard back to whoever served it last, or is marked as failing.
-/// Not thread-safe: its owner serialises the calls. Only shards in a move take memory.
+/// takes over the watch starts from scratch, which makes a deadline longer at worst. Preparing ends in a cancel that
+/// names who was late. Yielding and closing do not end in an exclusive namespace: the owner's acknowledgement or its
+/// session's end is the only exit, and the wait is reported again and again. In an affinity namespace the shard
+/// proceeds without the owner. An owner that does not begin to serve gives the shard back to whoever served it last, or
+/// is marked as failing. Not thread-safe: its owner serialises the calls. Only shards in a move take memory.
 /// </remarks>
 public sealed class MoveDeadlines(MoveDeadlinesOptions options)
 {
@@ -132,7 +132,7 @@ public sealed class MoveDeadlines(MoveDeadlinesOptions options)
         }
 
         var trouble = new ShardTrouble(
-            owner, TroubleKind.Activate, $"it has not begun to serve for {(nowMs - entry.SinceMs) / 1000} s");
+            owner, TroubleKind.Activate, $"it has not been activated for {(nowMs - entry.SinceMs) / 1000} s");
         return record.Former is { } former && former.Session != owner && sessions.IsLive(former.Session)
             ? Handoff.GiveUp(entry.Shard, former.Session, trouble)
             : Handoff.NoteFailure(entry.Shard, trouble);

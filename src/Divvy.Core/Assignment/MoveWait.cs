@@ -7,5 +7,5 @@ namespace Divvy.Core.Assignment;
 /// <param name="Owner">Whose YIELDED, or whose session's end, is waited for.</param>
 /// <param name="Phase">Yielding or closing.</param>
 /// <param name="SinceMs">When the phase was entered.</param>
-/// <param name="Message">The sentence for people.</param>
+/// <param name="Message">A readable description of the wait.</param>
 public sealed record MoveWait(ShardId Shard, SessionRef Owner, ShardPhase Phase, long SinceMs, string Message);

@@ -1,14 +1,14 @@
 namespace Divvy.Core.Assignment;
 
-/// <summary>What a namespace promises about owners. Chosen when the namespace is created, never changed
+/// <summary>A namespace's ownership guarantee. It is set when the namespace is created and never changes
 /// (R10).</summary>
 public enum OwnershipMode
 {
-    /// <summary>Never two owners at a time: a flip waits for the owner's acknowledgement or its session's
-    /// end.</summary>
+    /// <summary>Never two owners at a time: a handoff waits for the owner's acknowledgement or the end of its
+    /// session.</summary>
     Exclusive,
 
-    /// <summary>Availability first: a flip waits only so long. Two owners are possible for a while; generations still
-    /// grow.</summary>
+    /// <summary>Availability first: a handoff waits only for a limited time. A shard can briefly have two owners;
+    /// generations still increase.</summary>
     Affinity,
 }

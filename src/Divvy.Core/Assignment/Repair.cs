@@ -3,8 +3,8 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Core.Assignment;
 
-/// <summary>The exits (R8, R9): what each phase needs once a session it depends on is gone. A directory that is behind
-/// only proposes in vain, because each step compares again that the session is gone.</summary>
+/// <summary>Decides what each phase needs once a session that it depends on has ended (R8, R9). A stale directory is
+/// harmless, because each step verifies again that the session has ended.</summary>
 public static class Repair
 {
     public static RepairFinding Examine(in VersionedShard shard, ISessionDirectory sessions)

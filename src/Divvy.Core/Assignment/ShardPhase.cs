@@ -1,6 +1,6 @@
 namespace Divvy.Core.Assignment;
 
-/// <summary>Where a shard record stands in a planned move (docs/design/handoff.md).</summary>
+/// <summary>The phase of a shard record in a planned move (docs/design/handoff.md).</summary>
 public enum ShardPhase
 {
     /// <summary>The owner serves, or nobody owns the shard yet.</summary>

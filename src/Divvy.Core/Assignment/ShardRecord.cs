@@ -4,9 +4,8 @@ using Divvy.Core.Keys;
 
 namespace Divvy.Core.Assignment;
 
-/// <summary>What the store says about one shard. Only changed by compare on its mod revision (R6), and every change is
-/// one of the steps of <c>Handoff</c>; nothing volatile belongs here, because every rewrite is sent and acknowledged
-/// anew (R7).</summary>
+/// <summary>The stored state of one shard. It changes only through the steps of <c>Handoff</c>, by comparing its mod
+/// revision (R6). It holds nothing volatile, because every rewrite is sent and acknowledged again (R7).</summary>
 public sealed record ShardRecord
 {
     public required ShardId Shard { get; init; }
@@ -39,17 +38,17 @@ public sealed record ShardRecord
     /// what it holds of them counts (R25).</summary>
     public bool Inherits { get; init; }
 
-    /// <summary>What an instance could not do, until the next step that goes well; null: nothing.</summary>
+    /// <summary>The last failure of an instance, until the next successful step; otherwise null.</summary>
     public ShardTrouble? Trouble { get; init; }
 
-    /// <summary>When the shard came into its phase, by the clock of the server that took the step; for people. Null:
-    /// not known.</summary>
+    /// <summary>When the shard came into its phase, by the clock of the server that took the step; for display only.
+    /// Null: not known.</summary>
     public DateTimeOffset? Since { get; init; }
 
     /// <summary>The instance an operator pinned the shard to.</summary>
     public InstanceId? Pin { get; init; }
 
-    /// <summary>Why the record was last changed, for people.</summary>
+    /// <summary>Why the record was last changed, as readable text.</summary>
     public string Reason { get; init; } = "";
 
     /// <summary>The owner cannot begin to serve: nobody serves the shard.</summary>

@@ -3,7 +3,7 @@ namespace Divvy.Core.Assignment;
 /// <summary>What a step does to a shard, for events and metrics.</summary>
 public enum StepKind
 {
-    /// <summary>The shard comes to be, with or without an owner.</summary>
+    /// <summary>The shard is created, with or without an owner.</summary>
     Create,
 
     /// <summary>An unowned shard gets its first owner.</summary>

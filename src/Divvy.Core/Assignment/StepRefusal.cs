@@ -1,13 +1,13 @@
 namespace Divvy.Core.Assignment;
 
-/// <summary>Why no step follows. Every one of them is an expected outcome: messages are late, repeated and out of
+/// <summary>Why no step follows. All of these are expected, because messages can be late, duplicated or out of
 /// order.</summary>
 public enum StepRefusal
 {
-    /// <summary>Nothing was refused.</summary>
+    /// <summary>Nothing was rejected.</summary>
     None,
 
-    /// <summary>The acknowledgement answers another version of the record. Its role is sent anew and acknowledged anew
+    /// <summary>The acknowledgement is for another version of the record. The role is sent and acknowledged again
     /// (R7).</summary>
     Stale,
 
@@ -17,13 +17,14 @@ public enum StepRefusal
     /// <summary>The step does not exist in the record's phase.</summary>
     WrongPhase,
 
-    /// <summary>The record already says so.</summary>
+    /// <summary>The record is already in that state.</summary>
     NothingToChange,
 
     /// <summary>The session named is already the owner, or named twice, or there are too many.</summary>
     BadTarget,
 
-    /// <summary>The ownership mode forbids it: an exclusive shard never flips without its owner's word (R10).</summary>
+    /// <summary>The ownership mode forbids it: an exclusive shard never flips without its owner's acknowledgement
+    /// (R10).</summary>
     Mode,
 
     /// <summary>The acknowledgement is for events and measurements, no step waits for it.</summary>

@@ -9,8 +9,8 @@ namespace Divvy.Core.Assignment;
 /// <remarks>
 /// The parents' records go and the children's come in one transaction, with ranges that cover the same keys, so that at
 /// every revision each key has one shard. The children begin at the parents' owner, which alone has their state: it
-/// finishes what runs in the parents, has the application let go of them, and takes the children up with what that left
-/// behind. Nobody else is asked, and no state travels; where the children should rather be is for the next plan.
+/// finishes what runs in the parents, has the application release them, and activates the children with the state that
+/// they left. Nobody else is asked, and no state travels; where the children should rather be is for the next plan.
 ///
 /// A child's generations grow from above its parents', so that for every key the fencing token only grows. Its name is
 /// its first hash and its first generation: whatever covered that hash before had a lower one, so no name comes twice.
@@ -20,7 +20,7 @@ public static class Succession
     /// <summary>Two shards instead of one.</summary>
     /// <param name="parent">A shard that is served, and not on the move.</param>
     /// <param name="boundary">The first hash of the second child.</param>
-    /// <param name="reason">Why, for people.</param>
+    /// <param name="reason">The reason, as readable text.</param>
     public static SuccessionOutcome Split(in VersionedShard parent, ulong boundary, string reason)
     {
         var record = parent.Record;

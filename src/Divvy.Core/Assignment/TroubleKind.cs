@@ -3,12 +3,12 @@ namespace Divvy.Core.Assignment;
 /// <summary>Which part of its work an instance could not do.</summary>
 public enum TroubleKind
 {
-    /// <summary>As next owner: to prepare. The owner serves on.</summary>
+    /// <summary>The next owner failed to prepare. The owner keeps serving.</summary>
     Prepare,
 
-    /// <summary>As owner: to begin to serve. Nobody serves the shard.</summary>
+    /// <summary>The owner failed to activate the shard. No instance serves it.</summary>
     Activate,
 
-    /// <summary>As owner: to let go. It serves on.</summary>
+    /// <summary>The owner failed to release the shard. It keeps serving.</summary>
     Yield,
 }

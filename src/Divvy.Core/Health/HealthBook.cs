@@ -4,14 +4,14 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Core.Health;
 
-/// <summary>Knows which instances of a namespace fail, from what becomes of their shards.</summary>
+/// <summary>Tracks which instances of a namespace are failing, based on what happens to their shards.</summary>
 /// <remarks>
 /// The problem: an instance can live and fail, and then the balance sends it shard after shard, each of which nobody
-/// serves for a while. One rule for all phases: whoever fails gets nothing for a pause that doubles, and after it one
-/// shard, to see (a circuit breaker). Taking shards up and letting them go are two abilities: who cannot let go serves
-/// on and is only not asked to.
+/// serves for a while. One rule for all phases: a failing instance gets no shards during an exponential backoff, and
+/// then one trial shard (a circuit breaker). Activation and release are tracked separately: an instance that cannot
+/// release shards keeps serving them.
 ///
-/// It learns from records alone, so every server that follows the store comes to the same answer, and a preview shows
+/// It learns from records alone, so every server that follows the store comes to the same result, and a preview shows
 /// what the leader does. A server that has just started knows nothing; that costs one trial. Where every instance is
 /// suspended the fault is not theirs, and the planner moves nothing. The clock is the caller's. Not thread-safe.
 /// </remarks>
@@ -25,7 +25,7 @@ public sealed class HealthBook(HealthPolicy policy)
     private readonly Dictionary<ShardId, long> movedAtMs = [];
     private readonly PenaltyBook penalties = new(policy);
 
-    /// <summary>Something ends by itself: a pause or a penalty.</summary>
+    /// <summary>Whether a suspension or a penalty is waiting to expire.</summary>
     public bool IsWaiting => entries.Count > 0 || !penalties.IsEmpty;
 
     /// <summary>A handler of the session failed or did not return.</summary>
@@ -67,7 +67,7 @@ public sealed class HealthBook(HealthPolicy policy)
         }
     }
 
-    /// <summary>The session has let go of a shard.</summary>
+    /// <summary>The session has released a shard.</summary>
     public void LetGo(SessionRef session, long nowMs)
     {
         gaveAtMs[session] = nowMs;
@@ -102,7 +102,7 @@ public sealed class HealthBook(HealthPolicy policy)
             Math.Max(0, (worse.OpenUntilMs ?? 0) - nowMs));
     }
 
-    /// <summary>All of it, to decide by.</summary>
+    /// <summary>Returns a snapshot of all health information.</summary>
     public FleetHealth At(long nowMs)
     {
         foreach (var shard in movedAtMs.Where(move => nowMs - move.Value >= policy.CooldownMs).ToArray())
@@ -121,7 +121,7 @@ public sealed class HealthBook(HealthPolicy policy)
             };
     }
 
-    /// <summary>True: who may be chosen for what has changed since it was last asked.</summary>
+    /// <summary>Returns whether the eligibility of any instance has changed since the last call.</summary>
     public bool TakeChanges(long nowMs)
     {
         var changed = penalties.TakeChanges(nowMs);

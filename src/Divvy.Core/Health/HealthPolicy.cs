@@ -1,25 +1,25 @@
 namespace Divvy.Core.Health;
 
-/// <summary>When an instance whose handlers fail gets no more shards, and for how long. All times in
+/// <summary>When and for how long an instance whose handlers fail gets no new shards. Times are in
 /// milliseconds.</summary>
 public sealed record HealthPolicy
 {
-    /// <summary>On how many different shards an instance that serves has to fail in a row before it gets none for a
-    /// while; one that serves nothing has nothing to show, and is suspended by the first. Default 2: one shard that
-    /// cannot be loaded anywhere says nothing of an instance.</summary>
+    /// <summary>On how many different shards an instance must fail in a row before it is suspended. An instance that
+    /// serves no shards is suspended after the first failure. Default: 2, because one shard that cannot be loaded
+    /// anywhere does not indicate an unhealthy instance.</summary>
     public int Failures { get; init; } = 2;
 
-    /// <summary>The first pause; each that follows a failed trial is twice as long. Default 1 s.</summary>
+    /// <summary>How long the first suspension lasts. It doubles after each failed trial. Default: 1 second.</summary>
     public long PauseMs { get; init; } = 1_000;
 
-    /// <summary>The longest pause. Default 31 s: fewer than one trial in half a minute.</summary>
+    /// <summary>The maximum length of a suspension. Default: 31 seconds (under two trials per minute).</summary>
     public long MaxPauseMs { get; init; } = 31_000;
 
-    /// <summary>How long an instance that failed on a shard is not chosen for that one again while there is another.
-    /// Default 2 min.</summary>
+    /// <summary>How long an instance that failed on a shard is avoided for that shard, if another is available.
+    /// Default: 2 minutes.</summary>
     public long PenaltyMs { get; init; } = 120_000;
 
-    /// <summary>Everything that is wrong, as sentences; empty when all is well.</summary>
+    /// <summary>Returns the validation errors. Empty if all values are valid.</summary>
     public IReadOnlyList<string> Validate()
     {
         var errors = new List<string>();
@@ -41,7 +41,7 @@ public sealed record HealthPolicy
         return errors;
     }
 
-    /// <summary>How long a shard that has changed hands is not moved again for the sake of balance. Default 1 min: a
-    /// few times what loads need to settle after a move.</summary>
+    /// <summary>How long after a change of owner a shard is not moved again for balancing. Default: 1 minute, a few
+    /// times as long as loads need to settle after a move.</summary>
     public long CooldownMs { get; init; } = 60_000;
 }

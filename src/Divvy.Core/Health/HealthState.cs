@@ -3,12 +3,12 @@ namespace Divvy.Core.Health;
 /// <summary>What an instance may be asked to do; the states of a circuit breaker.</summary>
 public enum HealthState
 {
-    /// <summary>Closed: anything.</summary>
+    /// <summary>Healthy (circuit closed): no restrictions.</summary>
     Well,
 
-    /// <summary>Half open: one shard at a time, to see.</summary>
+    /// <summary>On trial (circuit half open): one shard at a time.</summary>
     OnTrial,
 
-    /// <summary>Open: nothing.</summary>
+    /// <summary>Suspended (circuit open): no shards.</summary>
     Suspended,
 }

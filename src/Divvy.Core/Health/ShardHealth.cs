@@ -3,11 +3,11 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Core.Health;
 
-/// <summary>What became of a shard of late.</summary>
+/// <summary>The recent failures of a shard.</summary>
 /// <param name="Penalised">The instances that failed on it, in order.</param>
-/// <param name="Rests">A move of it failed just now: it stays where it is served for a while.</param>
+/// <param name="Rests">Whether a move just failed, so that the shard stays with its owner for a while.</param>
 public readonly record struct ShardHealth(ImmutableArray<InstanceId> Penalised, bool Rests)
 {
-    /// <summary>Nothing is known against it.</summary>
+    /// <summary>Healthy: no failures are known.</summary>
     public static readonly ShardHealth Well = new([], Rests: false);
 }

@@ -2,7 +2,8 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Core.Hosting;
 
-/// <summary>One request's stay inside a shard. Thread-safe. <see cref="Leave"/> must be called exactly once.</summary>
+/// <summary>The admission of one request to a shard. Thread-safe. <see cref="Leave"/> must be called exactly
+/// once.</summary>
 public readonly record struct Admission
 {
     private readonly ShardGate? gate;
@@ -23,10 +24,10 @@ public readonly record struct Admission
     /// <summary>The tenure whose token ends with the ownership.</summary>
     public long Tenure => opening?.Tenure ?? 0;
 
-    /// <summary>Whether an answer may still be released (R19): the shard was not lost while the request ran.</summary>
+    /// <summary>Whether the response may still be sent (R19): the shard was not lost while the request ran.</summary>
     public bool MayRelease(long nowMs) => opening is not null && opening.Covers(nowMs);
 
-    /// <summary>The request's answer has left. True: it was the last one of a closed shard, so tell
-    /// <see cref="HostMachine.RequestsLeft"/>.</summary>
+    /// <summary>Records that the response was sent. If it returns true, this was the last request of a closed shard:
+    /// call <see cref="HostMachine.RequestsLeft"/>.</summary>
     public bool Leave() => gate is not null && gate.Leave();
 }

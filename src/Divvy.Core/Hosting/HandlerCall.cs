@@ -21,8 +21,8 @@ namespace Divvy.Core.Hosting;
 /// (R14). PassOn: the state to send.</param>
 /// <param name="Next">PrepareDrop, PassOn: who comes next; null: nobody, or nothing is to be handed over.</param>
 /// <param name="NextAddress">PrepareDrop, PassOn: where state is sent to.</param>
-/// <param name="Attempt">1, and more for a repeated try after a failure.</param>
-/// <param name="Reason">Why, for people.</param>
+/// <param name="Attempt">The attempt number: 1 at first, higher for retries.</param>
+/// <param name="Reason">The reason, as readable text.</param>
 public sealed record HandlerCall(
     long Operation,
     HandlerKind Kind,

@@ -11,6 +11,6 @@ public enum HeldState
     /// <summary>Add succeeded.</summary>
     Added,
 
-    /// <summary>PrepareDrop ended, well or not.</summary>
+    /// <summary>PrepareDrop ended, successfully or not.</summary>
     Yielded,
 }

@@ -3,22 +3,22 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Core.Hosting;
 
-/// <summary>The instance's side of the handoff: one a process, namespace and session holder. docs/design/handoff.md is the
-/// contract; the rule numbers are its.</summary>
+/// <summary>The instance's side of the handoff: one per process, namespace and session holder. docs/design/handoff.md
+/// is the contract; the rule numbers are its.</summary>
 /// <remarks>
 /// The problem: this process may be paused, cut off or replaced at any instant, and messages reach it late, twice and
-/// in any order. It must never serve a shard that somebody else owns, it must not drop a request when a shard leaves in
-/// peace, and it must come back to serving when the trouble is over.
+/// in any order. It must never serve a shard that somebody else owns, it must not drop a request when a shard moves as
+/// planned, and it must come back to serving when the trouble is over.
 ///
 /// Session. Shards belong to a session, a store lease. The machine believes in its session only until a deadline it
 /// works out alone (R18): the sending time of the last acknowledged heartbeat, plus the TTL granted, minus a margin.
-/// Past that it drops everything by itself, whatever anybody says, because the store may give the shards away. A
-/// heartbeat that is acknowledged late moves the deadline on; the roles come again, because the digest in the heartbeat
-/// no longer matches.
+/// Past that it drops everything by itself, unconditionally, because the store may give the shards away. A heartbeat
+/// that is acknowledged late moves the deadline on; the roles come again, because the digest in the heartbeat no longer
+/// matches.
 ///
 /// Roles. The machine acts on roles alone, each with the revision of the record it derives from. It keeps the highest
 /// revision a shard for the session's life, also after a drop (R11); lower ones are ignored, an equal one is applied
-/// and acknowledged again. A full set says none of all it does not name (R12).
+/// and acknowledged again. A full set implies no role for unlisted shards (R12).
 ///
 /// Shards. <c>HostedShard.NextCall</c> gives the handler call due from what is held to what the role wants:
 /// <code>
@@ -28,8 +28,8 @@ namespace Divvy.Core.Hosting;
 ///      +------- Drop --------+------ Drop ---+---------------- Drop --------------+
 /// </code>
 /// A cold ACTIVATING runs PrepareAdd and Add, so that an application loads in one place; with a prepared standby it
-/// runs Add alone, which is the fast activation. The door opens with ACTIVE, when the record says that the shard is
-/// served (R22).
+/// runs Add alone, which is the fast activation. The gate opens with ACTIVE, when the record marks the shard as served
+/// (R22).
 ///
 /// Requests enter through <see cref="ShardGate"/> without the machine; whatever is not let in asks <see cref="Admit"/>.
 ///
@@ -84,8 +84,8 @@ public sealed class HostMachine
     /// <summary>How many requests wait here.</summary>
     public int WaitingRequests => desk.Count;
 
-    /// <summary>Why the last shard could not be loaded, and when that was; null: none has failed since one
-    /// was.</summary>
+    /// <summary>The error and time of the last failed shard load. Null if none has failed since the last
+    /// success.</summary>
     public (string Error, long AtMs)? LoadProblem => driver.LoadProblem;
 
     /// <summary>No shard is held, no handler runs, nobody is inside: a drain is complete, and after
@@ -126,7 +126,8 @@ public sealed class HostMachine
     /// <summary>A registration goes out. The first one under a nonce is what a grant counts from (R18).</summary>
     public void RegistrationSent(long nowMs) => clock.RegistrationSent(nowMs);
 
-    /// <summary>A server answered the registration. False: not an answer to what is under way.</summary>
+    /// <summary>A server responded to the registration. Returns false if the response is not for the one in
+    /// flight.</summary>
     public bool SessionGranted(SessionId session, long ttlMs, long nowMs)
     {
         var granted = clock.Granted(session, ttlMs);
@@ -137,8 +138,8 @@ public sealed class HostMachine
     /// <summary>A heartbeat goes out; the number to put in it.</summary>
     public ulong HeartbeatSent(long nowMs) => clock.HeartbeatSent(nowMs);
 
-    /// <summary>A server says that the store renewed the lease after it got this heartbeat. False: it counts for
-    /// nothing.</summary>
+    /// <summary>A server confirmed that the store renewed the lease after this heartbeat. Returns false if
+    /// ignored.</summary>
     public bool HeartbeatAcked(SessionId session, ulong number, long ttlMs, long nowMs)
     {
         var counted = clock.Acked(session, number, ttlMs);
@@ -147,7 +148,7 @@ public sealed class HostMachine
         return counted;
     }
 
-    /// <summary>A server says that the session is over. The next one needs <see cref="BeginSession"/>.</summary>
+    /// <summary>A server reported that the session is over. The next one needs <see cref="BeginSession"/>.</summary>
     public void SessionEnded(SessionId session, long nowMs)
     {
         if (session == Session)
@@ -168,7 +169,7 @@ public sealed class HostMachine
 
     /// <summary>Roles came on the stream.</summary>
     /// <param name="session">The session they are for.</param>
-    /// <param name="revision">The store revision the message speaks of.</param>
+    /// <param name="revision">The store revision that the message refers to.</param>
     /// <param name="isFullSet">Whether a shard it does not name has no role (R12).</param>
     /// <param name="roles">The roles.</param>
     /// <param name="nowMs">Now.</param>
@@ -273,7 +274,7 @@ public sealed class HostMachine
         Settle(nowMs);
     }
 
-    /// <summary>The instance requests were sent on to cannot be reached: no more are (R17).</summary>
+    /// <summary>The forwarding target is unreachable, so forwarding to it stops (R17).</summary>
     public void ForwardingFailed(ShardId shard)
     {
         if (driver.Find(shard) is { } known)
@@ -282,8 +283,8 @@ public sealed class HostMachine
         }
     }
 
-    /// <summary>Time went by. Call it when <see cref="NextDueMs"/> says, sooner does no harm; later only
-    /// delays.</summary>
+    /// <summary>Advances time. Call it at <see cref="NextDueMs"/>; earlier is harmless, and later only causes
+    /// delay.</summary>
     public void Tick(long nowMs)
     {
         CatchUp(nowMs);
@@ -310,14 +311,14 @@ public sealed class HostMachine
         Settle(nowMs);
     }
 
-    /// <summary>What the shell owes since it last asked.</summary>
+    /// <summary>Returns the actions that the caller must perform, accumulated since the last call.</summary>
     public HostReady TakeReady() => effects.Take();
 
     /// <summary>The gate of a shard this process has or had; null: there is none. For any thread, without the
     /// lock.</summary>
     public ShardGate? FindGate(ShardId shard) => gates.GetValueOrDefault(shard);
 
-    /// <summary>What is held, for people; in order of shards.</summary>
+    /// <summary>Returns the held shards in order, for display.</summary>
     public IReadOnlyList<HostedShardView> View() =>
     [
         .. driver.Shards.Select(shard => new HostedShardView(

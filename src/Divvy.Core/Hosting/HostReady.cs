@@ -2,8 +2,8 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Core.Hosting;
 
-/// <summary>What the shell owes after a call of the machine, to be done in the order of the members: tokens first, so
-/// that nobody works on for a shard that is gone; journal before acknowledgements, because an acknowledgement lets
+/// <summary>The actions to perform after a call to the machine, in the order of the members: tokens first, so that
+/// nobody keeps working for a shard that is gone; journal before acknowledgements, because an acknowledgement lets
 /// another instance begin; handlers last.</summary>
 public sealed class HostReady
 {

@@ -2,5 +2,5 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Core.Hosting;
 
-/// <summary>Something takes too long; said again while it lasts.</summary>
+/// <summary>A warning that something takes too long. It recurs while the condition lasts.</summary>
 public sealed record HostWarning(ShardId Shard, string Message);

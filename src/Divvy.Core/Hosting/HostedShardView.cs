@@ -2,7 +2,7 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Core.Hosting;
 
-/// <summary>What a host holds of one shard, for people and tests.</summary>
+/// <summary>The state of one shard on a host, for display and tests.</summary>
 public sealed record HostedShardView(
     ShardId Shard,
     ShardRole Role,

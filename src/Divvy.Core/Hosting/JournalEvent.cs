@@ -1,19 +1,19 @@
 namespace Divvy.Core.Hosting;
 
-/// <summary>What an instance's journal says of a shard.</summary>
+/// <summary>A shard event in an instance's journal.</summary>
 public enum JournalEvent
 {
     Prepared,
 
-    /// <summary>From here on the instance believes that it owns the shard...</summary>
+    /// <summary>The instance considers itself the owner of the shard from now on.</summary>
     Activated,
 
-    /// <summary>...until it has yielded,</summary>
+    /// <summary>Ownership ended because the instance yielded the shard.</summary>
     Yielded,
 
-    /// <summary>or dropped it,</summary>
+    /// <summary>Ownership ended because the instance dropped the shard.</summary>
     Dropped,
 
-    /// <summary>or its session's time ran out.</summary>
+    /// <summary>Ownership ended because the session expired.</summary>
     LeaseLost,
 }

@@ -3,7 +3,7 @@ using Divvy.Core.Keys;
 
 namespace Divvy.Core.Hosting;
 
-/// <summary>A shard that others take the place of, as it was when its handler let go of it.</summary>
+/// <summary>A shard that was replaced by others, as it was when its handler released it.</summary>
 /// <param name="Shard">The shard.</param>
 /// <param name="Range">Its keys.</param>
 /// <param name="Generation">In which it was served last.</param>

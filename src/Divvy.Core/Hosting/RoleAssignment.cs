@@ -14,7 +14,7 @@ namespace Divvy.Core.Hosting;
 /// <param name="NextAddress">Where <paramref name="Next"/> serves.</param>
 /// <param name="HandedOverAt">Active, activating: the yielding revision whose hand-over counts; none: cold (R14).
 /// Yielding: the state to pass on, because it was never used here (R23).</param>
-/// <param name="Reason">Why, for people.</param>
+/// <param name="Reason">The reason, as readable text.</param>
 public sealed record RoleAssignment(
     ShardId Shard,
     Revision Revision,
@@ -30,8 +30,8 @@ public sealed record RoleAssignment(
     /// shard is not acknowledged (R9).</summary>
     public ImmutableArray<ShardId> Parents { get; init; } = [];
 
-    /// <summary>The parents were served here until this shard took their place: it is taken up once they are let go,
-    /// with what they left (R25).</summary>
+    /// <summary>The parents were served here until this shard replaced them. It is activated with their state once they
+    /// are released (R25).</summary>
     public bool Inherits { get; init; }
 
     /// <summary>The generation this session served the shard in, if nobody has served it since: what it still holds

@@ -4,11 +4,11 @@ using Divvy.Core.Identity;
 namespace Divvy.Core.Hosting;
 
 /// <summary>What a session is to a shard, read off one version of the shard's record and nothing else: level-triggered,
-/// so that any server can say it at any time, again, and to a session that has just reconnected (R11).</summary>
+/// so that any server can derive it at any time, again, and to a session that has just reconnected (R11).</summary>
 public static class RoleDerivation
 {
-    /// <summary>The role of one session. Never null: a session the record does not name has the role none, which says
-    /// who owns the shard now.</summary>
+    /// <summary>The role of one session. Never null: a session the record does not name has the role none, which names
+    /// the current owner.</summary>
     public static RoleAssignment Derive(in VersionedShard shard, SessionRef session, ISessionDirectory sessions)
     {
         ArgumentNullException.ThrowIfNull(sessions);
@@ -53,7 +53,7 @@ public static class RoleDerivation
             last.Shard, deletedAt, ShardRole.None, last.Generation, last.Range, null, null, Revision.None, "removed");
     }
 
-    /// <summary>Only what the record says of the session.</summary>
+    /// <summary>Returns only the session's role in the record.</summary>
     public static ShardRole RoleOf(ShardRecord record, SessionRef session)
     {
         ArgumentNullException.ThrowIfNull(record);

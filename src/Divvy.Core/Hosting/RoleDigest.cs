@@ -18,9 +18,9 @@ public static class RoleDigest
 {
     public const ulong Empty = 0;
 
-    /// <summary>Said in place of <see cref="Empty"/> by a session that has taken in no message with roles yet. A set
-    /// that came before the session counted was not taken in, and one without roles would never be missed: but the
-    /// instance would not know up to which revision it has none, and keep requests that know any.</summary>
+    /// <summary>Sent instead of <see cref="Empty"/> by a session that has not yet applied any role message. A set that
+    /// arrives before the session is valid is ignored, and the loss of an empty set would go unnoticed: the instance
+    /// would not know up to which revision it has no roles, and would hold requests that carry a revision.</summary>
     public const ulong NothingHeard = 1;
 
     /// <summary>What one role adds to the digest.</summary>

@@ -405,7 +405,7 @@ internal sealed class ShardDriver
 
         shard.YieldWarnAtMs = nowMs + options.HandlerTimeoutMs;
         dues.Add(shard.YieldWarnAtMs, DueKind.Shard, shard.Id, 0);
-        effects.Warn(shard.Id, $"shard {shard.Id} cannot yield: {shard.Gate.InFlight} requests are still inside");
+        effects.Warn(shard.Id, $"shard {shard.Id} cannot yield: {shard.Gate.InFlight} requests are still in flight");
     }
 
     private void Start(HostedShard shard, HandlerKind kind, long nowMs)

@@ -1,13 +1,13 @@
 namespace Divvy.Core.Hosting;
 
-/// <summary>The door of one shard on the request path: lets requests in while the shard is owned and counts those
+/// <summary>The gate of one shard on the request path: lets requests in while the shard is owned and counts those
 /// inside.</summary>
 /// <remarks>
 /// The machine is guarded by its shell's lock; requests are too many for that. So the machine publishes its verdict
-/// here, and a request needs one increment and two reads. The only race is a door that closes while a request enters.
-/// Both sides go through a full fence (Interlocked): the request counts itself in and then looks at the door, the
-/// machine closes the door and then looks at the count. One of the two sees the other, whichever is first.
-/// Thread-safe but for the internal members, which the machine calls under its shell's lock.
+/// here, and a request needs one increment and two reads. The only race is a gate that closes while a request enters.
+/// Both sides go through a full fence (Interlocked): the request counts itself in and then looks at the gate, the
+/// machine closes the gate and then looks at the count. One of the two sees the other, whichever is first. Thread-safe
+/// but for the internal members, which the machine calls under its shell's lock.
 /// </remarks>
 public sealed class ShardGate
 {

@@ -24,7 +24,7 @@ public enum ShardRole
     /// <summary>Owner in phase closing: finishes what is in flight, nobody comes next (R9).</summary>
     Closing,
 
-    /// <summary>New owner: its handlers run, and nobody is let in before the record says that it serves
+    /// <summary>New owner: its handlers run, and no request is admitted until the record marks it as serving
     /// (R22).</summary>
     Activating,
 }

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Divvy.Core.HotKeys;
 
-/// <summary>Says which keys are hot, one step after the other.</summary>
+/// <summary>Determines which keys are hot, one evaluation step at a time.</summary>
 /// <remarks>
 /// The problem: a large share of a quiet shard is no heat, a busy key of an idle service neither, and a shard with one
 /// key in front of a working cache looks cool. So a key is hot by three tests, all on demand, which is counted before
@@ -36,8 +36,8 @@ public sealed class HotKeyJudge
 
     /// <summary>The keys that are hot now, those with the most requests first.</summary>
     /// <param name="nowMs">Now, by a clock that does not go back.</param>
-    /// <param name="demand">What keys were asked for, before any cache.</param>
-    /// <param name="shards">What was asked of the shards in the same time.</param>
+    /// <param name="demand">The requests per key, before any cache.</param>
+    /// <param name="shards">The requests per shard in the same period.</param>
     public ImmutableArray<HotKeyVerdict> Step(long nowMs, KeyReport demand, IReadOnlyList<ShardDemand> shards)
     {
         ArgumentNullException.ThrowIfNull(demand);

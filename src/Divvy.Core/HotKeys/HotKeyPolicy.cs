@@ -3,24 +3,24 @@ namespace Divvy.Core.HotKeys;
 /// <summary>When a key counts as hot. See <see cref="HotKeyJudge"/>.</summary>
 public sealed record HotKeyPolicy
 {
-    /// <summary>The part of its shard's requests that a key must have for certain. Above 0, below 1. Default 0.1:
-    /// what a cache for the key takes off the shard is then worth having.</summary>
+    /// <summary>The minimum share of its shard's requests that a hot key has, with statistical confidence. Above 0 and
+    /// below 1. Default: 0.1, at which caching the key relieves the shard noticeably.</summary>
     public double Share { get; init; } = 0.1;
 
-    /// <summary>The part of its shard's capacity that a key must use, where the capacity is known. Above 0, up to 1.
-    /// Default 0.1.</summary>
+    /// <summary>The minimum share of its shard's capacity that a hot key uses, if the capacity is known. Above 0, up to
+    /// 1. Default: 0.1.</summary>
     public double CapacityShare { get; init; } = 0.1;
 
-    /// <summary>Requests a second that a key must have where the capacity of its shard is not known. Above 0. Default
-    /// 10: 20 within 2 s is the usual rule of JD's hotkey.</summary>
+    /// <summary>The minimum requests per second of a hot key, if its shard's capacity is unknown. Above 0. Default: 10,
+    /// matching the usual rule of JD's hotkey (20 within 2 seconds).</summary>
     public double PerSecond { get; init; } = 10;
 
-    /// <summary>How far above the mean of all shards the key's shard must be. 1 or more. Default 1.1: a tenth is what a
-    /// balanced service shows by chance. Does not count for a service of one shard.</summary>
+    /// <summary>The minimum load of a hot key's shard, as a multiple of the mean. At least 1. Ignored if there is only
+    /// one shard. Default: 1.1, because a balanced service varies by a tenth by chance.</summary>
     public double Imbalance { get; init; } = 1.1;
 
-    /// <summary>A shard that uses this part of its capacity counts as loaded even when all others do, too. Above 0, up
-    /// to 1. Default 0.5.</summary>
+    /// <summary>The share of its capacity at which a shard counts as loaded, even if all others are too. Above 0, up to
+    /// 1. Default: 0.5.</summary>
     public double BusyCapacityShare { get; init; } = 0.5;
 
     /// <summary>How many steps in a row a key must pass the tests to become hot. 1 to 100. Default 2.</summary>
@@ -30,10 +30,11 @@ public sealed record HotKeyPolicy
     /// to 3,600,000. Default 10,000.</summary>
     public long HoldMs { get; init; } = 10_000;
 
-    /// <summary>The most keys that are hot at a time: those with the most requests. 1 to 10,000. Default 64.</summary>
+    /// <summary>The maximum number of hot keys; those with the most requests are chosen. 1 to 10,000. Default:
+    /// 64.</summary>
     public int MaxKeys { get; init; } = 64;
 
-    /// <summary>Everything that is wrong, as sentences; empty when all is well.</summary>
+    /// <summary>Returns the validation errors. Empty if all values are valid.</summary>
     public IReadOnlyList<string> Validate()
     {
         var errors = new List<string>();

@@ -2,15 +2,14 @@ using System.Collections.Immutable;
 
 namespace Divvy.Core.HotKeys;
 
-/// <summary>Which keys were asked for most in the last seconds. Immutable; reports of several nodes can be
-/// merged.</summary>
+/// <summary>The most requested keys of the last seconds. Immutable. Reports from several nodes can be merged.</summary>
 /// <param name="WindowSeconds">How long the window is, up to the moment of the report.</param>
 /// <param name="Total">All accesses in it, those of keys that are not listed included.</param>
 /// <param name="TotalCost">What they took, in microseconds.</param>
 /// <param name="Top">The keys with the most accesses and those that took most, by count, descending.</param>
 public sealed record KeyReport(double WindowSeconds, long Total, long TotalCost, ImmutableArray<KeyCount> Top)
 {
-    /// <summary>Nothing was asked for.</summary>
+    /// <summary>A report without requests.</summary>
     public static readonly KeyReport Empty = new(0, 0, 0, []);
 
     /// <summary>No key that is missing in <see cref="Top"/> has more accesses than this. 0: all keys are

@@ -1,7 +1,7 @@
 namespace Divvy.Core.HotKeys;
 
 /// <summary>Counts the accesses to keys over the last seconds, in bounded memory: exactly while there are few keys, and
-/// the frequent ones among any number. Reads no clock and rolls no dice of its own. Not thread-safe.</summary>
+/// the frequent ones among any number. Has no clock or random source of its own. Not thread-safe.</summary>
 public sealed class KeyWindow
 {
     /// <summary>Of longer keys only so many characters are kept.</summary>
@@ -24,7 +24,7 @@ public sealed class KeyWindow
     private long raiseAt;
 
     /// <param name="options">How far back it looks, and how many keys it can tell apart.</param>
-    /// <param name="seed">Begins the dice by which newcomers are let into a full table.</param>
+    /// <param name="seed">The random seed for admitting new keys to a full table.</param>
     /// <param name="nowMs">Now; the window is shorter until it has passed once.</param>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     public KeyWindow(KeyWindowOptions options, ulong seed, long nowMs)
@@ -42,14 +42,14 @@ public sealed class KeyWindow
         Sample(0);
     }
 
-    /// <summary>How many requests each counted one should stand for, at the rate of late: 1, 8 or 64.</summary>
+    /// <summary>The sampling factor for the recent request rate: 1, 8 or 64.</summary>
     public int OneIn { get; private set; } = 1;
 
     /// <summary>Counts a request.</summary>
     /// <param name="nowMs">Now, by a clock that does not go back.</param>
     /// <param name="key">Its key.</param>
     /// <param name="hash">The key's hash, <see cref="Keys.KeyHash"/>.</param>
-    /// <param name="oneIn">How many requests it stands for, when only some are counted; 1 or more.</param>
+    /// <param name="oneIn">How many requests it represents when sampling; 1 or more.</param>
     /// <param name="cost">What it took, in microseconds; 0: not measured.</param>
     public void Add(long nowMs, string key, ulong hash, int oneIn = 1, long cost = 0)
     {

@@ -3,26 +3,27 @@ namespace Divvy.Core.HotKeys;
 /// <summary>How far back a <see cref="KeyWindow"/> looks, and how many keys it can tell apart.</summary>
 public sealed record KeyWindowOptions
 {
-    /// <summary>Parts of the window: the oldest is forgotten as a whole. 1 to 60. Default 10, with
-    /// <see cref="EpochMs"/> the last 10 seconds.</summary>
+    /// <summary>The number of intervals in the window. The oldest is discarded as a whole. 1 to 60. Default: 10, which
+    /// covers 10 seconds with the default <see cref="EpochMs"/>.</summary>
     public int Epochs { get; init; } = 10;
 
-    /// <summary>How long one part is, in milliseconds. 10 to 60,000. Default 1,000.</summary>
+    /// <summary>The length of one interval of the window, in milliseconds. 10 to 60,000. Default: 1,000.</summary>
     public int EpochMs { get; init; } = 1_000;
 
-    /// <summary>Keys followed in each part: a power of two from 8 to 65,536, at 32 bytes a key. Default 256, in 8 KB:
-    /// enough to find every key with 1 % of the accesses among a million (see docs/reference/performance.md).</summary>
+    /// <summary>The number of keys tracked per interval. A power of two from 8 to 65,536, at 32 bytes per key. Default:
+    /// 256 (8 KB), enough to find every key with 1% of the accesses among a million (see
+    /// docs/reference/performance.md).</summary>
     public int Keys { get; init; } = 256;
 
-    /// <summary>Whether fewer requests are looked at when there are many: one in 8 above 50,000 a second, and one in 64
-    /// above 400,000. Default true.</summary>
+    /// <summary>Whether requests are sampled at high rates. One in 8 is counted above 50,000 per second, and one in 64
+    /// above 400,000. Default: true.</summary>
     public bool Samples { get; init; } = true;
 
-    /// <summary>A secret that decides which keys share a place in the table. Windows that are read together have the
-    /// same one.</summary>
+    /// <summary>A secret that determines which keys share a bucket in the table. Windows that are read together must
+    /// use the same one.</summary>
     public ulong Secret { get; init; }
 
-    /// <summary>Everything that is wrong, as sentences; empty when all is well.</summary>
+    /// <summary>Returns the validation errors. Empty if all values are valid.</summary>
     public IReadOnlyList<string> Validate()
     {
         var errors = new List<string>();

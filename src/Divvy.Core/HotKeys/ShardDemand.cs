@@ -1,6 +1,6 @@
 namespace Divvy.Core.HotKeys;
 
-/// <summary>What is asked of one shard, before any cache.</summary>
+/// <summary>The demand on one shard, before any cache.</summary>
 /// <param name="Shard">Its id.</param>
 /// <param name="RangeStart">The first key hash that belongs to it.</param>
 /// <param name="RangeEnd">The first that does not any more; 0: the end of the hash space.</param>

@@ -1,6 +1,7 @@
 namespace Divvy.Core.Identity;
 
-/// <summary>Names an instance within its namespace, for people: two sessions of one id are two owners (R1).</summary>
+/// <summary>The readable name of an instance within its namespace. Two sessions with the same instance id are different
+/// owners (R1).</summary>
 public readonly record struct InstanceId(string Value) : IComparable<InstanceId>
 {
     public int CompareTo(InstanceId other) => string.CompareOrdinal(Value, other.Value);

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Divvy.Core.Identity;
 
-/// <summary>An instance's liveness: the id of the store lease under its key. Never reused by the store.</summary>
+/// <summary>Identifies a session: the id of the instance's store lease. The store never reuses it.</summary>
 public readonly record struct SessionId(long Value) : IComparable<SessionId>
 {
     public static readonly SessionId None = default;

@@ -1,6 +1,6 @@
 namespace Divvy.Core.Identity;
 
-/// <summary>Who owns: an instance in one of its sessions. A returning instance in a new session is somebody else
+/// <summary>An owner: an instance in one session. The same instance in a new session is a different owner
 /// (R1).</summary>
 public readonly record struct SessionRef(InstanceId Instance, SessionId Session) : IComparable<SessionRef>
 {

@@ -1,7 +1,7 @@
 namespace Divvy.Core.Identity;
 
-/// <summary>Names a shard within its namespace. Ordinal order; 1 to 128 characters of letters, digits, '-', '_',
-/// '.' and ':'.</summary>
+/// <summary>Identifies a shard within its namespace: 1 to 128 letters, digits, '-', '_', '.' or ':'. Compared
+/// ordinally.</summary>
 public readonly record struct ShardId(string Value) : IComparable<ShardId>
 {
     public int CompareTo(ShardId other) => string.CompareOrdinal(Value, other.Value);

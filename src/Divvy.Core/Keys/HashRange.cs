@@ -9,7 +9,7 @@ public readonly record struct HashRange(ulong Start, ulong End)
 {
     public static readonly HashRange Full = new(0, 0);
 
-    /// <summary>The last hash inside.</summary>
+    /// <summary>The last hash in the range.</summary>
     public ulong Last => unchecked(End - 1);
 
     public bool Contains(ulong hash) => hash >= Start && hash <= Last;
@@ -32,19 +32,19 @@ public readonly record struct HashRange(ulong Start, ulong End)
         return (int)(((((UInt128)hash + 1) * (uint)count) - 1) >> 64);
     }
 
-    /// <summary>How many hashes lie inside: 1 to 2^64.</summary>
+    /// <summary>The number of hashes in the range: 1 to 2^64.</summary>
     public UInt128 Width => (UInt128)Last - Start + 1;
 
-    /// <summary>In which of <paramref name="count"/> equal parts of this range a hash inside it lies.</summary>
+    /// <summary>Returns which of <paramref name="count"/> equal parts of this range contains the hash.</summary>
     public int PartOf(ulong hash, int count) => (int)((UInt128)(hash - Start) * (uint)count / Width);
 
-    /// <summary>The first hash of a part of <paramref name="count"/> equal ones; of the part after the last one the
-    /// end.</summary>
+    /// <summary>Returns the first hash of one of <paramref name="count"/> equal parts, or the range's end for the index
+    /// after the last part.</summary>
     public ulong PartStart(int part, int count) =>
         unchecked(Start + (ulong)((Width * (uint)part + (uint)count - 1) / (uint)count));
 
-    /// <summary>A hash next to this one, within a 256th of the range, that is short in hex: for borders that people
-    /// read.</summary>
+    /// <summary>Returns a nearby hash, within 1/256 of the range, that is short in hex, for readable
+    /// boundaries.</summary>
     public ulong Shorten(ulong hash)
     {
         var step = (UInt128)1 << Math.Max(0, (int)UInt128.Log2(Width) - 8);
@@ -64,8 +64,8 @@ public readonly record struct HashRange(ulong Start, ulong End)
         return (new HashRange(Start, boundary), new HashRange(boundary, End));
     }
 
-    /// <summary>This range and the one that starts where it ends, or ends where it starts, as one; null when they do
-    /// not meet. The hash space is a line, not a ring: its end does not meet its start.</summary>
+    /// <summary>Merges this range with an adjacent one, or returns null if they are not adjacent. The hash space does
+    /// not wrap around: its end is not adjacent to its start.</summary>
     public HashRange? MergeWith(HashRange neighbour)
     {
         if (End != 0 && End == neighbour.Start) return new HashRange(Start, neighbour.End);
@@ -89,7 +89,7 @@ public readonly record struct HashRange(ulong Start, ulong End)
         return true;
     }
 
-    /// <summary>Reads the text form; whether the range makes sense is not looked at.</summary>
+    /// <summary>Parses the text form without validating the range.</summary>
     public static bool TryParse(string text, out HashRange range)
     {
         ArgumentNullException.ThrowIfNull(text);

@@ -9,9 +9,9 @@ using System.Text.Unicode;
 
 namespace Divvy.Core.Keys;
 
-/// <summary>Where a key lies in the 64-bit hash space: XXH64 with seed 0 over the key's UTF-8 bytes, as the xxHash
-/// specification (doc/xxhash_spec.md, "XXH64 algorithm") has it, so that a caller in any language finds the same shard.
-/// It is part of the wire contract and never changes. Thread-safe; allocates nothing for keys of up to
+/// <summary>Maps a key to the 64-bit hash space: XXH64 with seed 0 over the key's UTF-8 bytes, as the xxHash
+/// specification (doc/xxhash_spec.md, "XXH64 algorithm") defines it, so that a caller in any language finds the same
+/// shard. It is part of the wire contract and never changes. Thread-safe; allocates nothing for keys of up to
 /// <see cref="MaxStackChars"/> characters, and rents a buffer for longer ones.</summary>
 public static class KeyHash
 {

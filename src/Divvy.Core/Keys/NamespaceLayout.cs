@@ -1,17 +1,16 @@
 namespace Divvy.Core.Keys;
 
-/// <summary>How a namespace comes by its shards. Never changes during a namespace's life.</summary>
+/// <summary>How a namespace is divided into shards. It cannot change after the namespace is created.</summary>
 public enum NamespaceLayout
 {
-    /// <summary>A number of equal ranges of the key space (<see cref="FixedLayout"/>): they are always there, and a key
-    /// leads to its shard.</summary>
+    /// <summary>A fixed number of equal ranges of the key space (<see cref="FixedLayout"/>). The shards always exist,
+    /// and each key maps to one.</summary>
     Fixed,
 
-    /// <summary>Shards are added and finished by name at run time. A key leads to none of them; ranges they may carry
-    /// are for people.</summary>
+    /// <summary>Shards are added and finished by name at run time. Keys do not map to them, and any ranges are
+    /// informational.</summary>
     Listed,
 
-    /// <summary>Equal ranges at first, which are split and merged as the load asks for it. A key leads to its
-    /// shard.</summary>
+    /// <summary>Initially equal ranges that are split and merged based on load. Each key maps to one shard.</summary>
     Ranges,
 }

@@ -49,7 +49,7 @@ internal static class BudgetChecker
         if (added > 0 && total > policy.MaxMovesInFlight)
         {
             violations.Add(new(
-                PlanViolationKind.BudgetExceeded, null, $"{total} moves under way, {policy.MaxMovesInFlight} allowed"));
+                PlanViolationKind.BudgetExceeded, null, $"{total} moves in flight, {policy.MaxMovesInFlight} allowed"));
         }
         foreach (var instance in cluster.Input.Instances)
         {

@@ -80,7 +80,7 @@ internal readonly struct ChangeChecker(
         }
         if (pin is null && IsPenalised(to) && cluster.IsAnyUnpenalised(shard))
         {
-            Add(PlanViolationKind.OwnerPenalised, $"{to} failed on it of late");
+            Add(PlanViolationKind.OwnerPenalised, $"{to} failed on it recently");
         }
     }
 

@@ -190,7 +190,7 @@ internal sealed class ClusterModel
         for (var i = 1; i < sorted.Length; i++)
         {
             if (key(sorted[i - 1]).CompareTo(key(sorted[i])) != 0) continue;
-            throw new ArgumentException($"{typeof(T).Name} '{key(sorted[i])}' is there twice: ids are unique.");
+            throw new ArgumentException($"{typeof(T).Name} '{key(sorted[i])}' occurs twice; ids must be unique.");
         }
         return sorted;
     }

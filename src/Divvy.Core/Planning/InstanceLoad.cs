@@ -11,7 +11,7 @@ namespace Divvy.Core.Planning;
 /// <param name="After">Shards it holds once the plan is carried out.</param>
 /// <param name="Target">Shards it is to hold once nothing is deferred any more.</param>
 /// <param name="Standbys">Shards it is a standby of once the plan is carried out.</param>
-/// <param name="InFlight">Moves under way that it takes part in once the plan's moves have begun.</param>
+/// <param name="InFlight">Moves in progress that it takes part in once the plan's moves have begun.</param>
 public sealed record InstanceLoad(
     SessionRef Session,
     InstanceStatus Status,
@@ -23,8 +23,7 @@ public sealed record InstanceLoad(
     int Standbys,
     int InFlight)
 {
-    /// <summary>What it is asked for before the plan, relative to its share: 1 is the mean. Null: loads are not
-    /// known.</summary>
+    /// <summary>Its load before the plan, relative to its share: 1 is the mean. Null if loads are unknown.</summary>
     public double? LoadBefore { get; init; }
 
     /// <summary>The same once the plan is carried out.</summary>

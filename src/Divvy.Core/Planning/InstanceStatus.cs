@@ -1,14 +1,14 @@
 namespace Divvy.Core.Planning;
 
-/// <summary>What an instance may be given.</summary>
+/// <summary>Whether an instance accepts shards.</summary>
 public enum InstanceStatus
 {
-    /// <summary>Takes shards.</summary>
+    /// <summary>The instance accepts shards.</summary>
     Active,
 
-    /// <summary>Keeps what it has and takes nothing new.</summary>
+    /// <summary>The instance keeps its shards but accepts no new ones.</summary>
     Cordoned,
 
-    /// <summary>Is to hold nothing: everything moves away.</summary>
+    /// <summary>All shards are being moved off the instance.</summary>
     Draining,
 }

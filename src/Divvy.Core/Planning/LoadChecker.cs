@@ -50,7 +50,7 @@ internal static class LoadChecker
         {
             if (shard.MovedOfLate && owners.Contains(to.Session))
             {
-                violations.Add(new(PlanViolationKind.MovedTooSoon, shard.Shard, "it has changed hands of late"));
+                violations.Add(new(PlanViolationKind.MovedTooSoon, shard.Shard, "it changed owner recently"));
             }
             var (more, less) = (Math.Max(before.Of(from), before.Of(to)), Math.Min(before.Of(from), before.Of(to)));
             var isBetter = Math.Max(after.Of(from), after.Of(to)) < more - Rounding;

@@ -3,14 +3,14 @@ namespace Divvy.Core.Planning;
 /// <summary>How owners are chosen.</summary>
 public enum PlacementStrategy
 {
-    /// <summary>Each instance holds its share of the shards by capacity, reached and kept with the fewest
+    /// <summary>Each instance holds a share of the shards proportional to its capacity, with the fewest
     /// moves.</summary>
     Balanced,
 
-    /// <summary>Weighted highest random weight: a shard's owner depends on nothing but who is there. Loads differ by
+    /// <summary>Weighted rendezvous hashing: a shard's owner depends only on the set of instances. Loads vary by
     /// chance.</summary>
     Rendezvous,
 
-    /// <summary>A ring of virtual nodes with bounded loads: no instance above (1 + epsilon) of its share.</summary>
+    /// <summary>Consistent hashing with bounded loads: no instance exceeds (1 + epsilon) times its share.</summary>
     ConsistentHashBounded,
 }

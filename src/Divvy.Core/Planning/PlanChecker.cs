@@ -27,7 +27,7 @@ public static class PlanChecker
             }
             else if (!changes.TryAdd(change.Shard, change))
             {
-                violations.Add(new(PlanViolationKind.ShardChangedTwice, change.Shard, "a change before names it"));
+                violations.Add(new(PlanViolationKind.ShardChangedTwice, change.Shard, "an earlier change names it"));
             }
             else
             {

@@ -74,9 +74,9 @@ internal sealed class PlanReasons(ClusterModel model, PlacementDraft draft, int[
         return owner < 0
             ? "no instance takes shards: start one, or uncordon one"
             : model.Instances[owner].Gives == HealthState.Suspended
-                ? $"{model.NameOf(owner)} drains and cannot let it go: it stays there until that is tried again"
+                ? $"{model.NameOf(owner)} drains and cannot release it: it stays there until the next retry"
             : model.Shards[s].Rests
-                ? $"{model.NameOf(owner)} drains, and whoever was to take it could not: it stays there for a while"
+                ? $"{model.NameOf(owner)} drains, and the next owner failed to take it: it stays there for a while"
             : model.IsFrozen ? $"every instance fails: it stays at {model.NameOf(owner)}, which drains"
             : $"no instance takes shards: it stays at {model.NameOf(owner)}, which drains";
     }

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Divvy.Core.Planning;
 
-/// <summary>What a plan does and leaves undone, for people and for metrics.</summary>
+/// <summary>What a plan does and leaves undone, for display and metrics.</summary>
 public sealed record PlanReport
 {
     /// <summary>How many deferred moves are named; the others are only counted.</summary>
@@ -17,8 +17,8 @@ public sealed record PlanReport
 
     public required int Takeovers { get; init; }
 
-    /// <summary>Takeovers by an instance that was already warm: a standby, or the next owner of a move under
-    /// way.</summary>
+    /// <summary>Takeovers by an instance that was already warm: a standby, or the next owner of a move in
+    /// progress.</summary>
     public required int FastActivations { get; init; }
 
     /// <summary>Moves that begin now.</summary>
@@ -31,12 +31,11 @@ public sealed record PlanReport
 
     public required int StandbyChanges { get; init; }
 
-    /// <summary>Moves that were under way before.</summary>
+    /// <summary>Moves that were in progress before.</summary>
     public required int MovesInFlight { get; init; }
 
-    /// <summary>Moves still to make for the strategy to be content: <see cref="Moves"/> plus
-    /// <see cref="DeferredMoves"/>. For <see cref="PlacementStrategy.Balanced"/> no plan with the same targets does
-    /// with fewer.</summary>
+    /// <summary>Moves still to make to satisfy the strategy: <see cref="Moves"/> plus <see cref="DeferredMoves"/>. For
+    /// <see cref="PlacementStrategy.Balanced"/> no plan with the same targets does with fewer.</summary>
     public required int MinimumMoves { get; init; }
 
     /// <summary>Moves that wait for the budget.</summary>
@@ -47,7 +46,7 @@ public sealed record PlanReport
 
     public required ImmutableArray<UnplaceableShard> Unplaceable { get; init; }
 
-    /// <summary>Instances have equally many shards, and loads that are not.</summary>
+    /// <summary>Whether instances have equal shard counts but uneven loads.</summary>
     public bool AreLoadsUneven { get; init; }
 
     /// <summary>By instance id.</summary>

@@ -36,16 +36,16 @@ public enum PlanViolationKind
     /// <summary>A shard on the move is moved again, or has its record rewritten.</summary>
     ShardInMotion,
 
-    /// <summary>A cancellation where no move is under way.</summary>
+    /// <summary>A cancellation where no move is in progress.</summary>
     NoMoveToCancel,
 
     /// <summary>A shard that is being removed is changed.</summary>
     ShardClosing,
 
-    /// <summary>More moves under way than the policy allows in all.</summary>
+    /// <summary>More moves in progress than the policy allows in all.</summary>
     BudgetExceeded,
 
-    /// <summary>More moves under way than the policy allows one instance.</summary>
+    /// <summary>More moves in progress than the policy allows one instance.</summary>
     InstanceBudgetExceeded,
 
     /// <summary>More standbys than the policy asks for.</summary>
@@ -78,7 +78,7 @@ public enum PlanViolationKind
     /// <summary>A shard that is served moves although every instance fails.</summary>
     MovedWhileAllFail,
 
-    /// <summary>A shard is to leave an owner that cannot let go for now.</summary>
+    /// <summary>A shard is moved from an owner that currently cannot release shards.</summary>
     OwnerCannotLetGo,
 
     /// <summary>A shard moves again right after a move that failed.</summary>
@@ -87,6 +87,6 @@ public enum PlanViolationKind
     /// <summary>A shard leaves an owner that can serve it as if it could not.</summary>
     NothingFails,
 
-    /// <summary>A shard moves for balance although it has changed hands of late.</summary>
+    /// <summary>A shard moves for balance although it has changed owner recently.</summary>
     MovedTooSoon,
 }

@@ -9,7 +9,7 @@ namespace Divvy.Core.Planning;
 /// <param name="To">The new or next owner; null for <see cref="PlannedChangeKind.SetStandbys"/> and
 /// <see cref="PlannedChangeKind.CancelMove"/>.</param>
 /// <param name="Standbys">The standbys the record is to name with this change, whatever its kind; best first.</param>
-/// <param name="Reason">Why, for people.</param>
+/// <param name="Reason">The reason, as readable text.</param>
 public sealed record PlannedChange(
     ShardId Shard,
     PlannedChangeKind Kind,

@@ -15,7 +15,7 @@ public enum PlannedChangeKind
     /// <summary>Only the standbys change.</summary>
     SetStandbys,
 
-    /// <summary>A move under way is given up; the owner stays.</summary>
+    /// <summary>A move in progress is given up; the owner stays.</summary>
     CancelMove,
 
     /// <summary>A shard whose owner cannot begin to serve it goes to an instance that can.</summary>

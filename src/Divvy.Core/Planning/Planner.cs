@@ -4,12 +4,11 @@ namespace Divvy.Core.Planning;
 /// Decides who is to own what: a pure function of one snapshot of instances and shards. The same input, in any order,
 /// gives the same plan, so any server may preview what the leader will do, and a plan can be explained after the fact.
 /// <para>
-/// It goes in four steps, each a type of its own. <see cref="PlacementDraft"/> settles what no strategy has a say in:
-/// moves under way count where they go, pins hold, cordoned instances keep theirs, warm instances take over from lost
-/// ones. The strategy then finds a place for every other shard. <see cref="PlanSchedule"/> takes of that what the
-/// budget of moves allows now; the rest is not remembered but planned again, from what has become of the cluster by
-/// then.
-/// <see cref="StandbyPlacement"/> last chooses who is kept warm.
+/// It goes in four steps, each a type of its own. <see cref="PlacementDraft"/> settles what does not depend on the
+/// strategy: moves in progress count where they go, pins hold, cordoned instances keep theirs, warm instances take over
+/// from lost ones. The strategy then finds a place for every other shard. <see cref="PlanSchedule"/> takes of that what
+/// the budget of moves allows now; the rest is not remembered but planned again, from what has become of the cluster by
+/// then. <see cref="StandbyPlacement"/> last chooses who is kept warm.
 /// </para>
 /// <para>
 /// It never changes the record of a shard on the move, but to give the move up: when the next owner is gone, when it

@@ -1,6 +1,6 @@
 namespace Divvy.Core.Planning;
 
-/// <summary>What a namespace asks of its planner.</summary>
+/// <summary>The shard placement settings of a namespace.</summary>
 public sealed record PlannerPolicy
 {
     /// <summary>The most standbys a shard may have.</summary>
@@ -15,39 +15,39 @@ public sealed record PlannerPolicy
     /// <summary>How owners are chosen. Default: <see cref="PlacementStrategy.Balanced"/>.</summary>
     public PlacementStrategy Strategy { get; init; } = PlacementStrategy.Balanced;
 
-    /// <summary>Instances kept warm for each shard, 0 to <see cref="MaxStandbys"/>. Default: 0, since each costs
-    /// memory.</summary>
+    /// <summary>The number of standby instances per shard, 0 to <see cref="MaxStandbys"/>. Default: 0, because each
+    /// costs memory.</summary>
     public int Standbys { get; init; }
 
-    /// <summary>Planned moves under way at once, at least 1. Default: 64, half of what one store transaction can carry.
-    /// Takeovers and first assignments are outside it: nobody serves those shards.</summary>
+    /// <summary>The maximum number of concurrent planned moves. At least 1. Takeovers and first assignments do not
+    /// count, because those shards are unavailable. Default: 64, half of what one store transaction can hold.</summary>
     public int MaxMovesInFlight { get; init; } = 64;
 
-    /// <summary>Planned moves under way at once that one instance takes part in, as source or destination, at least 1.
-    /// Default: 16, so that a drain overlaps its store round trips and the instance still mostly serves.</summary>
+    /// <summary>The maximum number of concurrent planned moves to or from one instance. At least 1. Default: 16, so
+    /// that a drain overlaps its store round trips while the instance keeps serving most shards.</summary>
     public int MaxMovesPerInstance { get; init; } = 16;
 
-    /// <summary>Balanced, where loads are known: how far above its share an instance may be, 0.01 to 1. Default: 0.1. A
-    /// cluster at rest is left alone up to twice that.</summary>
+    /// <summary>How far an instance's load can exceed its share with the balanced strategy, if loads are known. A
+    /// settled cluster is not rebalanced below twice this value. 0.01 to 1. Default: 0.1.</summary>
     public double LoadTolerance { get; init; } = 0.1;
 
-    /// <summary>How much requests count in a shard's load, relative to <see cref="BusyWeight"/>; 0 or more. Default:
-    /// 1.</summary>
+    /// <summary>The weight of the request rate in a shard's load, relative to <see cref="BusyWeight"/>. 0 or more.
+    /// Default: 1.</summary>
     public double RequestWeight { get; init; } = 1;
 
-    /// <summary>How much the time that requests spend inside counts, 0 or more. Default: 1, so that a few expensive
+    /// <summary>The weight of request processing time in a shard's load. 0 or more. Default: 1, so that a few expensive
     /// requests weigh as much as many cheap ones.</summary>
     public double BusyWeight { get; init; } = 1;
 
-    /// <summary>Consistent hashing: how far above its share an instance may be filled, more than 0. Default: 0.25
-    /// (Mirrokni, Thorup, Zadimoghaddam, "Consistent Hashing with Bounded Loads").</summary>
+    /// <summary>How far an instance can exceed its share with consistent hashing. Above 0. Default: 0.25 (Mirrokni,
+    /// Thorup, Zadimoghaddam, "Consistent Hashing with Bounded Loads").</summary>
     public double LoadBoundEpsilon { get; init; } = 0.25;
 
-    /// <summary>Consistent hashing: virtual nodes of an instance of average capacity, 1 to 1000. Default:
-    /// 100.</summary>
+    /// <summary>The number of virtual nodes for an instance of average capacity with consistent hashing. 1 to 1000.
+    /// Default: 100.</summary>
     public int VirtualNodes { get; init; } = 100;
 
-    /// <summary>Checks the ranges above.</summary>
+    /// <summary>Checks that every value is within its range.</summary>
     /// <exception cref="ArgumentOutOfRangeException">A value is outside its range.</exception>
     public void Validate()
     {

@@ -8,8 +8,8 @@ public sealed record PlanningInput
 {
     public PlannerPolicy Policy { get; init; } = new();
 
-    /// <summary>Loads have only just become uneven, or it is not known since when they are: what is counted evenly
-    /// stays where it is.</summary>
+    /// <summary>Whether loads became uneven only just now, or at an unknown time. If so, shards that are balanced by
+    /// count do not move.</summary>
     public bool AreLoadsNew { get; init; }
 
     /// <summary>The live instances, each id once.</summary>

@@ -16,12 +16,12 @@ public sealed record PlanningInstance(SessionRef Session, double Capacity, strin
     /// <summary>Whether it can be trusted with shards it does not have.</summary>
     public HealthState Takes { get; init; }
 
-    /// <summary>Whether it can be trusted to let go of shards.</summary>
+    /// <summary>Whether it can be trusted to release shards.</summary>
     public HealthState Gives { get; init; }
 
     /// <summary>The capacity as it counts: 0 to <see cref="MaxCapacity"/>, 0 for what is not a number.</summary>
     public double Weight => Capacity > 0 ? Math.Min(Capacity, MaxCapacity) : 0;
 
-    /// <summary>Whether it may be given a shard that it does not have, were it well.</summary>
+    /// <summary>Whether it may be given a new shard, regardless of its health.</summary>
     public bool Accepts => Status == InstanceStatus.Active && Weight > 0;
 }

@@ -8,12 +8,12 @@ namespace Divvy.Core.Planning;
 /// <summary>What the planner needs to know of a shard record.</summary>
 /// <param name="Shard">The shard.</param>
 /// <param name="Owner">Its owner, alive or not; null: nobody yet.</param>
-/// <param name="Next">Where a move under way leads.</param>
+/// <param name="Next">Where a move in progress leads.</param>
 /// <param name="Standbys">Who is kept warm, best first.</param>
-/// <param name="Phase">Where the record stands.</param>
+/// <param name="Phase">The record's phase.</param>
 /// <param name="Pin">The instance an operator pinned it to. The pin binds while that instance is there and takes
 /// shards, or has this one and is not draining; otherwise it waits and the shard is placed like any other.</param>
-/// <param name="Penalised">Instances that failed on it of late: avoided while there is another.</param>
+/// <param name="Penalised">Instances that failed on it recently: avoided while there is another.</param>
 public sealed record PlanningShard(
     ShardId Shard,
     SessionRef? Owner,
@@ -32,20 +32,21 @@ public sealed record PlanningShard(
     /// <summary>A move of it failed just now: while it is served it stays.</summary>
     public bool Rests { get; init; }
 
-    /// <summary>What it is asked for. Where no shard of the input is asked for anything, loads are not known, and
-    /// shards are counted instead.</summary>
+    /// <summary>The shard's load. If no shard in the input has any, loads are unknown and shards are counted
+    /// instead.</summary>
     public ShardDemand Demand { get; init; }
 
     /// <summary>It is to be merged with a neighbour, and its pin says where.</summary>
     public bool IsJoining { get; init; }
 
-    /// <summary>Its owner takes it up in place of others that it served. In a moment it can be moved.</summary>
+    /// <summary>Whether its owner is activating it in place of shards that it served. It can move shortly
+    /// after.</summary>
     public bool Inherits { get; init; }
 
     /// <summary>The shard it was split from, because that was hot; null: it was not.</summary>
     public ShardId? SplitFrom { get; init; }
 
-    /// <summary>It has changed hands of late: it does not move again for the sake of balance.</summary>
+    /// <summary>It has changed owner recently: it does not move again for the sake of balance.</summary>
     public bool MovedOfLate { get; init; }
 
     /// <summary>The view of a record; its pin comes along.</summary>

@@ -7,20 +7,20 @@ namespace Divvy.Core.Planning;
 
 /// <summary>Decides which shards of a <c>ranges</c> namespace are split and merged.</summary>
 /// <remarks>
-/// A shard that carries far more than the others stands in the way of balance: it cannot be moved in parts. It is split
-/// where half of its load lies on either side. Where there is no such place, because one key has most of it, a split
-/// does no good and is left alone. Neighbours that have been cold for a while are merged again, so that what one hot
-/// day split does not stay for ever; if they have different owners, one of them moves first.
+/// A shard that carries far more than the others prevents balance: it cannot be moved in parts. It is split where half
+/// of its load lies on either side. Where there is no such place, because one key has most of it, a split does no good
+/// and is left alone. Neighbours that have been cold for a while are merged again, so that what one hot day split does
+/// not stay for ever; if they have different owners, one of them moves first.
 ///
-/// It remembers since when neighbours are cold and which are joining; a successor begins to count anew. The clock is
-/// the caller's. Not thread-safe.
+/// It remembers since when neighbours are cold and which are joining; a successor counts from scratch. The clock is the
+/// caller's. Not thread-safe.
 /// </remarks>
 public sealed class ReshapeBook
 {
     /// <summary>Splits and merges that begin at a time: each stops its shards for a moment.</summary>
     public const int MaxAtOnce = 8;
 
-    /// <summary>Shards are never more than this many times the least number.</summary>
+    /// <summary>The maximum shard count, as a multiple of the minimum.</summary>
     public const int MostTimes = 16;
 
     /// <summary>Requests a second, or requests inside at a time, below which no shard is hot.</summary>

@@ -3,12 +3,12 @@ namespace Divvy.Core.Planning;
 /// <summary>When shards are split and merged.</summary>
 public sealed record ReshapePolicy
 {
-    /// <summary>The equal ranges that there were at first; merging ends with them.</summary>
+    /// <summary>The initial number of equal ranges. Merging does not go below it.</summary>
     public required int LeastShards { get; init; }
 
-    /// <summary>A shard is split from this many times the load of a shard on average; 0: none is split or merged.
-    /// Default: 3. Two neighbours are merged when they carry half of that together at most, so that what was split does
-    /// not qualify at once.</summary>
+    /// <summary>The multiple of the average shard load at which a shard is split; 0 disables splitting and merging.
+    /// Default: 3. Two neighbors are merged only if together they carry at most half of that, so that a split is not
+    /// undone immediately.</summary>
     public double SplitAt { get; init; } = 3;
 
     /// <summary>How long neighbours must have been cold before they are merged. Default: 1 min.</summary>

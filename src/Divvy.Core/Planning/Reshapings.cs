@@ -6,13 +6,13 @@ namespace Divvy.Core.Planning;
 /// <summary>A hot shard to split.</summary>
 /// <param name="Shard">The shard.</param>
 /// <param name="Boundary">The first hash of the second half: the median of its load.</param>
-/// <param name="Reason">Why, for people.</param>
+/// <param name="Reason">The reason, as readable text.</param>
 public sealed record PlannedSplit(ShardId Shard, ulong Boundary, string Reason);
 
 /// <summary>Cold neighbours to merge.</summary>
 /// <param name="Low">The one with the lower keys.</param>
 /// <param name="High">The one with the higher keys.</param>
-/// <param name="Reason">Why, for people.</param>
+/// <param name="Reason">The reason, as readable text.</param>
 public sealed record PlannedMerge(ShardId Low, ShardId High, string Reason);
 
 /// <summary>What is to become of a namespace's shards.</summary>

@@ -1,8 +1,8 @@
 namespace Divvy.Core.Planning;
 
-/// <summary>What a shard is asked for.</summary>
+/// <summary>The load on a shard.</summary>
 /// <param name="Requests">Requests a second.</param>
-/// <param name="Busy">Requests inside at a time, on average: the seconds they take, a second.</param>
+/// <param name="Busy">The average number of requests in flight (busy seconds per second).</param>
 public readonly record struct ShardDemand(double Requests, double Busy)
 {
     public static ShardDemand operator +(ShardDemand left, ShardDemand right) =>

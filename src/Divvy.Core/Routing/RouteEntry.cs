@@ -8,8 +8,7 @@ namespace Divvy.Core.Routing;
 /// <param name="Shard">The shard.</param>
 /// <param name="Range">Its keys.</param>
 /// <param name="Generation">The owner's fencing token; goes with every request.</param>
-/// <param name="Revision">Mod revision of the record this derives from; orders what is said about the shard
-/// (R16).</param>
+/// <param name="Revision">Mod revision of the record this derives from; orders the updates of the shard (R16).</param>
 /// <param name="Owner">Who owns it; null: nobody at present.</param>
 /// <param name="Address">Where the owner serves; null: nobody owns it, or the address is not known yet.</param>
 public sealed record RouteEntry(
@@ -23,7 +22,7 @@ public sealed record RouteEntry(
     /// <summary>The owner does not serve yet: requests wait there.</summary>
     public bool IsActivating { get; init; }
 
-    /// <summary>The standbys that answer reads as well, each as an entry of its own; empty where the namespace has no
+    /// <summary>The standbys that serve reads as well, each as an entry of its own; empty where the namespace has no
     /// read replicas.</summary>
     public ImmutableArray<RouteEntry> Replicas { get; init; } = [];
 

@@ -8,7 +8,7 @@ namespace Divvy.Core.Routing;
 /// <param name="IsSnapshot">Everything there is at <paramref name="Revision"/>; otherwise what changed since the
 /// message before.</param>
 /// <param name="Routes">New and changed entries; for a snapshot all of them.</param>
-/// <param name="Removed">Shards that are gone; empty for a snapshot, where absence says it.</param>
+/// <param name="Removed">The removed shards. Empty for a snapshot, where absence implies removal.</param>
 public sealed record RoutingChange(
     Revision Revision,
     bool IsSnapshot,

@@ -8,17 +8,16 @@ namespace Divvy.Core.Routing;
 /// What a router knows: for each hash of the key space the shard, its owner and where the owner serves. Immutable, so a
 /// router publishes a new one with a single reference write and readers never wait.
 /// <para>
-/// Nothing said about a shard ever goes back (R16). What is said is ordered by the mod revision of the shard's record,
-/// and
-/// <see cref="Revision"/> says up to which store revision the table knows everything. Hence the rules, which hold for
-/// snapshots of lagging servers as well as for deltas and for the hints that come with a 421:
+/// A shard's entry never goes back to an older version (R16). Updates are ordered by the mod revision of the shard's
+/// record, and <see cref="Revision"/> is the store revision up to which the table is complete. Hence the rules, which
+/// hold for snapshots of lagging servers as well as for deltas and for the hints that come with a 421:
 /// </para>
 /// <list type="bullet">
 /// <item>a known shard is replaced by an entry of a higher record revision; by one of the same revision too, but never
 /// so that a known address is lost;</item>
 /// <item>an unknown shard is added if its record changed after <see cref="Revision"/>; otherwise it was removed
 /// since;</item>
-/// <item>a removal counts if it is no older than the entry: a snapshot that predates an entry says nothing about
+/// <item>a removal counts if it is no older than the entry: a snapshot that predates an entry does not affect
 /// it;</item>
 /// <item>where two shards claim the same keys (one was split or merged into the other), the older record goes: the
 /// newer one could not exist otherwise. At equal revisions both records are of one transaction, and the wider range
@@ -26,7 +25,7 @@ namespace Divvy.Core.Routing;
 /// </list>
 /// <para>
 /// Cost: a lookup reads one bucket and one or two slots and allocates nothing. A delta that leaves the ranges as they
-/// are copies one array of 24 bytes a shard; one that adds, removes or reshapes shards builds the table anew, O(n log
+/// are copies one array of 24 bytes a shard; one that adds, removes or reshapes shards builds the table again, O(n log
 /// n).
 /// </para>
 /// </summary>
@@ -83,7 +82,7 @@ public sealed class RoutingTable
     /// <summary>The entry of a shard; null when it is unknown.</summary>
     public RouteEntry? Find(ShardId shard) => TryFind(shard, out var entry) ? entry : null;
 
-    /// <summary>This table after a message of the stream; itself when a delta says nothing new.</summary>
+    /// <summary>Returns the table with a stream message applied, or this table if a delta changes nothing.</summary>
     public RoutingTable Apply(RoutingChange change)
     {
         ArgumentNullException.ThrowIfNull(change);
@@ -91,7 +90,7 @@ public sealed class RoutingTable
         return TryReplaceInPlace(change, revision) ?? Rebuild(change, revision);
     }
 
-    /// <summary>This table with an entry learned on the side, from the answer to a misdirected request.</summary>
+    /// <summary>Returns the table with an entry from the response to a misdirected request.</summary>
     public RoutingTable WithNewer(RouteEntry hint)
     {
         ArgumentNullException.ThrowIfNull(hint);

@@ -4,20 +4,20 @@ using Divvy.Streams.Kinesis;
 
 namespace Divvy.Streams.Aggregation;
 
-/// <summary>Packs records into an aggregate of the Kinesis Producer Library, which <see cref="Deaggregator"/> and the
-/// KCL of any language take apart: many small records then cost one. Pure and thread-safe.</summary>
+/// <summary>Packs many small records into one Kinesis Producer Library aggregate, which <see cref="Deaggregator"/> and
+/// the KCL in any language can unpack. Stateless and thread-safe.</summary>
 public static class Aggregator
 {
     private const int VarintType = 0;
     private const int LengthType = 2;
 
-    /// <summary>One record with all of the entries in it, under the first one's keys. All must belong to one shard: the
-    /// KCL drops an aggregate of which one record does not.</summary>
+    /// <summary>Packs all entries into one record that uses the first entry's keys. All entries must belong to the same
+    /// shard; otherwise the KCL drops the aggregate.</summary>
     /// <exception cref="ArgumentException">There are no entries.</exception>
     public static PutEntry Pack(IReadOnlyList<PutEntry> entries)
     {
         if (entries.Count == 0)
-            throw new ArgumentException("an aggregate holds one record at least", nameof(entries));
+            throw new ArgumentException("an aggregate needs at least one record", nameof(entries));
         var partitionKeys = entries.Select(entry => entry.PartitionKey).Distinct().ToList();
         var explicitHashKeys = entries.Select(entry => entry.ExplicitHashKey).OfType<string>().Distinct().ToList();
         using var message = new MemoryStream();

@@ -6,25 +6,25 @@ using Divvy.Streams.Kinesis;
 
 namespace Divvy.Streams.Aggregation;
 
-/// <summary>Takes the user records out of the aggregates that the Kinesis Producer Library writes, as the Java KCL
-/// does. Pure and thread-safe.</summary>
+/// <summary>Extracts the user records from Kinesis Producer Library aggregates, as the Java KCL does. Stateless and
+/// thread-safe.</summary>
 /// <remarks>
 /// <para>An aggregate (the library's document "aggregation-format") is the data of one record: four magic bytes, a
 /// protobuf message, the MD5 of that message. The message holds a table of partition keys, a table of explicit hash
-/// keys, and records, each with an index into the tables and its data. Its place is the aggregate's sequence number and
-/// its index in it, the sub-sequence number: a checkpoint names both.</para>
-/// <para>What has no magic or not the digest is a plain record, for a user may write such bytes himself. With the
-/// digest but unreadable it is a plain record as well: nobody else could tell what it says.</para>
+/// keys, and records, each with an index into the tables and its data. A record's position is the aggregate's sequence
+/// number plus its index (the sub-sequence number).</para>
+/// <para>Data without the magic bytes or a matching digest is a plain record, because a user may write such bytes. Data
+/// that has the digest but cannot be parsed is also a plain record.</para>
 /// <para>After a split a producer may still aggregate by the old shards. If one record of an aggregate belongs to
-/// another shard by its key, the whole aggregate is dropped here: the producer sees the same, and writes its records
-/// again, to the shards that they belong to. To take some of them would give these twice. Other producers do not
-/// write them again, so a worker keeps such records, marked, for its poison policy.</para>
+/// another shard by its key, the whole aggregate is dropped here: the producer detects this too and rewrites the
+/// records to the correct shards. Keeping some of them would deliver those twice. Other producers do not write them
+/// again, so a worker keeps such records, marked, for its poison policy.</para>
 /// </remarks>
 public static class Deaggregator
 {
-    /// <summary>The user records, in order. A plain record is given as it is.</summary>
-    /// <param name="records">As they were read from the shard.</param>
-    /// <param name="shardRange">The shard's keys; null: no aggregate is dropped.</param>
+    /// <summary>Returns the user records in order. A plain record is returned unchanged.</summary>
+    /// <param name="records">The records as read from the shard.</param>
+    /// <param name="shardRange">The shard's hash key range, or null to drop no aggregates.</param>
     public static IReadOnlyList<StreamRecord> Expand(
         IReadOnlyList<StreamRecord> records, HashKeyRange? shardRange = null)
     {
@@ -53,7 +53,7 @@ public static class Deaggregator
         return expanded ?? records;
     }
 
-    /// <summary>Where a partition key lies in the key space: its MD5.</summary>
+    /// <summary>Returns the hash key of a partition key, which is its MD5.</summary>
     public static UInt128 HashKey(string partitionKey)
     {
         Span<byte> hash = stackalloc byte[MD5.HashSizeInBytes];

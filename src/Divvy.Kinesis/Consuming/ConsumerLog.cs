@@ -23,7 +23,7 @@ internal static partial class ConsumerLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "The lease of shard {Shard} of stream {Stream} is lost; written down as processed: {Checkpoint}")]
+        Message = "The lease of shard {Shard} of stream {Stream} is lost; last checkpoint: {Checkpoint}")]
     public static partial void LeaseLost(this ILogger logger, string shard, string stream, Checkpoint checkpoint);
 
     [LoggerMessage(
@@ -46,31 +46,31 @@ internal static partial class ConsumerLog
 
     [LoggerMessage(
         Level = LogLevel.Critical,
-        Message = "Shard {Shard} of stream {Stream} is not processed any more: this should not happen. Its lease stays"
+        Message = "Shard {Shard} of stream {Stream} stopped processing unexpectedly. Its lease stays"
             + " held until this worker stops")]
     public static partial void ConsumerBroken(this ILogger logger, Exception failure, string shard, string stream);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "Shard {Shard} of stream {Stream} is granted again while a call of its last holding still runs")]
+        Message = "Shard {Shard} of stream {Stream} is granted again while a call from its previous term still runs")]
     public static partial void PredecessorRuns(this ILogger logger, string shard, string stream);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "Worker {Worker} stops although calls of the processor still run: {Shards}")]
+        Message = "Worker {Worker} is stopping while processor calls are still running: {Shards}")]
     public static partial void StoppedWithCalls(this ILogger logger, string worker, string shards);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "The callback for reports failed")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "The OnReport callback failed")]
     public static partial void ReportFailed(this ILogger logger, Exception failure);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Disposing the processor of shard {Shard} of {Stream} failed")]
     public static partial void DisposeFailed(this ILogger logger, Exception failure, string shard, string stream);
 
     [LoggerMessage(
-        Level = LogLevel.Warning, Message = "Checkpointing shard {Shard} of stream {Stream} failed, later again")]
+        Level = LogLevel.Warning, Message = "Failed to checkpoint shard {Shard} of stream {Stream}; retrying later")]
     public static partial void CheckpointFailed(this ILogger logger, Exception failure, string shard, string stream);
 
     [LoggerMessage(
-        Level = LogLevel.Error, Message = "A callback on a token of shard {Shard} of stream {Stream} failed")]
+        Level = LogLevel.Error, Message = "A cancellation callback of shard {Shard} of stream {Stream} failed")]
     public static partial void CallbackFailed(this ILogger logger, Exception failure, string shard, string stream);
 }

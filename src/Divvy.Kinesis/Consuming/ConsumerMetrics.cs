@@ -14,16 +14,16 @@ internal static class ConsumerMetrics
         "divvy.streams.records", "{record}", "Records processed, by stream and shard.");
 
     private static readonly Counter<long> Bytes = Meter.CreateCounter<long>(
-        "divvy.streams.bytes", "By", "Data of the records processed, by stream and shard.");
+        "divvy.streams.bytes", "By", "Size of the records processed, by stream and shard.");
 
     private static readonly Gauge<double> BehindLatest = Meter.CreateGauge<double>(
-        "divvy.streams.behind_latest", "ms", "Age of the newest record not read yet, by stream and shard.");
+        "divvy.streams.behind_latest", "ms", "How far reading lags behind the newest record, by stream and shard.");
 
     private static readonly Histogram<double> ProcessDuration = Meter.CreateHistogram<double>(
-        "divvy.streams.process.duration", "s", "Calls of the processor with records, by stream and outcome.");
+        "divvy.streams.process.duration", "s", "Duration of batch processing, by stream and outcome.");
 
     private static readonly Histogram<double> HandoffDuration = Meter.CreateHistogram<double>(
-        "divvy.streams.handoff.duration", "s", "From being asked for a lease until it is given, by stream.");
+        "divvy.streams.handoff.duration", "s", "Time from a lease request to its handoff, by stream.");
 
     private static readonly Counter<long> Checkpoints = Meter.CreateCounter<long>(
         "divvy.streams.checkpoints", "{checkpoint}", "Checkpoints, by stream and outcome: ok, refused, failed.");
@@ -32,13 +32,13 @@ internal static class ConsumerMetrics
         "divvy.streams.leases", "{lease}", "Leases held, by stream and worker.");
 
     private static readonly UpDownCounter<long> BufferedBytes = Meter.CreateUpDownCounter<long>(
-        "divvy.streams.buffered", "By", "Records read and not processed yet, by stream.");
+        "divvy.streams.buffered", "By", "Size of the records read but not yet processed, by stream.");
 
     private static readonly Counter<long> Reports = Meter.CreateCounter<long>(
         "divvy.streams.reports", "{report}", "Poison records, hung processors, failing reads, by stream and kind.");
 
     private static readonly Counter<long> ReadFailures = Meter.CreateCounter<long>(
-        "divvy.streams.read.failures", "{failure}", "Reads that failed, by stream and the service's word for it.");
+        "divvy.streams.read.failures", "{failure}", "Failed reads, by stream and error type.");
 
     private static readonly Counter<long> MisplacedRecords = Meter.CreateCounter<long>(
         "divvy.streams.misplaced", "{record}", "Records of aggregates that have keys of another shard, by stream.");

@@ -1,16 +1,16 @@
 namespace Divvy.Streams.Consuming;
 
-/// <summary>What happens to a record that still fails when its attempts are used up.</summary>
+/// <summary>What happens to a record that still fails after its last attempt.</summary>
 public enum PoisonAction
 {
-    /// <summary>It is tried on, at the longest pause, and reported each time: nothing is lost and the shard waits. An
-    /// outage behind the processor heals by itself.</summary>
+    /// <summary>Keep retrying at the maximum backoff and report each failure. The shard waits and no record is lost, so
+    /// processing resumes by itself after a downstream outage.</summary>
     Retry,
 
-    /// <summary>It is handed to <see cref="PoisonOptions.OnSkip"/>, reported, and left out.</summary>
+    /// <summary>Pass the record to <see cref="PoisonOptions.OnSkip"/>, report it, and skip it.</summary>
     Skip,
 
-    /// <summary>The shard stops here, reported: its lease stays held, so that it does not wander from worker to worker;
-    /// other shards go on. The next holder tries again.</summary>
+    /// <summary>Stop the shard at this record and report it. The worker keeps the lease so that the shard does not
+    /// bounce between workers. Other shards continue. The next lease holder retries the record.</summary>
     StopShard,
 }

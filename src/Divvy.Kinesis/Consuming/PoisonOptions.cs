@@ -1,25 +1,27 @@
 namespace Divvy.Streams.Consuming;
 
-/// <summary>What is done about records that the processor cannot process. A batch that failed comes again, whole; when
-/// its attempts are used up its records come one by one, and the one that uses up its attempts alone is poison.
-/// So are, at once, the records of an aggregate that has keys of another shard; <see cref="PoisonAction.Retry"/>, which
-/// loses nothing, gives those to the processor as any others.</summary>
+/// <summary>Options for records that the processor cannot process. A failed batch is retried as a whole. After its last
+/// attempt, its records are delivered one at a time, and a record that fails all its attempts is poison. The records of
+/// an aggregate that has keys of another shard are poison immediately, except that <see cref="PoisonAction.Retry"/>
+/// delivers them to the processor like any others.</summary>
 public sealed class PoisonOptions
 {
-    /// <summary>How often records are tried before the next measure. At least 1. Default 5.</summary>
+    /// <summary>How many attempts a failing batch, and then each of its records, gets. At least 1. Default:
+    /// 5.</summary>
     public int MaxAttempts { get; set; } = 5;
 
-    /// <summary>The pause after the first failure; doubles up to <see cref="MaxBackoff"/>. Default 100 ms.</summary>
+    /// <summary>The delay before the first retry of failed records. It doubles up to <see cref="MaxBackoff"/>. Default:
+    /// 100 ms.</summary>
     public TimeSpan FirstBackoff { get; set; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The longest pause. Default 10 s.</summary>
+    /// <summary>The maximum delay between retries of failed records. Default: 10 seconds.</summary>
     public TimeSpan MaxBackoff { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>What happens to a record whose attempts are used up. Default <see cref="PoisonAction.Retry"/>: losing
-    /// records is a decision for the application.</summary>
+    /// <summary>What happens to a record that still fails after its last attempt. Default:
+    /// <see cref="PoisonAction.Retry"/>, which never loses a record.</summary>
     public PoisonAction Action { get; set; } = PoisonAction.Retry;
 
-    /// <summary>Takes a record that is about to be skipped (a dead-letter queue). While it throws, the record is not
-    /// skipped. Null: it is only reported.</summary>
+    /// <summary>A callback that receives each record before it is skipped, for example for a dead-letter queue. The
+    /// record is not skipped while the callback throws. Default: null (the record is only reported).</summary>
     public Func<PoisonRecord, CancellationToken, ValueTask>? OnSkip { get; set; }
 }

@@ -2,7 +2,7 @@ using Divvy.Streams.Kinesis;
 
 namespace Divvy.Streams.Consuming;
 
-/// <summary>Records to process. Immutable.</summary>
+/// <summary>A batch of records to process. Immutable.</summary>
 public sealed class ProcessorBatch
 {
     /// <summary>The stream's name.</summary>
@@ -11,15 +11,15 @@ public sealed class ProcessorBatch
     /// <summary>The shard's id.</summary>
     public required string Shard { get; init; }
 
-    /// <summary>At least one, in the shard's order, aggregates taken apart.</summary>
+    /// <summary>The records in shard order, with aggregates unpacked. Never empty.</summary>
     public required IReadOnlyList<StreamRecord> Records { get; init; }
 
-    /// <summary>How long ago the newest record of the shard came that was not read yet.</summary>
+    /// <summary>How far reading lags behind the newest record of the shard.</summary>
     public required TimeSpan BehindLatest { get; init; }
 
-    /// <summary>1 at the first delivery, more when these records come again after a failure.</summary>
+    /// <summary>The attempt number: 1 for the first delivery, higher for retries.</summary>
     public required int Attempt { get; init; }
 
-    /// <summary>Writes how far the shard is processed.</summary>
+    /// <summary>Writes checkpoints for the shard.</summary>
     public required ICheckpointer Checkpointer { get; init; }
 }

@@ -2,11 +2,11 @@ using Divvy.Streams.Kinesis;
 
 namespace Divvy.Streams.Consuming;
 
-/// <summary>Thrown by a processor: this record of the batch cannot be processed, and those before it are. Spares the
-/// worker from trying the batch's records one by one.</summary>
+/// <summary>Thrown by a processor to indicate that one record failed and the earlier records of the batch succeeded.
+/// The worker then does not need to retry the records one at a time.</summary>
 /// <param name="record">A record of the batch.</param>
-/// <param name="message">Why.</param>
-/// <param name="inner">What was caught.</param>
+/// <param name="message">The error message.</param>
+/// <param name="inner">The inner exception.</param>
 public sealed class RecordFailedException(StreamRecord record, string message, Exception? inner = null)
     : Exception(message, inner)
 {

@@ -1,40 +1,39 @@
 namespace Divvy.Streams.Consuming;
 
-/// <summary>What a worker reports beyond its log and its metrics.</summary>
+/// <summary>The kinds of problems that a worker reports in addition to its logs and metrics.</summary>
 public enum ReportKind
 {
-    /// <summary>A record used up its attempts and is tried on.</summary>
+    /// <summary>A record failed all its attempts and is still being retried.</summary>
     RecordFailing,
 
-    /// <summary>A record was left out.</summary>
+    /// <summary>A record was skipped.</summary>
     RecordSkipped,
 
     /// <summary>The shard stopped at a record and waits for another holder.</summary>
     ShardStopped,
 
-    /// <summary>A call of the processor runs for longer than <see cref="StreamConsumerOptions.ProcessorLimit"/>.
-    /// </summary>
+    /// <summary>A processor call has run for longer than <see cref="StreamConsumerOptions.ProcessorLimit"/>.</summary>
     ProcessorHangs,
 
-    /// <summary>A call of the processor goes on although its token was cancelled.</summary>
+    /// <summary>A processor call is still running although its token was cancelled.</summary>
     CancellationIgnored,
 
-    /// <summary>The processor threw in a call other than for records.</summary>
+    /// <summary>The processor threw in a call other than record processing.</summary>
     ProcessorFailed,
 
-    /// <summary>The shard cannot be read; reading is tried again.</summary>
+    /// <summary>The shard cannot be read. The read is retried.</summary>
     ReadFailing,
 
-    /// <summary>The stream is gone; it is asked for from time to time.</summary>
+    /// <summary>The stream does not exist. The worker checks for it periodically.</summary>
     StreamMissing,
 
-    /// <summary>The stream no longer knows the shard: what was left of it is beyond its retention.</summary>
+    /// <summary>The shard no longer exists: its unread records are past the stream's retention period.</summary>
     ShardMissing,
 
-    /// <summary>The service has no enhanced fan-out; the stream's records are asked for instead.</summary>
+    /// <summary>The service does not support enhanced fan-out, so the worker polls for records.</summary>
     FanOutMissing,
 
-    /// <summary>An aggregate has keys of another shard; <see cref="PoisonOptions.Action"/> says what becomes of its
-    /// records. Reported once in a holding.</summary>
+    /// <summary>An aggregate has keys of another shard. <see cref="PoisonOptions.Action"/> determines what happens to
+    /// its records. Reported once per lease term.</summary>
     AggregateMisplaced,
 }

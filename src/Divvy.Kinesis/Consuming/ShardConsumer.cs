@@ -95,8 +95,8 @@ internal sealed class ShardConsumer
         {
             reports.Report(
                 ReportKind.CancellationIgnored,
-                "the next owner begins although the processor has not finished; what it did since its last checkpoint"
-                    + " is done again",
+                "the next owner is starting although the processor has not finished; records after the last checkpoint"
+                    + " are processed again",
                 underWay);
             Lose();
         }
@@ -296,7 +296,7 @@ internal sealed class ShardConsumer
             case PoisonAction.Retry:
                 reports.Report(
                     ReportKind.RecordFailing,
-                    $"still fails after {options.Poison.MaxAttempts} attempts, trying on",
+                    $"still fails after {options.Poison.MaxAttempts} attempts; retrying",
                     exhausted,
                     failure);
                 break;
@@ -329,7 +329,7 @@ internal sealed class ShardConsumer
         if (!record.IsMisplaced)
         {
             reports.Report(
-                ReportKind.RecordSkipped, $"left out after {options.Poison.MaxAttempts} attempts", record, lastFailure);
+                ReportKind.RecordSkipped, $"skipped after {options.Poison.MaxAttempts} attempts", record, lastFailure);
         }
 
         machine.Skipped();
@@ -362,7 +362,7 @@ internal sealed class ShardConsumer
         catch (Exception failure)
         {
             if (machine.CallFailed() % options.Poison.MaxAttempts == 0)
-                reports.Report(ReportKind.ProcessorFailed, "its lease cannot be finished, trying on", failure: failure);
+                reports.Report(ReportKind.ProcessorFailed, "its lease cannot be finished; retrying", failure: failure);
         }
     }
 
@@ -381,7 +381,7 @@ internal sealed class ShardConsumer
             {
                 reports.Report(
                     ReportKind.ProcessorFailed,
-                    $"{nameof(IRecordProcessor.ShutdownRequestedAsync)} failed; what is not checkpointed is done again",
+                    $"{nameof(IRecordProcessor.ShutdownRequestedAsync)} failed; uncheckpointed records are redelivered",
                     failure: failure);
             }
         }
@@ -431,7 +431,7 @@ internal sealed class ShardConsumer
             else
             {
                 machine.CallFailed();
-                reports.Report(ReportKind.ProcessorFailed, $"{name} failed, trying again", underWay, failure);
+                reports.Report(ReportKind.ProcessorFailed, $"{name} failed; retrying", underWay, failure);
             }
             return false;
         }
@@ -499,7 +499,7 @@ internal sealed class ShardConsumer
         kind,
         kind == ReportKind.ProcessorHangs
             ? $"{call} has been running for {since.TotalSeconds:0.#} s"
-            : $"{call} goes on although its token was cancelled, after {since.TotalSeconds:0.#} s",
+            : $"{call} is still running although its token was cancelled, after {since.TotalSeconds:0.#} s",
         underWay);
 
     private async Task CancelAsync()

@@ -1,9 +1,9 @@
 namespace Divvy.Streams.Consuming;
 
-/// <summary>What a worker does with a shard it holds.</summary>
+/// <summary>The processing phase of a shard that a worker holds.</summary>
 public enum ShardPhase
 {
-    /// <summary>The processor is being made ready.</summary>
+    /// <summary>The processor is initializing.</summary>
     Initializing,
 
     /// <summary>Records are read and processed.</summary>
@@ -12,9 +12,9 @@ public enum ShardPhase
     /// <summary>A record stopped the shard (<see cref="PoisonAction.StopShard"/>).</summary>
     Stopped,
 
-    /// <summary>The shard's end was reached, the lease is being finished.</summary>
+    /// <summary>The end of the shard was reached, and the lease is being finished.</summary>
     Ending,
 
-    /// <summary>Given up or lost: the last calls of the processor are under way.</summary>
+    /// <summary>The lease is being released or was lost. The last processor calls are in progress.</summary>
     Leaving,
 }

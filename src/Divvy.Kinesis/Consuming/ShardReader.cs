@@ -161,7 +161,7 @@ internal sealed class ShardReader
         {
             end.Listed(await kinesis.ListShardsAsync(term.Stream, cancellationToken).ConfigureAwait(false));
             if (!end.IsClosed)
-                throw new KinesisException("an answer has no next iterator although the shard is open", "NoIterator");
+                throw new KinesisException("a response has no next iterator although the shard is open", "NoIterator");
         }
 
         return (fetched.EndsShard, feed.PauseAfter(answer));
@@ -196,7 +196,7 @@ internal sealed class ShardReader
         {
             reports.Report(
                 ReportKind.StreamMissing,
-                $"the stream does not exist any more; asked again every {MissingStreamPause.TotalSeconds:0} s",
+                $"the stream does not exist any more; retrying every {MissingStreamPause.TotalSeconds:0} s",
                 failure: missing);
             return (false, MissingStreamPause);
         }
@@ -208,7 +208,7 @@ internal sealed class ShardReader
             return (false, await FailedAsync(missing).ConfigureAwait(false));
         reports.Report(
             ReportKind.ShardMissing,
-            "its stream does not know it any more: what was not read of it is beyond the stream's retention; the lease"
+            "it no longer exists in the stream: its unread records are beyond the stream's retention; the lease"
                 + " is finished",
             failure: missing);
         await batches.Writer.WriteAsync(new([], 0, TimeSpan.Zero, true, []), cancellationToken).ConfigureAwait(false);
@@ -228,7 +228,7 @@ internal sealed class ShardReader
         ConsumerMetrics.ReadFailed(term.Stream, (failure as KinesisException)?.ErrorType ?? failure.GetType().Name);
         if (failures % ReportAfter == 0)
         {
-            reports.Report(ReportKind.ReadFailing, $"reading failed {failures} times, trying on", failure: failure);
+            reports.Report(ReportKind.ReadFailing, $"reading failed {failures} times; retrying", failure: failure);
             // A throttled iterator is a good one, and may be far ahead of the last record.
             if (failure is not ThroughputExceededException)
                 await feed.ResetAsync().ConfigureAwait(false);

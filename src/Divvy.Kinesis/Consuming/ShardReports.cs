@@ -32,7 +32,7 @@ internal sealed class ShardReports(LeaseTerm term, StreamConsumerOptions options
         isMisplacedSaid = true;
         var fate = options.Poison.Action switch
         {
-            PoisonAction.Skip => "such records are left out",
+            PoisonAction.Skip => "such records are skipped",
             PoisonAction.StopShard => "the shard stops before it",
             _ => "such records are processed, perhaps twice or out of their key's order",
         };

@@ -2,7 +2,7 @@ using Divvy.Core.Streams;
 
 namespace Divvy.Streams.Consuming;
 
-/// <summary>What a processor is told about the shard it is to process.</summary>
+/// <summary>Describes the shard that a processor is about to process.</summary>
 public sealed class ShardStart
 {
     /// <summary>The stream's name.</summary>
@@ -14,22 +14,22 @@ public sealed class ShardStart
     /// <summary>The worker that holds it.</summary>
     public required string Worker { get; init; }
 
-    /// <summary>Lease keys of the shards it came from; empty for an original one.</summary>
+    /// <summary>The lease keys of the parent shards. Empty for an original shard.</summary>
     public IReadOnlyList<string> Parents { get; init; } = [];
 
-    /// <summary>Where the records begin: behind this record, or at a place.</summary>
+    /// <summary>Where reading starts: after this record, or at an initial position.</summary>
     public required Checkpoint Checkpoint { get; init; }
 
-    /// <summary>A checkpoint that an earlier holder announced and did not make; null: none.</summary>
+    /// <summary>A checkpoint that an earlier holder announced but did not write, or null.</summary>
     public Checkpoint? Pending { get; init; }
 
-    /// <summary>What it announced with it.</summary>
+    /// <summary>The state that was announced with the pending checkpoint.</summary>
     public ReadOnlyMemory<byte> PendingState { get; init; }
 
-    /// <summary>A number that grows with every change of owner: put it into writes elsewhere, and let the other side
-    /// refuse smaller ones.</summary>
+    /// <summary>A fencing token that increases with every change of owner. Include it in writes to other systems, and
+    /// have them reject lower values.</summary>
     public long Fence { get; init; }
 
-    /// <summary>Cancelled when the lease is over for any reason.</summary>
+    /// <summary>Cancelled when the lease ends for any reason.</summary>
     public CancellationToken LeaseEnded { get; init; }
 }

@@ -6,120 +6,121 @@ using Divvy.Streams.Sdk;
 
 namespace Divvy.Streams.Consuming;
 
-/// <summary>How a worker reads streams. Read once, when the worker is made.</summary>
+/// <summary>Options for a worker that reads streams. They are read once, when the worker is created.</summary>
 public sealed class StreamConsumerOptions
 {
-    /// <summary>What shares the work: workers of one name read each shard once. The lease table's name.</summary>
+    /// <summary>The name shared by all workers that divide the shards among themselves. It is also the name of the
+    /// lease table.</summary>
     public string ApplicationName { get; set; } = "";
 
-    /// <summary>Names the worker among those of the application. Default: machine name and process id.</summary>
+    /// <summary>The worker's unique id within the application. Default: machine name and process id.</summary>
     public string WorkerId { get; set; } =
         string.Create(
             CultureInfo.InvariantCulture, $"{Environment.MachineName.ToLowerInvariant()}-{Environment.ProcessId}");
 
-    /// <summary>The streams to read; at least one.</summary>
+    /// <summary>The names of the streams to read. At least one is required.</summary>
     public IList<string> Streams { get; set; } = [];
 
-    /// <summary>The stream that the application read alone before it got more. Needed only where its leases fit several
-    /// of them; a worker then does not start, and says so. Default null.</summary>
+    /// <summary>The stream that the application read before more streams were added. Required only if its leases match
+    /// several streams; the worker then fails to start and explains why. Default: null.</summary>
     public string? OriginalStream { get; set; }
 
-    /// <summary>Which Kinesis, for consumers of a host (<c>AddStreamConsumer</c>).</summary>
+    /// <summary>The Kinesis client options for a hosted consumer (<c>AddStreamConsumer</c>).</summary>
     public KinesisClientOptions Kinesis { get; set; } = new();
 
-    /// <summary>Where leases are kept. Default: the Java KCL's table.</summary>
+    /// <summary>Where leases are stored. Default: the Java KCL's DynamoDB table.</summary>
     public LeaseStoreKind LeaseStore { get; set; } = LeaseStoreKind.Table;
 
-    /// <summary>The lease table, with <see cref="LeaseStoreKind.Table"/>.</summary>
+    /// <summary>The lease table options, used with <see cref="LeaseStoreKind.Table"/>.</summary>
     public TableOptions Table { get; } = new();
 
-    /// <summary>The distributor, with <see cref="LeaseStoreKind.Distributor"/>.</summary>
+    /// <summary>The distributor options, used with <see cref="LeaseStoreKind.Distributor"/>.</summary>
     public DistributorOptions Distributor { get; } = new();
 
-    /// <summary>Where the shards begin that there are when the application does. Those that come from them later go on
-    /// with their records: they begin at their oldest one, or at <see cref="InitialTimestamp"/> as long as nothing was
-    /// processed. Default <see cref="StreamStart.TrimHorizon"/>: nothing is left out.</summary>
+    /// <summary>Where reading starts in the shards that exist when the application first starts. Later child shards
+    /// start at their oldest record, or at <see cref="InitialTimestamp"/> if nothing has been processed yet. Default:
+    /// <see cref="StreamStart.TrimHorizon"/>, which skips no records.</summary>
     public StreamStart InitialPosition { get; set; } = StreamStart.TrimHorizon;
 
-    /// <summary>The time that <see cref="StreamStart.AtTimestamp"/> speaks of.</summary>
+    /// <summary>The time at which reading starts with <see cref="StreamStart.AtTimestamp"/>.</summary>
     public DateTimeOffset? InitialTimestamp { get; set; }
 
-    /// <summary>What is done when a stream was deleted and made again under its name: its leases are of the former one.
-    /// Default <see cref="RecreatedStreamAction.BeginAnew"/>: the new one is read from its oldest record.</summary>
+    /// <summary>What happens when a stream is deleted and re-created with the same name. Default:
+    /// <see cref="RecreatedStreamAction.BeginAnew"/>, which reads the new stream from its oldest record.</summary>
     public RecreatedStreamAction RecreatedStream { get; set; }
 
-    /// <summary>Whether a shard waits until those it came from are processed to their end. Without it records of one
-    /// key can be processed out of order after a split or merge. Default true.</summary>
+    /// <summary>Whether a shard waits until its parent shards are fully processed. If false, the records of one key can
+    /// be processed out of order after a split or merge. Default: true.</summary>
     public bool ParentsFirst { get; set; } = true;
 
-    /// <summary>What records that are read and not yet processed may take, over all shards of the worker, reads under
-    /// way included. One answer of the service, which holds 10 MB at most, may come on top. At least 4 MiB. Default
-    /// 16 MiB.</summary>
+    /// <summary>The memory limit, across all shards of the worker, for unprocessed records and reads in flight. One
+    /// response (up to 10 MB) can exceed it. At least 4 MiB. Default: 16 MiB.</summary>
     public long MaxBufferedBytes { get; set; } = 16L << 20;
 
-    /// <summary>The most records one read asks for, 1 to 10,000. Default 10,000, the service's limit.</summary>
+    /// <summary>The maximum number of records per read. 1 to 10,000. Default: 10,000, the service limit.</summary>
     public int GetRecordsLimit { get; set; } = 10_000;
 
-    /// <summary>How many reads may be under way at once, over all shards of the worker, at least 1. Default 8: at 20 ms
-    /// a read that is all that the service allows 80 shards, five reads of each a second; and hundreds of shards that
-    /// begin together do not flood a service, or an emulator that keeps the leases as well.</summary>
+    /// <summary>The maximum number of concurrent reads across all shards of the worker. At least 1. Default: 8. At 20
+    /// ms per read, that serves 80 shards at the service limit of five reads per second, and keeps hundreds of shards
+    /// that start together from flooding the service, or an emulator that also stores the leases.</summary>
     public int MaxReadsAtOnce { get; set; } = 8;
 
-    /// <summary>When set, the service pushes records (enhanced fan-out) to the consumer of this name, which is
-    /// registered at each stream at first use and never removed: it costs by the hour. The workers of an application
-    /// give the same name, other applications another one. Null (default): records are asked for, and share the
-    /// stream's read limits with all who do so.</summary>
+    /// <summary>The name of the enhanced fan-out consumer to which the service pushes records. It is registered on each
+    /// stream at first use, is never removed, and is billed by the hour. Use one name per application. Default: null
+    /// (the worker polls, and shares the stream's read limits with all other polling readers).</summary>
     public string? FanOutConsumer { get; set; }
 
-    /// <summary>The pause after a read that found nothing new. Default 250 ms: the service allows five reads a second
-    /// of a shard, to all its readers together. While a shard stays quiet the pause grows up to
-    /// <see cref="MaxIdleTime"/>, and it is at least three times what the read took.</summary>
+    /// <summary>The delay after a read that returns no records. While a shard stays idle, the delay grows up to
+    /// <see cref="MaxIdleTime"/>; it is at least three times the duration of the read. Default: 250 ms, because the
+    /// service allows five reads per second per shard across all readers.</summary>
     public TimeSpan IdleTime { get; set; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The longest pause between reads of a shard that stays quiet: how long a record may lie there at most
-    /// before it is found. At or below <see cref="IdleTime"/> the pause does not grow. Default 1 s.</summary>
+    /// <summary>The maximum delay between reads of an idle shard, which bounds how long a new record goes unnoticed. At
+    /// or below <see cref="IdleTime"/>, the delay does not grow. Default: 1 second.</summary>
     public TimeSpan MaxIdleTime { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The shortest time from one read of a shard to the next while it is behind. Default 200 ms, the
-    /// service's limit. After a large answer it is as long as the shard's 2 MiB a second need for that. Zero: reads
-    /// are not paced at all, for emulators.</summary>
+    /// <summary>The minimum interval between reads of a shard that has a backlog. After a large response, it grows to
+    /// stay within the shard's 2 MiB per second. Zero disables pacing, for emulators. Default: 200 ms, the service
+    /// limit.</summary>
     public TimeSpan ReadInterval { get; set; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The pause after a failed read; doubles up to <see cref="MaxReadBackoff"/>. Default 100 ms.</summary>
+    /// <summary>The delay before the first retry of a failed read. It doubles up to <see cref="MaxReadBackoff"/>.
+    /// Default: 100 ms.</summary>
     public TimeSpan FirstReadBackoff { get; set; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The longest pause between failed reads. Default 5 s.</summary>
+    /// <summary>The maximum delay between retries of a failed read. Default: 5 seconds.</summary>
     public TimeSpan MaxReadBackoff { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>When set, the worker checkpoints by itself: after a batch, at most once in this time for each shard,
-    /// and when a shard is handed over. Zero: after every batch. Null (default): the processor checkpoints.</summary>
+    /// <summary>The minimum interval between automatic checkpoints of a shard. If set, the worker checkpoints after
+    /// batches and at a handoff. Zero checkpoints after every batch. Default: null (the processor
+    /// checkpoints).</summary>
     public TimeSpan? AutoCheckpoint { get; set; }
 
-    /// <summary>After this a call of the processor is reported as hanging, and again after each further such time. It
-    /// is not ended: that could leave two of them at work. Default 60 s.</summary>
+    /// <summary>How long a processor call can run before it is reported as hung. The report recurs at this interval.
+    /// The call is not aborted, because two calls could then run at once. Default: 60 seconds.</summary>
     public TimeSpan ProcessorLimit { get; set; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>How long a call may go on after its token was cancelled before it is reported; also how long a shard
-    /// that is granted again waits for the call of the last holding. Default 10 s.</summary>
+    /// <summary>How long a processor call can continue after cancellation before it is reported. Also how long a
+    /// reacquired shard waits for a call from its previous lease term. Default: 10 seconds.</summary>
     public TimeSpan CancellationGrace { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a stopping worker waits for its processors after its leases are given up. Default 30 s, the
-    /// generic host's own limit.</summary>
+    /// <summary>How long a stopping worker waits for its processors after it releases its leases. Default: 30 seconds,
+    /// the generic host's shutdown timeout.</summary>
     public TimeSpan StopTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>What is done about records that cannot be processed.</summary>
+    /// <summary>The options for records that cannot be processed.</summary>
     public PoisonOptions Poison { get; } = new();
 
-    /// <summary>Called for every report, beside the log and the metrics; must return at once.</summary>
+    /// <summary>A callback for every report, in addition to logs and metrics. It must not block.</summary>
     public Action<ConsumerReport>? OnReport { get; set; }
 
     /// <summary>Makes the client that <see cref="UseKinesis"/> asked for.</summary>
     internal Func<IKinesisClient>? OwnKinesis { get; private set; }
 
-    /// <summary>Lets a host's consumer (<c>AddStreamConsumer</c>) read by a client of the AWS SDK in place of the one
-    /// that <see cref="Kinesis"/> describes; see <see cref="SdkKinesisClient"/>. The lease table is in its region
-    /// unless one is said.</summary>
-    /// <param name="client">Not disposed.</param>
+    /// <summary>Makes a hosted consumer (<c>AddStreamConsumer</c>) use an AWS SDK client instead of the one that
+    /// <see cref="Kinesis"/> describes; see <see cref="SdkKinesisClient"/>. The lease table uses the client's region
+    /// unless one is set.</summary>
+    /// <param name="client">The AWS SDK client. The caller disposes it.</param>
     public void UseKinesis(IAmazonKinesis client)
     {
         ArgumentNullException.ThrowIfNull(client);

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Options;
 
 namespace Divvy.Streams.Consuming;
 
-/// <summary>Checks all options and the relations between them, and reports everything at once.</summary>
+/// <summary>Validates all options and their relationships, and reports all errors at once.</summary>
 public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamConsumerOptions>
 {
     /// <summary>The service's limit of records a read.</summary>
@@ -18,7 +18,7 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
         return errors.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(errors);
     }
 
-    /// <summary>What is wrong, in sentences; empty when all is well.</summary>
+    /// <summary>Returns the validation errors. Empty if the options are valid.</summary>
     public static IEnumerable<string> Errors(StreamConsumerOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -36,7 +36,7 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
         if (string.IsNullOrWhiteSpace(options.WorkerId) || options.WorkerId.Length > LongestName)
             yield return $"WorkerId: '{options.WorkerId}' is not 1 to {LongestName} characters.";
         if (options.Streams.Count == 0)
-            yield return "Streams: name at least one stream.";
+            yield return "Streams: specify at least one stream.";
         foreach (var stream in options.Streams.Where(stream => !IsName(stream)))
             yield return $"Streams: '{stream}' is not {NameRule}.";
         if (options.Streams.Distinct(StringComparer.Ordinal).Count() != options.Streams.Count)
@@ -46,21 +46,21 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
         if (options.FanOutConsumer is { } consumer && !IsName(consumer))
             yield return $"FanOutConsumer: '{consumer}' is not {NameRule}.";
         if (options.InitialPosition == StreamStart.AtTimestamp && options.InitialTimestamp is null)
-            yield return "InitialTimestamp: AtTimestamp needs the time to begin at.";
+            yield return "InitialTimestamp: AtTimestamp requires a start time.";
     }
 
     private static IEnumerable<string> StoreErrors(StreamConsumerOptions options)
     {
         if (!Enum.IsDefined(options.LeaseStore))
-            yield return $"LeaseStore: {options.LeaseStore} is no known store.";
+            yield return $"LeaseStore: {options.LeaseStore} is not a known store.";
         if (!Enum.IsDefined(options.RecreatedStream))
-            yield return $"RecreatedStream: {options.RecreatedStream} is no known action.";
+            yield return $"RecreatedStream: {options.RecreatedStream} is not a known action.";
         if (options.LeaseStore == LeaseStoreKind.Distributor && options.Distributor.Servers.Count == 0)
-            yield return "Distributor.Servers: name at least one server.";
+            yield return "Distributor.Servers: specify at least one server.";
         if (!Enum.IsDefined(options.Table.LeaseKeyFormat))
-            yield return $"Table.LeaseKeyFormat: {options.Table.LeaseKeyFormat} is no known format.";
+            yield return $"Table.LeaseKeyFormat: {options.Table.LeaseKeyFormat} is not a known format.";
         if (options.Table.LeaseKeyFormat == LeaseKeyFormat.SingleStream && options.Streams.Count > 1)
-            yield return "Table.LeaseKeyFormat: SingleStream is for one stream; leave it out, or say MultiStream.";
+            yield return "Table.LeaseKeyFormat: SingleStream is for one stream; omit it, or set MultiStream.";
         if (options.Table.LeaseDuration < TimeSpan.FromSeconds(1))
             yield return $"Table.LeaseDuration: {options.Table.LeaseDuration} is below 1 s.";
         if (options.Table.PollInterval <= TimeSpan.Zero
@@ -111,7 +111,7 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
         if (poison.FirstBackoff <= TimeSpan.Zero || poison.MaxBackoff < poison.FirstBackoff)
             yield return "Poison.FirstBackoff: must be above zero and at most Poison.MaxBackoff.";
         if (!Enum.IsDefined(poison.Action))
-            yield return $"Poison.Action: {poison.Action} is no known action.";
+            yield return $"Poison.Action: {poison.Action} is not a known action.";
         if (poison.OnSkip is not null && poison.Action != PoisonAction.Skip)
             yield return "Poison.OnSkip: is never called unless Poison.Action is Skip.";
     }

@@ -1,15 +1,15 @@
 namespace Divvy.Streams.Consuming;
 
-/// <summary>Where a shard without a checkpoint begins.</summary>
+/// <summary>Where reading starts in a shard that has no checkpoint.</summary>
 public enum StreamStart
 {
-    /// <summary>At the oldest record that is kept.</summary>
+    /// <summary>At the oldest retained record.</summary>
     TrimHorizon,
 
-    /// <summary>Behind the newest record. Until a shard's first checkpoint each new holder begins behind the newest
-    /// record anew.</summary>
+    /// <summary>After the newest record. Until the shard's first checkpoint, each new holder starts after the record
+    /// that is then the newest.</summary>
     Latest,
 
-    /// <summary>At the first record of a time.</summary>
+    /// <summary>At the first record at or after a given time.</summary>
     AtTimestamp,
 }

@@ -4,14 +4,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Divvy.Streams.Consuming;
 
-/// <summary>Reads the shards of one or several streams together with other workers of the same application: holds the
-/// leases that its store grants, and gives the records of each to a processor of its own.</summary>
+/// <summary>Reads one or more streams together with the other workers of an application. Holds the leases that its
+/// store grants, and delivers each shard's records to a separate processor.</summary>
 /// <remarks>
-/// <para>Runs without a host, too: <see cref="StartAsync"/>, later <see cref="StopAsync"/>, then
+/// <para>To run it without a host, call <see cref="StartAsync"/>, later <see cref="StopAsync"/>, then
 /// <see cref="DisposeAsync"/>. Owns the lease store it is given, not the Kinesis client.</para>
-/// <para>Who takes which lease is the store's business (<see cref="ILeaseStore"/>), what happens in a shard is decided
-/// by a state machine for each, and the memory of all shards together has one limit
-/// (<see cref="StreamConsumerOptions.MaxBufferedBytes"/>).</para>
+/// <para>The <see cref="ILeaseStore"/> assigns the leases, a state machine drives each shard, and all shards share one
+/// memory limit (<see cref="StreamConsumerOptions.MaxBufferedBytes"/>).</para>
 /// <para>Thread-safe.</para>
 /// </remarks>
 public sealed class StreamWorker : ILeaseHolder, IAsyncDisposable
@@ -28,13 +27,13 @@ public sealed class StreamWorker : ILeaseHolder, IAsyncDisposable
     private readonly Dictionary<(string Stream, string Shard), ShardConsumer> consumers = [];
     private bool started;
 
-    /// <param name="options">What to read and how; checked.</param>
-    /// <param name="leases">Gives the leases; disposed with the worker.</param>
-    /// <param name="kinesis">Reads the streams; left alone.</param>
-    /// <param name="processors">Makes a processor for each holding of a shard; the worker disposes it.</param>
+    /// <param name="options">The consumer options, which are validated.</param>
+    /// <param name="leases">The lease store. It is disposed with the worker.</param>
+    /// <param name="kinesis">The Kinesis client. The caller disposes it.</param>
+    /// <param name="processors">Creates a processor for each lease term. The worker disposes it.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="logger">The log.</param>
-    /// <exception cref="ArgumentException">The options are wrong; names every error.</exception>
+    /// <param name="logger">The logger.</param>
+    /// <exception cref="ArgumentException">The options are invalid. The message lists every error.</exception>
     public StreamWorker(
         StreamConsumerOptions options,
         ILeaseStore leases,
@@ -54,7 +53,7 @@ public sealed class StreamWorker : ILeaseHolder, IAsyncDisposable
             fanOut = new(name, kinesis, time, ReportMissing);
     }
 
-    /// <summary>The shards this worker works on now, those it is leaving included.</summary>
+    /// <summary>The shards that this worker is processing, including those that it is releasing.</summary>
     public IReadOnlyList<ShardStatus> Shards
     {
         get
@@ -64,10 +63,10 @@ public sealed class StreamWorker : ILeaseHolder, IAsyncDisposable
         }
     }
 
-    /// <summary>What records that are read and not processed, and reads under way, take at most now.</summary>
+    /// <summary>An upper bound on the bytes used by unprocessed records and reads in flight.</summary>
     public long HeldBytes => gate.Held;
 
-    /// <summary>Begins to take leases.</summary>
+    /// <summary>Starts acquiring leases.</summary>
     /// <exception cref="LeaseStoreException">The lease store cannot be used.</exception>
     public Task StartAsync(CancellationToken cancellationToken)
     {
@@ -75,9 +74,9 @@ public sealed class StreamWorker : ILeaseHolder, IAsyncDisposable
         return leases.StartAsync(this, cancellationToken);
     }
 
-    /// <summary>Hands every shard over: finishes what is under way, lets the processors checkpoint, gives the leases
-    /// up, and leaves. When the token is cancelled, what is left is given up without the processors' last word.
-    /// </summary>
+    /// <summary>Hands off every shard: finishes work in progress, lets the processors checkpoint, and releases the
+    /// leases. If the token is cancelled, the remaining leases are released without waiting for the
+    /// processors.</summary>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         if (!started)
@@ -93,7 +92,7 @@ public sealed class StreamWorker : ILeaseHolder, IAsyncDisposable
         }
     }
 
-    /// <summary>Ends at once: leases that are still held expire.</summary>
+    /// <summary>Stops immediately. Leases that are still held expire.</summary>
     public async ValueTask DisposeAsync()
     {
         await leases.DisposeAsync().ConfigureAwait(false);
@@ -143,8 +142,8 @@ public sealed class StreamWorker : ILeaseHolder, IAsyncDisposable
             ReportKind.FanOutMissing,
             stream,
             Shard: "",
-            $"Stream {stream}: its service has no enhanced fan-out (emulators lack it); its records are asked for"
-                + " instead. Leave FanOutConsumer out to do that without this report.",
+            $"Stream {stream}: its service has no enhanced fan-out (emulators lack it); its records are polled"
+                + " instead. Remove FanOutConsumer to poll without this report.",
             Record: null,
             failure));
 

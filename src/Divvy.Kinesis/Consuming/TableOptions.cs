@@ -3,34 +3,35 @@ using Divvy.Core.Streams;
 
 namespace Divvy.Streams.Consuming;
 
-/// <summary>The lease table in DynamoDB, when leases are kept there.</summary>
+/// <summary>Options for the DynamoDB lease table.</summary>
 public sealed class TableOptions
 {
-    /// <summary>Where DynamoDB listens, such as <c>http://127.0.0.1:4568</c>. Default null: the region's.</summary>
+    /// <summary>The DynamoDB endpoint, such as <c>http://127.0.0.1:4568</c>. Default: the region's.</summary>
     public Uri? Endpoint { get; set; }
 
-    /// <summary>The region. Default null: that of Kinesis, or what the environment says.</summary>
+    /// <summary>The AWS region of the lease table. Default: the Kinesis region, or the environment's.</summary>
     public string? Region { get; set; }
 
-    /// <summary>Who asks. Default null: whoever asks Kinesis, or the default chain.</summary>
+    /// <summary>The AWS credentials for DynamoDB. Default: those for Kinesis, or the default chain.</summary>
     public AWSCredentials? Credentials { get; set; }
 
-    /// <summary>How lease keys are made. The Java KCL knows only tables of one format. When one is said and the table
-    /// has the other, the leases are moved, for which all workers must have stopped. Default: as they are found.
-    /// </summary>
+    /// <summary>The format of lease keys. The Java KCL supports only one format per table. If the table uses a
+    /// different format, its leases are migrated, which requires all workers to be stopped. Default: the existing
+    /// format.</summary>
     public LeaseKeyFormat LeaseKeyFormat { get; set; }
 
-    /// <summary>After how long without a sign a worker's leases are taken; the same for all workers. Default 10 s, the
-    /// KCL's.</summary>
+    /// <summary>How long a worker can go without a heartbeat before others take its leases. Must be the same on all
+    /// workers. Default: 10 seconds, as in the KCL.</summary>
     public TimeSpan LeaseDuration { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How often the table is read; at most a quarter of <see cref="LeaseDuration"/>. Default 800 ms.
-    /// A slow table, or one of hundreds of leases, is read less often.</summary>
+    /// <summary>How often the lease table is read. At most a quarter of <see cref="LeaseDuration"/>. A table that is
+    /// slow or has hundreds of leases is read less often. Default: 800 ms.</summary>
     public TimeSpan PollInterval { get; set; } = TimeSpan.FromMilliseconds(800);
 
-    /// <summary>The most leases a worker should hold while others can hold the rest. Default: no limit.</summary>
+    /// <summary>The maximum number of leases per worker, as long as others can hold the rest. Default: no
+    /// limit.</summary>
     public int MaxLeasesPerWorker { get; set; } = int.MaxValue;
 
-    /// <summary>The most leases a worker asks others for at a time. Default 10.</summary>
+    /// <summary>The maximum number of leases that a worker requests from others at a time. Default: 10.</summary>
     public int MaxLeasesToStealAtOnce { get; set; } = 10;
 }

@@ -149,7 +149,7 @@ internal sealed class TermCheckpointer(LeaseTerm term, ILeaseStore leases) : ICh
                 return checkpoint;
         }
         throw new ArgumentException(
-            $"record {checkpoint} of shard {term.Shard} was not delivered in this holding", nameof(record));
+            $"record {checkpoint} of shard {term.Shard} was not delivered in this lease term", nameof(record));
     }
 
     private static Checkpoint CheckpointOf(StreamRecord record) => new(record.SequenceNumber, record.SubSequenceNumber);

@@ -10,14 +10,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Divvy.Streams.Hosting;
 
-/// <summary>Makes the lease store that the options name.</summary>
+/// <summary>Creates the lease store that the options specify.</summary>
 public static class LeaseStores
 {
-    /// <summary>Makes it; nothing is asked of anybody before its first use. Whoever calls this disposes it.</summary>
-    /// <param name="options">Which store, of which application and worker.</param>
-    /// <param name="kinesis">Where shards are asked for; not disposed.</param>
-    /// <param name="time">The clock of leases.</param>
-    /// <param name="loggers">The log.</param>
+    /// <summary>Creates the store, which sends no requests before its first use. The caller disposes it.</summary>
+    /// <param name="options">The options that specify the store, application and worker.</param>
+    /// <param name="kinesis">The client that lists shards. The caller disposes it.</param>
+    /// <param name="time">The clock for leases.</param>
+    /// <param name="loggers">The logger factory.</param>
     public static ILeaseStore Create(
         StreamConsumerOptions options, IKinesisClient kinesis, TimeProvider time, ILoggerFactory loggers)
     {

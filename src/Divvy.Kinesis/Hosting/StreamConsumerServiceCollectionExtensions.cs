@@ -12,10 +12,10 @@ using Microsoft.Extensions.Options;
 
 namespace Divvy.Streams.Hosting;
 
-/// <summary>Puts consumers of Kinesis streams into an application.</summary>
+/// <summary>Extension methods that add Kinesis stream consumers to an application.</summary>
 public static class StreamConsumerServiceCollectionExtensions
 {
-    /// <summary>Where the options are in the application's configuration.</summary>
+    /// <summary>The configuration section that contains the options.</summary>
     public const string Section = "Divvy:Consumer";
 
     private static readonly SettingsSection settings = new(
@@ -25,19 +25,18 @@ public static class StreamConsumerServiceCollectionExtensions
             .List(text => new Uri(text.Contains("://", StringComparison.Ordinal) ? text : $"http://{text}")),
         typeof(StreamConsumerOptions));
 
-    /// <summary>Makes the application a worker that reads streams: each shard it holds gets a processor from a scope of
-    /// its own. It begins when the application has started and hands its shards over while it stops; the application
-    /// must allow for that (<c>HostOptions.ShutdownTimeout</c>).</summary>
-    /// <remarks>One worker for each type of processor; several types may read in one application. The worker can be had
-    /// as the keyed service <see cref="StreamWorker"/> of key <c>typeof(TProcessor)</c>. Keyed services
-    /// <see cref="IKinesisClient"/> and <see cref="ILeaseStore"/> of the same key, registered before, replace those
-    /// that the options describe (tests).</remarks>
+    /// <summary>Adds a worker that reads streams and creates a scoped processor for each shard that it holds. The
+    /// worker starts after the application has started, and hands off its shards during shutdown. Allow time for that
+    /// in <c>HostOptions.ShutdownTimeout</c>.</summary>
+    /// <remarks>Each processor type has one worker, and an application can have several types. The
+    /// <see cref="StreamWorker"/> is a keyed service with the key <c>typeof(TProcessor)</c>. An
+    /// <see cref="IKinesisClient"/> or <see cref="ILeaseStore"/> registered earlier with that key overrides the one
+    /// that the options describe, which is useful in tests.</remarks>
     /// <param name="services">The application's services.</param>
-    /// <param name="configure">Sets what the configuration's section <see cref="Section"/> does not, or sets it
-    /// otherwise; at least <see cref="StreamConsumerOptions.ApplicationName"/> and
-    /// <see cref="StreamConsumerOptions.Streams"/> have to be said. Options are checked at the start, all errors at
-    /// once.</param>
-    /// <exception cref="InvalidOperationException">There is a worker for this type of processor already.</exception>
+    /// <param name="configure">Sets options, overriding the configuration section <see cref="Section"/>.
+    /// <see cref="StreamConsumerOptions.ApplicationName"/> and <see cref="StreamConsumerOptions.Streams"/> are
+    /// required. Options are validated at startup, and all errors are reported at once.</param>
+    /// <exception cref="InvalidOperationException">This processor type already has a worker.</exception>
     public static IServiceCollection AddStreamConsumer<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TProcessor>(
         this IServiceCollection services, Action<StreamConsumerOptions>? configure = null)

@@ -7,9 +7,8 @@ using Divvy.Streams.Kinesis.Wire;
 namespace Divvy.Streams.Kinesis;
 
 /// <summary>The Kinesis API over HTTP: JSON 1.1, signed with Signature Version 4, on a pool of connections.</summary>
-/// <remarks>Works with the service and with kinesalite, whose differences it tolerates: GetRecords names no children,
-/// void calls answer with nothing, error types come with and without a namespace, some requests are never answered.
-/// </remarks>
+/// <remarks>Works with the service and with kinesalite, whose differences it tolerates: GetRecords returns no children,
+/// void calls return an empty body, error types may lack a namespace, and some requests never get a response.</remarks>
 public sealed class KinesisClient : IKinesisClient
 {
     private const int MaxListPages = 1000;
@@ -22,8 +21,8 @@ public sealed class KinesisClient : IKinesisClient
     private readonly KinesisClientOptions options;
     private readonly BatchPut batchPut;
 
-    /// <exception cref="ArgumentException">The options are out of range, or name neither an endpoint nor a region.
-    /// </exception>
+    /// <exception cref="ArgumentException">The options are out of range, or specify neither an endpoint nor a
+    /// region.</exception>
     public KinesisClient(KinesisClientOptions options)
     {
         options.Validate();
@@ -307,5 +306,5 @@ public sealed class KinesisClient : IKinesisClient
         : new StreamConsumer(consumer.ConsumerName, consumer.ConsumerArn, Conversion.Status(consumer.ConsumerStatus));
 
     private static KinesisException Nothing(CallSubject subject, string missing) =>
-        new($"{subject}: the answer holds no {missing}. Check the endpoint.");
+        new($"{subject}: the response contains no {missing}. Check the endpoint.");
 }

@@ -1,12 +1,12 @@
 namespace Divvy.Streams.Kinesis;
 
-/// <summary>What became of a record that was to be written.</summary>
-/// <param name="ShardId">Where it is; null when it was refused.</param>
-/// <param name="SequenceNumber">Its place there; null when it was refused.</param>
-/// <param name="ErrorType">Why it was refused, as the service names it; null when it was stored.</param>
-/// <param name="ErrorMessage">The same for people.</param>
+/// <summary>The result of writing one record.</summary>
+/// <param name="ShardId">The shard that stores the record. Null if it was rejected.</param>
+/// <param name="SequenceNumber">The record's sequence number. Null if it was rejected.</param>
+/// <param name="ErrorType">The service's error type. Null if the record was stored.</param>
+/// <param name="ErrorMessage">The service's error message.</param>
 public sealed record PutReceipt(string? ShardId, string? SequenceNumber, string? ErrorType, string? ErrorMessage)
 {
-    /// <summary>Whether the service has the record.</summary>
+    /// <summary>Whether the record was stored.</summary>
     public bool IsStored => ErrorType is null;
 }

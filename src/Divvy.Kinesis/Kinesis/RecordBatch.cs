@@ -3,21 +3,21 @@ using Divvy.Core.Streams;
 
 namespace Divvy.Streams.Kinesis;
 
-/// <summary>What one read of a shard gave. Immutable.</summary>
-/// <param name="Records">In the shard's order; may be empty while more will come.</param>
-/// <param name="NextIterator">Where the next read goes on: an iterator of GetRecords, in a fan-out subscription the
-/// continuation sequence number. Null: the shard is closed and everything of it was read.</param>
-/// <param name="BehindLatest">How long ago the newest record of the shard came that was not read yet; zero at the
-/// tip. Some emulators say zero always.</param>
-/// <param name="Children">At a closed shard's end the shards that go on with its keys, if the service named them: some
-/// emulators do not, then <see cref="IShardSource.ListShardsAsync"/> knows them.</param>
+/// <summary>The result of one read of a shard. Immutable.</summary>
+/// <param name="Records">The records in shard order. Can be empty even if more will follow.</param>
+/// <param name="NextIterator">Where the next read starts: a GetRecords iterator or, in a fan-out subscription, the
+/// continuation sequence number. Null if the shard is closed and fully read.</param>
+/// <param name="BehindLatest">How far reading lags behind the newest record; zero at the tip. Some emulators always
+/// return zero.</param>
+/// <param name="Children">The child shards, at the end of a closed shard. Some emulators do not return them; use
+/// <see cref="IShardSource.ListShardsAsync"/> in that case.</param>
 public sealed record RecordBatch(
     IReadOnlyList<StreamRecord> Records,
     string? NextIterator,
     TimeSpan BehindLatest,
     ImmutableArray<StreamShard> Children)
 {
-    /// <summary>Whether the answer says that the shard is closed and everything of it was read. Without
-    /// <see cref="Children"/> that may be untrue: ask again.</summary>
+    /// <summary>Whether the response indicates that the shard is closed and fully read. Without <see cref="Children"/>,
+    /// this can be wrong, so read again.</summary>
     public bool IsShardEnd => NextIterator is null;
 }

@@ -2,7 +2,7 @@ using Divvy.Core.Streams;
 
 namespace Divvy.Streams.Kinesis;
 
-/// <summary>A place in a shard to begin reading at. Immutable.</summary>
+/// <summary>A position in a shard at which to start reading. Immutable.</summary>
 public sealed record ShardIteratorRequest
 {
     private ShardIteratorRequest(ShardIteratorType type, string? sequenceNumber, DateTimeOffset? timestamp)
@@ -12,24 +12,23 @@ public sealed record ShardIteratorRequest
         Timestamp = timestamp;
     }
 
-    /// <summary>At the oldest record that is kept.</summary>
+    /// <summary>At the oldest retained record.</summary>
     public static ShardIteratorRequest TrimHorizon { get; } = new(ShardIteratorType.TrimHorizon, null, null);
 
-    /// <summary>Behind the newest record.</summary>
+    /// <summary>After the newest record.</summary>
     public static ShardIteratorRequest Latest { get; } = new(ShardIteratorType.Latest, null, null);
 
-    /// <summary>The kind of place.</summary>
+    /// <summary>The type of position.</summary>
     public ShardIteratorType Type { get; }
 
-    /// <summary>The record, for the kinds that name one.</summary>
+    /// <summary>The sequence number, for the types that refer to a record.</summary>
     public string? SequenceNumber { get; }
 
     /// <summary>The time, for <see cref="ShardIteratorType.AtTimestamp"/>.</summary>
     public DateTimeOffset? Timestamp { get; }
 
-    /// <summary>At the first record that came at this time or after it. The service refuses a time that it has not
-    /// reached. A kinesalite that is not <c>divvy stream emulator</c>'s does not answer while there is no such record.
-    /// </summary>
+    /// <summary>At the first record that arrived at or after this time. The service rejects a time in the future.
+    /// Outside of <c>divvy stream emulator</c>, kinesalite does not respond until such a record exists.</summary>
     public static ShardIteratorRequest AtTimestamp(DateTimeOffset time) =>
         new(ShardIteratorType.AtTimestamp, null, time);
 
@@ -37,15 +36,15 @@ public sealed record ShardIteratorRequest
     public static ShardIteratorRequest AtSequenceNumber(string sequenceNumber) =>
         new(ShardIteratorType.AtSequenceNumber, Checked(sequenceNumber), null);
 
-    /// <summary>Behind this record.</summary>
+    /// <summary>After this record.</summary>
     public static ShardIteratorRequest AfterSequenceNumber(string sequenceNumber) =>
         new(ShardIteratorType.AfterSequenceNumber, Checked(sequenceNumber), null);
 
-    /// <summary>Where a reader goes on from a checkpoint. A checkpoint inside an aggregate begins at the aggregate
-    /// again: whoever reads skips what lies up to the sub-sequence number.</summary>
-    /// <param name="checkpoint">Not the shard's end.</param>
+    /// <summary>Returns the position at which to resume from a checkpoint. For a checkpoint inside an aggregate, this
+    /// is the start of the aggregate, and the reader skips the records up to the sub-sequence number.</summary>
+    /// <param name="checkpoint">The checkpoint, which must not be the end of the shard.</param>
     /// <param name="isInsideAggregate">Whether records of the same sequence number may follow the checkpoint.</param>
-    /// <param name="startTime">What <see cref="Checkpoint.AtTimestamp"/> stands for.</param>
+    /// <param name="startTime">The time to use for <see cref="Checkpoint.AtTimestamp"/>.</param>
     /// <exception cref="ArgumentException">The shard is finished, or the time is missing.</exception>
     public static ShardIteratorRequest From(
         Checkpoint checkpoint, bool isInsideAggregate = false, DateTimeOffset? startTime = null)
@@ -64,10 +63,10 @@ public sealed record ShardIteratorRequest
             return TrimHorizon;
         return startTime is { } time
             ? AtTimestamp(time)
-            : throw new ArgumentException("AT_TIMESTAMP needs the time to begin at", nameof(startTime));
+            : throw new ArgumentException("AT_TIMESTAMP requires a start time", nameof(startTime));
     }
 
-    /// <summary>For people.</summary>
+    /// <summary>Returns a readable description of the position.</summary>
     public override string ToString() => Type switch
     {
         ShardIteratorType.AtTimestamp => $"AT_TIMESTAMP {Timestamp:O}",

@@ -3,18 +3,18 @@ namespace Divvy.Streams.Kinesis;
 /// <summary>Where in a shard a reader begins.</summary>
 public enum ShardIteratorType
 {
-    /// <summary>At the oldest record that is kept.</summary>
+    /// <summary>At the oldest retained record.</summary>
     TrimHorizon,
 
-    /// <summary>Behind the newest record.</summary>
+    /// <summary>After the newest record.</summary>
     Latest,
 
-    /// <summary>At the first record that came at a time or after it.</summary>
+    /// <summary>At the first record that arrived at or after a given time.</summary>
     AtTimestamp,
 
     /// <summary>At a record.</summary>
     AtSequenceNumber,
 
-    /// <summary>Behind a record.</summary>
+    /// <summary>After a record.</summary>
     AfterSequenceNumber,
 }

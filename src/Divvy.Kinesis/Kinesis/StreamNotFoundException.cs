@@ -1,5 +1,5 @@
 namespace Divvy.Streams.Kinesis;
 
-/// <summary>There is no stream of that name in the region, or it was deleted meanwhile.</summary>
+/// <summary>The stream does not exist in the region, or it was deleted.</summary>
 public sealed class StreamNotFoundException(string message, Exception? inner = null)
     : KinesisException(message, "ResourceNotFoundException", inner);

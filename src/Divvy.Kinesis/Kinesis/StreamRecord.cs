@@ -4,12 +4,11 @@ using System.Text;
 
 namespace Divvy.Streams.Kinesis;
 
-/// <summary>One record of a shard. Immutable; its bytes may be kept, and keep those of its neighbours in memory, some
-/// kilobytes: copy what is to stay for long.</summary>
-/// <remarks>A worker holds many records that wait to be processed, most of them small. So a record that was read keeps
-/// its key, its sequence number and its data as bytes in an array that it shares with its neighbours; text is made of
-/// them when it is asked for. Otherwise two strings and an array would take more than a small record's content.
-/// </remarks>
+/// <summary>One record of a shard. Immutable. Holding on to its bytes also keeps a few kilobytes of neighboring records
+/// in memory, so copy data that you keep for long.</summary>
+/// <remarks>A worker buffers many records, most of them small. To save memory, a record stores its key, sequence number
+/// and data as bytes in an array shared with its neighbors, and creates strings on demand. Two strings and an array
+/// would otherwise take more memory than a small record's content.</remarks>
 public sealed class StreamRecord
 {
     // Lie before the data, in the same array.
@@ -19,7 +18,7 @@ public sealed class StreamRecord
     private string? partitionKey;
     private string? sequenceNumber;
 
-    /// <summary>A record of its own: an aggregate's, or a test's.</summary>
+    /// <summary>Creates a standalone record, for an aggregate or a test.</summary>
     public StreamRecord()
     {
     }
@@ -38,26 +37,26 @@ public sealed class StreamRecord
         ApproximateArrival = arrival;
     }
 
-    /// <summary>What decided the record's shard: by its MD5, unless <see cref="ExplicitHashKey"/> did.</summary>
+    /// <summary>The partition key, whose MD5 selects the shard unless <see cref="ExplicitHashKey"/> is set.</summary>
     public required string PartitionKey
     {
         get => partitionKey ??= Text(keyLength, keyLength);
         init => partitionKey = value;
     }
 
-    /// <summary>The hash key that the producer gave in place of the partition key's MD5 (decimal). Known for records
-    /// that were taken out of an aggregate; the service does not tell it for others.</summary>
+    /// <summary>The decimal hash key that the producer set instead of the partition key's MD5. Available only for
+    /// records from an aggregate; the service does not return it for others.</summary>
     public string? ExplicitHashKey { get; init; }
 
-    /// <summary>The record's place in its shard: decimal digits, growing, with gaps. All records of one aggregate have
-    /// the same.</summary>
+    /// <summary>The record's position in its shard: an increasing decimal number, with gaps. All records of an
+    /// aggregate share it.</summary>
     public required string SequenceNumber
     {
         get => sequenceNumber ??= Text(keyLength + sequenceLength, sequenceLength);
         init => sequenceNumber = value;
     }
 
-    /// <summary>The place inside an aggregate, from 0; 0 when it was not aggregated.</summary>
+    /// <summary>The zero-based index within an aggregate; 0 if the record was not aggregated.</summary>
     public long SubSequenceNumber { get; init; }
 
     /// <summary>Whether the record was taken out of an aggregate of the Kinesis Producer Library.</summary>
@@ -66,7 +65,7 @@ public sealed class StreamRecord
     /// <summary>What the producer sent: 0 bytes to 1 MiB (10 MiB on streams that allow it).</summary>
     public required ReadOnlyMemory<byte> Data { get; init; }
 
-    /// <summary>When the service took the record in, by its own clock.</summary>
+    /// <summary>When the service received the record, by the service's clock.</summary>
     public DateTimeOffset ApproximateArrival
     {
         get => new(arrivalTicks, TimeSpan.Zero);

@@ -1,20 +1,20 @@
 namespace Divvy.Streams.Kinesis;
 
-/// <summary>What a stream is doing.</summary>
+/// <summary>The status of a stream.</summary>
 public enum StreamStatus
 {
-    /// <summary>A word that this client does not know.</summary>
+    /// <summary>A status that this client does not recognize.</summary>
     Unknown,
 
-    /// <summary>It is being made: nothing can be read or written yet.</summary>
+    /// <summary>The stream is being created and cannot be read or written yet.</summary>
     Creating,
 
-    /// <summary>It is being removed.</summary>
+    /// <summary>The stream is being deleted.</summary>
     Deleting,
 
-    /// <summary>It serves, and its shards can be changed.</summary>
+    /// <summary>The stream is usable and can be resharded.</summary>
     Active,
 
-    /// <summary>It serves, and its shards are being changed.</summary>
+    /// <summary>The stream is usable and is being resharded.</summary>
     Updating,
 }

@@ -1,19 +1,19 @@
 namespace Divvy.Streams.Leases;
 
-/// <summary>The side of a worker that processes what it holds; a <see cref="ILeaseStore"/> calls it. Calls for one
-/// lease come one after the other: granted, perhaps yield, then ended (<see cref="LeaseTerm.Ended"/>).</summary>
+/// <summary>Receives lease events from an <see cref="ILeaseStore"/>. The calls for one lease are sequential: granted,
+/// optionally yield, then ended (<see cref="LeaseTerm.Ended"/>).</summary>
 public interface ILeaseHolder
 {
-    /// <summary>The lease is held from now on: begin at its checkpoint. Returns at once.</summary>
+    /// <summary>The lease was acquired: start at its checkpoint. Must not block.</summary>
     void Granted(LeaseTerm term);
 
-    /// <summary>Another worker is to have the lease: stop reading, let the processor finish and checkpoint, return. The
+    /// <summary>The lease is moving to another worker: stop reading, and let the processor finish and checkpoint. The
     /// lease stays held until this returns.</summary>
-    /// <param name="term">The holding that is to end.</param>
+    /// <param name="term">The lease term that is ending.</param>
     /// <param name="forced">Cancelled when the next owner begins without waiting any longer.</param>
     Task YieldAsync(LeaseTerm term, CancellationToken forced);
 
-    /// <summary>The lease is gone, without a handover: what is under way must stop, no checkpoint can be made any more.
-    /// Returns at once; <see cref="LeaseTerm.Ended"/> is cancelled already.</summary>
+    /// <summary>The lease was lost without a handoff: work in progress must stop, and checkpoints are no longer
+    /// possible. Must not block. <see cref="LeaseTerm.Ended"/> is already cancelled.</summary>
     void Lost(LeaseTerm term);
 }

@@ -1,7 +1,6 @@
 namespace Divvy.Streams.Leases;
 
-/// <summary>The place where leases are kept did not answer or refused: nothing is known about what was being written.
-/// </summary>
-/// <param name="message">What was tried, on which table or namespace, what came back, what to do.</param>
-/// <param name="inner">What was caught.</param>
+/// <summary>The lease store did not respond or rejected the request. The outcome of the write is unknown.</summary>
+/// <param name="message">The operation, the table or namespace, the error, and what to do.</param>
+/// <param name="inner">The inner exception.</param>
 public sealed class LeaseStoreException(string message, Exception? inner = null) : Exception(message, inner);

@@ -2,13 +2,13 @@ using Divvy.Core.Streams;
 
 namespace Divvy.Streams.Leases;
 
-/// <summary>One holding of one lease by this worker, from the moment it was granted until it is given up or lost. What
-/// is written under a term that has ended is refused by the store.</summary>
+/// <summary>The period during which this worker holds a lease, from the grant until it is released or lost. The store
+/// rejects writes from a term that has ended.</summary>
 /// <param name="stream">The stream's name.</param>
 /// <param name="shard">The shard's id.</param>
-/// <param name="lease">The lease as it was when it was granted: where to begin, what was announced.</param>
-/// <param name="fence">Grows with every change of owner of this lease: for writes elsewhere. With the lease table it is
-/// the counter at the time of taking; with the distributor the shard's generation.</param>
+/// <param name="lease">The lease at the time of the grant, with its checkpoint and any pending checkpoint.</param>
+/// <param name="fence">A fencing token for writes to other systems, which increases with every change of owner. It is
+/// the lease table's counter when the lease was taken or, with the distributor, the shard's generation.</param>
 /// <param name="ended">Cancelled when the term is over for any reason.</param>
 public sealed class LeaseTerm(string stream, string shard, StreamLease lease, long fence, CancellationToken ended)
 {
@@ -21,7 +21,7 @@ public sealed class LeaseTerm(string stream, string shard, StreamLease lease, lo
     /// <summary>The lease as it was when it was granted.</summary>
     public StreamLease Lease { get; } = lease;
 
-    /// <summary>A number that grows with every change of owner.</summary>
+    /// <summary>A fencing token that increases with every change of owner.</summary>
     public long Fence { get; } = fence;
 
     /// <summary>Cancelled when the term is over for any reason: yielded, finished, lost, worker stopped.</summary>

@@ -54,9 +54,9 @@ internal sealed partial class StreamWatcher(
         if (action == RecreatedStreamAction.Refuse)
         {
             throw new LeaseStoreException(
-                $"stream {stream} was deleted and made again since application {application} read it:"
-                + $" {look.Former.Count} of its leases are of the former stream, and nothing is read by them. Delete"
-                + " them, or let the application begin anew with the new stream's oldest record (RecreatedStream)");
+                $"stream {stream} was deleted and re-created since application {application} read it:"
+                + $" {look.Former.Count} of its leases belong to the former stream, so nothing is read. Delete"
+                + " them, or set RecreatedStream to BeginAnew to read the new stream from its oldest record");
         }
 
         LogMadeAgain(stream, look.Former.Count, application);
@@ -105,13 +105,13 @@ internal sealed partial class StreamWatcher(
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "Stream {Stream} was deleted and made again: {Count} leases of application {Application} are of the"
-            + " former one; the new one is read from its oldest record")]
+        Message = "Stream {Stream} was deleted and re-created: {Count} leases of application {Application} belong to"
+            + " the former one; the new one is read from its oldest record")]
     private partial void LogMadeAgain(string stream, int count, string application);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "When stream {Stream} was created is not known (kinesis:DescribeStreamSummary), so it may not be"
-            + " noticed when it is deleted and made again: {Failure}")]
+        Message = "The creation time of stream {Stream} is unknown (kinesis:DescribeStreamSummary), so it may not be"
+            + " noticed when it is deleted and re-created: {Failure}")]
     private partial void LogNoEpoch(string stream, string failure);
 }

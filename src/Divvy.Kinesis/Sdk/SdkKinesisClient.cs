@@ -11,18 +11,18 @@ using Divvy.Streams.Kinesis.Wire;
 
 namespace Divvy.Streams.Sdk;
 
-/// <summary>The Kinesis API by an application's own client of the AWS SDK, with that one's endpoint, credentials, time
-/// limits and retries. Thread-safe.</summary>
-/// <remarks>The SDK decodes a whole answer before a worker's budget is asked, so reads under way come on top of that
-/// budget. And a read keeps its place while the SDK pauses between its tries: where shards are throttled, give it
-/// <c>MaxErrorRetry = 0</c>; a worker tries again by itself.</remarks>
+/// <summary>A Kinesis client that wraps the application's own AWS SDK client and uses its endpoint, credentials,
+/// timeouts and retries. Thread-safe.</summary>
+/// <remarks>The SDK decodes a whole response before the worker checks its memory limit, so reads in flight add to that
+/// limit. A read also keeps its slot during the SDK's retry delays. If shards are throttled, set <c>MaxErrorRetry =
+/// 0</c>; the worker retries by itself.</remarks>
 public sealed class SdkKinesisClient : IKinesisClient
 {
     private readonly IAmazonKinesis client;
     private readonly BatchPut batchPut;
     private long offsetTicks;
 
-    /// <param name="client">Not disposed.</param>
+    /// <param name="client">The AWS SDK client. The caller disposes it.</param>
     public SdkKinesisClient(IAmazonKinesis client)
     {
         ArgumentNullException.ThrowIfNull(client);
@@ -210,7 +210,7 @@ public sealed class SdkKinesisClient : IKinesisClient
         CancellationToken cancellationToken) =>
         SdkSubscription.ReadAsync(client, consumerArn, shard, position, admit, cancellationToken);
 
-    /// <summary>Lets go of the SDK's client, which stays usable.</summary>
+    /// <summary>Does not dispose the AWS SDK client, which stays usable.</summary>
     public void Dispose()
     {
         if (client is AmazonServiceClient service)

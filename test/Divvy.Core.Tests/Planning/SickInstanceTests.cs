@@ -13,7 +13,7 @@ public sealed class SickInstanceTests
 
         result.Plan.IsEmpty.ShouldBeTrue();
         result.Report.Unplaceable.Length.ShouldBe(4);
-        result.Report.Unplaceable[0].Reason.ShouldContain("i001 drains and cannot let it go");
+        result.Report.Unplaceable[0].Reason.ShouldContain("i001 drains and cannot release it");
     }
 
     [Fact]

@@ -97,7 +97,7 @@ public abstract class UnreadRecordsTests(EmulatorFixture emulators)
 
         var failure = await Should.ThrowAsync<LeaseStoreException>(() => application.JoinAsync("w2"));
 
-        failure.Message.ShouldContain($"stream {application.Stream} was deleted and made again");
+        failure.Message.ShouldContain($"stream {application.Stream} was deleted and re-created");
         failure.Message.ShouldContain(nameof(StreamConsumerOptions.RecreatedStream));
     }
 

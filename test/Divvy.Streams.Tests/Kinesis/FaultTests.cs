@@ -163,7 +163,7 @@ public sealed class FaultTests(EmulatorFixture emulator) : IAsyncLifetime
         var failure = await Should.ThrowAsync<PartialPutException>(client.PutRecordsAsync(
             stream, [StreamFixtures.Entry("k", "a"), StreamFixtures.Entry("k", "b")], default));
 
-        failure.Message.ShouldContain("1 of 2 records were refused 8 times: InternalFailure (inside)");
+        failure.Message.ShouldContain("1 of 2 records were rejected 8 times: InternalFailure (inside)");
         failure.Receipts.Select(receipt => receipt.IsStored).ShouldBe([true, false]);
     }
 
@@ -228,7 +228,7 @@ public sealed class FaultTests(EmulatorFixture emulator) : IAsyncLifetime
 
         var failure = await Should.ThrowAsync<KinesisException>(client.ListShardsAsync(stream, default).AsTask());
 
-        failure.Message.ShouldContain("what is not Kinesis");
+        failure.Message.ShouldContain("invalid Kinesis response");
     }
 
     [EmulatorFact]

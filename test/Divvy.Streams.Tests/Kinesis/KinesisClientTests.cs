@@ -157,7 +157,7 @@ public sealed class KinesisClientTests(EmulatorFixture emulator) : IDisposable
         var failure = await Should.ThrowAsync<KinesisException>(client.UpdateShardCountAsync(stream, 2, default));
 
         failure.ErrorType.ShouldBe("UnknownOperationException");
-        failure.Message.ShouldContain("does not know this call");
+        failure.Message.ShouldContain("does not support this call");
     }
 
     [EmulatorFact]

@@ -70,7 +70,7 @@ internal sealed class BatchPut(
             if (retries.Failed(kind, attempt, clock.GetElapsedTime(start)) is not { } delay)
             {
                 throw new PartialPutException(
-                    $"{subject}: {pending.Count} of {entries.Count} records were refused {attempt} times: "
+                    $"{subject}: {pending.Count} of {entries.Count} records were rejected {attempt} times: "
                     + $"{first.ErrorType} ({first.ErrorMessage}). Write less often, or add shards.",
                     error.Type,
                     receipts);

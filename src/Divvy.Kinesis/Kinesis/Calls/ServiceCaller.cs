@@ -38,7 +38,7 @@ internal sealed class ServiceCaller : IDisposable
         try
         {
             return JsonSerializer.Deserialize(answer, answerType)
-                ?? throw new JsonException("the answer is null");
+                ?? throw new JsonException("the response is null");
         }
         catch (JsonException failure)
         {
@@ -104,7 +104,7 @@ internal sealed class ServiceCaller : IDisposable
                 + $"{connection.Endpoint.Address}), or create it.",
                 error.Cause),
             { Type: "ExpiredIteratorException" } => new ExpiredIteratorException(
-                $"{said} Get a new iterator behind the last record that was read.", error.Cause),
+                $"{said} Get a new iterator after the last record that was read.", error.Cause),
             { Kind: FailureKind.Throttled } => new ThroughputExceededException(
                 $"{said} Call less often, or add shards.", error.Type, error.Cause),
             _ => new KinesisException($"{said} {Advice(error)}".TrimEnd(), error.Type, error.Cause),
@@ -151,7 +151,7 @@ internal sealed class ServiceCaller : IDisposable
     }
 
     private KinesisException NotKinesis(CallSubject subject, JsonException failure) => new(
-        $"{subject}: {connection.Endpoint.Address} answered what is not Kinesis: {failure.Message} "
+        $"{subject}: {connection.Endpoint.Address} returned an invalid Kinesis response: {failure.Message} "
         + "Check the endpoint.",
         inner: failure);
 
@@ -163,10 +163,10 @@ internal sealed class ServiceCaller : IDisposable
         "UnrecognizedClientException" or "InvalidClientTokenId" or "MissingAuthenticationTokenException"
             or "IncompleteSignatureException" or "InvalidSignatureException" or "SignatureDoesNotMatch" =>
             "Check the credentials and the region they are used in.",
-        "AccessDeniedException" => "The credentials may not do this: allow the action in their IAM policy.",
+        "AccessDeniedException" => "The credentials lack permission: allow the action in their IAM policy.",
         "UnknownOperationException" =>
-            $"{connection.Endpoint.Address} does not know this call; emulators lack some.",
-        "ResourceInUseException" => "The stream or shard is being changed: try again when the stream is ACTIVE.",
+            $"{connection.Endpoint.Address} does not support this call; emulators lack some.",
+        "ResourceInUseException" => "The stream or shard is being changed: retry when the stream is ACTIVE.",
         "LimitExceededException" => "Raise the account's quota (an emulator's: 'divvy stream emulator --shard-limit').",
         _ => "",
     };

@@ -188,7 +188,7 @@ internal sealed class ServiceConnection : IDisposable
 
     private ServiceError NoAnswer(Exception failure) => ServiceError.NoAnswer(
         failure is OperationCanceledException
-            ? $"no answer from {endpoint.Address} within {timeout.TotalSeconds:0.###} s"
-            : $"no answer from {endpoint.Address}: {failure.Message}",
+            ? $"no response from {endpoint.Address} within {timeout.TotalSeconds:0.###} s"
+            : $"no response from {endpoint.Address}: {failure.Message}",
         failure);
 }

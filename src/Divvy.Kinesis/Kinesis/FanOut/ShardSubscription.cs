@@ -118,7 +118,7 @@ internal sealed class ShardSubscription(
         catch (OperationCanceledException failure) when (!cancellationToken.IsCancellationRequested)
         {
             return (null, ServiceError.NoAnswer(
-                $"nothing came for {options.SubscriptionIdleTimeout.TotalSeconds:0.###} s", failure));
+                $"nothing was received for {options.SubscriptionIdleTimeout.TotalSeconds:0.###} s", failure));
         }
         catch (Exception failure) when (failure is IOException or InvalidDataException or HttpRequestException
             or JsonException)

@@ -1,20 +1,20 @@
 namespace Divvy.Streams.Kinesis.Retrying;
 
-/// <summary>How a call that failed for the moment is tried again: pauses that double, with jitter, longer for everybody
+/// <summary>Retry options for transient failures: exponential backoff with jitter, and longer delays for all calls
 /// while the service throttles.</summary>
 public sealed class RetryOptions
 {
-    /// <summary>Tries of one call, the first included. Default 8: with the other defaults they span what a throttled
-    /// second needs to pass.</summary>
+    /// <summary>The maximum number of attempts per call, including the first. Default: 8, which with the other defaults
+    /// outlasts one second of throttling.</summary>
     public int MaxAttempts { get; set; } = 8;
 
-    /// <summary>The longest first pause. Default 50 ms.</summary>
+    /// <summary>The maximum delay before the first retry. Default: 50 ms.</summary>
     public TimeSpan BaseDelay { get; set; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The longest pause. Default 5 seconds.</summary>
+    /// <summary>The maximum delay between attempts. Default: 5 seconds.</summary>
     public TimeSpan MaxDelay { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>No new try begins when so much time has passed since the first. Default 30 seconds.</summary>
+    /// <summary>The time since the first attempt after which no retry starts. Default: 30 seconds.</summary>
     public TimeSpan GiveUpAfter { get; set; } = TimeSpan.FromSeconds(30);
 
     internal IEnumerable<string> Faults()

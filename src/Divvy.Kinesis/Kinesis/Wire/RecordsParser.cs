@@ -56,7 +56,7 @@ internal sealed class RecordsParser(long? length)
         }
         catch (Exception failure) when (failure is FormatException or InvalidOperationException or OverflowException)
         {
-            throw new JsonException($"a value has not the form that it should have: {failure.Message}", failure);
+            throw new JsonException($"a value has an invalid format: {failure.Message}", failure);
         }
         return place == Place.Behind ? json.Length : done;
     }
@@ -81,7 +81,7 @@ internal sealed class RecordsParser(long? length)
             case (Place.InRecords, JsonTokenType.StartObject):
                 return TryTakeRecord(ref reader);
             default:
-                throw new JsonException("the answer is not an object with records");
+                throw new JsonException("the response is not an object with records");
         }
     }
 

@@ -217,7 +217,7 @@ internal sealed class DynamoLeaseTable : ILeaseTable
 
     /// <inheritdoc/>
     public Task<bool> BeatAsync(WorkerBeat beat, bool isFirst, CancellationToken cancellationToken) =>
-        TryAsync($"write the beat of worker {beat.Worker} to", workers, async () =>
+        TryAsync($"write the heartbeat of worker {beat.Worker} to", workers, async () =>
         {
             try
             {
@@ -242,7 +242,7 @@ internal sealed class DynamoLeaseTable : ILeaseTable
 
     /// <inheritdoc/>
     public Task ForgetAsync(WorkerBeat beat, CancellationToken cancellationToken) =>
-        TryAsync($"delete the beat of worker {beat.Worker} from", workers, async () =>
+        TryAsync($"delete the heartbeat of worker {beat.Worker} from", workers, async () =>
         {
             try
             {

@@ -417,19 +417,19 @@ internal sealed partial class LeaseLoop : IDisposable
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "{Leases} leases are held beyond the cap of {Cap} a worker, to leave none out: start more workers")]
+        Message = "{Leases} leases are held above the cap of {Cap} per worker to cover all shards: start more workers")]
     private partial void LogOverload(int leases, int cap);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Lease {Key} is lost: {Reason}")]
     private partial void LogLost(string key, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Purpose} of lease {Key} failed and is tried again: {Failure}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Purpose} of lease {Key} failed; retrying: {Failure}")]
     private partial void LogWriteFailed(LeasePurpose purpose, string key, string failure);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The lease table was not read; tried again: {Failure}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to read the lease table; retrying: {Failure}")]
     private partial void LogReadFailed(string failure);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The worker's beat failed and is tried again: {Failure}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The worker's heartbeat failed; retrying: {Failure}")]
     private partial void LogBeatFailed(string failure);
 
     [LoggerMessage(
@@ -443,6 +443,6 @@ internal sealed partial class LeaseLoop : IDisposable
     [LoggerMessage(Level = LogLevel.Error, Message = "The holder failed to yield {Key}; it is handed over anyway")]
     private partial void LogYieldFailed(Exception failure, string key);
 
-    [LoggerMessage(Level = LogLevel.Critical, Message = "A defect in the lease loop")]
+    [LoggerMessage(Level = LogLevel.Critical, Message = "Unexpected error in the lease loop")]
     private partial void LogDefect(Exception failure);
 }

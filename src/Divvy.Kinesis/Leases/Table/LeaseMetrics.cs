@@ -35,7 +35,7 @@ internal sealed class LeaseMetrics : IDisposable
             "divvy.streams.lease.writes_per_lease_day",
             () => new Measurement<double>(WritesPerLeaseDay, tags),
             "writes",
-            "Writes of leases for each lease held for a day. The KCL's renewals alone are 26,118.");
+            "Writes per lease per day. The KCL's renewals alone are 26,118.");
     }
 
     /// <summary>Writes for each lease held for a day; 0 before any was held.</summary>

@@ -255,7 +255,7 @@ internal sealed partial class ShardKeeper(
     [LoggerMessage(Level = LogLevel.Information, Message = "Created {Count} leases, the first of them {Key}")]
     private partial void LogCreated(int count, string key);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Shards and leases were not compared; tried again: {Failure}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to compare shards and leases; retrying: {Failure}")]
     private partial void LogSyncFailed(string failure);
 
     [LoggerMessage(

@@ -13,8 +13,8 @@ namespace Divvy.Streams.Leases.Table;
 /// table <c>&lt;application&gt;-Workers</c> lets workers that hold nothing yet see each other. It is a table of its own
 /// since KCL releases before 3.5 take every row of the lease table for a lease; KCL workers are seen by the leases they
 /// hold.</para>
-/// <para>Cost with the defaults: one write for each lease and 5 s in which it was not checkpointed (17,280 a day; the
-/// KCL: 26,118), one beat for each worker and 3.3 s, and one scan of the table for each worker and 0.8 s.</para>
+/// <para>Cost with the defaults: one write per lease every 5 s unless it was checkpointed (17,280 a day; the KCL:
+/// 26,118), one heartbeat per worker every 3.3 s, and one table scan per worker every 0.8 s.</para>
 /// </remarks>
 public sealed class TableLeaseStore : ILeaseStore
 {
@@ -31,9 +31,9 @@ public sealed class TableLeaseStore : ILeaseStore
     private Task running = Task.CompletedTask;
     private bool isDisposed;
 
-    /// <param name="options">How it works.</param>
-    /// <param name="logger">Where it says what happens.</param>
-    /// <exception cref="ArgumentException">The options are wrong; lists what.</exception>
+    /// <param name="options">The store options.</param>
+    /// <param name="logger">The logger.</param>
+    /// <exception cref="ArgumentException">The options are invalid. The message lists the errors.</exception>
     public TableLeaseStore(TableLeaseStoreOptions options, ILogger<TableLeaseStore>? logger = null)
         : this(options, new DynamoLeaseTable(options), Guid.NewGuid().ToString("N"), logger)
     {
@@ -53,7 +53,7 @@ public sealed class TableLeaseStore : ILeaseStore
         migration = new KeyMigration(options, table, log);
     }
 
-    /// <summary>Lease writes for each lease held for a day, so far.</summary>
+    /// <summary>The average number of writes per lease per day so far.</summary>
     public double WritesPerLeaseDay => metrics.WritesPerLeaseDay;
 
     /// <inheritdoc/>

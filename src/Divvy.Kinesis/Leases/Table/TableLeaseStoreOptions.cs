@@ -4,81 +4,81 @@ using Divvy.Streams.Kinesis;
 
 namespace Divvy.Streams.Leases.Table;
 
-/// <summary>How a <see cref="TableLeaseStore"/> works.</summary>
+/// <summary>Options for a <see cref="TableLeaseStore"/>.</summary>
 public sealed class TableLeaseStoreOptions
 {
-    /// <summary>Name of the application: of the lease table. Workers that should share shards have the same.</summary>
+    /// <summary>The name of the application and its lease table. Workers that share shards use the same name.</summary>
     public required string ApplicationName { get; init; }
 
-    /// <summary>This worker's id, unlike that of every other one that runs. One that stays the same across restarts
-    /// takes back its leases at once.</summary>
+    /// <summary>The worker's id, which must be unique among running workers. A worker that keeps its id across restarts
+    /// gets its leases back immediately.</summary>
     public required string WorkerId { get; init; }
 
-    /// <summary>The streams whose shards are shared out, at least one. Each keeps the keys that its leases have:
-    /// <see cref="LeaseKeyFormat.AsFound"/>.</summary>
+    /// <summary>The streams whose shards are distributed among the workers. At least one is required. Each keeps its
+    /// existing lease key format (<see cref="LeaseKeyFormat.AsFound"/>).</summary>
     public required IReadOnlyList<StreamIdentity> Streams { get; init; }
 
-    /// <summary>How lease keys are made. The Java KCL knows only tables of one format. When one is said and the table
-    /// has the other, the leases are moved, for which all workers must have stopped. Default: as they are found.
-    /// </summary>
+    /// <summary>The format of lease keys. The Java KCL supports only one format per table. If the table uses a
+    /// different format, its leases are migrated, which requires all workers to be stopped. Default: the existing
+    /// format.</summary>
     public LeaseKeyFormat LeaseKeyFormat { get; init; }
 
-    /// <summary>The stream that the application read alone before it got more. Needed only where its leases fit several
-    /// of them; a worker then does not start, and says so. Default null.</summary>
+    /// <summary>The stream that the application read before more streams were added. Required only if its leases match
+    /// several streams; the worker then fails to start and explains why. Default: null.</summary>
     public string? OriginalStream { get; init; }
 
-    /// <summary>Where shards are asked for.</summary>
+    /// <summary>The source that lists the shards of the streams.</summary>
     public required IShardSource Shards { get; init; }
 
-    /// <summary>The client of DynamoDB; not disposed. Its retries should be off (<c>MaxErrorRetry = 0</c>): the store
-    /// repeats what fails, and knows what must not be repeated blindly.</summary>
+    /// <summary>The DynamoDB client, which the caller disposes. Turn off its retries (<c>MaxErrorRetry = 0</c>): the
+    /// store retries by itself and knows which writes are not idempotent.</summary>
     public required IAmazonDynamoDB DynamoDb { get; init; }
 
-    /// <summary>After how long without a sign a worker's leases are taken. All workers of an application must have the
-    /// same; the KCL calls it failover time. Default: its 10 s. At least 1 s.</summary>
+    /// <summary>How long a worker can go without a heartbeat before others take its leases. The KCL calls this failover
+    /// time. Must be the same on all workers, and at least 1 second. Default: 10 seconds, as in the KCL.</summary>
     public TimeSpan LeaseDuration { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How often the table is read, at most a quarter of the lease duration. Default 0.8 s. Each reading is
-    /// one eventually consistent scan: 0.5 read units for each 4 KB (about ten leases) and worker, and as much for the
-    /// workers' table. A slow table, or one of hundreds of leases, is read less often.</summary>
+    /// <summary>How often the lease table is read. At most a quarter of the lease duration. Each read is one eventually
+    /// consistent scan, which costs each worker 0.5 read units per 4 KB (about ten leases), and the same for the
+    /// workers table. A table that is slow or has hundreds of leases is read less often. Default: 800 ms.</summary>
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(800);
 
-    /// <summary>How long an owner that lives may take to hand over a lease. Default: the KCL's 30 s.</summary>
+    /// <summary>How long a live owner can take to hand off a lease. Default: 30 seconds, as in the KCL.</summary>
     public TimeSpan HandoffTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a worker that stops waits for others to ask for its leases before it releases the rest.
-    /// Default 5 s.</summary>
+    /// <summary>How long a stopping worker waits for others to request its leases before it releases the rest. Default:
+    /// 5 seconds.</summary>
     public TimeSpan LeaveGrace { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The most leases a worker should hold: <see cref="LeaseCap"/>. Default: no limit, as the
-    /// KCL's.</summary>
+    /// <summary>The maximum number of leases per worker. See <see cref="LeaseCap"/>. Default: no limit.</summary>
     public int MaxLeasesPerWorker { get; init; } = int.MaxValue;
 
-    /// <summary>The most leases a worker asks others for at a time. Default 10 (the KCL's: 1).</summary>
+    /// <summary>The maximum number of leases requested from other workers at a time. Default: 10 (KCL: 1).</summary>
     public int MaxLeasesToStealAtOnce { get; init; } = 10;
 
-    /// <summary>Writes of leases that may be under way at a time. Default 32.</summary>
+    /// <summary>The maximum number of concurrent lease writes. Default: 32.</summary>
     public int MaxWritesAtOnce { get; init; } = 32;
 
-    /// <summary>Whether a shard waits until its parents are finished. Default: yes; otherwise the order of one key's
-    /// records is lost across splits and merges.</summary>
+    /// <summary>Whether a shard waits until its parents are finished. If false, the records of one key can be processed
+    /// out of order after a split or merge. Default: true.</summary>
     public bool ParentsFirst { get; init; } = true;
 
-    /// <summary>Where an application without leases begins. Default: the oldest record.</summary>
+    /// <summary>Where an application without leases starts reading. Default: the oldest record.</summary>
     public Checkpoint InitialPosition { get; init; } = Checkpoint.TrimHorizon;
 
-    /// <summary>What is done when a stream was deleted and made again under its name. Default: it is read from its
-    /// oldest record.</summary>
+    /// <summary>What happens when a stream is deleted and re-created with the same name. Default: the new stream is
+    /// read from its oldest record.</summary>
     public RecreatedStreamAction RecreatedStream { get; init; }
 
-    /// <summary>How often one of the workers compares shards and leases. Default: 30 s; 1 s when parents need not come
-    /// first, since then nobody else finds children before their parent's end.</summary>
+    /// <summary>How often one worker checks for shards that need a lease. Default: 30 seconds, or 1 second if
+    /// <see cref="ParentsFirst"/> is false, because nothing else then finds children before their parent
+    /// ends.</summary>
     public TimeSpan? ShardSyncInterval { get; init; }
 
-    /// <summary>How often finished leases that nobody needs are deleted. Default: the KCL's 5 minutes.</summary>
+    /// <summary>How often unneeded finished leases are deleted. Default: 5 minutes, as in the KCL.</summary>
     public TimeSpan CleanupInterval { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Where time comes from; leases go by its monotonic clock and its timers alone.</summary>
+    /// <summary>The clock for leases. Only its monotonic timestamps and its timers are used for them.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
     /// <summary>What the rules need of this.</summary>

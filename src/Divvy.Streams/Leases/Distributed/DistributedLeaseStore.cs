@@ -11,28 +11,23 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Streams.Leases.Distributed;
 
-/// <summary>Leases shared out by Divvy's servers: a controller assigns them and tells the workers, so that nobody polls
-/// for leases, and a rebalance, a handover or the loss of a worker is a matter of milliseconds, or of the lease
-/// time.</summary>
+/// <summary>A lease store in which Divvy's servers assign the leases and notify the workers, without polling. A
+/// rebalance or handoff takes milliseconds; replacing a lost worker takes the lease duration.</summary>
 /// <remarks>
-/// <para>The application is a namespace of the layout <c>listed</c>, a lease a shard of it, a worker an instance with a
-/// session. What the KCL keeps in a row is the shard's state. The servers are all that has to be configured: where
-/// <em>they</em> keep their state (an embedded store, or an etcd with users and certificates of its own) is theirs to
-/// know, and a worker that could write there could write any application's records.</para>
-/// <para>How the promises of <see cref="ILeaseStore"/> are kept. <em>One writer</em>: a state is written with session
-/// and
-/// generation, and the server compares them with the shard's record in the store's transaction. From the moment on in
-/// which the shard is given to another worker, what the former one writes is refused, whether or not it knows; a worker
-/// that was stopped and comes back gets <see cref="LeaseLostException"/>. <em>No duplicates in a planned handover</em>:
-/// the host answers that a shard is yielded only after <see cref="ILeaseHolder.YieldAsync"/> has returned; the next
-/// worker reads the row after that. <em>Checkpoints never go back</em>: writes of one term come one after the other,
-/// and
-/// each names the row it replaces, so an attempt that arrives late changes nothing. <em>Children after their
-/// parents</em>: a shard is added to the namespace when its parents are finished, those of a split in the transaction
-/// that finishes the parent; until then nobody can be given it.</para>
-/// <para>The namespace's planner evens out the number of leases; there is no cap, and none is needed: it gives every
-/// lease to some worker and keeps their numbers within one of each other. Parents that are read to their end count as
-/// any lease does until they are finished. Thread-safe.</para>
+/// <para>The application is a namespace with the <c>listed</c> layout, a lease is a shard of it, and a worker is an
+/// instance with a session. The shard's state holds what the KCL keeps in a row. Workers connect only to the servers,
+/// never to their backing store (embedded, or an etcd with its own users and certificates), because a worker with write
+/// access to it could change any application's records.</para>
+/// <para>The guarantees of <see cref="ILeaseStore"/> hold as follows. <em>One writer</em>: each write carries the
+/// session and generation, which the server compares with the shard record in the store transaction. Once the shard is
+/// reassigned, the previous worker's writes are rejected; a suspended worker that resumes gets
+/// <see cref="LeaseLostException"/>. <em>No duplicates in a planned handoff</em>: the host acknowledges a yield only
+/// after <see cref="ILeaseHolder.YieldAsync"/> returns, and the next worker reads the row after that. <em>Checkpoints
+/// never move backward</em>: the writes of a term are sequential and each identifies the row that it replaces, so a
+/// late attempt changes nothing. <em>Children after their parents</em>: a shard is added to the namespace only when its
+/// parents are finished; for a split, in the transaction that finishes the parent.</para>
+/// <para>No lease cap is needed: the planner assigns every lease and keeps the workers' counts within one of each
+/// other. Parents that are fully read count like any other lease until they are finished. Thread-safe.</para>
 /// </remarks>
 public sealed partial class DistributedLeaseStore : ILeaseStore
 {
@@ -55,18 +50,18 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
     private bool isStopped;
     private bool isDisposed;
 
-    /// <param name="options">How it works.</param>
-    /// <param name="loggers">Where it says what happens; null: nowhere.</param>
-    /// <exception cref="ArgumentException">The options are wrong; lists what.</exception>
+    /// <param name="options">The store options.</param>
+    /// <param name="loggers">The logger factory, or null for no logging.</param>
+    /// <exception cref="ArgumentException">The options are invalid. The message lists the errors.</exception>
     public DistributedLeaseStore(DistributedLeaseStoreOptions options, ILoggerFactory? loggers = null)
         : this(options, servers: null, loggers)
     {
     }
 
-    /// <param name="options">How it works.</param>
-    /// <param name="servers">Channels that are shared and not disposed; null: it makes its own.</param>
-    /// <param name="loggers">Where it says what happens; null: nowhere.</param>
-    /// <exception cref="ArgumentException">The options are wrong; lists what.</exception>
+    /// <param name="options">The store options.</param>
+    /// <param name="servers">Shared channels that the caller disposes. If null, the store creates its own.</param>
+    /// <param name="loggers">The logger factory, or null for no logging.</param>
+    /// <exception cref="ArgumentException">The options are invalid. The message lists the errors.</exception>
     public DistributedLeaseStore(
         DistributedLeaseStoreOptions options, ServerChannels? servers, ILoggerFactory? loggers)
     {
@@ -303,7 +298,7 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
         HeldLease lease, IReadOnlyList<StreamShard> named, CancellationToken cancellationToken)
     {
         var stream = options.StreamOf(lease.Row.Key)
-            ?? throw new InvalidOperationException($"{lease.Row.Key} is of no stream of this worker");
+            ?? throw new InvalidOperationException($"{lease.Row.Key} belongs to no stream of this worker");
         while (true)
         {
             var last = lease.Row with

@@ -5,73 +5,73 @@ using Divvy.Streams.Kinesis;
 
 namespace Divvy.Streams.Leases.Distributed;
 
-/// <summary>How a <see cref="DistributedLeaseStore"/> works.</summary>
+/// <summary>Options for a <see cref="DistributedLeaseStore"/>.</summary>
 public sealed class DistributedLeaseStoreOptions
 {
-    /// <summary>The Divvy servers, such as <c>http://127.0.0.1:2379</c>; any of them will do. Nothing else has to be
-    /// reachable: where the servers keep their state is their business.</summary>
+    /// <summary>The addresses of the Divvy servers, such as <c>http://127.0.0.1:2379</c>. The worker can use any of
+    /// them and needs no access to their backing store.</summary>
     public required IReadOnlyList<Uri> Servers { get; init; }
 
-    /// <summary>A token and certificates for the servers; <c>DIVVY_TOKEN</c> and its like fill what is not said.
-    /// </summary>
+    /// <summary>The token and certificates for connecting to the servers. Values that are not set come from
+    /// <c>DIVVY_TOKEN</c> and the related environment variables.</summary>
     public ServerCredentials Credentials { get; init; } = new();
 
-    /// <summary>The namespace whose shards are the leases: the application's name. Workers that should share shards
-    /// have
-    /// the same. It is created when it does not exist; one that exists must have the layout <c>listed</c>.</summary>
+    /// <summary>The namespace whose shards are the leases, which is the application's name. Workers that share shards
+    /// use the same one. It is created if it does not exist; an existing one must have the <c>listed</c>
+    /// layout.</summary>
     public required string Namespace { get; init; }
 
-    /// <summary>This worker's id, unlike that of every other one that runs: 1 to 128 letters, digits, '-', '_', '.',
-    /// ':'.</summary>
+    /// <summary>The worker's id, which must be unique among running workers. Use 1 to 128 letters, digits, '-', '_',
+    /// '.' or ':'.</summary>
     public required string WorkerId { get; init; }
 
-    /// <summary>The streams whose shards are shared out, at least one. Each keeps the keys that its leases have:
-    /// <see cref="LeaseKeyFormat.AsFound"/>.</summary>
+    /// <summary>The streams whose shards are distributed among the workers. At least one is required. Each keeps its
+    /// existing lease key format (<see cref="LeaseKeyFormat.AsFound"/>).</summary>
     public required IReadOnlyList<StreamIdentity> Streams { get; init; }
 
-    /// <summary>The stream that the application read alone before it got more. Needed only where its leases fit several
-    /// of them; a worker then does not start, and says so. Default null.</summary>
+    /// <summary>The stream that the application read before more streams were added. Required only if its leases match
+    /// several streams; the worker then fails to start and explains why. Default: null.</summary>
     public string? OriginalStream { get; init; }
 
-    /// <summary>Where shards are asked for.</summary>
+    /// <summary>The source that lists the shards of the streams.</summary>
     public required IShardSource Shards { get; init; }
 
-    /// <summary>After how long without a sign a worker's leases are taken, counted when the namespace is created; an
-    /// existing one keeps what it has. Null (default): what the servers were started with, 10 s unless told
-    /// otherwise. 1
-    /// s to 1 h.</summary>
+    /// <summary>
+    /// How long a worker can go without a heartbeat before its leases are reassigned. Applies only when the namespace
+    /// is created. 1 second to 1 hour. Default: null (the servers' setting, which defaults to 10 seconds).
+    /// </summary>
     public TimeSpan? LeaseDuration { get; init; }
 
-    /// <summary>How much this worker can carry relative to the others; above 0. Default 1.</summary>
+    /// <summary>This worker's capacity relative to the other workers. Must be above 0. Default: 1.</summary>
     public double Capacity { get; init; } = 1;
 
-    /// <summary>Whether a shard waits until its parents are finished. Default: yes; otherwise the order of one key's
-    /// records is lost across splits and merges.</summary>
+    /// <summary>Whether a shard waits until its parents are finished. If false, the records of one key can be processed
+    /// out of order after a split or merge. Default: true.</summary>
     public bool ParentsFirst { get; init; } = true;
 
-    /// <summary>Where an application without leases begins. Default: the oldest record.</summary>
+    /// <summary>Where an application without leases starts reading. Default: the oldest record.</summary>
     public Checkpoint InitialPosition { get; init; } = Checkpoint.TrimHorizon;
 
-    /// <summary>What is done when a stream was deleted and made again under its name. Default: it is read from its
-    /// oldest record.</summary>
+    /// <summary>What happens when a stream is deleted and re-created with the same name. Default: the new stream is
+    /// read from its oldest record.</summary>
     public RecreatedStreamAction RecreatedStream { get; init; }
 
-    /// <summary>How often one of the workers compares shards and leases. Default 2 s: so soon is a resharding seen that
-    /// no worker came upon itself. It costs one ListShards a stream, of which the service allows a thousand a
-    /// second.</summary>
+    /// <summary>How often one worker checks for shards that need a lease. This detects resharding that no worker
+    /// noticed while reading. Each check costs one ListShards call per stream (the service allows 1,000 per second).
+    /// Default: 2 seconds.</summary>
     public TimeSpan ShardSyncInterval { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How often finished leases that nobody needs are deleted. Default: the KCL's 5 minutes.</summary>
+    /// <summary>How often unneeded finished leases are deleted. Default: 5 minutes, as in the KCL.</summary>
     public TimeSpan CleanupInterval { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>How long a worker that stops waits until others have taken its leases one by one, before it gives up
-    /// those that are left all at once. Default 30 s, the generic host's own limit for stopping.</summary>
+    /// <summary>How long a stopping worker waits for others to take its leases before it releases the rest at once.
+    /// Default: 30 seconds, the generic host's shutdown timeout.</summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How many leases may be begun or handed over at the same time. Default 64.</summary>
+    /// <summary>The maximum number of leases that are started or handed off concurrently. Default: 64.</summary>
     public int MaxHandoversAtOnce { get; init; } = 64;
 
-    /// <summary>Where time comes from; null: a monotonic clock that runs while the machine sleeps.</summary>
+    /// <summary>The clock for leases. Default: a monotonic clock that runs while the machine sleeps.</summary>
     public TimeProvider? TimeProvider { get; init; }
 
     /// <summary>The streams' keys, as the store found them when it started.</summary>

@@ -192,10 +192,10 @@ internal sealed partial class LeaseGranter(
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "Shard {Shard} of namespace {Namespace} is of no stream of this worker: it is held and not"
+        Message = "Shard {Shard} of namespace {Namespace} belongs to no stream of this worker: it is held and not"
             + " processed")]
     private partial void LogForeign(string shard, string @namespace);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Lease {Shard} has gone on before it was begun: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "Lease {Shard} moved away before it was started: {Reason}")]
     private partial void LogGone(ShardId shard, string reason);
 }

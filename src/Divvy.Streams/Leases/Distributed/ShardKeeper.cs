@@ -306,10 +306,10 @@ internal sealed partial class ShardKeeper(
     [LoggerMessage(Level = LogLevel.Information, Message = "Added {Count} leases, the first of them {Key}")]
     private partial void LogAdded(int count, string key);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Forgot {Count} finished leases")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "Removed {Count} finished leases")]
     private partial void LogForgotten(int count);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Shards and leases were not compared; tried again: {Failure}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to compare shards and leases; retrying: {Failure}")]
     private partial void LogFailed(string failure);
 
     [LoggerMessage(

@@ -9,7 +9,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Divvy.Access;
 
-/// <summary>Finds out who makes a request: by its token, else its session, else its certificate. Thread-safe.</summary>
+/// <summary>Identifies the caller of a request by its token, session or certificate, in that order. Thread-safe.
+/// </summary>
 public sealed partial class AccessControl : IDisposable
 {
     /// <summary>Carries a token in calls of etcd's API, where <c>Authorization</c> is etcd's own.</summary>
@@ -22,7 +23,7 @@ public sealed partial class AccessControl : IDisposable
 
     private readonly UserBook? users;
 
-    /// <exception cref="InvalidOperationException">A setting or the users file is wrong.</exception>
+    /// <exception cref="InvalidOperationException">A setting or the users file is invalid.</exception>
     public AccessControl(AccessOptions options, TimeProvider time, ILogger<AccessControl> logger)
     {
         (Time, Sessions) = (time, new BrowserSessions(time));
@@ -38,10 +39,10 @@ public sealed partial class AccessControl : IDisposable
         }
     }
 
-    /// <summary>Whether there is anybody to log in as.</summary>
+    /// <summary>Whether users are configured.</summary>
     public bool HasUsers => users is not null;
 
-    /// <summary>What everybody has.</summary>
+    /// <summary>The roles that every caller has.</summary>
     public IReadOnlyList<Grant> Anonymous { get; }
 
     internal BrowserSessions Sessions { get; }
@@ -98,6 +99,6 @@ public sealed partial class AccessControl : IDisposable
         .FirstOrDefault(part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonName)
         ?.GetSingleElementValue() ?? "";
 
-    [LoggerMessage(LogLevel.Error, "The users stay as they were: {Cause}")]
+    [LoggerMessage(LogLevel.Error, "Failed to reload the users file; keeping the previous users: {Cause}")]
     private static partial void NotReloaded(ILogger logger, string cause);
 }

@@ -5,9 +5,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Divvy.Access;
 
-/// <summary>The middleware before everything that a port serves. It finds the request's <see cref="AccessRule"/> and
-/// its <see cref="Caller"/>, refuses or lets in, and records what has a verb. Whatever has no rule is for admins of all
-/// namespaces alone, so a forgotten rule opens nothing. Thread-safe.</summary>
+/// <summary>Authorization middleware for everything that a port serves. It finds the request's <see cref="AccessRule"/>
+/// and <see cref="Caller"/>, allows or rejects the request, and audits named actions. A request without a rule requires
+/// an admin of all namespaces, so a missing rule exposes nothing. Thread-safe.</summary>
 public sealed class AccessDoor(AccessControl control, AuditLog audit)
 {
     private const string NamespaceValue = "ns";
@@ -15,8 +15,8 @@ public sealed class AccessDoor(AccessControl control, AuditLog audit)
     private static readonly AccessRule unruled = new(AccessRole.Admin);
     private static readonly TimeSpan recheckEvery = TimeSpan.FromSeconds(2);
 
-    /// <summary>The rule of a path that is served by middleware or by a library, at a local port; goes before an
-    /// endpoint's.</summary>
+    /// <summary>Returns the rule for a path and local port served by middleware or a library. Overrides the endpoint's
+    /// rule.</summary>
     public Func<string, int, AccessRule?> RuleOfPath { get; init; } = static (_, _) => null;
 
     /// <summary>The namespace of routes that name none, where a port serves only one.</summary>
@@ -26,7 +26,7 @@ public sealed class AccessDoor(AccessControl control, AuditLog audit)
 
     public AuditLog Audit => audit;
 
-    /// <summary>Who was let in; null where the rule asks nobody, or no door stands before the handler.</summary>
+    /// <summary>The authorized caller, or null if the rule requires none or this middleware did not run.</summary>
     public static Caller? CallerOf(HttpContext http) => http.Features.Get<Caller>();
 
     /// <summary>Runs after routing.</summary>
@@ -39,8 +39,8 @@ public sealed class AccessDoor(AccessControl control, AuditLog audit)
         return rule is { Role: null } ? next(http) : AdmitAsync(http, rule ?? unruled, next);
     }
 
-    /// <summary>Answers the post of a login form with the cookie of a new session.</summary>
-    /// <exception cref="AccessDeniedException">The token is not good, or the form is another site's.</exception>
+    /// <summary>Handles a posted login form and sets the cookie of a new session.</summary>
+    /// <exception cref="AccessDeniedException">The token is invalid, or the form is cross-site.</exception>
     public async Task LogInAsync(HttpContext http, string token)
     {
         try
@@ -57,8 +57,8 @@ public sealed class AccessDoor(AccessControl control, AuditLog audit)
         }
     }
 
-    /// <summary>Ends the session of a post, for the pages that are open too.</summary>
-    /// <exception cref="AccessDeniedException">The form is another site's.</exception>
+    /// <summary>Closes the session of the request, including for pages that are already open.</summary>
+    /// <exception cref="AccessDeniedException">The form is cross-site.</exception>
     public void LogOut(HttpContext http)
     {
         CrossSite.Check(http.Request);

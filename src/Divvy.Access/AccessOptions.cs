@@ -1,12 +1,13 @@
 namespace Divvy.Access;
 
-/// <summary>Who is let in. Without either setting: callers on loopback, and those with a client certificate, as
+/// <summary>Access control options. If neither is set, callers on loopback and callers with a client certificate are
 /// admins.</summary>
 public sealed class AccessOptions
 {
-    /// <summary>Users and issuers; read again when it changes. With it, loopback is like any other address.</summary>
+    /// <summary>The path of the file that lists users and token issuers. It is reloaded when it changes. When it is
+    /// set, loopback callers get no special access.</summary>
     public string? UsersFile { get; set; }
 
-    /// <summary>The roles of everybody, such as <c>view,host:game</c>. Default: none.</summary>
+    /// <summary>The roles granted to every caller, such as <c>view,host:game</c>. Default: none.</summary>
     public string? Anonymous { get; set; }
 }

@@ -6,9 +6,9 @@ using Google.Protobuf;
 namespace Divvy.Access;
 
 /// <summary>Binds gRPC methods whose namespace is in their first message. A stream is checked again with each message
-/// in either direction, so it ends when its caller has lost the role.</summary>
+/// in either direction, so it is closed when its caller has lost the role.</summary>
 /// <param name="services">Where they are bound.</param>
-/// <param name="audit">Hears of denials.</param>
+/// <param name="audit">Records denials.</param>
 /// <param name="ruleOf">The role that a first message needs, and in which namespace.</param>
 public sealed class GuardedMethods(
     RpcServices services, AuditLog audit, Func<IMessage, (AccessRole Role, string? Namespace)> ruleOf)

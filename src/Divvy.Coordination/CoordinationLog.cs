@@ -11,9 +11,9 @@ internal static partial class CoordinationLog
     public static partial void Stopped(this ILogger logger, string server);
 
     [LoggerMessage(
-        LogLevel.Warning, "Namespace {Namespace} cannot be created yet, trying again until it can: {Reason}")]
+        LogLevel.Warning, "Namespace {Namespace} cannot be created yet; retrying: {Reason}")]
     public static partial void NamespaceWaits(this ILogger logger, string @namespace, string reason);
 
-    [LoggerMessage(LogLevel.Critical, "The {Loop} of this server has failed and starts anew")]
+    [LoggerMessage(LogLevel.Critical, "The {Loop} of this server failed and is restarting")]
     public static partial void LoopFailed(this ILogger logger, Exception failure, string loop);
 }

@@ -28,9 +28,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Coordination;
 
-/// <summary>One server: carries sessions and routing streams, stands for election in every namespace, answers the admin
-/// API. Servers share nothing but the store and never call each other; any of them can carry any session, and losing
-/// one moves no shard. Made, mapped, started and stopped once. Thread-safe.</summary>
+/// <summary>One server: serves sessions and routing streams, is a candidate for leader of every namespace, and serves
+/// the admin API. Servers share nothing but the store and never call each other; any of them can carry any session, and
+/// losing one moves no shard. Created, mapped, started and stopped once. Thread-safe.</summary>
 public sealed class CoordinationServer : IAsyncDisposable
 {
     private readonly CoordinationOptions options;
@@ -73,7 +73,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         CoordinationOptions options, IEtcdClient store, TimeProvider? time = null, ILoggerFactory? loggers = null)
     {
         if (options.Validate() is { Count: > 0 } errors)
-            throw new ArgumentException($"The coordination options are wrong: {string.Join(" ", errors)}");
+            throw new ArgumentException($"The coordination options are invalid: {string.Join(" ", errors)}");
         (this.options, this.time) = (options, time ??= TimeProvider.System);
         loggers ??= NullLoggerFactory.Instance;
         logger = loggers.CreateLogger<CoordinationServer>();
@@ -217,7 +217,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends every stream (their sessions go on elsewhere), gives up leadership, and stops.</summary>
+    /// <summary>Closes every stream (the sessions continue on other servers), gives up leadership, and stops.</summary>
     public async Task StopAsync(CancellationToken cancellationToken = default)
     {
         if (stopping.IsCancellationRequested)

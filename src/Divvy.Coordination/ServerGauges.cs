@@ -20,7 +20,7 @@ internal static class ServerGauges
         ControllerHost controllers,
         HealthWatch health)
     {
-        metrics.Gauge("divvy.sessions", "Instances that live, by namespace.", () =>
+        metrics.Gauge("divvy.sessions", "Live instances, by namespace.", () =>
             PerNamespace(mirror, space => space.Instances.Count));
         metrics.Gauge("divvy.streams.sessions", "Session streams this server carries.", () =>
             [CoordinationMetrics.Measure(sessions.Count)]);

@@ -22,7 +22,7 @@ internal sealed class AttemptLog(string operation)
     {
         var (target, _, failure) = targets[^1];
         var hint = outcomeUnknown
-            ? "the store may have done it or may still do it: read before repeating it"
+            ? "the store may have done it or may still do it: read before retrying"
             : EtcdHints.For(failure);
         var what = outcomeUnknown ? "has an unknown outcome" : "failed";
         return Build($"etcd {operation} {what} at {target}: {failure.Message}", hint, outcomeUnknown);
@@ -36,7 +36,7 @@ internal sealed class AttemptLog(string operation)
             : string.Join("; ", targets.Select(entry =>
                 $"{entry.Target} ({entry.Count} attempts, last: {entry.Last.Message})"));
         return Build(
-            $"etcd {operation} got no answer within {timeout.TotalSeconds:0.###} s. Tried: {tried}",
+            $"etcd {operation} got no response within {timeout.TotalSeconds:0.###} s. Tried: {tried}",
             "check that the store runs, has a leader, and is reachable at these endpoints",
             outcomeUnknown);
     }

@@ -9,36 +9,36 @@ public sealed record EtcdClientOptions
     /// <summary>A read of a whole prefix comes in one message, so the limit of gRPC, 4 MiB, would be too low.</summary>
     public const int DefaultMaxResponseBytes = 256 * 1024 * 1024;
 
-    /// <summary>The members to try, in this order. At least one.</summary>
+    /// <summary>The member endpoints to try, in order. At least one is required.</summary>
     public required IReadOnlyList<Uri> Endpoints { get; init; }
 
-    /// <summary>How to connect: TLS, pings, limits. By default as HTTP channels are, but for
+    /// <summary>The connection options: TLS, pings and limits. The defaults are those of HTTP channels, except for
     /// <see cref="DefaultMaxResponseBytes"/>.</summary>
     public HttpChannelOptions Http { get; init; } = new() { MaxReceiveMessageSize = DefaultMaxResponseBytes };
 
-    /// <summary>Opens the channel to one endpoint, which the client disposes; null: HTTP/2 as <see cref="Http"/>
-    /// says.</summary>
+    /// <summary>Opens the channel to an endpoint. The client disposes it. Default: HTTP/2 with
+    /// <see cref="Http"/>.</summary>
     public Func<Uri, IRpcChannel>? Channels { get; init; }
 
-    /// <summary>Time for a whole call with its retries. Default 5 s, etcd's own request timeout.</summary>
+    /// <summary>The time limit for a call, including retries. Default: 5 seconds, as in etcd.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>User to authenticate as; null: none. A store without authentication is used without.</summary>
+    /// <summary>The user to authenticate as. Ignored if the store has authentication disabled. Default: none.</summary>
     public string? User { get; init; }
 
     public string? Password { get; init; }
 
-    /// <summary>Pause after all endpoints failed once; doubles with every further round. Default 50 ms.</summary>
+    /// <summary>The retry delay after all endpoints have failed once. It doubles each round. Default: 50 ms.</summary>
     public TimeSpan BackoffBase { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The longest pause. Default 1 s, below etcd's usual election time.</summary>
+    /// <summary>The maximum retry delay. Default: 1 second, below etcd's usual election time.</summary>
     public TimeSpan BackoffMax { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Where the jitter of pauses comes from; used by many threads at once. Default: the system's.</summary>
+    /// <summary>The source of jitter for retry delays. Must be thread-safe. Default: the shared instance.</summary>
     public Random Dice { get; init; } = Random.Shared;
 
-    /// <summary>A watch that hears nothing for this long asks whether the server is alive, and after the same time
-    /// again goes to another endpoint. Default 15 s.</summary>
+    /// <summary>How long a watch can be idle before it checks that the server is alive. After the same time again, it
+    /// switches to another endpoint. Default: 15 seconds.</summary>
     public TimeSpan WatchIdleTimeout { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>Throws an <see cref="ArgumentException"/> that lists everything that is wrong.</summary>
@@ -57,6 +57,6 @@ public sealed record EtcdClientOptions
         if (Password is not null && User is null)
             errors.Add($"a {nameof(Password)} is given without a {nameof(User)}");
         if (errors.Count > 0)
-            throw new ArgumentException($"the etcd client's options are wrong: {string.Join("; ", errors)}");
+            throw new ArgumentException($"the etcd client's options are invalid: {string.Join("; ", errors)}");
     }
 }

@@ -2,7 +2,7 @@ using Divvy.Rpc;
 
 namespace Divvy.Client.Etcd;
 
-/// <summary>A call to the store that failed for good: refused by the store, or not answered in time.</summary>
+/// <summary>A store call that failed permanently: the store rejected it or did not respond in time.</summary>
 public sealed class EtcdException : Exception
 {
     public EtcdException(

@@ -8,7 +8,7 @@ internal static class EtcdHints
     private static readonly (string Text, string Hint)[] byText =
     [
         ("database space exceeded", "compact and defragment the store, then run: etcdctl alarm disarm"),
-        ("required revision has been compacted", "read the range anew and continue from its revision"),
+        ("required revision has been compacted", "read the range again and continue from its revision"),
         ("authentication failed", "check the user and the password"),
         ("permission denied", "grant the user a role for these keys: etcdctl role grant-permission"),
         ("user name is empty", "the store requires a user and a password"),

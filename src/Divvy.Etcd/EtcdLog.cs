@@ -5,7 +5,7 @@ namespace Divvy.Client.Etcd;
 /// <summary>What the etcd client writes into the log.</summary>
 internal static partial class EtcdLog
 {
-    [LoggerMessage(Level = LogLevel.Debug, Message = "etcd {Operation} failed at {Endpoint}, trying again: {Failure}")]
+    [LoggerMessage(Level = LogLevel.Debug, Message = "etcd {Operation} failed at {Endpoint}; retrying: {Failure}")]
     public static partial void AttemptFailed(
         this ILogger logger, string operation, string endpoint, string failure);
 

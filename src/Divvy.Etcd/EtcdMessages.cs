@@ -97,7 +97,7 @@ internal static class EtcdMessages
             new TxnOpResult.Delete(ToResult(op.ResponseDeleteRange) with { Revision = revision }),
         ResponseOp.ResponseOneofCase.ResponseTxn =>
             new TxnOpResult.Txn(ToResult(op.ResponseTxn) with { Revision = revision }),
-        _ => throw new InvalidDataException("the store answered an operation of a transaction with nothing"),
+        _ => throw new InvalidDataException("the store returned no result for an operation of a transaction"),
     };
 
     private static RangeRequest.Types.SortOrder Order(GetOptions options)

@@ -31,8 +31,8 @@ public sealed class EtcdOp
     public static EtcdOp Put(string key, string value, long lease = 0) =>
         Put(key, ByteString.CopyFromUtf8(value).Memory, lease);
 
-    /// <summary>A put that leaves the key on the lease it hangs on. The key has to exist, or the transaction is
-    /// refused as a whole.</summary>
+    /// <summary>A put that leaves the key on the lease it is attached to. The key has to exist, or the transaction is
+    /// rejected as a whole.</summary>
     public static EtcdOp PutKeepingLease(string key, ReadOnlyMemory<byte> value)
     {
         var put = EtcdMessages.ToPut(key, value, lease: 0);

@@ -5,21 +5,20 @@ public sealed record GetOptions
 {
     public static readonly GetOptions Default = new();
 
-    /// <summary>At most this many keys; 0: all. <see cref="RangeResult.More"/> tells whether there were
-    /// others.</summary>
+    /// <summary>The maximum number of keys, or 0 for all. <see cref="RangeResult.More"/> shows whether more exist.
+    /// </summary>
     public long Limit { get; init; }
 
-    /// <summary>Read as of this revision; 0: the current one.</summary>
+    /// <summary>The revision to read at, or 0 for the current one.</summary>
     public long Revision { get; init; }
 
-    /// <summary>True: answered by the member asked, from what it has, which may be old; works without a
-    /// leader.</summary>
+    /// <summary>Whether the member responds from its local state, which may be stale. Works without a leader.</summary>
     public bool Serializable { get; init; }
 
-    /// <summary>Leave the values out.</summary>
+    /// <summary>Whether to omit the values.</summary>
     public bool KeysOnly { get; init; }
 
-    /// <summary>Leave the keys out: only <see cref="RangeResult.Count"/>.</summary>
+    /// <summary>Whether to omit the keys and return only <see cref="RangeResult.Count"/>.</summary>
     public bool CountOnly { get; init; }
 
     public EtcdSort SortBy { get; init; } = EtcdSort.Key;

@@ -1,9 +1,9 @@
 namespace Divvy.Client.Etcd;
 
 /// <summary>An etcd v3 store, real or embedded. Thread-safe; keys are UTF-8 strings, values bytes.</summary>
-/// <remarks>Every call but a watch ends within the client's timeout. It then throws <see cref="EtcdException"/>, whose
-/// <see cref="EtcdException.OutcomeUnknown"/> says whether a write may have happened all the same. Calls wait for a
-/// store that is down, electing, or reached by another endpoint, as long as the timeout allows.</remarks>
+/// <remarks>Every call but a watch completes within the client's timeout. It then throws <see cref="EtcdException"/>,
+/// whose <see cref="EtcdException.OutcomeUnknown"/> indicates whether a write may have happened all the same. Calls
+/// wait for a store that is down, electing, or reached by another endpoint, as long as the timeout allows.</remarks>
 public interface IEtcdClient : IAsyncDisposable
 {
     Task<RangeResult> GetAsync(
@@ -36,13 +36,12 @@ public interface IEtcdClient : IAsyncDisposable
     /// <param name="cancellationToken">Stops waiting; the lease may exist all the same and expires by itself.</param>
     Task<LeaseGrant> GrantAsync(TimeSpan ttl, long id = 0, CancellationToken cancellationToken = default);
 
-    /// <summary>Ends a lease and deletes its keys. A lease that does not exist is fine: that is what was
-    /// wanted.</summary>
+    /// <summary>Revokes a lease and deletes its keys. Succeeds if the lease does not exist.</summary>
     Task RevokeAsync(long id, CancellationToken cancellationToken = default);
 
-    /// <summary>Renews a lease: sends the renewal after this call was made and returns only with the store's answer to
-    /// it. The lease then lives at least the returned time counted from before the call. Null: the store does not know
-    /// the lease (any more). An unknown outcome throws.</summary>
+    /// <summary>Renews a lease: sends the renewal after this call was made and returns only with the store's response
+    /// to it. The lease then lives at least the returned time counted from before the call. Null: the store does not
+    /// know the lease (any more). An unknown outcome throws.</summary>
     Task<TimeSpan?> KeepAliveOnceAsync(long id, CancellationToken cancellationToken = default);
 
     /// <summary>Looks at a lease; null if the store does not know it (any more).</summary>
@@ -52,16 +51,16 @@ public interface IEtcdClient : IAsyncDisposable
     Task<LeaseInfo?> TimeToLiveAsync(long id, bool keys = false, CancellationToken cancellationToken = default);
 
     /// <summary>Delivers the changes of a range, each once, in order and without gaps, across lost connections and
-    /// changes of endpoint. Waits without limit for a store that is away. If the history it needs was compacted, the
-    /// last batch says so (<see cref="WatchBatch.IsCompacted"/>) and the enumeration ends.
-    /// <exception cref="EtcdException">The store refuses the watch, for example for lack of permission.</exception>
+    /// changes of endpoint. Waits without limit for a store that is unavailable. If the history it needs was compacted,
+    /// the last batch reports it (<see cref="WatchBatch.IsCompacted"/>) and the enumeration ends.
+    /// <exception cref="EtcdException">The store rejects the watch, for example for lack of permission.</exception>
     /// </summary>
     /// <remarks>Nothing is buffered here: a slow consumer slows the stream by flow control.</remarks>
     IAsyncEnumerable<WatchBatch> WatchAsync(
         EtcdRange range, WatchOptions options, CancellationToken cancellationToken = default);
 
     /// <summary>The state of the member behind one of the endpoints.</summary>
-    /// <param name="endpoint">One of <see cref="Endpoints"/>; null: the one in use, or the next that answers.</param>
+    /// <param name="endpoint">One of <see cref="Endpoints"/>; null: the one in use, or the next that responds.</param>
     /// <param name="cancellationToken">Stops waiting.</param>
     Task<StatusResult> StatusAsync(string? endpoint = null, CancellationToken cancellationToken = default);
 

@@ -8,7 +8,7 @@ namespace Divvy.Client.Etcd;
 /// <param name="CreateRevision">Revision at which the key was created (again).</param>
 /// <param name="ModRevision">Revision of the last change; what optimistic updates compare.</param>
 /// <param name="Version">Number of changes since creation, 1 at creation.</param>
-/// <param name="Lease">The lease the key hangs on, or 0.</param>
+/// <param name="Lease">The lease the key is attached to, or 0.</param>
 public sealed record Kv(
     string Key, ReadOnlyMemory<byte> Value, long CreateRevision, long ModRevision, long Version, long Lease)
 {

@@ -9,11 +9,11 @@ namespace Divvy.Client.Etcd;
 /// <para>Each contender creates the key <c>prefix/lease in hex</c> on its own lease; the contender whose key has the
 /// lowest create revision leads. The store orders creations, so there is exactly one such key at every revision. A
 /// contender watches only the key just before its own. When that key goes the contender does not lead yet: it may have
-/// been in the middle of the line. Leadership counts only after one linearizable read of the whole prefix that shows
+/// been in the middle of the queue. Leadership counts only after one linearizable read of the whole prefix that shows
 /// the own key, with the create revision it was created with, and no older key.</para>
 /// <para>Failures: a contender that dies loses its lease, with it its key, and its place goes to whoever waits behind
 /// it. A campaign whose write has an unknown outcome reads what became of it: the transaction creates the key only if
-/// it is missing, so repeating it finds the key of the first attempt. A leader that lost its lease without noticing may
+/// it is missing, so a retry finds the key of the first attempt. A leader that lost its lease without noticing may
 /// believe to lead for a while; that is why every write made as leader carries <see cref="LeaderKey.Guard"/> (etcd's
 /// locks without such a guard are unsafe, as Jepsen showed for 3.4.3), and why the leader stops when
 /// <see cref="LeaseKeeper.Lost"/> is cancelled.</para>
@@ -31,13 +31,13 @@ public sealed class LeaderElection(IEtcdClient client, string prefix)
     /// <summary>The key of a contender.</summary>
     public string KeyOf(long lease) => $"{prefix}/{lease:x}";
 
-    /// <summary>Waits in line until this contender leads. Campaigning again with the same lease keeps the place.
-    /// <exception cref="EtcdException">The lease does not exist (any more), or the store stayed away.</exception>
-    /// </summary>
+    /// <summary>Waits in the queue until this contender leads. Campaigning again with the same lease keeps the place.
+    /// <exception cref="EtcdException">The lease does not exist (any more), or the store stayed
+    /// unavailable.</exception></summary>
     /// <param name="value">What observers see of the leader, for example its address.</param>
     /// <param name="lease">The contender's lease; someone else keeps it alive.</param>
-    /// <param name="cancellationToken">Ends the wait, for example <see cref="LeaseKeeper.Lost"/>. The key stays in line
-    /// until the lease ends or <see cref="WithdrawAsync"/> is called.</param>
+    /// <param name="cancellationToken">Cancels the wait, for example <see cref="LeaseKeeper.Lost"/>. The key stays
+    /// queued until the lease expires or <see cref="WithdrawAsync"/> is called.</param>
     public async Task<LeaderKey> CampaignAsync(
         ReadOnlyMemory<byte> value, long lease, CancellationToken cancellationToken = default)
     {
@@ -97,7 +97,7 @@ public sealed class LeaderElection(IEtcdClient client, string prefix)
     public Task ResignAsync(LeaderKey leader, CancellationToken cancellationToken = default) =>
         client.TxnAsync(EtcdTxn.If(leader.Guard).Then(EtcdOp.Delete(leader.Key)), cancellationToken);
 
-    /// <summary>Leaves the line, or leadership, after a campaign that was cancelled.</summary>
+    /// <summary>Leaves the queue, or leadership, after a campaign that was cancelled.</summary>
     public Task WithdrawAsync(long lease, CancellationToken cancellationToken = default) =>
         client.DeleteAsync(EtcdRange.Key(KeyOf(lease)), false, cancellationToken);
 

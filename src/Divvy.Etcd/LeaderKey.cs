@@ -5,7 +5,7 @@ namespace Divvy.Client.Etcd;
 /// </summary>
 /// <param name="Key">The contender's key, <c>prefix/lease in hex</c>.</param>
 /// <param name="CreateRevision">Grows from leader to leader, so it also serves as a fencing token.</param>
-/// <param name="Lease">The lease the key hangs on.</param>
+/// <param name="Lease">The lease the key is attached to.</param>
 public sealed record LeaderKey(string Key, long CreateRevision, long Lease)
 {
     /// <summary>Holds as long as the leader key is the one that was elected.</summary>

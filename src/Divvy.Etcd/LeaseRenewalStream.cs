@@ -59,7 +59,7 @@ internal sealed class LeaseRenewalStream : IAsyncDisposable
         catch (TimeoutException)
         {
             var silent = new RpcException(
-                RpcStatusCode.DeadlineExceeded, $"{target} did not answer the renewal of lease {id:x}");
+                RpcStatusCode.DeadlineExceeded, $"{target} did not respond to the renewal of lease {id:x}");
             if (Volatile.Read(ref lastAnswer) <= start)
                 End(silent);
             throw silent;
@@ -174,7 +174,7 @@ internal sealed class LeaseRenewalStream : IAsyncDisposable
     }
 
     private RpcException Closed() =>
-        new(RpcStatusCode.Unavailable, $"{target} ended the stream of lease renewals");
+        new(RpcStatusCode.Unavailable, $"{target} closed the stream of lease renewals");
 
     private sealed class Renewal(long id)
     {

@@ -1,7 +1,7 @@
 namespace Divvy.Client.Etcd;
 
 /// <summary>What a read found.</summary>
-/// <param name="Revision">The store's revision when it answered (the current one even for historical reads): a watch
+/// <param name="Revision">The store's revision when it responded (the current one even for historical reads): a watch
 /// from <c>Revision + 1</c> continues a current read without gap or duplicate.</param>
 /// <param name="Items">The keys, in the order asked for.</param>
 /// <param name="More">The limit cut the result short.</param>

@@ -1,9 +1,9 @@
 namespace Divvy.Client.Etcd;
 
-/// <summary>How the member behind one endpoint is.</summary>
+/// <summary>The status of the member behind one endpoint.</summary>
 public sealed record StatusResult
 {
-    /// <summary>Who answered.</summary>
+    /// <summary>The endpoint that responded.</summary>
     public required string Endpoint { get; init; }
 
     public required ulong ClusterId { get; init; }
@@ -32,7 +32,7 @@ public sealed record StatusResult
 
     public required bool IsLearner { get; init; }
 
-    /// <summary>Alarms and faults, as the member says them.</summary>
+    /// <summary>Alarms and faults, as the member reports them.</summary>
     public required IReadOnlyList<string> Errors { get; init; }
 
     public bool IsLeader => Leader != 0 && Leader == MemberId;

@@ -5,7 +5,7 @@ namespace Divvy.Client.Etcd;
 /// <param name="Revision">Everything up to and including this revision has been delivered.</param>
 /// <param name="Events">The changes; empty when only progress is reported.</param>
 /// <param name="CompactRevision">Not 0: the watch fell behind the compaction at this revision and ends. The consumer
-/// reads the range anew and watches from there.</param>
+/// reads the range again and watches from there.</param>
 public sealed record WatchBatch(long Revision, IReadOnlyList<WatchEvent> Events, long CompactRevision = 0)
 {
     public bool IsCompacted => CompactRevision != 0;

@@ -5,19 +5,19 @@ public sealed record WatchOptions
 {
     public static readonly WatchOptions Default = new();
 
-    /// <summary>The first revision to deliver: <see cref="RangeResult.Revision"/> + 1 continues a read. 0: from now on;
-    /// the first batch is then an empty one that says after which revision.</summary>
+    /// <summary>The first revision to deliver. <see cref="RangeResult.Revision"/> + 1 continues a read. With 0, the
+    /// watch starts now, and its first batch is empty and carries the starting revision.</summary>
     public long StartRevision { get; init; }
 
-    /// <summary>Deliver with each event the key as it was before (absent if that was compacted).</summary>
+    /// <summary>Whether each event includes the previous state of the key, unless that was compacted.</summary>
     public bool PreviousKv { get; init; }
 
-    /// <summary>Deliver empty batches now and then (etcd: every ten minutes) while nothing happens.</summary>
+    /// <summary>Whether to deliver empty progress batches while idle (in etcd, every ten minutes).</summary>
     public bool ProgressNotify { get; init; }
 
-    /// <summary>Leave put events out.</summary>
+    /// <summary>Whether to omit put events.</summary>
     public bool NoPut { get; init; }
 
-    /// <summary>Leave delete events out.</summary>
+    /// <summary>Whether to omit delete events.</summary>
     public bool NoDelete { get; init; }
 }

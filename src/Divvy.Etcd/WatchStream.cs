@@ -69,13 +69,13 @@ internal sealed class WatchStream : IAsyncDisposable
                     .ConfigureAwait(false);
                 reading = null;
                 return response
-                    ?? throw new RpcException(RpcStatusCode.Unavailable, "the server ended the watch stream");
+                    ?? throw new RpcException(RpcStatusCode.Unavailable, "the server closed the watch stream");
             }
             catch (TimeoutException)
             {
                 if (asked)
                     throw new RpcException(
-                        RpcStatusCode.Unavailable, $"the watch heard nothing for {2 * idleTimeout.TotalSeconds} s");
+                        RpcStatusCode.Unavailable, $"the watch received nothing for {2 * idleTimeout.TotalSeconds} s");
                 asked = true;
                 var question = new WatchRequest { ProgressRequest = new WatchProgressRequest() };
                 await call.WriteAsync(question, cancellationToken).ConfigureAwait(false);

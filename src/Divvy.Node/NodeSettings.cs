@@ -35,11 +35,11 @@ internal sealed class NodeSettings
         Admin = IsAdminOff ? null : ReadListen(nameof(options.Admin), options.Admin);
         var isTold = Said(options.Peers) is not null || options.Discovery is not null || listen is not null;
         if ((Said(options.Address) ?? (isTold ? Said(podAddress) : null)) is not { } text)
-            Require(!isTold, nameof(options.Address), "is missing: say where the other nodes reach this one.");
+            Require(!isTold, nameof(options.Address), "is missing: set it so that other nodes can reach this one.");
         else if (NodeAddress.Read(text, listen?.Port ?? options.Port) is { } read)
             address = new Uri(NodeAddress.UrlOf(read));
         else
-            errors.Add((nameof(options.Address), $"'{text}' is not where others reach a node: {NodeAddress.Forms}."));
+            errors.Add((nameof(options.Address), $"'{text}' is not a reachable address: {NodeAddress.Forms}."));
         discovery = options.Discovery ?? ReadPeers();
         CheckBootstrap();
         CheckValues();
@@ -47,7 +47,7 @@ internal sealed class NodeSettings
         {
             throw new ShardServerException(
                 ServerProblem.Setting,
-                $"the node's settings are wrong: {string.Join(' ', errors.Select(one => $"{one.Setting} {one.Text}"))}",
+                $"invalid node settings: {string.Join(' ', errors.Select(one => $"{one.Setting} {one.Text}"))}",
                 settings: [.. errors.Select(one => one.Setting).Distinct()]);
         }
     }
@@ -158,12 +158,12 @@ internal sealed class NodeSettings
         const string setting = nameof(options.BootstrapExpect);
         var (expect, listed) = (options.BootstrapExpect, (discovery as StaticDiscovery)?.Addresses.Count ?? 1);
         Between(setting, expect, 0, Autopilot.MaxMembers);
-        Require(listed <= Autopilot.MaxMembers, nameof(options.Peers), $"names over {Autopilot.MaxMembers} nodes.");
+        Require(listed <= Autopilot.MaxMembers, nameof(options.Peers), $"lists over {Autopilot.MaxMembers} nodes.");
         Require(options.Discovery is null || Said(options.Peers) is null, nameof(options.Peers), "excludes Discovery.");
         if (discovery is not (null or StaticDiscovery))
-            Require(expect != 0, setting, "is missing: discovery may show only a part, so say how many nodes start.");
+            Require(expect != 0, setting, "is missing: discovery may find only some nodes, so set how many start.");
         else if (errors.Count == 0)
-            Require(expect <= listed, setting, $"is {expect}, but Peers does not name as many nodes.");
+            Require(expect <= listed, setting, $"is {expect}, but Peers lists fewer nodes.");
     }
 
     private void CheckValues()

@@ -6,10 +6,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Divvy.Node;
 
-/// <summary>The node in this process: a singleton that <c>AddShardNode</c> adds. Thread-safe.</summary>
+/// <summary>The node in this process. <c>AddShardNode</c> registers it as a singleton. Thread-safe.</summary>
 public sealed class ShardNode : IAsyncDisposable
 {
-    /// <summary>Where nodes greet each other.</summary>
+    /// <summary>The path of the endpoint where nodes exchange their identity and cluster state.</summary>
     public const string GreetingPath = GreetingEndpoint.Path;
 
     private readonly Lazy<Task> stopped;
@@ -17,19 +17,19 @@ public sealed class ShardNode : IAsyncDisposable
     internal ShardNode(INodeRuntime runtime, bool leaveOnStop) =>
         (Runtime, LeaveOnStop, stopped) = (runtime, leaveOnStop, new(() => runtime.StopAsync(LeaveOnStop)));
 
-    /// <summary>Its name, which is its id as an instance too.</summary>
+    /// <summary>The node name, which is also its instance ID.</summary>
     public string Name => Runtime.Name;
 
-    /// <summary>Where the other nodes reach it.</summary>
+    /// <summary>The address at which other nodes reach this node.</summary>
     public string Address => Runtime.Address;
 
-    /// <summary>0: it has not found its cluster yet.</summary>
+    /// <summary>The cluster ID, or 0 if the node has not found its cluster yet.</summary>
     public ulong ClusterId => Runtime.Answer(null).Card.Record.Cluster;
 
-    /// <summary>The cluster's nodes as this one knows them; none while it is no member.</summary>
+    /// <summary>The cluster members that this node knows. Empty while this node is not a member.</summary>
     public IReadOnlyList<ClusterMember> Members => Runtime.Answer(null).Members;
 
-    /// <summary>See <see cref="ShardNodeOptions.LeaveOnStop"/>; may be changed until the application stops.</summary>
+    /// <summary>See <see cref="ShardNodeOptions.LeaveOnStop"/>. Can be changed until the application stops.</summary>
     public bool LeaveOnStop { get; set; }
 
     internal INodeRuntime Runtime { get; }
@@ -39,9 +39,9 @@ public sealed class ShardNode : IAsyncDisposable
     /// <summary>The server behind the admin port; null until the node is a member.</summary>
     internal ShardServer? Server => ((ClusterNode)Runtime).Server;
 
-    /// <summary>Answers at <see cref="GreetingPath"/>. Map it there if peers are listed by their applications' ports;
-    /// whoever reaches it can join the cluster. With <see cref="ShardNodeOptions.Tls"/> or a secret it only shows the
-    /// members.</summary>
+    /// <summary>Handles requests to <see cref="GreetingPath"/>. Map it if peers are listed by their application ports.
+    /// Anyone who can reach it can join the cluster. With <see cref="ShardNodeOptions.Tls"/> or a secret, it only lists
+    /// the members.</summary>
     public Task AnswerGreetingAsync(HttpContext http) => GreetingEndpoint.AnswerAsync(http, Runtime.Answer);
 
     public ValueTask DisposeAsync() => new(stopped.Value);

@@ -12,16 +12,16 @@ using Microsoft.Extensions.Options;
 
 namespace Divvy.Node;
 
-/// <summary>Makes an application a node.</summary>
+/// <summary>Extension methods that run an application as a Divvy node.</summary>
 public static class ShardNodeBuilderExtensions
 {
-    /// <summary>Puts a member of the store, a server, a shard host, a <see cref="ShardStore"/> and a
-    /// <see cref="ShardCaller"/> into the application. Its start completes when the node is in its cluster, or throws
-    /// <see cref="Server.ShardServerException"/>. Call it again to add a namespace or a handler to the same node; the
-    /// first namespace names the cluster.</summary>
-    /// <param name="builder">The application's builder.</param>
-    /// <param name="space">The namespace: the service's name.</param>
-    /// <param name="configure">Overrides the configuration's section <c>Divvy:Node</c>.
+    /// <summary>Adds a store member, a server, a shard host, a <see cref="ShardStore"/> and a <see cref="ShardCaller"/>
+    /// to the application. Startup completes when the node has joined its cluster, or throws
+    /// <see cref="Server.ShardServerException"/>. Call this method again to add a namespace or a handler to the same
+    /// node. The first namespace names the cluster.</summary>
+    /// <param name="builder">The application builder.</param>
+    /// <param name="space">The namespace, which is the service name.</param>
+    /// <param name="configure">Overrides the <c>Divvy:Node</c> configuration section.
     /// <see cref="ShardNodeOptions.Shards"/> and <see cref="ShardNodeOptions.SplitHotShards"/> apply to this namespace,
     /// everything else to the whole node.</param>
     public static IHostApplicationBuilder AddShardNode(
@@ -40,7 +40,7 @@ public static class ShardNodeBuilderExtensions
         return builder;
     }
 
-    /// <summary>The same, with a handler that is told when shards come and go.</summary>
+    /// <summary>Adds a node, with a handler that is notified when shards are activated and released.</summary>
     public static IHostApplicationBuilder AddShardNode<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
         this IHostApplicationBuilder builder, string space, Action<ShardNodeOptions>? configure = null)

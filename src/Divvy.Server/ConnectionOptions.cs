@@ -2,19 +2,21 @@ using Divvy.Rpc.Listening;
 
 namespace Divvy.Server;
 
-/// <summary>The gRPC connections of a server, on all its ports.</summary>
+/// <summary>Options for the gRPC connections on all ports of a server.</summary>
 public sealed class ConnectionOptions
 {
     /// <summary>Kestrel looks at its connections once a second.</summary>
     private static readonly TimeSpan shortest = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long one may be silent before it is pinged; raised to a second. Zero: no pings.</summary>
+    /// <summary>How long a connection can be idle before it is pinged. Minimum: 1 second. Zero disables pings.
+    /// </summary>
     public TimeSpan KeepAliveInterval { get; set; } = new RpcListenOptions().KeepAlivePingDelay;
 
-    /// <summary>How long the answer may take before it is closed; raised to a second. Zero: no pings.</summary>
+    /// <summary>How long to wait for a ping response before closing the connection. Minimum: 1 second. Zero disables
+    /// pings.</summary>
     public TimeSpan KeepAliveTimeout { get; set; } = new RpcListenOptions().KeepAlivePingTimeout;
 
-    /// <summary>Calls at the same time on one.</summary>
+    /// <summary>The maximum number of concurrent calls on one connection.</summary>
     public int MaxStreams { get; set; } = new RpcListenOptions().MaxStreamsPerConnection;
 
     internal RpcListenOptions ApplyTo(RpcListenOptions port)

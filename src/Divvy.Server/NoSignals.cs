@@ -2,8 +2,8 @@ using Microsoft.Extensions.Hosting;
 
 namespace Divvy.Server;
 
-/// <summary>Leaves Ctrl-C and SIGTERM to the process: the server in it must not end on its own, before what depends on
-/// it has drained.</summary>
+/// <summary>A host lifetime that leaves Ctrl+C and SIGTERM to the process, so that the server does not stop before the
+/// components that depend on it have drained.</summary>
 public sealed class NoSignals : IHostLifetime
 {
     public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -116,7 +116,7 @@ internal sealed class OwnStore : IAsyncDisposable
             throw new ShardServerException(
                 ServerProblem.NotFound,
                 $"{failure.Message}. Add this member first, with a client URL of the cluster: divvy store members add"
-                    + $" {string.Join(',', own)} --endpoints ENDPOINTS. If it was added under another URL, say"
+                    + $" {string.Join(',', own)} --endpoints ENDPOINTS. If it was added under another URL, specify"
                     + " that one.",
                 failure,
                 nameof(ServerStoreOptions.PeerUrls));
@@ -125,7 +125,7 @@ internal sealed class OwnStore : IAsyncDisposable
         {
             throw new ShardServerException(
                 ServerProblem.Unreachable,
-                $"cannot join: {failure.Message}. To join takes peer URLs, not client URLs.",
+                $"cannot join: {failure.Message}. Joining requires peer URLs, not client URLs.",
                 failure,
                 nameof(ServerStoreOptions.Join));
         }
@@ -146,7 +146,7 @@ internal sealed class OwnStore : IAsyncDisposable
         {
             throw new ShardServerException(
                 ServerProblem.InUse,
-                $"{failure.Message} Stop the other server, or choose another folder.",
+                $"{failure.Message} Stop the other server, or choose another directory.",
                 failure,
                 nameof(ServerStoreOptions.DataDirectory));
         }
@@ -182,7 +182,7 @@ internal sealed class OwnStore : IAsyncDisposable
         {
             throw new ShardServerException(
                 ServerProblem.Setting,
-                $"failpoints are set that are not there, or cannot be read: {string.Join("; ", wrong)}."
+                $"unknown or invalid failpoints are set: {string.Join("; ", wrong)}."
                     + $" There are {string.Join(", ", registry.All.Select(point => point.Name))}.",
                 settings: nameof(ServerStoreOptions.FailpointPresets));
         }

@@ -19,12 +19,12 @@ internal static partial class ServerLog
     [LoggerMessage(LogLevel.Information, "No users: every caller on loopback{Others} may do everything")]
     public static partial void OpenOnLoopback(this ILogger logger, string others);
 
-    [LoggerMessage(LogLevel.Warning, "Whoever reaches this server has the roles {Roles}")]
+    [LoggerMessage(LogLevel.Warning, "Anyone who can reach this server has the roles {Roles}")]
     public static partial void OpenToAnybody(this ILogger logger, string roles);
 
     [LoggerMessage(
         LogLevel.Warning,
-        "Instances, routers and operators of other machines are refused at {Addresses}. Give users with --users"
+        "Instances, routers and operators on other machines are rejected at {Addresses}. Add users with --users"
             + " (Access:UsersFile), or open it to all with --anonymous admin (Access:Anonymous)")]
     public static partial void ClosedBeyondLoopback(this ILogger logger, string addresses);
 
@@ -33,7 +33,7 @@ internal static partial class ServerLog
         "etcd's API at {Addresses} lets anybody change every key unless 'etcdctl auth enable' was run")]
     public static partial void StoreIsOpen(this ILogger logger, string addresses);
 
-    [LoggerMessage(LogLevel.Warning, "{Address} has no TLS: tokens can be read on their way there")]
+    [LoggerMessage(LogLevel.Warning, "{Address} has no TLS: tokens can be read in transit")]
     public static partial void TokensInClear(this ILogger logger, string address);
 
     [LoggerMessage(
@@ -42,7 +42,7 @@ internal static partial class ServerLog
             + " {Setting} to an address that they can reach, or correct the hosts file")]
     public static partial void NameIsLoopback(this ILogger logger, string host, IPAddress address, string setting);
 
-    [LoggerMessage(LogLevel.Error, "The certificates stay as they were: {Cause}")]
+    [LoggerMessage(LogLevel.Error, "Failed to reload the certificates; keeping the previous ones: {Cause}")]
     public static partial void CertificatesStay(this ILogger logger, string cause);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Stopping")]

@@ -1,20 +1,20 @@
 namespace Divvy.Server;
 
-/// <summary>Why a server cannot start or go on.</summary>
+/// <summary>The reason why a server cannot start or continue.</summary>
 public enum ServerProblem
 {
-    /// <summary>A setting cannot be, or contradicts another.</summary>
+    /// <summary>A setting is invalid or conflicts with another setting.</summary>
     Setting,
 
-    /// <summary>A file, or the cluster's mark of this member, is not there or is another's.</summary>
+    /// <summary>A file, or the cluster's record of this member, is missing or belongs to another member.</summary>
     NotFound,
 
-    /// <summary>Something else holds a port or the data folder.</summary>
+    /// <summary>A port or the data directory is in use.</summary>
     InUse,
 
-    /// <summary>The cluster that is to be joined does not answer.</summary>
+    /// <summary>The cluster to join does not respond.</summary>
     Unreachable,
 
-    /// <summary>The disk failed, or what is on it is damaged.</summary>
+    /// <summary>The disk failed, or its data is damaged.</summary>
     Disk,
 }

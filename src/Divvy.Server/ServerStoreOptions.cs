@@ -5,29 +5,29 @@ using Divvy.Store.Peers;
 
 namespace Divvy.Server;
 
-/// <summary>The embedded store of a server.</summary>
+/// <summary>Options for the embedded store of a server.</summary>
 public sealed class ServerStoreOptions
 {
-    /// <summary>Where the member keeps its log and snapshots; null: in memory.</summary>
+    /// <summary>The directory for the member's log and snapshots. Default: none; data is kept in memory.</summary>
     public string? DataDirectory { get; set; }
 
     public string Name { get; set; } = new EmbeddedStoreOptions().Name;
 
-    /// <summary>The members of a new cluster; null: this one alone, or one that joins.</summary>
+    /// <summary>The members of a new cluster. Default: none; the member runs alone or joins a cluster.</summary>
     public PeerList? Peers { get; set; }
 
-    /// <summary>Members of a running cluster to join; null: none.</summary>
+    /// <summary>The peer URLs of a running cluster to join. Default: none.</summary>
     public IReadOnlyList<PeerUrl>? Join { get; set; }
 
-    /// <summary>Where the others reach this member; null: what <see cref="Peers"/> says.</summary>
+    /// <summary>The URLs at which other members reach this member. Default: its URLs in <see cref="Peers"/>.</summary>
     public IReadOnlyList<PeerUrl>? PeerUrls { get; set; }
 
-    /// <summary>Where it listens to them; null: there as well.</summary>
+    /// <summary>The URLs on which this member listens for other members. Default: its peer URLs.</summary>
     public IReadOnlyList<PeerUrl>? PeerListen { get; set; }
 
     public string ClusterToken { get; set; } = new EmbeddedStoreOptions().ClusterToken;
 
-    /// <summary>Where clients are told to connect, several with commas; null: where the server listens.</summary>
+    /// <summary>The comma-separated URLs to advertise to clients. Default: the server's listen address.</summary>
     public string? ClientUrl { get; set; }
 
     public TimeSpan HeartbeatInterval { get; set; } = new EmbeddedStoreOptions().HeartbeatInterval;
@@ -42,34 +42,35 @@ public sealed class ServerStoreOptions
 
     public int MaxTxnOperations { get; set; } = new EmbeddedStoreOptions().MaxTxnOperations;
 
-    /// <summary>How often an idle watch that asked for it hears the revision.</summary>
+    /// <summary>How often an idle watch receives a progress notification, if it requested them.</summary>
     public TimeSpan WatchProgressInterval { get; set; } = new EmbeddedStoreOptions().WatchLimits.ProgressInterval;
 
-    /// <summary>History older than this is compacted; zero: none is.</summary>
+    /// <summary>How long history is kept before it is compacted. Zero disables compaction by age.</summary>
     public TimeSpan RetainedTime { get; set; }
 
-    /// <summary>The same for all but so many revisions, in the place of <see cref="RetainedTime"/>.</summary>
+    /// <summary>The number of revisions to keep when compacting. Use it instead of
+    /// <see cref="RetainedTime"/>.</summary>
     public long RetainedRevisions { get; set; }
 
-    /// <summary>What a login gives; null: simple tokens.</summary>
+    /// <summary>The type of token that a login returns. Default: simple tokens.</summary>
     public TokenChoice? Tokens { get; set; }
 
-    /// <summary>How long a simple token lives after its last use.</summary>
+    /// <summary>How long a simple token stays valid after its last use.</summary>
     public TimeSpan TokenTtl { get; set; } = new EmbeddedStoreOptions().TokenTtl;
 
-    /// <summary>Ports with nothing but the store's metrics and health, in clear.</summary>
+    /// <summary>Additional addresses that serve only the store's metrics and health endpoints, without TLS.</summary>
     public IReadOnlyList<ListenAddress> MetricsListen { get; set; } = [];
 
-    /// <summary>Where failpoints can be set over HTTP; null: nowhere.</summary>
+    /// <summary>The address of the HTTP endpoint for setting failpoints. Default: none.</summary>
     public ListenAddress? Failpoints { get; set; }
 
-    /// <summary>Failpoints that are set from the start, as gofail writes them.</summary>
+    /// <summary>The failpoints to set at startup, in gofail syntax.</summary>
     public string? FailpointPresets { get; set; }
 
-    /// <summary>Certificates between members; null: in clear.</summary>
+    /// <summary>The certificates for TLS between members. Default: no TLS.</summary>
     public PeerTlsOptions? PeerTls { get; set; }
 
-    /// <summary>Whether metrics have the time each method takes.</summary>
+    /// <summary>Whether metrics include the latency of each gRPC method.</summary>
     public bool HasExtensiveMetrics { get; set; }
 
     /// <summary>Where the others reach this member, however that was said.</summary>

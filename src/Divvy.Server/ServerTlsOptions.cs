@@ -4,20 +4,21 @@ using Microsoft.Extensions.Logging;
 
 namespace Divvy.Server;
 
-/// <summary>Certificates of a port; read again when their files change.</summary>
+/// <summary>The TLS certificates of a port. They are reloaded when their files change.</summary>
 public sealed class ServerTlsOptions
 {
-    /// <summary>The server's certificate (PEM).</summary>
+    /// <summary>The path of the server certificate (PEM).</summary>
     public required string CertificatePath { get; set; }
 
-    /// <summary>Its private key.</summary>
+    /// <summary>The path of the certificate's private key.</summary>
     public required string KeyPath { get; set; }
 
-    /// <summary>The authority of clients' certificates, each of which must then show one; null: clients show
-    /// none.</summary>
+    /// <summary>The path of the authority certificate that verifies clients. If set, every client must present a
+    /// certificate. Default: none.</summary>
     public string? AuthorityPath { get; set; }
 
-    /// <summary>Whether the common name of a client's certificate is its user in the store. Default on.</summary>
+    /// <summary>Whether the common name of a client certificate identifies the user in the store. Default: true.
+    /// </summary>
     public bool NamesUsers { get; set; } = true;
 
     /// <exception cref="ShardServerException">A file cannot be read, or the key is another certificate's.</exception>

@@ -25,11 +25,11 @@ using Microsoft.Extensions.Logging;
 
 namespace Divvy.Server;
 
-/// <summary>A Divvy server in this process: the embedded store or a client of an etcd, coordination, and two ports that
-/// serve all of it over HTTP/1.1 and gRPC.</summary>
+/// <summary>A Divvy server in this process. It runs coordination on the embedded store or an external etcd, and serves
+/// HTTP/1.1 and gRPC on two ports.</summary>
 public sealed class ShardServer : IAsyncDisposable
 {
-    /// <summary>Begins the log line that says so; scripts wait for it.</summary>
+    /// <summary>The start of the log message that reports that the server is ready. Scripts wait for it.</summary>
     public const string ReadyPhrase = "Server is ready";
 
     /// <summary>How long requests in progress may take when the server stops.</summary>
@@ -110,7 +110,7 @@ public sealed class ShardServer : IAsyncDisposable
         console = ServerConsole.Map(application, coordination, Door, settings, (own?.Store, front));
     }
 
-    /// <summary>Ends with the reason when the server cannot go on: its store's disk failed.</summary>
+    /// <summary>Completes with the cause when the server cannot continue because the store's disk failed.</summary>
     public Task<Exception> Failed => own?.Store.Failed ?? new TaskCompletionSource<Exception>().Task;
 
     /// <summary>Null: the server does not listen.</summary>
@@ -121,10 +121,10 @@ public sealed class ShardServer : IAsyncDisposable
     /// <summary>The parts of a server on the embedded store, for the node that it is in.</summary>
     internal (EmbeddedStore Store, CoordinationServer Coordination) Parts => (own!.Store, coordination);
 
-    /// <summary>Opens the store, binds the ports, starts the loops and makes sure of the namespace, for which it waits
-    /// as long as the store is away.
-    /// <exception cref="ShardServerException">A port is in use, a setting cannot be, or the store cannot be opened.
-    /// </exception></summary>
+    /// <summary>Opens the store, binds the ports, starts the background loops and creates the namespace if it is
+    /// missing. The last step waits for as long as the store is unavailable.</summary>
+    /// <exception cref="ShardServerException">A port is in use, a setting is invalid, or the store cannot be opened.
+    /// </exception>
     public static async Task<ShardServer> StartAsync(
         ShardServerOptions settings, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
@@ -181,7 +181,7 @@ public sealed class ShardServer : IAsyncDisposable
         }
     }
 
-    /// <exception cref="ShardServerException">The store has stopped by itself.</exception>
+    /// <exception cref="ShardServerException">The store stopped because of a failure.</exception>
     public void ThrowIfFailed()
     {
         if (Failed is { IsCompletedSuccessfully: true, Result: MemberRejectedException rejected })
@@ -191,13 +191,14 @@ public sealed class ShardServer : IAsyncDisposable
             throw new ShardServerException(
                 ServerProblem.Disk,
                 $"the store has stopped because its disk failed: {failure.Message} Nothing that was acknowledged is"
-                    + " lost; see to the disk, then start the server again.",
+                    + " lost; fix the disk, then start the server again.",
                 failure);
         }
     }
 
-    /// <summary>Ends the streams, whose sessions go on elsewhere, and gives leadership up; then the store's streams and
-    /// the ports, letting requests in progress finish; what they use goes last.</summary>
+    /// <summary>Stops the server. Closes its streams (their sessions continue on other servers) and gives up
+    /// leadership, then closes the store's streams and the ports. Requests in flight finish before their resources are
+    /// released.</summary>
     public async ValueTask DisposeAsync()
     {
         logger.Stopping();
@@ -267,7 +268,7 @@ public sealed class ShardServer : IAsyncDisposable
             throw new ShardServerException(
                 ServerProblem.InUse,
                 $"cannot listen on {string.Join(" and ", all)}: {failure.Message}"
-                    + " Stop what holds the port ('ss -ltnp' says who), or choose others.",
+                    + " Stop the process that uses the port (see 'ss -ltnp'), or choose other ports.",
                 failure,
                 nameof(ShardServerOptions.Listen),
                 nameof(ShardServerOptions.Http));

@@ -1,6 +1,6 @@
 namespace Divvy.Server;
 
-/// <summary>A server cannot start or go on. The message says what failed and what to do.</summary>
+/// <summary>Thrown when a server cannot start or continue. The message describes the failure and the fix.</summary>
 public sealed class ShardServerException : Exception
 {
     public ShardServerException(
@@ -13,6 +13,6 @@ public sealed class ShardServerException : Exception
 
     public ServerProblem Problem { get; }
 
-    /// <summary>The options that say otherwise, by the names of their properties.</summary>
+    /// <summary>The property names of the options to change.</summary>
     public IReadOnlyList<string> Settings { get; }
 }

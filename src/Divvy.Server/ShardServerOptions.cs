@@ -6,54 +6,57 @@ using Divvy.Store;
 
 namespace Divvy.Server;
 
-/// <summary>One server. Its settings are those of <c>divvy server</c>; docs/reference/cli.md explains them.</summary>
+/// <summary>Options for a server. They match the options of <c>divvy server</c>; see docs/reference/cli.md.</summary>
 public sealed class ShardServerOptions
 {
-    /// <summary>Where instances and routers connect, and, on the embedded store, etcd clients.</summary>
+    /// <summary>The address that instances and routers connect to. With the embedded store, it also serves etcd
+    /// clients.</summary>
     public ListenAddress Listen { get; set; } = ListenAddress.Loopback(2379);
 
-    /// <summary>More addresses that are served as <see cref="Listen"/> is.</summary>
+    /// <summary>Additional addresses that serve the same endpoints as <see cref="Listen"/>.</summary>
     public IReadOnlyList<ListenAddress> AlsoListen { get; set; } = [];
 
-    /// <summary>Where the admin API, <c>/health</c>, <c>/ready</c> and <c>/metrics</c> are.</summary>
+    /// <summary>The address of the admin API, <c>/health</c>, <c>/ready</c> and <c>/metrics</c>.</summary>
     public ListenAddress Http { get; set; } = ListenAddress.Loopback(8080);
 
-    /// <summary>False: <see cref="Http"/> is not opened.</summary>
+    /// <summary>Whether the server listens on <see cref="Http"/>. Default: true.</summary>
     public bool HasHttp { get; set; } = true;
 
     public ConnectionOptions Connections { get; set; } = new();
 
-    /// <summary>The etcd that keeps the state; null: the store in this process.</summary>
+    /// <summary>The endpoints of an external etcd that stores the state. Default: the embedded store is used.</summary>
     public ServerList? Etcd { get; set; }
 
-    /// <summary>Certificates for <see cref="Etcd"/>; null: those of the machine are trusted, none is shown.</summary>
+    /// <summary>The credentials for connecting to <see cref="Etcd"/>. Default: the machine's certificate authorities
+    /// are trusted, and no client certificate is sent.</summary>
     public ServerCredentials? EtcdCredentials { get; set; }
 
-    /// <summary>The store in this process, if there is one.</summary>
+    /// <summary>Options for the embedded store, if it is used.</summary>
     public ServerStoreOptions Store { get; set; } = new();
 
-    /// <summary>Certificates of <see cref="Listen"/>; null: in clear.</summary>
+    /// <summary>The TLS certificates for <see cref="Listen"/>. Default: no TLS.</summary>
     public ServerTlsOptions? Tls { get; set; }
 
-    /// <summary>Certificates of <see cref="Http"/>; null: in clear.</summary>
+    /// <summary>The TLS certificates for <see cref="Http"/>. Default: no TLS.</summary>
     public ServerTlsOptions? HttpTls { get; set; }
 
-    /// <summary>Who is let in, at every port.</summary>
+    /// <summary>Controls who can access the server, on every port.</summary>
     public AccessOptions Access { get; set; } = new();
 
-    /// <summary>Names the server; null: after the machine and the port it listens on.</summary>
+    /// <summary>The server ID. Default: derived from the machine name and the listen port.</summary>
     public string? Id { get; set; }
 
-    /// <summary>Put before every key in the store, to share an etcd; begins with '/'.</summary>
+    /// <summary>A prefix for every key in the store, for sharing one etcd. Must start with '/'.</summary>
     public string Prefix { get; set; } = "";
 
-    /// <summary>How long an instance may be silent, where its namespace says nothing.</summary>
+    /// <summary>How long an instance can be unresponsive before its session expires, unless its namespace overrides it.
+    /// </summary>
     public TimeSpan SessionTtl { get; set; } = Coordination.CoordinationOptions.DefaultSessionTtl;
 
-    /// <summary>How long a namespace is without a controller after its server died.</summary>
+    /// <summary>How long a namespace has no controller after the server that led it fails.</summary>
     public TimeSpan ControllerTtl { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>A namespace to create if it is missing, as <see cref="NamespaceConfig"/> says; null: none.</summary>
+    /// <summary>A namespace to create if it is missing, using <see cref="NamespaceConfig"/>. Default: none.</summary>
     public string? Namespace { get; set; }
 
     public NamespaceConfig NamespaceConfig { get; set; } = new();

@@ -8,10 +8,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Server;
 
-/// <summary>Makes any .NET host a Divvy server.</summary>
+/// <summary>Extension methods that run a Divvy server in any .NET host.</summary>
 public static class ShardServerServiceCollectionExtensions
 {
-    /// <summary>Where its settings are in the host's configuration.</summary>
+    /// <summary>The configuration section that holds the server options.</summary>
     public const string Section = "Divvy:Server";
 
     private static readonly SettingsSection settings = new(
@@ -23,7 +23,7 @@ public static class ShardServerServiceCollectionExtensions
             .Value(Parse<PeerList>).Value(Parse<ServerList>).Value(Parse<TokenChoice>),
         typeof(ShardServerOptions));
 
-    /// <summary>Adds a server that starts and stops with the host. What <paramref name="configure"/> says goes before
+    /// <summary>Adds a server that starts and stops with the host. Values set in <paramref name="configure"/> override
     /// the configuration.</summary>
     public static IServiceCollection AddDivvyServer(
         this IServiceCollection services, Action<ShardServerOptions>? configure = null)

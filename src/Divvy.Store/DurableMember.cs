@@ -79,7 +79,7 @@ internal static class DurableMember
         {
             throw new DiskException(
                 $"{snapshots.PathOf(found.Name)} is the snapshot of a store whose log is gone from"
-                + $" {disks.Wal!.Place}: put the log back, restore the member from a snapshot into an empty folder,"
+                + $" {disks.Wal!.Place}: put the log back, restore the member from a snapshot into an empty directory,"
                 + " or remove the member and let it join again");
         }
 
@@ -127,14 +127,14 @@ internal static class DurableMember
         if (snapshots.Newest() is not { } newest)
         {
             throw new DiskException(
-                $"{snapshots.Disk.Place} holds no snapshot, but the log in {wal.Place} goes on from one: put it back,"
+                $"{snapshots.Disk.Place} holds no snapshot, but the log in {wal.Place} continues from one: put it back,"
                 + " or remove the member and let it join again");
         }
 
         if (newest.Last.Index < needed.Index)
         {
             throw new DiskException(
-                $"{snapshots.PathOf(SnapshotFolder.NameOf(needed))} is missing: the log in {wal.Place} goes on from"
+                $"{snapshots.PathOf(SnapshotFolder.NameOf(needed))} is missing: the log in {wal.Place} continues from"
                 + " it. Put it back, or remove the member and let it join again");
         }
 
@@ -154,7 +154,7 @@ internal static class DurableMember
             && head.Snapshot.Last == genesis && described != identity)
         {
             throw new DiskException(
-                $"the data folder belongs to member {identity.MemberId:x} of cluster {identity.ClusterId:x}, but the"
+                $"the data directory belongs to member {identity.MemberId:x} of cluster {identity.ClusterId:x}, but the"
                 + $" options describe member {described.MemberId:x} of cluster {described.ClusterId:x}");
         }
     }

@@ -16,10 +16,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Store;
 
-/// <summary>
-/// An etcd v3 server for this process and whoever reaches its port: one member of a cluster, or a cluster by itself.
-/// With a data folder everything that was acknowledged survives; without one it is in memory and ends with its process.
-/// Thread-safe.
+/// <summary>An etcd v3 server for this process and whoever reaches its port: one member of a cluster, or a cluster by
+/// itself. With a data directory everything that was acknowledged survives; without one it is in memory and is lost
+/// when the process exits. Thread-safe.
 /// <para>It owns no port: <see cref="MapTo"/> binds its methods, and the same <see cref="RpcServices"/> may serve a
 /// listener, an in-process channel, or both.</para>
 /// </summary>
@@ -42,7 +41,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
     /// <summary>Makes an empty store in memory, at revision 1, and starts its polling.</summary>
     /// <param name="options">Its settings.</param>
     /// <param name="timeProvider">The clock of leases and progress; the system's by default.</param>
-    /// <exception cref="ArgumentException">A setting cannot work, or names a data folder: see
+    /// <exception cref="ArgumentException">A setting is invalid, or names a data directory: see
     /// <see cref="Open"/>.</exception>
     public EmbeddedStore(EmbeddedStoreOptions options, TimeProvider? timeProvider = null)
         : this(
@@ -75,13 +74,13 @@ public sealed class EmbeddedStore : IAsyncDisposable
             : Task.CompletedTask;
     }
 
-    /// <summary>Opens the store that a data folder holds, or makes a new one there.</summary>
+    /// <summary>Opens the store that a data directory holds, or makes a new one there.</summary>
     /// <param name="options">Its settings, <see cref="EmbeddedStoreOptions.DataDirectory"/> among them.</param>
     /// <param name="timeProvider">The clock of leases, elections and progress; the system's by default.</param>
-    /// <param name="loggers">Where it says what an operator should know; nowhere by default.</param>
-    /// <exception cref="ArgumentException">A setting cannot work.</exception>
-    /// <exception cref="DiskException">The folder cannot be used, or another process uses it.</exception>
-    /// <exception cref="IOException">What the folder holds is damaged; the message names the file and the
+    /// <param name="loggers">The logger factory. Default: no logging.</param>
+    /// <exception cref="ArgumentException">A setting is invalid.</exception>
+    /// <exception cref="DiskException">The directory cannot be used, or another process uses it.</exception>
+    /// <exception cref="IOException">What the directory holds is damaged; the message names the file and the
     /// offset.</exception>
     public static EmbeddedStore Open(
         EmbeddedStoreOptions options, TimeProvider? timeProvider = null, ILoggerFactory? loggers = null)
@@ -128,7 +127,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
         }
     }
 
-    /// <summary>Whether a folder holds a member already: then it knows its cluster, and options that describe a new
+    /// <summary>Whether a directory holds a member already: then it knows its cluster, and options that describe a new
     /// one, or one to join, are not looked at. Takes nothing and changes nothing.</summary>
     public static bool HoldsMember(string dataDirectory)
     {
@@ -159,11 +158,11 @@ public sealed class EmbeddedStore : IAsyncDisposable
     /// <summary>What it counts as it works.</summary>
     public StoreMetrics Metrics => options.Metrics;
 
-    /// <summary>Ends with the reason when the store has stopped by itself and cannot go on: its disk failed, or
-    /// its cluster rejects it (<see cref="MemberRejectedException"/>). All requests fail from then on.</summary>
+    /// <summary>Completes with the cause when the store cannot continue: its disk failed, or its cluster rejects it
+    /// (<see cref="MemberRejectedException"/>). All requests fail from then on.</summary>
     public Task<Exception> Failed => node.Failed;
 
-    /// <summary>Says that its disk does not respond, for health checks; null: it does.</summary>
+    /// <summary>Describes an unresponsive disk for health checks. Null if the disk responds.</summary>
     public string? DiskProblem => node.DiskProblem;
 
     /// <summary>Its disk does not respond and the cluster goes on without it, so it rejects requests for now.</summary>
@@ -172,8 +171,8 @@ public sealed class EmbeddedStore : IAsyncDisposable
     /// <summary>Completes once the store has heard from its cluster and has caught up with it.</summary>
     public Task Ready => node.CaughtUp;
 
-    /// <summary>Binds the store's methods. Those of etcd that it does not have stay unbound and answer
-    /// Unimplemented.</summary>
+    /// <summary>Binds the store's methods. Those of etcd that it does not have stay unbound and return Unimplemented.
+    /// </summary>
     public void MapTo(RpcServices services)
     {
         var headers = new HeaderFactory(identity, node);
@@ -209,13 +208,13 @@ public sealed class EmbeddedStore : IAsyncDisposable
         new MaintenanceService(node, callers, headers).MapTo(gated);
     }
 
-    /// <summary>Makes what answers over HTTP, and has the calls of all bound methods counted.</summary>
+    /// <summary>Creates the HTTP endpoints and enables call metrics for all bound methods.</summary>
     /// <param name="services">The methods, to which <see cref="MapTo"/> was given.</param>
     /// <param name="channel">A way to them inside this process.</param>
     public EtcdFront CreateFront(RpcServices services, IRpcChannel channel) =>
         new(services, channel, new NodeProbe(node, options), Metrics, options, timeProvider);
 
-    /// <summary>Ends the leases that are over, and moves watches on. Only needed without
+    /// <summary>Expires leases and advances watches. Only needed without
     /// <see cref="EmbeddedStoreOptions.PollInBackground"/>; the time is the provider's.</summary>
     public void Poll()
     {
@@ -232,7 +231,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
     /// <summary>The store's numbers now.</summary>
     public StoreSnapshot Snapshot() => node.Snapshot();
 
-    /// <summary>Ends open streams with Unavailable and stops the polling. Calls in progress are answered.</summary>
+    /// <summary>Closes open streams with Unavailable and stops polling. Calls in progress complete.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref disposed, 1) != 0)
@@ -274,7 +273,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
         options.Validate();
         return options.DataDirectory is null
             ? options
-            : throw new ArgumentException("A store with a data folder is opened, not made", nameof(options));
+            : throw new ArgumentException("Use Open for a store with a data directory", nameof(options));
     }
 
     private static TimeSpan PollIntervalOf(EmbeddedStoreOptions options) =>

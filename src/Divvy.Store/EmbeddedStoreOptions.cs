@@ -8,44 +8,43 @@ namespace Divvy.Store;
 /// <summary>Settings of an <see cref="EmbeddedStore"/>.</summary>
 public sealed record EmbeddedStoreOptions : MemberOptions
 {
-    /// <summary>The folder that the member keeps its log and snapshots in; made when it is missing, and held against
-    /// a second process. Null (default): the store is in memory and ends with its process.</summary>
+    /// <summary>The directory for the member's log and snapshots. It is created if missing and locked against other
+    /// processes. Default: none; the store is in memory and is lost when the process exits.</summary>
     public string? DataDirectory { get; init; }
 
-    /// <summary>The members of a new cluster, this one among them by its name. Only a new data folder is made by it;
-    /// one that is there knows its cluster. Default: this member alone.</summary>
+    /// <summary>The members of a new cluster, including this one by name. Ignored if the data directory already holds a
+    /// member. Default: this member alone.</summary>
     public IReadOnlyList<InitialMember> InitialCluster { get; init; } = [];
 
-    /// <summary>How the member reaches the others; null (default): it is alone and stays so.</summary>
+    /// <summary>Options for connections to other members. Default: none; the member always runs alone.</summary>
     public PeerOptions? Peers { get; init; }
 
-    /// <summary>Goes into the ids of a new cluster, so that two clusters made of the same addresses are told
-    /// apart.</summary>
+    /// <summary>A value mixed into the IDs of a new cluster, to distinguish clusters with the same addresses.</summary>
     public string ClusterToken { get; init; } = "etcd-cluster";
 
-    /// <summary>Whether a learner answers its own process as a follower does. Default off.</summary>
+    /// <summary>Whether a learner serves requests from its own process as a follower does. Default: false.</summary>
     public bool LearnerServesProcess { get; init; }
 
-    /// <summary>How the log is laid out.</summary>
+    /// <summary>Options for the write-ahead log.</summary>
     public WalOptions Wal { get; init; } = new();
 
-    /// <summary>Where peers would reach the store, for MemberList. Default: none.</summary>
+    /// <summary>The peer URLs that MemberList reports for this member. Default: none.</summary>
     public IReadOnlyList<string> AdvertisePeerUrls { get; init; } = [];
 
-    /// <summary>How often leases are checked for their end and idle watches for progress, from 1 ms. Default 100 ms; it
-    /// bounds how late a lease ends.</summary>
+    /// <summary>How often leases are checked for expiry and idle watches for progress. It bounds how late a lease
+    /// expires. Minimum: 1 ms. Default: 100 ms.</summary>
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Whether the store polls itself. Off, the owner calls <see cref="EmbeddedStore.Poll"/>. Default
-    /// on.</summary>
+    /// <summary>Whether the store polls itself. If false, call <see cref="EmbeddedStore.Poll"/>. Default: true.
+    /// </summary>
     public bool PollInBackground { get; init; } = true;
 
-    /// <summary>How often a leader lets its members know that it is there; the length of a tick of Raft. From 1 ms.
-    /// Default 100 ms, as etcd's.</summary>
+    /// <summary>How often a leader sends heartbeats, which is the length of a Raft tick. Minimum: 1 ms. Default: 100
+    /// ms, as in etcd.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The running cluster that a new member joins instead of making one; see
-    /// <see cref="JoinedCluster.AskAsync"/>. A data folder that is there knows its cluster. Default: none.</summary>
+    /// <summary>The running cluster that a new member joins. See <see cref="JoinedCluster.AskAsync"/>. Ignored if the
+    /// data directory already holds a member. Default: none.</summary>
     public JoinedCluster? Join { get; init; }
 
     /// <summary>Applied entries that stay in memory for members that are a little behind; those further behind get a
@@ -56,19 +55,20 @@ public sealed record EmbeddedStoreOptions : MemberOptions
     /// </summary>
     internal ulong MaxAppendBytes { get; init; } = 1 << 20;
 
-    /// <summary>Rounds of PBKDF2-HMAC-SHA-256 for a new password, from 1,000. Default 600,000, as OWASP
-    /// advises.</summary>
+    /// <summary>The PBKDF2-HMAC-SHA-256 iterations for a new password. Minimum: 1,000. Default: 600,000, per OWASP.
+    /// </summary>
     public int PasswordIterations { get; init; } = 600_000;
 
-    /// <summary>Whether the listener checks client certificates against an authority, so that the common name in one
-    /// says which user calls. A token goes before it. Default off.</summary>
+    /// <summary>Whether the common name of a client certificate identifies the user. The listener must verify
+    /// certificates against an authority. A token takes precedence. Default: false.</summary>
     public bool TrustClientCertificates { get; init; }
 
-    /// <summary>JSON web tokens in the place of simple ones; all members need the same. Default: none.</summary>
+    /// <summary>Enables JSON web tokens instead of simple tokens. All members need the same value. Default: none.
+    /// </summary>
     public SignedTokens? SignedTokens { get; init; }
 
-    /// <summary>Whether entries are applied on the thread pool, which saves two changes of thread in each round of
-    /// Raft. A long command then keeps a thread from the sockets. Default off.</summary>
+    /// <summary>Whether entries are applied on the thread pool. This saves two thread switches per Raft round, but a
+    /// long command then takes a thread from the sockets. Default: false.</summary>
     public bool AppliesOnThreadPool { get; init; }
 
     internal RequestLimits ClientLimits =>
@@ -104,7 +104,7 @@ public sealed record EmbeddedStoreOptions : MemberOptions
         if (InitialCluster.Count > 0 && DataDirectory is null)
             errors.Add($"{nameof(InitialCluster)} needs {nameof(DataDirectory)}: members in memory would forget votes");
         if (InitialCluster.Count > 1 && Peers is null)
-            errors.Add($"{nameof(InitialCluster)} has {InitialCluster.Count} members: {nameof(Peers)} must say how");
+            errors.Add($"{nameof(InitialCluster)} has {InitialCluster.Count} members: {nameof(Peers)} must be set");
         if (Join is not null && (DataDirectory is null || Peers is null))
             errors.Add($"{nameof(Join)} needs {nameof(DataDirectory)} and {nameof(Peers)}");
         if (Join is not null && InitialCluster.Count > 0)
@@ -126,6 +126,6 @@ public sealed record EmbeddedStoreOptions : MemberOptions
         if (PasswordIterations < 1000)
             errors.Add($"{nameof(PasswordIterations)} is {PasswordIterations}: it must be at least 1,000");
         if (errors.Count > 0)
-            throw new ArgumentException($"The store's options cannot work: {string.Join("; ", errors)}");
+            throw new ArgumentException($"The store's options are invalid: {string.Join("; ", errors)}");
     }
 }

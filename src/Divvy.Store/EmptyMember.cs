@@ -4,17 +4,17 @@ using Divvy.Store.Replication;
 
 namespace Divvy.Store;
 
-/// <summary>What a member with an empty folder is to the first members that its options name. The options of a
-/// deployment stay the same for years, so they do not say that the cluster is new: its peers do.</summary>
+/// <summary>Determines how a member with an empty directory relates to the initial members in its options. The options
+/// of a deployment stay the same for years, so they cannot show that the cluster is new: only its peers can.</summary>
 /// <remarks>A member that has lost its disk must not come back under its id. It has forgotten its votes and what it
-/// acknowledged, and could elect a leader that lacks committed entries. It is only found out while a peer answers.
+/// acknowledged, and could elect a leader that lacks committed entries. It is only found out while a peer responds.
 /// </remarks>
 public static class EmptyMember
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    /// <summary>The options to open the store with: the same, or those that join where it was added anew.</summary>
-    /// <exception cref="DiskException">It has been a member before; says what to do.</exception>
+    /// <summary>The options to open the store with: the same, or those that join where it was added again.</summary>
+    /// <exception cref="DiskException">It has been a member before; the message gives the fix.</exception>
     public static async Task<EmbeddedStoreOptions> PlaceAsync(
         EmbeddedStoreOptions options, CancellationToken cancellationToken)
     {
@@ -47,7 +47,7 @@ public static class EmptyMember
                     return options with { InitialCluster = [], Join = JoinedCluster.From(cluster, added) };
                 case null when cluster.ClusterId == options.Identity.ClusterId:
                     throw new DiskException(
-                        $"{options.Name} was removed from cluster {cluster.ClusterId:x}. Add it anew: {replacing}");
+                        $"{options.Name} was removed from cluster {cluster.ClusterId:x}. Add it again: {replacing}");
             }
         }
 

@@ -7,7 +7,7 @@ using Divvy.Store.Peers;
 namespace Divvy.Store;
 
 /// <summary>The members of a store's cluster as one of them knows them, and changes to them. A change that gets no
-/// answer throws <see cref="Rpc.RpcException"/>. Thread-safe.</summary>
+/// response throws <see cref="Rpc.RpcException"/>. Thread-safe.</summary>
 public sealed class StoreMembers
 {
     private readonly StoreNode node;

@@ -9,10 +9,10 @@ public sealed class NodeSettingsTests
 {
     [Theory]
     [InlineData("Peers=a,b", "Address is missing")]
-    [InlineData("Address=0.0.0.0:1", "not where others reach")]
+    [InlineData("Address=0.0.0.0:1", "not a reachable address")]
     [InlineData("Address=a Peers=consul:x", "kubernetes:SELECTOR")]
     [InlineData("Address=a Peers=dns:game", "BootstrapExpect is missing")]
-    [InlineData("Address=a Peers=a,b BootstrapExpect=3", "does not name as many")]
+    [InlineData("Address=a Peers=a,b BootstrapExpect=3", "lists fewer nodes")]
     [InlineData("Peer=a", "'Peer'. Did you mean 'Peers'?")]
     [InlineData("SessionTtl=4x", "Divvy:Node:SessionTtl: '4x' is not a duration")]
     [InlineData("ElectionTimeout=3s", "ElectionTimeout is 00:00:03")]

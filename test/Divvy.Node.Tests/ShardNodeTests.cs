@@ -200,7 +200,7 @@ public sealed class ShardNodeTests : IAsyncLifetime
         var holder = NodeOf(Node("a", port));
 
         await RefusedAsync(Node("b", port), $"cannot listen on 127.0.0.1:{port}");
-        await RefusedAsync(Node("a", FreePort.Probe()), "another process uses this folder");
+        await RefusedAsync(Node("a", FreePort.Probe()), "another process uses this directory");
         NodeOf(Node("c", port, "Address=", $"Port={port}")).Address.ShouldNotBe(holder.Address);
         await holder.DisposeAsync();
         await File.WriteAllTextAsync(folder.File("a/node.json"), """{"service":"shop","disk":"1"}""");

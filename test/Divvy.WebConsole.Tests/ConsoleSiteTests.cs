@@ -87,7 +87,7 @@ public sealed class ConsoleSiteTests
         await cluster.StopServerAsync(2);
         await SaysAsync("Not safe to deploy: the store is without n3");
         await cluster.StopServerAsync(1);
-        await cluster.SeeAsync("store", "The store does not answer.* n2 absent .* n3 absent");
+        await cluster.SeeAsync("store", "The store does not respond.* n2 absent .* n3 absent");
 
         Task SaysAsync(string sentence) =>
             Eventually.HoldsAsync(async () => (await cluster.GetAsync<DeployVerdict>("safety")).Sentence.ShouldStartWith(sentence));

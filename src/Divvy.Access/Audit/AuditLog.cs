@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Divvy.Access.Audit;
 
-/// <summary>Records who did what: as a line of the log and, where there is one, in the store. What needs no role
-/// (logins, and all that is denied) is only logged, or it could push the deeds out. Thread-safe.</summary>
+/// <summary>Records actions in the log and, if there is one, in the store. Logins and denied requests need no role, so
+/// they are only logged; otherwise they could displace real actions. Thread-safe.</summary>
 public sealed partial class AuditLog(string server, AuditStore? store, TimeProvider time, ILogger<AuditLog> logger)
 {
     internal const int MaxTextLength = 1024;
@@ -20,11 +20,11 @@ public sealed partial class AuditLog(string server, AuditStore? store, TimeProvi
     private long countedSince = time.GetTimestamp();
     private long denials;
 
-    /// <summary>Does what a rule is about if the caller may, and records it.</summary>
-    /// <exception cref="AccessDeniedException">It may not.</exception>
+    /// <summary>Authorizes an action against a rule, runs it and records it.</summary>
+    /// <exception cref="AccessDeniedException">The caller lacks the role.</exception>
     public async Task<T> DoAsync<T>(Caller caller, AccessRule rule, string? space, string detail, Func<Task<T>> act)
     {
-        var verb = rule.Verb ?? throw new ArgumentException("the rule names no verb", nameof(rule));
+        var verb = rule.Verb ?? throw new ArgumentException("the rule names no action", nameof(rule));
         if (!caller.May(rule, space))
             Denied(caller, $"{verb} {detail}", $"needs the role {new Grant(rule.Role!.Value, space)}");
         caller.Demand(rule, space);

@@ -12,12 +12,12 @@ public sealed class AuditStore(IEtcdClient store, string prefix)
 
     private long written;
 
-    /// <summary>How many stay when the older ones go. Default 10,000.</summary>
+    /// <summary>The number of entries kept. Default: 10,000.</summary>
     public int Kept { get; init; } = 10_000;
 
     /// <summary>The newest of those in the namespaces that a caller operates, or in one of them, newest first.
     /// </summary>
-    /// <exception cref="EtcdException">The store does not answer.</exception>
+    /// <exception cref="EtcdException">The store does not respond.</exception>
     public async Task<IReadOnlyList<AuditEntry>> ReadAsync(
         Caller caller, string? space, int limit, CancellationToken cancellationToken)
     {
@@ -34,7 +34,7 @@ public sealed class AuditStore(IEtcdClient store, string prefix)
         }
     }
 
-    /// <exception cref="EtcdException">The store does not answer.</exception>
+    /// <exception cref="EtcdException">The store does not respond.</exception>
     public async Task AddAsync(AuditEntry entry, CancellationToken cancellationToken)
     {
         var number = Interlocked.Increment(ref written);

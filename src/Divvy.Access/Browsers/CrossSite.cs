@@ -8,7 +8,7 @@ namespace Divvy.Access.Browsers;
 /// page asks, in headers that no page can set; programs send neither.</summary>
 internal static class CrossSite
 {
-    public const string Message = "a page of another site may not ask for this";
+    public const string Message = "requests from a page of another site are not allowed";
 
     /// <exception cref="AccessDeniedException">See <see cref="IsRejected"/>.</exception>
     public static void Check(HttpRequest request)

@@ -1,9 +1,9 @@
 namespace Divvy.Access.Roles;
 
-/// <summary>A caller is refused. The message is for that caller, and holds no secret.</summary>
+/// <summary>Thrown when a caller is rejected. The message is meant for that caller and contains no secrets.</summary>
 public sealed class AccessDeniedException(string message, bool isUser) : Exception(message)
 {
-    /// <summary>False: logging in may help.</summary>
+    /// <summary>Whether the caller is a known user. If false, logging in may help.</summary>
     public bool IsUser => isUser;
 
     /// <summary>The credential could not be checked, so a retry may succeed.</summary>

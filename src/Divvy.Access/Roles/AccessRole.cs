@@ -3,7 +3,7 @@ namespace Divvy.Access.Roles;
 /// <summary>What somebody may do in a namespace. Every role may view; an admin may do everything.</summary>
 public enum AccessRole
 {
-    /// <summary>Looks, and follows the routing table.</summary>
+    /// <summary>Can read state and follow the routing table.</summary>
     View,
 
     /// <summary>Moves shards and drains instances.</summary>

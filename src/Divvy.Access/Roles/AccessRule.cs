@@ -1,9 +1,9 @@
 namespace Divvy.Access.Roles;
 
-/// <summary>What a route asks of its callers; an endpoint has it among its metadata.</summary>
-/// <param name="Role">Needed in the namespace of the route value <c>ns</c>, without one in all namespaces; null: nobody
-/// is asked who they are.</param>
-/// <param name="Verb">Names what is done in the audit log; null: it is not recorded.</param>
+/// <summary>The access requirement of a route, stored in its endpoint metadata.</summary>
+/// <param name="Role">Needed in the namespace of the route value <c>ns</c>, without one in all namespaces; null: no
+/// authentication is needed.</param>
+/// <param name="Verb">The action name in the audit log; null: it is not recorded.</param>
 public sealed record AccessRule(AccessRole? Role, string? Verb = null)
 {
     public static AccessRule Anybody { get; } = new(Role: null);
@@ -12,10 +12,11 @@ public sealed record AccessRule(AccessRole? Role, string? Verb = null)
 
     public static AccessRule ViewAny { get; } = new(AccessRole.View) { IsOfAnyNamespace = true };
 
-    /// <summary>The role in any namespace lets a caller in; the handler keeps it to its own.</summary>
+    /// <summary>Whether the role in any namespace is enough. The handler limits the caller to its own namespaces.
+    /// </summary>
     public bool IsOfAnyNamespace { get; init; }
 
-    /// <summary>Where a browser without a user is sent, with <c>?next=</c>; null: it is refused.</summary>
+    /// <summary>Where a browser without a user is sent, with <c>?next=</c>; null: it is rejected.</summary>
     public string? LoginPath { get; init; }
 
     /// <summary>No page of this server uses the route, so pages are rejected even under the server's host name.

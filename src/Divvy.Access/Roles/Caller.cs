@@ -1,7 +1,7 @@
 namespace Divvy.Access.Roles;
 
-/// <summary>Who makes a request. It may be kept as long as a stream or a page is open: every answer is of the moment,
-/// so that the end of a token or a session, and a change of the users file, count at once. Thread-safe.</summary>
+/// <summary>The caller of a request. It can be kept while a stream or page is open: every check uses the current state,
+/// so an expired token or session, or a changed users file, takes effect immediately. Thread-safe.</summary>
 /// <param name="name">The user.</param>
 /// <param name="own">The user's grants now; null: the caller is no user, or none any more.</param>
 public sealed class Caller(string name, Func<IReadOnlyList<Grant>?> own)
@@ -13,7 +13,7 @@ public sealed class Caller(string name, Func<IReadOnlyList<Grant>?> own)
     /// <summary>Where the request came from.</summary>
     public string Address { get; init; } = "";
 
-    /// <summary>What the caller has without being a user.</summary>
+    /// <summary>The roles that the caller has without logging in.</summary>
     public IReadOnlyList<Grant> Common { get; init; } = [];
 
     /// <summary>What to do about being no user.</summary>
@@ -30,7 +30,7 @@ public sealed class Caller(string name, Func<IReadOnlyList<Grant>?> own)
     public bool May(AccessRule rule, string? space) => rule.Role is not { } role
         || (rule.IsOfAnyNamespace ? Grants.Any(grant => grant.Includes(role)) : May(role, space));
 
-    /// <exception cref="AccessDeniedException">It may not.</exception>
+    /// <exception cref="AccessDeniedException">The caller lacks the role.</exception>
     public void Demand(AccessRule rule, string? space)
     {
         if (May(rule, space))

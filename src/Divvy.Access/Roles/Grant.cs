@@ -3,8 +3,8 @@ namespace Divvy.Access.Roles;
 /// <summary>A role in one namespace, <c>operate:game</c>, or with null in all of them, <c>operate</c>.</summary>
 public readonly record struct Grant(AccessRole Role, string? Namespace = null)
 {
-    /// <summary>Reads grants between commas, semicolons or spaces; <c>none</c> stands for none.</summary>
-    /// <exception cref="FormatException">One is no grant.</exception>
+    /// <summary>Parses grants separated by commas, semicolons or spaces. <c>none</c> means no grants.</summary>
+    /// <exception cref="FormatException">A grant is invalid.</exception>
     public static IReadOnlyList<Grant> ParseAll(params IEnumerable<string?> lists) =>
     [
         .. lists.SelectMany(list => (list ?? "").Split([',', ';', ' ', '\t', '\r', '\n']))
@@ -26,6 +26,6 @@ public readonly record struct Grant(AccessRole Role, string? Namespace = null)
             && space != "" && (space ?? "").All(one => char.IsAsciiLetterOrDigit(one) || "-_.:".Contains(one))
                 ? new Grant(role, space)
                 : throw new FormatException(
-                    $"'{text}' is no role: write view, operate, host or admin, for one namespace as in operate:game");
+                    $"'{text}' is not a role: use view, operate, host or admin, for one namespace as in operate:game");
     }
 }

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Divvy.Access.Text;
 
-/// <summary>Keeps what users typed from being taken for anything but text.</summary>
+/// <summary>Escapes user input so that it is only interpreted as text.</summary>
 public static class SafeText
 {
     /// <summary>One line, with control characters and marks of direction written as <c>\u001b</c>.</summary>

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Divvy.Access.Users;
 
-/// <summary>Tokens of 256 random bits. They cannot be guessed, so a fast hash without salt keeps them.</summary>
+/// <summary>Tokens of 256 random bits. They cannot be guessed, so they are stored as a fast, unsalted hash.</summary>
 public static class StaticToken
 {
     private const string HashPrefix = "sha256:";

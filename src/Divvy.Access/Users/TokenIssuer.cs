@@ -44,9 +44,9 @@ internal sealed class TokenIssuer
             ? await VerifyOrRefreshAsync(token, discovered).ConfigureAwait(false)
             : await VerifyAsync(token, Keys).ConfigureAwait(false);
         if (key is null)
-            throw Invalid("is not signed with a key that the server has of its issuer");
+            throw Invalid("is not signed with a known key of its issuer");
         if (!IsCurrent(token))
-            throw Invalid("has expired, is not valid yet, or has no end");
+            throw Invalid("has expired, is not valid yet, or has no expiry");
         if (FindClaimFault(token) is { } fault)
             throw Invalid(fault);
         return ClaimPath.Read(token, entry.NameClaim) is [{ Length: > 0 } name, ..]
@@ -124,7 +124,7 @@ internal sealed class TokenIssuer
 
     private static SigningKeySet ReadKeys(string path) => SigningKeySet.Parse(SmallFile.ReadText(path)) switch
     {
-        null => throw new InvalidOperationException($"{path} is no JSON web key set"),
+        null => throw new InvalidOperationException($"{path} is not a JSON web key set"),
         { Keys.Count: 0 } => throw new InvalidOperationException($"{path} holds no RSA or EC key under \"keys\""),
         var keys => keys,
     };

@@ -32,7 +32,7 @@ internal sealed class UserBook : IDisposable
         if (token.Length > 0 && Find(() => file.Current.ByHash.GetValueOrDefault(hash)) is { } user)
             return user;
         if (AsWebToken(token) is not { } web || !file.Current.Issuers.TryGetValue(web.Issuer, out var issuer))
-            throw new AccessDeniedException("the token is of no user or issuer that this server knows", isUser: false);
+            throw new AccessDeniedException("the token does not belong to a known user or issuer", isUser: false);
         var (name, key) = await issuer.CheckAsync(web).ConfigureAwait(false);
         // Streams ask with every message, so the claims are read again only when the file has changed.
         var known = new KnownGrants(issuer, issuer.GrantsOf(web));

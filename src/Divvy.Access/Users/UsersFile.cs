@@ -13,7 +13,7 @@ public sealed record UsersFile
 
     public IReadOnlyList<IssuerEntry> Issuers { get => field ?? []; init; }
 
-    /// <exception cref="InvalidOperationException">It cannot be read, or is wrong.</exception>
+    /// <exception cref="InvalidOperationException">It cannot be read, or is invalid.</exception>
     public static UsersFile Read(string path)
     {
         try
@@ -22,11 +22,11 @@ public sealed record UsersFile
         }
         catch (FormatException failure)
         {
-            throw new InvalidOperationException($"{path} is no users file: {failure.Message}", failure);
+            throw new InvalidOperationException($"{path} is not a valid users file: {failure.Message}", failure);
         }
     }
 
-    /// <exception cref="FormatException">It is wrong.</exception>
+    /// <exception cref="FormatException">It is invalid.</exception>
     public static UsersFile Parse(string text)
     {
         try
@@ -44,7 +44,7 @@ public sealed record UsersFile
         }
     }
 
-    /// <exception cref="FormatException">It could not be read again.</exception>
+    /// <exception cref="FormatException">It could not be parsed back.</exception>
     public string ToJson() => JsonSerializer.Serialize(Checked(), UsersJson.Default.UsersFile) + "\n";
 
     private UsersFile Checked()
@@ -68,7 +68,7 @@ public sealed record UsersFile
             var source = issuer.DiscoveryUrl ?? issuer.Issuer;
             Uri.TryCreate(source, UriKind.Absolute, out var url);
             if (issuer.Keys is null && url is not ({ Scheme: "https" } or { Scheme: "http", IsLoopback: true }))
-                throw new FormatException($"the issuer {source} is no https URL, so it needs \"keys\"");
+                throw new FormatException($"the issuer {source} is not an https URL, so it needs \"keys\"");
         }
         Once("name", Users.Select(user => user.Name));
         Once("token", Users.SelectMany(user => user.Tokens).Select(hash => hash.ToLowerInvariant()));

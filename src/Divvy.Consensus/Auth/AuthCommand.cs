@@ -19,7 +19,7 @@ public sealed record AuthDisableCommand : AuthCommand;
 /// <param name="User">Who proved to be this user.</param>
 /// <param name="TokenPrefix">The secret part of the token; the proposer rolled it.</param>
 /// <param name="CheckedRevision">The <see cref="AuthStore.Revision"/> as of which the password was checked. A change
-/// since refuses the command, as the password may be another.</param>
+/// since rejects the command, as the password may be another.</param>
 public sealed record AuthenticateCommand(string User, string TokenPrefix, long CheckedRevision) : AuthCommand;
 
 /// <param name="Name">The new user's name.</param>

@@ -1,6 +1,6 @@
 namespace Divvy.Consensus.Auth;
 
-/// <summary>How a request about users and roles ended, or what rights say about any request. Every value but
+/// <summary>The outcome of a request about users and roles, or of authorizing any request. Every value but
 /// <see cref="Ok"/> left the state as it was. The same log gives the same outcomes on every member.</summary>
 public enum AuthOutcome
 {
@@ -14,7 +14,7 @@ public enum AuthOutcome
     /// <summary>Enabling needs the user <c>root</c> to have the role <c>root</c>.</summary>
     RootRoleMissing,
 
-    /// <summary>A user without a name; for any other request, a client that did not say who it is.</summary>
+    /// <summary>A user without a name; for any other request, a client that did not identify itself.</summary>
     UserNameEmpty,
 
     UserExists,

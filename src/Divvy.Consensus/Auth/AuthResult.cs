@@ -1,7 +1,7 @@
 namespace Divvy.Consensus.Auth;
 
-/// <summary>The answer to an <see cref="AuthCommand"/>, and to every command whose caller may not give it.</summary>
-/// <param name="Outcome">How it ended.</param>
+/// <summary>The response to an <see cref="AuthCommand"/>, and to every command whose caller may not give it.</summary>
+/// <param name="Outcome">The outcome.</param>
 /// <param name="AuthRevision">The revision of users and roles after it.</param>
 public sealed record AuthResult(AuthOutcome Outcome, long AuthRevision) : StoreResult
 {

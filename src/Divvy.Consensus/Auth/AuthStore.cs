@@ -6,8 +6,8 @@ namespace Divvy.Consensus.Auth;
 /// <summary>
 /// Users, roles and whether they count, as a deterministic state machine after etcd's authentication.
 /// <para><b>Who may do what.</b> A user has roles; a role has permissions to read or write keys; the role <c>root</c>
-/// may do everything. Whether a caller may give a command is <see cref="Authorizer"/>'s to say, before it comes here.
-/// Its one owner feeds it the commands of the log (<see cref="Apply"/>) and may read between two of them.</para>
+/// may do everything. Whether a caller may give a command is <see cref="Authorizer"/>'s to decide, before it comes
+/// here. Its one owner feeds it the commands of the log (<see cref="Apply"/>) and may read between two of them.</para>
 /// <para><b>Revision.</b> Every change of a user, a role or a permission raises it by one, and so does turning
 /// authentication off; turning it on does not (etcd counts so too). A caller is established as of a revision
 /// (<see cref="Caller"/>), so that a request which was on its way while rights changed is not decided by the old
@@ -16,12 +16,11 @@ namespace Divvy.Consensus.Auth;
 /// any other: etcd's members once came to differ after an enable, because each filled a cache of its own at a moment of
 /// its own. The rights that are kept here for speed are thrown away with every change and
 /// are a function of the state, never a part of it.</para>
-/// <para><b>What it does not hold.</b> Passwords: only hashes, made by the proposer. Tokens: they end by time, which is
-/// not in the log; each member keeps those that the log gave out.</para>
-/// </summary>
+/// <para><b>What it does not hold.</b> Passwords: only hashes, made by the proposer. Tokens: they expire by time, which
+/// is not in the log; each member keeps those that the log gave out.</para></summary>
 public sealed class AuthStore
 {
-    /// <summary>A fresh store is at revision one, so that zero can stand for "never".</summary>
+    /// <summary>A fresh store is at revision one, so that zero can mean "never".</summary>
     public const long FirstRevision = 1;
 
     private readonly Dictionary<string, UserRights> rights = new(StringComparer.Ordinal);
@@ -65,7 +64,7 @@ public sealed class AuthStore
             RoleRevokePermissionCommand revoke => RevokePermission(revoke),
             _ => throw new InvalidOperationException($"{command.GetType().Name} is not a command of this store"),
         };
-        Invariant.Check(Revision == before || outcome == AuthOutcome.Ok, $"refused with {outcome}, yet changed");
+        Invariant.Check(Revision == before || outcome == AuthOutcome.Ok, $"rejected with {outcome}, yet changed");
         Invariant.Check(!IsEnabled || IsRoot(AuthUser.Root), $"enabled without a root user after {command}");
         return new AuthResult(outcome, Revision);
     }

@@ -19,7 +19,7 @@ public sealed class KeyRecord
 
     public ReadOnlyMemory<byte> Value => Octets;
 
-    /// <summary>Revision of the put that made the key, counted anew after a deletion; 0 in a tombstone.</summary>
+    /// <summary>Revision of the put that made the key, counted again after a deletion; 0 in a tombstone.</summary>
     public long CreateRevision { get; internal init; }
 
     public long ModRevision { get; }

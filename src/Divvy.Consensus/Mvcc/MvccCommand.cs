@@ -8,7 +8,7 @@ public abstract record MvccCommand : StoreCommand
     }
 }
 
-/// <summary>A command that may also stand inside a transaction.</summary>
+/// <summary>A command that may also appear inside a transaction.</summary>
 public abstract record MvccOperation : MvccCommand
 {
     private protected MvccOperation()
@@ -16,8 +16,8 @@ public abstract record MvccOperation : MvccCommand
     }
 }
 
-/// <summary>Reads keys. Changes nothing, so it needs no place in the log (<see cref="MvccStore.Range"/>) unless it
-/// stands in a transaction that writes.</summary>
+/// <summary>Reads keys. Changes nothing, so it needs no place in the log (<see cref="MvccStore.Range"/>) unless it is
+/// in a transaction that writes.</summary>
 public sealed record RangeOperation(KeyRange Keys) : MvccOperation
 {
     /// <summary>Most keys to return; 0 or less: all.</summary>
@@ -85,7 +85,7 @@ public sealed record TxnOperation(
     }
 }
 
-/// <summary>An operation of a transaction that the client left empty. It is refused, never run.</summary>
+/// <summary>An operation of a transaction that the client left empty. It is rejected, never run.</summary>
 public sealed record EmptyOperation : MvccOperation;
 
 /// <summary>Forgets the revisions below one. Reads at the revision itself stay possible.</summary>
@@ -94,8 +94,8 @@ public sealed record CompactCommand(long Revision) : MvccCommand;
 /// <summary>Makes a lease. Its time runs from when a leader started to count it, which is not in the log.</summary>
 public sealed record LeaseGrantCommand(long Id, long TtlSeconds) : MvccCommand;
 
-/// <summary>Ends a lease and deletes its keys, in one revision.</summary>
+/// <summary>Revokes a lease and deletes its keys, in one revision.</summary>
 public sealed record LeaseRevokeCommand(long Id) : MvccCommand;
 
-/// <summary>Notes how much of a long lease is left, so that the next leader does not start it anew.</summary>
+/// <summary>Notes how much of a long lease is left, so that the next leader does not restart it.</summary>
 public sealed record LeaseCheckpointCommand(long Id, long RemainingSeconds) : MvccCommand;

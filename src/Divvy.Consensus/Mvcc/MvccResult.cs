@@ -1,6 +1,6 @@
 namespace Divvy.Consensus.Mvcc;
 
-/// <summary>The answer to a command or a read. The revision is the store's after it, or within a transaction the one
+/// <summary>The response to a command or a read. The revision is the store's after it, or within a transaction the one
 /// that the operation saw or made. A closed family; the payload is meaningful when the outcome is Ok.</summary>
 public abstract record MvccResult(MvccOutcome Outcome, long Revision) : StoreResult;
 
@@ -14,7 +14,7 @@ public sealed record DeleteRangeResult(
     MvccOutcome Outcome, long Revision, long Deleted, IReadOnlyList<KeyRecord> Previous)
     : MvccResult(Outcome, Revision);
 
-/// <param name="Outcome">How it ended.</param>
+/// <param name="Outcome">The outcome.</param>
 /// <param name="Revision">The store's revision; 0 for a nested transaction, as in etcd.</param>
 /// <param name="Succeeded">Which branch was taken.</param>
 /// <param name="Results">One for each operation of that branch.</param>
@@ -29,5 +29,5 @@ public sealed record TxnResult(
 public sealed record LeaseGrantResult(MvccOutcome Outcome, long Revision, long Id, long TtlSeconds)
     : MvccResult(Outcome, Revision);
 
-/// <summary>The answer to a command that has no payload, and to every command that was refused.</summary>
+/// <summary>The response to a command that has no payload, and to every command that was rejected.</summary>
 public sealed record PlainResult(MvccOutcome Outcome, long Revision) : MvccResult(Outcome, Revision);

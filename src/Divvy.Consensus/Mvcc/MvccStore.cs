@@ -7,19 +7,19 @@ namespace Divvy.Consensus.Mvcc;
 /// <summary>
 /// A multi-version key-value store with leases, as etcd's v3 API describes it, as a deterministic state machine.
 /// <para><b>Who may do what.</b> Its one owner feeds it the commands of an ordered log (<see cref="Apply"/>) and may
-/// read between two of them. It has no clock: a lease ends when the log says so. It has no dice: ids come with the
-/// commands. Members that apply the same log from the same options hold the same state and gave the same answers,
-/// refusals included.</para>
-/// <para><b>Revisions.</b> The store has one counter. A command that changes any key raises it by one, and every key
-/// it changed carries that number; a delete that meets nothing, or a transaction that only reads, leaves it. Each
-/// key keeps its records until a compaction says from which revision on reads must stay possible; the newest record
-/// of a key that exists is never dropped.</para>
+/// read between two of them. It has no clock: a lease expires only through the log. It has no randomness: ids come with
+/// the commands. Members that apply the same log from the same options hold the same state and gave the same responses,
+/// rejections included.</para>
+/// <para><b>Revisions.</b> The store has one counter. A command that changes any key raises it by one, and every key it
+/// changed carries that number; a delete that meets nothing, or a transaction that only reads, leaves it. Each key
+/// keeps its records until a compaction sets from which revision on reads must stay possible; the newest record of a
+/// key that exists is never dropped.</para>
 /// <para><b>Long work comes in pieces</b>, so that nobody waits for it: a range is read through a cursor
-/// (<see cref="Begin"/>), a compaction answers at once and leaves its work to <see cref="CompactStep"/>, an export and
+/// (<see cref="Begin"/>), a compaction returns at once and leaves its work to <see cref="CompactStep"/>, an export and
 /// a hash go step by step. None of these lets a result depend on when the pieces are run.</para>
-/// <para><b>Refusals.</b> A refused command changed nothing and raised nothing but <see cref="AppliedIndex"/>. What
-/// can be refused without looking at the store is <see cref="RequestRules"/>' task, before the log; applying a
-/// command that breaks these rules is safe all the same, but for <see cref="EmptyOperation"/>.</para>
+/// <para><b>Rejections.</b> A rejected command changed nothing and raised nothing but <see cref="AppliedIndex"/>. What
+/// can be rejected without looking at the store is <see cref="RequestRules"/>' task, before the log; applying a command
+/// that breaks these rules is safe all the same, but for <see cref="EmptyOperation"/>.</para>
 /// <para>Source: etcd's documentation of the v3 API (KV, Lease) and its measured behaviour, which the conformance
 /// suite compares.</para>
 /// </summary>
@@ -50,7 +50,7 @@ public sealed class MvccStore
 
     public long Revision => keys.Revision;
 
-    /// <summary>Reads below this revision are refused, at it they are not; -1: never compacted.</summary>
+    /// <summary>Reads below this revision are rejected, at it they are not; -1: never compacted.</summary>
     public long CompactedRevision => keys.CompactedRevision;
 
     /// <summary>Estimated memory of the records, superseded ones included.</summary>
@@ -82,7 +82,7 @@ public sealed class MvccStore
         if (index != AppliedIndex + 1)
         {
             throw new InvalidOperationException(
-                $"Command {index} cannot be applied after {AppliedIndex}: the log has neither gaps nor repeats");
+                $"Command {index} cannot be applied after {AppliedIndex}: the log has neither gaps nor duplicates");
         }
         AppliedIndex = index;
         return command switch
@@ -126,9 +126,8 @@ public sealed class MvccStore
         return MvccOutcome.Ok;
     }
 
-    /// <summary>Begins to read a range and does the first piece of it, which is often all: then nothing was pinned,
-    /// and
-    /// <see cref="RangeCursor.Result"/> has the answer.</summary>
+    /// <summary>Begins to read a range and does the first piece of it, which is often all: then nothing was pinned, and
+    /// <see cref="RangeCursor.Result"/> has the response.</summary>
     public RangeCursor Begin(RangeOperation operation, int maxKeys)
     {
         var cursor = new RangeCursor(keys, operation);

@@ -1,9 +1,8 @@
 namespace Divvy.Consensus.Mvcc;
 
-/// <summary>
-/// A range that is read in pieces, with commands applied in between, and answers as if it had been read at once when
-/// it began. It reads at one revision. While it has more to read it pins that revision: a compaction may move past
-/// it, and is even seen by new readers, but takes off nothing that this one needs.
+/// <summary>A range that is read in pieces, with commands applied in between, and returns results as if it had been
+/// read at once when it began. It reads at one revision. While it has more to read it pins that revision: a compaction
+/// may move past it, and is even seen by new readers, but takes off nothing that this one needs.
 /// <para>The owner of the store serialises <see cref="Step"/> and <see cref="Release"/> with everything else;
 /// <see cref="Result"/> works on the cursor's own list and may be called outside, which is where sorting
 /// belongs.</para>
@@ -38,7 +37,7 @@ public sealed class RangeCursor
     /// <summary>The revision it reads at.</summary>
     public long Revision { get; }
 
-    /// <summary>Whether everything was read, or the range was refused.</summary>
+    /// <summary>Whether everything was read, or the range was rejected.</summary>
     public bool IsDone { get; private set; }
 
     /// <summary>Reads on, past at most so many keys; true when there is more to read.
@@ -59,12 +58,12 @@ public sealed class RangeCursor
         return !IsDone;
     }
 
-    /// <summary>The answer.
+    /// <summary>The response.
     /// <exception cref="InvalidOperationException">There is more to read.</exception></summary>
     public RangeResult Result()
     {
         if (!IsDone)
-            throw new InvalidOperationException("This range has more to read: its answer is not known yet");
+            throw new InvalidOperationException("This range has more to read: its result is not known yet");
         return outcome == MvccOutcome.Ok
             ? RangeRules.Finish(operation, current, records, count)
             : RangeReader.Refuse(outcome, current);

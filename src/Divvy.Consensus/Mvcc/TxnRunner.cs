@@ -79,7 +79,7 @@ internal sealed class TxnRunner(KeySpace keys, LeaseBook leases)
         RangeOperation range => RangeReader.Read(keys, range),
         PutOperation put => RunPut(put),
         DeleteRangeOperation delete => RunDelete(delete),
-        _ => throw new InvalidOperationException($"{operation.GetType().Name} cannot be run: RequestRules refuses it"),
+        _ => throw new InvalidOperationException($"{operation.GetType().Name} cannot be run: RequestRules rejects it"),
     };
 
     private PutResult RunPut(PutOperation put)

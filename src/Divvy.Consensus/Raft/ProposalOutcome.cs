@@ -7,7 +7,7 @@ public enum ProposalOutcome
     /// applied at its index.</summary>
     Appended,
 
-    /// <summary>It was sent to the leader; <see cref="RaftReady.Proposals"/> will say more.</summary>
+    /// <summary>It was sent to the leader; <see cref="RaftReady.Proposals"/> will report the outcome.</summary>
     Forwarded,
 
     /// <summary>Nobody leads, or who was asked does not: certainly not applied.</summary>

@@ -18,8 +18,7 @@ public sealed partial class RaftNode
     private LogIndex firstIndexOfTerm;
 
     /// <summary>Hands leadership to another voter: it is brought up to date, then told to campaign; proposals are
-    /// refused
-    /// meanwhile. Given up after an election timeout. False: this member does not lead, or the target has no
+    /// rejected meanwhile. Given up after an election timeout. False: this member does not lead, or the target has no
     /// vote.</summary>
     public bool TransferLeadership(NodeId target)
     {

@@ -21,7 +21,7 @@ public sealed partial class RaftNode
     /// the membership already.</summary>
     private LogIndex membershipRestored;
 
-    /// <summary>Proposes a change. Only on the leader. The reason says why it was refused; null with an entry: it is
+    /// <summary>Proposes a change. Only on the leader. The reason states why it was rejected; null with an entry: it is
     /// in the log.</summary>
     public (EntryId? Entry, string? Refusal) ProposeMembership(MembershipChange change)
     {
@@ -34,7 +34,7 @@ public sealed partial class RaftNode
             return (null, outcome.Refusal);
         var result = ProposeAsLeader(0, EntryKind.Membership, change.Encode());
         if (result.Outcome != ProposalOutcome.Appended)
-            return (null, "a transfer of leadership is under way, or too much is uncommitted");
+            return (null, "a transfer of leadership is in progress, or too much is uncommitted");
         pendingMembership = result.Entry.Index;
         return (result.Entry, null);
     }

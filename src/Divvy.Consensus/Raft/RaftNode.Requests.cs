@@ -2,14 +2,11 @@ namespace Divvy.Consensus.Raft;
 
 /// <summary>Proposals and read barriers, of this member's own clients and of other members'.
 /// <para>Reads (thesis section 6.4) go in rounds: every heartbeat carries the number of the newest round, every
-/// answer returns it,
-/// and a round is confirmed once a quorum has returned it or a later one. A read joins the next round, remembers the
-/// commit
-/// index of that moment, and is answered when its round is confirmed and the leader has committed in its own term. A
-/// round is
-/// cheap: all reads between two <see cref="TakeReady"/> share one.</para>
-/// <para>A request sent to the leader is answered, or fails: when the leader changes, when the shell cannot reach the
-/// leader, and at the latest after two election timeouts. It never just waits, although messages get lost.</para>
+/// response returns it, and a round is confirmed once a quorum has returned it or a later one. A read joins the next
+/// round, remembers the commit index of that moment, and completes when its round is confirmed and the leader has
+/// committed in its own term. A round is cheap: all reads between two <see cref="TakeReady"/> share one.</para>
+/// <para>A request sent to the leader gets a response, or fails: when the leader changes, when the shell cannot reach
+/// the leader, and at the latest after two election timeouts. It never just waits, although messages get lost.</para>
 /// </summary>
 public sealed partial class RaftNode
 {
@@ -48,7 +45,7 @@ public sealed partial class RaftNode
         return new ProposalResult(request, ProposalOutcome.Forwarded, default);
     }
 
-    /// <summary>Asks for a read barrier under an id that must be unique among what waits. The answer comes in
+    /// <summary>Asks for a read barrier under an id that must be unique among what waits. The response comes in
     /// <see cref="RaftReady.Reads"/>. False: nobody leads, or too many wait.</summary>
     public bool ReadIndex(ulong request)
     {

@@ -22,9 +22,8 @@ namespace Divvy.Consensus.Raft;
 /// streams
 /// the bytes. Old volumes and forks: RaftNode.Divergence.cs.</para>
 /// <para><b>What is durable when.</b> A vote, and the acknowledgement of entries, leave only after
-/// <see cref="Persisted"/> (<see cref="RaftReady.MessagesAfterPersist"/>); the member's answers to itself wait the
-/// same way, so
-/// a single member commits only what its own disk holds.</para></summary>
+/// <see cref="Persisted"/> (<see cref="RaftReady.MessagesAfterPersist"/>); the member's responses to itself wait the
+/// same way, so a single member commits only what its own disk holds.</para></summary>
 public sealed partial class RaftNode
 {
     private readonly RaftOptions options;
@@ -99,7 +98,7 @@ public sealed partial class RaftNode
             ElectionTimedOut();
     }
 
-    /// <summary>A message arrived. Messages may be lost, repeated and reordered; who sent them was checked by the
+    /// <summary>A message arrived. Messages may be lost, duplicated and reordered; who sent them was checked by the
     /// shell.</summary>
     public void Step(Message message)
     {

@@ -6,7 +6,7 @@ namespace Divvy.Consensus.State;
 /// <summary>Changes what is known of a member, not who is one. A closed family.</summary>
 public abstract record MemberCommand(NodeId Member) : StoreCommand;
 
-/// <summary>A member that has started says its name and where clients reach it.</summary>
+/// <summary>A member that has started publishes its name and where clients reach it.</summary>
 public sealed record MemberPublishCommand(NodeId Member, string Name, ImmutableArray<string> ClientUrls)
     : MemberCommand(Member);
 

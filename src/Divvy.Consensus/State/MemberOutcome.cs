@@ -1,6 +1,6 @@
 namespace Divvy.Consensus.State;
 
-/// <summary>How a change of members ended.</summary>
+/// <summary>The outcome of a membership change.</summary>
 public enum MemberOutcome
 {
     Ok,
@@ -12,6 +12,6 @@ public enum MemberOutcome
     TooManyLearners,
     NotEnoughStartedMembers,
 
-    /// <summary>Another change is under way, or who was asked does not lead.</summary>
+    /// <summary>Another change is in progress, or who was asked does not lead.</summary>
     Refused,
 }

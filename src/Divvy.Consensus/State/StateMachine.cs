@@ -9,11 +9,10 @@ namespace Divvy.Consensus.State;
 /// <summary>
 /// The whole replicated state of a store member: keys and leases, users and roles, alarms, and what is
 /// known of the members.
-/// <para>Its one owner feeds it the entries of the log in order. Everything it answers follows from the entries before
-/// and from nothing else, so members that applied the same log agree to the last byte, refusals included; a member
-/// that refuses by what only it knows (its clock, its disk, its memory) would part from the others. etcd had that bug
-/// four times (see docs/design/testing.md).</para>
-/// </summary>
+/// <para>Its one owner feeds it the entries of the log in order. Everything it returns follows from the entries before
+/// and from nothing else, so members that applied the same log agree to the last byte, rejections included; a member
+/// that rejects by what only it knows (its clock, its disk, its memory) would part from the others. etcd had that bug
+/// four times (see docs/design/testing.md).</para></summary>
 public sealed class StateMachine
 {
     public StateMachine(MvccOptions options, WatchLimits limits)
@@ -47,10 +46,10 @@ public sealed class StateMachine
     /// <summary>Who belonged to the cluster after that entry.</summary>
     public MembershipState Membership { get; private set; } = new();
 
-    /// <summary>Sets what a snapshot says beside the data.</summary>
+    /// <summary>Sets what a snapshot holds besides the data.</summary>
     public void Load(EntryId applied, MembershipState membership) => (Applied, Membership) = (applied, membership);
 
-    /// <summary>Applies the next entry, if it carries a command. The answer is an <see cref="AuthResult"/> when its
+    /// <summary>Applies the next entry, if it carries a command. The response is an <see cref="AuthResult"/> when its
     /// caller may not give it.
     /// <exception cref="InvalidOperationException">It is not the next: an entry was lost or came twice.</exception>
     /// </summary>
@@ -142,7 +141,7 @@ public sealed class StateMachine
         if (entry.Index != Applied.Index.Next)
         {
             throw new InvalidOperationException(
-                $"Entry {entry} cannot be applied after {Applied}: the log has neither gaps nor repeats");
+                $"Entry {entry} cannot be applied after {Applied}: the log has neither gaps nor duplicates");
         }
 
         Applied = entry;

@@ -29,7 +29,7 @@ internal sealed class AdminEndpoints(AdminServices services)
     {
         var api = endpoints.MapGroup("/api/v1").AddEndpointFilter(AnswerWithProblems);
         api.MapGet("/servers", () => Ok(server.View(), AdminJson.Default.ServerView))
-            .Describe<ServerView>(AccessRule.ViewAny, "server", "This server, and who leads each namespace.");
+            .Describe<ServerView>(AccessRule.ViewAny, "server", "Gets this server and the leader of each namespace.");
         api.MapPost("/sessions/{session}/renewals", async (string session, HttpContext context) =>
             {
                 var renewal = await RenewAsync(session, CallerOf(context), context.RequestAborted)
@@ -45,12 +45,12 @@ internal sealed class AdminEndpoints(AdminServices services)
         MapShards(api.MapGroup("/namespaces/{ns}/shards"));
         MapRanges(api.MapGroup("/namespaces/{ns}/shards"));
         api.MapGet("/namespaces/{ns}/plan", (string ns) => Ok(namespaces.Preview(ns), AdminJson.Default.PlanView))
-            .Describe<PlanView>(AccessRule.View, "plan", "What the planner would do now, without doing it.");
+            .Describe<PlanView>(AccessRule.View, "plan", "Previews the current plan without running it.");
         api.MapGet(
                 "/namespaces/{ns}/events",
                 (string ns, string? after, string? limit) => Ok(
                     events.List(ns, Number(after, "after"), Number(limit, "limit")), AdminJson.Default.EventPage))
-            .Describe<EventPage>(AccessRule.View, "events", "The newest events, or with after= those that follow.");
+            .Describe<EventPage>(AccessRule.View, "events", "Lists the newest events, or those following after=.");
         api.MapFallback(context => Task.FromException(AdminException.NotFound(
                 $"{context.Request.Method} {context.Request.Path} is not part of the API: see /openapi/v1.json")))
             .WithMetadata(AccessRule.ViewAny).ExcludeFromDescription();
@@ -69,7 +69,7 @@ internal sealed class AdminEndpoints(AdminServices services)
                 var roles = caller.Grants.Distinct().Select(grant => grant.ToString());
                 return Ok(new CallerView(caller.Name, [.. roles]), AdminJson.Default.CallerView);
             })
-            .Describe<CallerView>(AccessRule.ViewAny, "users", "Who the caller is, and with which roles.");
+            .Describe<CallerView>(AccessRule.ViewAny, "users", "Gets the caller's name and roles.");
         api.MapGet("/audit", async (string? @namespace, string? limit, HttpContext context) =>
             {
                 var most = Number(limit, "limit") ?? 100;
@@ -79,13 +79,13 @@ internal sealed class AdminEndpoints(AdminServices services)
                     .ReadAsync(CallerOf(context), @namespace, (int)most, context.RequestAborted).ConfigureAwait(false);
                 return Ok(entries, AdminJson.Default.IReadOnlyListAuditEntry);
             })
-            .Describe<IReadOnlyList<AuditEntry>>(AdminRules.ReadAudit, "users", "Who did what, the newest first.");
+            .Describe<IReadOnlyList<AuditEntry>>(AdminRules.ReadAudit, "users", "Lists audit entries, newest first.");
     }
 
     private async Task<RenewalView> RenewAsync(string session, Caller caller, CancellationToken cancellationToken)
     {
         if (!long.TryParse(session, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var lease))
-            throw new AdminException(400, "Not a session", $"'{session}' is no session: they are hexadecimal numbers");
+            throw new AdminException(400, "Not a session", $"'{session}' is not a hexadecimal session ID");
         var snapshot = services.Mirror.Current;
         var isOwn = caller.May(AccessRole.Host, null) || snapshot.Names.Any(name => caller.May(AccessRole.Host, name)
             && snapshot.Get(name).Instances.Values.Any(instance => instance.Ref.Session.Value == lease));
@@ -102,7 +102,7 @@ internal sealed class AdminEndpoints(AdminServices services)
         group.MapGet("", (HttpContext context) => Ok<IReadOnlyList<NamespaceView>>(
                 [.. namespaces.List().Where(view => CallerOf(context).May(AccessRole.View, view.Name))],
                 AdminJson.Default.IReadOnlyListNamespaceView))
-            .Describe<IReadOnlyList<NamespaceView>>(AccessRule.ViewAny, "namespaces", "Those the caller may view.");
+            .Describe<IReadOnlyList<NamespaceView>>(AccessRule.ViewAny, "namespaces", "Lists visible namespaces.");
         // The endpoint generator discards the result of an async handler whose only parameter is the context.
         group.MapPost("", async (HttpContext context, CancellationToken cancellationToken) =>
             {
@@ -115,7 +115,7 @@ internal sealed class AdminEndpoints(AdminServices services)
             .Describe<NamespaceView>(
                 AdminRules.CreateNamespace, "namespaces", "Creates a namespace.", StatusCodes.Status201Created);
         group.MapGet("/{ns}", (string ns) => Ok(namespaces.Get(ns), AdminJson.Default.NamespaceView))
-            .Describe<NamespaceView>(AccessRule.View, "namespaces", "One namespace.");
+            .Describe<NamespaceView>(AccessRule.View, "namespaces", "Gets a namespace.");
         group.MapPatch("/{ns}", async (string ns, HttpContext context) =>
             {
                 var body = await ReadAsync(context, AdminJson.Default.NamespaceChange).ConfigureAwait(false);
@@ -132,20 +132,20 @@ internal sealed class AdminEndpoints(AdminServices services)
             .Describe<NamespaceView>(
                 AdminRules.DeleteNamespace,
                 "namespaces",
-                "Begins the removal: its shards close, then everything goes.",
+                "Starts deleting a namespace: its shards close, then all its data is removed.",
                 StatusCodes.Status202Accepted);
     }
 
     private void MapInstances(RouteGroupBuilder group)
     {
         group.MapGet("", (string ns) => Ok(instances.List(ns), AdminJson.Default.IReadOnlyListInstanceView))
-            .Describe<IReadOnlyList<InstanceView>>(AccessRule.View, "instances", "The instances of a namespace.");
+            .Describe<IReadOnlyList<InstanceView>>(AccessRule.View, "instances", "Lists a namespace's instances.");
         group.MapGet(
                 "/{instance}",
                 (string ns, string instance) => Ok(instances.Get(ns, instance), AdminJson.Default.InstanceView))
-            .Describe<InstanceView>(AccessRule.View, "instances", "One instance.");
+            .Describe<InstanceView>(AccessRule.View, "instances", "Gets an instance.");
         MapStatus(group, AdminRules.Cordon, OperatorStatus.Cordoned, "It keeps its shards and gets no new ones.");
-        MapStatus(group, AdminRules.Uncordon, null, "Takes back a cordon or a drain.");
+        MapStatus(group, AdminRules.Uncordon, null, "Cancels a cordon or a drain.");
         MapStatus(group, AdminRules.Drain, OperatorStatus.Draining, "Its shards move away and it gets no new ones.");
     }
 
@@ -164,7 +164,7 @@ internal sealed class AdminEndpoints(AdminServices services)
                 (string ns, string? instance) =>
                     Ok(shards.List(ns, instance), AdminJson.Default.IReadOnlyListShardView))
             .Describe<IReadOnlyList<ShardView>>(
-                AccessRule.View, "shards", "The shards of a namespace, or of one of its instances.");
+                AccessRule.View, "shards", "Lists the shards of a namespace or of one instance.");
         group.MapPost("", async (string ns, HttpContext context) =>
             {
                 var body = await ReadAsync(context, AdminJson.Default.ShardsAdd).ConfigureAwait(false);
@@ -173,7 +173,7 @@ internal sealed class AdminEndpoints(AdminServices services)
             })
             .Accepts<ShardsAdd>("application/json")
             .Describe<ShardsAdded>(
-                AdminRules.AddShards, "shards", "Adds shards to a listed namespace; those that are there stay.");
+                AdminRules.AddShards, "shards", "Adds shards to a listed namespace; existing shards are kept.");
         group.MapPost("/{shard}/finish", async (string ns, string shard, HttpContext context) =>
                 Results.Json(
                     await shards.FinishAsync(ns, shard, context.RequestAborted).ConfigureAwait(false),
@@ -182,10 +182,10 @@ internal sealed class AdminEndpoints(AdminServices services)
             .Describe<ShardView>(
                 AdminRules.FinishShard,
                 "shards",
-                "Finishes a shard of a listed namespace: its owner yields, then it goes.",
+                "Finishes a shard of a listed namespace: its owner yields, then it is removed.",
                 StatusCodes.Status202Accepted);
         group.MapGet("/{shard}", (string ns, string shard) => Ok(shards.Get(ns, shard), AdminJson.Default.ShardView))
-            .Describe<ShardView>(AccessRule.View, "shards", "One shard.");
+            .Describe<ShardView>(AccessRule.View, "shards", "Gets a shard.");
         group.MapPost("/{shard}/move", async (string ns, string shard, HttpContext context) =>
             {
                 var body = await ReadAsync(context, AdminJson.Default.MoveRequest).ConfigureAwait(false);
@@ -207,7 +207,7 @@ internal sealed class AdminEndpoints(AdminServices services)
                 Ok(
                     await shards.UnpinAsync(ns, shard, context.RequestAborted).ConfigureAwait(false),
                     AdminJson.Default.ShardView))
-            .Describe<ShardView>(AdminRules.Unpin, "shards", "Takes back a pin.");
+            .Describe<ShardView>(AdminRules.Unpin, "shards", "Removes a pin.");
     }
 
     private void MapRanges(RouteGroupBuilder group)
@@ -220,7 +220,7 @@ internal sealed class AdminEndpoints(AdminServices services)
             })
             .Accepts<SplitRequest>("application/json")
             .Describe<IReadOnlyList<ShardView>>(
-                AdminRules.Split, "shards", "Splits a shard of layout ranges in two; they are answered.");
+                AdminRules.Split, "shards", "Splits a shard of layout ranges and returns both halves.");
         group.MapPost("/{shard}/merge", async (string ns, string shard, HttpContext context) =>
             {
                 var body = await ReadAsync(context, AdminJson.Default.MergeRequest).ConfigureAwait(false);
@@ -237,7 +237,7 @@ internal sealed class AdminEndpoints(AdminServices services)
         api.MapGet("/safety", (HttpContext context, CancellationToken cancel) => JudgeAsync(null, context, cancel))
             .Describe<DeployVerdict>(AccessRule.ViewAny, "safety", "Whether it is safe to deploy, and why.");
         api.MapGet("/namespaces/{ns}/safety", JudgeAsync)
-            .Describe<DeployVerdict>(AccessRule.View, "safety", "The same by the store and one namespace.");
+            .Describe<DeployVerdict>(AccessRule.View, "safety", "Deploy safety for one namespace.");
     }
 
     private async Task<IResult> JudgeAsync(string? ns, HttpContext context, CancellationToken cancellationToken) => Ok(
@@ -264,14 +264,14 @@ internal sealed class AdminEndpoints(AdminServices services)
                 return Ok(view, AdminJson.Default.NamespaceView);
             })
             .Accepts<CoolingChange>("application/json")
-            .Describe<NamespaceView>(AdminRules.Cooling, "gateways", "Switches what all gateways do about hot keys.");
+            .Describe<NamespaceView>(AdminRules.Cooling, "gateways", "Sets how all gateways handle hot keys.");
     }
 
     private void MapHealth(IEndpointRouteBuilder endpoints)
     {
         endpoints.MapGet("/health", () => Ok(new HealthView("ok", []), AdminJson.Default.HealthView))
             .WithMetadata(AccessRule.Anybody)
-            .WithTags("health").WithSummary("The process lives.").Produces<HealthView>();
+            .WithTags("health").WithSummary("The process is running.").Produces<HealthView>();
         endpoints.MapGet("/ready", async (CancellationToken cancellationToken) =>
             {
                 var missing = await server.MissingAsync(cancellationToken).ConfigureAwait(false);
@@ -305,7 +305,7 @@ internal sealed class AdminEndpoints(AdminServices services)
         }
         catch (JsonException failure)
         {
-            throw AdminException.BadRequest($"the body is not the JSON that is expected: {failure.Message}");
+            throw AdminException.BadRequest($"the body is not the expected JSON: {failure.Message}");
         }
     }
 
@@ -324,7 +324,7 @@ internal sealed class AdminEndpoints(AdminServices services)
         {
             return Results.Problem(
                 $"server {services.Options.ServerId} cannot reach its store: {failure.Message}",
-                statusCode: StatusCodes.Status503ServiceUnavailable, title: "The store does not answer");
+                statusCode: StatusCodes.Status503ServiceUnavailable, title: "The store does not respond");
         }
     }
 }

@@ -2,7 +2,7 @@ using Divvy.Access.Roles;
 
 namespace Divvy.Coordination.Admin;
 
-/// <summary>Who may use each verb, by the API or in the console.</summary>
+/// <summary>The access rule of each operation in the API and the console.</summary>
 public static class AdminRules
 {
     public static readonly AccessRule CreateNamespace = new(AccessRole.Admin, "ns create");

@@ -15,7 +15,7 @@ public static class AdminServiceCollectionExtensions
             document.Info.Title = "Divvy admin API";
             document.Info.Version = "v1";
             document.Info.Description = "Namespaces, instances, shards, plans and events of a Divvy cluster. Any server"
-                + " answers for all; errors are application/problem+json.";
+                + " can handle any request; errors are application/problem+json.";
             return Task.CompletedTask;
         }));
         services.AddProblemDetails();

@@ -48,7 +48,7 @@ internal sealed record AdminServices
     {
         var snapshot = Mirror.Current;
         if (snapshot.Revision == Revision.None)
-            throw new AdminException(503, "Not ready", "this server has not read its store yet; its log says why");
+            throw new AdminException(503, "Not ready", "this server has not read its store yet; see its log");
         return snapshot.Find(name) ?? throw AdminException.NotFound(UnknownNamespace.Message(name, snapshot));
     }
 

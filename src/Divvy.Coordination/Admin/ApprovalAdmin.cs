@@ -33,7 +33,7 @@ internal sealed class ApprovalAdmin(AdminServices services)
         if (moves.FirstOrDefault(move => !Approvals.IsCurrent(move, space)) is { } stale)
         {
             throw AdminException.Conflict(
-                $"shard {stale.Shard} or instance {stale.To} has changed since this plan was made: look at it again");
+                $"shard {stale.Shard} or instance {stale.To} has changed since this plan was made: review it again");
         }
         await new NamespaceAdmin(services).UpdateAsync(
             name,

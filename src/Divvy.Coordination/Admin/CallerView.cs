@@ -1,4 +1,4 @@
 namespace Divvy.Coordination.Admin;
 
-/// <summary>Who the server takes a caller for.</summary>
+/// <summary>The identity and roles of a caller.</summary>
 public sealed record CallerView(string Name, IReadOnlyList<string> Roles);

@@ -1,6 +1,6 @@
 namespace Divvy.Coordination.Admin;
 
-/// <summary>A piece of the event history, oldest first.</summary>
+/// <summary>A page of the event history, oldest first.</summary>
 /// <param name="Events">The events.</param>
-/// <param name="Next">To be given as <c>after</c> to read on.</param>
+/// <param name="Next">Pass it as <c>after</c> to read the next page.</param>
 public sealed record EventPage(IReadOnlyList<EventView> Events, long Next);

@@ -3,7 +3,7 @@ namespace Divvy.Coordination.Admin;
 /// <summary>One step a shard took.</summary>
 public sealed record EventView
 {
-    /// <summary>Where it stands in the history: to be given as <c>after</c> to read on.</summary>
+    /// <summary>The position in the history. Pass it as <c>after</c> to read later events.</summary>
     public required long Sequence { get; init; }
 
     /// <summary>The store's revision of the step.</summary>

@@ -70,7 +70,7 @@ internal sealed class InstanceAdmin(AdminServices services)
     private static AdminException Unknown(NamespaceSnapshot space, string instance)
     {
         var some = string.Join(", ", space.Instances.Keys.Take(10));
-        var living = some.Length == 0 ? "none lives" : $"among those that live: {some}";
+        var living = some.Length == 0 ? "there are no live instances" : $"live instances include: {some}";
         return AdminException.NotFound($"the namespace {space.Name} has no instance '{instance}'; {living}");
     }
 }

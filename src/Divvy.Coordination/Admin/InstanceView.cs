@@ -1,6 +1,6 @@
 namespace Divvy.Coordination.Admin;
 
-/// <summary>An instance that lives, or one that does not and about which an operator said something.</summary>
+/// <summary>A live instance, or a stopped one that has a status set by an operator.</summary>
 public sealed record InstanceView
 {
     public required string Id { get; init; }
@@ -11,11 +11,11 @@ public sealed record InstanceView
     /// two.</summary>
     public required string Status { get; init; }
 
-    /// <summary><c>well</c>; <c>suspended</c>: its handlers fail, and it gets no shards for a while; <c>on-trial</c>:
-    /// one shard at a time, to see; <c>unreachable</c>: callers cannot connect to it.</summary>
+    /// <summary><c>well</c>: healthy; <c>suspended</c>: its handlers fail, and it gets no shards for a while;
+    /// <c>on-trial</c>: one shard at a time, as a test; <c>unreachable</c>: callers cannot connect to it.</summary>
     public string Health { get; init; } = "well";
 
-    /// <summary>What its handlers said last; null: nothing is wrong.</summary>
+    /// <summary>The last error from its handlers, or null if there is none.</summary>
     public string? Trouble { get; init; }
 
     /// <summary>Failures since the last success.</summary>

@@ -2,8 +2,8 @@ using System.Text.Json.Serialization;
 
 namespace Divvy.Coordination.Admin;
 
-/// <summary>Body of <c>PATCH /api/v1/namespaces/{ns}</c>. What is absent stays as it is. Layout, shards and mode are
-/// there to be refused with a reason: they never change (R10).</summary>
+/// <summary>Body of <c>PATCH /api/v1/namespaces/{ns}</c>. Omitted values are unchanged. Layout, shards and mode are
+/// immutable; changes to them are rejected (R10).</summary>
 public sealed record NamespaceChange
 {
     public string? Layout { get; init; }
@@ -16,7 +16,7 @@ public sealed record NamespaceChange
 
     public int? Standbys { get; init; }
 
-    /// <summary>How many of the standbys answer reads of hot keys. Mode <c>affinity</c> only.</summary>
+    /// <summary>How many of the standbys serve reads of hot keys. Mode <c>affinity</c> only.</summary>
     public int? ReadReplicas { get; init; }
 
     public int? SessionTtlMs { get; init; }
@@ -48,7 +48,7 @@ public sealed record NamespaceChange
     /// <summary>How much the time that requests take counts, 0 to 100.</summary>
     public int? BusyWeight { get; init; }
 
-    /// <summary>How long a shard that has moved is not moved again for the sake of balance.</summary>
+    /// <summary>How long after a move a shard is excluded from rebalancing.</summary>
     public int? MoveCooldownMs { get; init; }
 
     /// <summary>Layout <c>ranges</c>: from how many times the mean load of a shard on one is split, 2 to 1000; 0:
@@ -58,7 +58,7 @@ public sealed record NamespaceChange
     /// <summary>How long neighbours must have been cold before they are merged.</summary>
     public int? MergeAfterMs { get; init; }
 
-    /// <summary>Whether moves for the sake of balance wait for an operator. Older servers refuse the name.</summary>
+    /// <summary>Whether rebalancing moves need an operator's approval. Older servers reject this property.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? Approval { get; init; }
 }

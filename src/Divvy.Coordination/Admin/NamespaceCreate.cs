@@ -1,6 +1,6 @@
 namespace Divvy.Coordination.Admin;
 
-/// <summary>Body of <c>POST /api/v1/namespaces</c>. What is absent takes its default.</summary>
+/// <summary>Body of <c>POST /api/v1/namespaces</c>. Omitted values use their defaults.</summary>
 public sealed record NamespaceCreate
 {
     /// <summary>1 to 128 letters, digits, '-', '_', '.', ':'.</summary>
@@ -23,7 +23,7 @@ public sealed record NamespaceCreate
     /// <summary>Warm standbys per shard, 0 to 2.</summary>
     public int? Standbys { get; init; }
 
-    /// <summary>Of those, how many answer reads of hot keys. Mode <c>affinity</c> only.</summary>
+    /// <summary>Of those, how many serve reads of hot keys. Mode <c>affinity</c> only.</summary>
     public int? ReadReplicas { get; init; }
 
     /// <summary>How long an instance may be silent, in milliseconds, 1,000 to 3,600,000.</summary>
@@ -56,7 +56,7 @@ public sealed record NamespaceCreate
     /// <summary>How much the time that requests take counts, 0 to 100.</summary>
     public int? BusyWeight { get; init; }
 
-    /// <summary>How long a shard that has moved is not moved again for the sake of balance.</summary>
+    /// <summary>How long after a move a shard is excluded from rebalancing.</summary>
     public int? MoveCooldownMs { get; init; }
 
     /// <summary>Layout <c>ranges</c>: from how many times the mean load of a shard on one is split, 2 to 1000; 0:

@@ -137,7 +137,7 @@ internal static class NamespaceSettings
         {
             errors.Add(
                 $"readReplicas is {config.ReadReplicas}, but the mode is {ToWord(config.Mode)}, in which only the owner"
-                    + " answers; it must be affinity");
+                    + " responds; it must be affinity");
         }
         else if (config.ReadReplicas > config.Standbys)
         {

@@ -1,6 +1,6 @@
 namespace Divvy.Coordination.Admin;
 
-/// <summary>A namespace: its configuration as it counts, and how it is.</summary>
+/// <summary>The effective configuration and the current state of a namespace.</summary>
 public sealed record NamespaceView
 {
     public required string Name { get; init; }
@@ -17,7 +17,7 @@ public sealed record NamespaceView
 
     public required int Standbys { get; init; }
 
-    /// <summary>How many of them answer reads of hot keys.</summary>
+    /// <summary>How many of them serve reads of hot keys.</summary>
     public int ReadReplicas { get; init; }
 
     public required int SessionTtlMs { get; init; }

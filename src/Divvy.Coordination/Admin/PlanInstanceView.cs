@@ -12,6 +12,6 @@ public sealed record PlanInstanceView(string Id, string Status, double Capacity,
     /// <summary><c>well</c>, <c>on-trial</c> or <c>suspended</c>.</summary>
     public string Health { get; init; } = "well";
 
-    /// <summary>What its handlers said last; null: nothing is wrong.</summary>
+    /// <summary>The last error from its handlers, or null if there is none.</summary>
     public string? Trouble { get; init; }
 }

@@ -33,7 +33,7 @@ internal sealed class RangeAdmin(AdminServices services)
         if (other.Record is not { } neighbour || neighbour.Range.Start == 0 && with is null)
             throw AdminException.BadRequest($"shard {shard} has the highest keys: name the neighbour to merge it with");
         if (record.Range.MergeWith(neighbour.Range) is null)
-            throw AdminException.BadRequest($"shards {shard} and {neighbour.Shard} are no neighbours");
+            throw AdminException.BadRequest($"shards {shard} and {neighbour.Shard} are not neighbours");
         if (record.Owner != neighbour.Owner)
         {
             throw AdminException.Conflict(
@@ -97,7 +97,7 @@ internal sealed class RangeAdmin(AdminServices services)
         if (record.Owner is { } owner && !RangesView.CanInherit(owner, space))
         {
             throw AdminException.Conflict(
-                $"instance {owner.Instance} runs a version that cannot take up split shards: replace it first");
+                $"instance {owner.Instance} runs a version that cannot activate split shards: replace it first");
         }
         var result = await services.Committer.CommitTogetherAsync(
             space.Name, outcome.Steps, guard: null, cancellationToken).ConfigureAwait(false);

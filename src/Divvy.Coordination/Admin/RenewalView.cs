@@ -1,5 +1,5 @@
 namespace Divvy.Coordination.Admin;
 
-/// <summary>A session goes on.</summary>
-/// <param name="TtlMs">For how long, counted from when this was asked for.</param>
+/// <summary>A renewed session.</summary>
+/// <param name="TtlMs">How long the session lasts, counted from the time of the request.</param>
 public sealed record RenewalView(long TtlMs);

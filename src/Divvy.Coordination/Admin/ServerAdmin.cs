@@ -47,13 +47,13 @@ internal sealed class ServerAdmin(AdminServices services)
         catch (EtcdException failure)
         {
             missing.Add(
-                $"the store at {string.Join(", ", services.Store.Endpoints)} does not answer: {failure.Message}");
+                $"the store at {string.Join(", ", services.Store.Endpoints)} does not respond: {failure.Message}");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             missing.Add(
-                $"the store at {string.Join(", ", services.Store.Endpoints)} did not answer a linearizable read within"
-                    + $" {ProbeTimeout.TotalSeconds:0.#} s");
+                $"the store at {string.Join(", ", services.Store.Endpoints)} did not complete a linearizable read"
+                    + $" within {ProbeTimeout.TotalSeconds:0.#} s");
         }
         return missing;
     }

@@ -6,12 +6,11 @@ public sealed record ShardAdd
     /// <summary>1 to 128 letters, digits, '-', '_', '.', ':'.</summary>
     public string? Id { get; init; }
 
-    /// <summary>The finished shards it goes on with: an instance does not let it go before it has dropped
-    /// them.</summary>
+    /// <summary>The finished shards that this shard continues. An instance releases them before it releases this shard.
+    /// </summary>
     public IReadOnlyList<string>? Parents { get; init; }
 
-    /// <summary>For people, since no key leads to a listed shard: two hexadecimal numbers, start-end, the end
-    /// exclusive.
-    /// </summary>
+    /// <summary>Informational, because no key maps to a listed shard: two hexadecimal numbers, start-end, end
+    /// exclusive.</summary>
     public string? Range { get; init; }
 }

@@ -39,7 +39,7 @@ public sealed record ShardView
     /// <summary>When it came into its phase.</summary>
     public DateTimeOffset? Since { get; init; }
 
-    /// <summary>What an instance could not do with it, until the next step that goes well.</summary>
+    /// <summary>The last error that an instance reported for the shard. Cleared by the next successful step.</summary>
     public string? Trouble { get; init; }
 
     /// <summary>Smoothed, from the reports of all its owners; null: no instance of the namespace reports

@@ -15,13 +15,13 @@ internal static partial class ControlLog
     public static partial void LostLeadership(this ILogger logger, string @namespace, string server);
 
     [LoggerMessage(
-        LogLevel.Warning, "The election for namespace {Namespace} cannot go on, trying again until it can: {Reason}")]
+        LogLevel.Warning, "The election for namespace {Namespace} failed; retrying: {Reason}")]
     public static partial void ElectionFailing(this ILogger logger, string @namespace, string reason);
 
     [LoggerMessage(
         LogLevel.Warning,
         "Instance appears to be unhealthy: {Session} of namespace {Namespace} has lost its session at {Time:O}, and did"
-        + " not say goodbye; it owned {Shards} shards, which get other owners")]
+        + " not deregister; it owned {Shards} shards, which get other owners")]
     public static partial void InstanceUnhealthy(
         this ILogger logger, SessionRef session, string @namespace, DateTimeOffset time, int shards);
 
@@ -50,7 +50,7 @@ internal static partial class ControlLog
     [LoggerMessage(LogLevel.Information, "Namespace {Namespace} is deleted")]
     public static partial void NamespaceDeleted(this ILogger logger, string @namespace);
 
-    [LoggerMessage(LogLevel.Critical, "The controller of namespace {Namespace} has failed and starts anew")]
+    [LoggerMessage(LogLevel.Critical, "The controller of namespace {Namespace} failed and is restarting")]
     public static partial void ControllerFailed(this ILogger logger, Exception failure, string @namespace);
 
     [LoggerMessage(

@@ -15,7 +15,7 @@ internal static partial class HealthLog
     [LoggerMessage(
         LogLevel.Warning,
         "Instance {Session} of namespace {Namespace} keeps its shards for {Milliseconds} ms:"
-        + " it cannot let go: {Error}")]
+        + " it cannot release them: {Error}")]
     public static partial void Holds(
         this ILogger logger, SessionRef session, string @namespace, long milliseconds, string error);
 

@@ -1,8 +1,8 @@
 namespace Divvy.Coordination.Layout;
 
-/// <summary>A move for the sake of balance, as an operator is shown it and approves it.</summary>
+/// <summary>A rebalancing move, as an operator is shown it and approves it.</summary>
 /// <param name="Shard">The shard.</param>
-/// <param name="Revision">Of its record. The approval ends with any change of it, so it counts once.</param>
+/// <param name="Revision">Of its record. The approval expires with any change of it, so it counts once.</param>
 /// <param name="From">The owner.</param>
 /// <param name="To">The owner to be.</param>
 /// <param name="Reason">The planner's.</param>

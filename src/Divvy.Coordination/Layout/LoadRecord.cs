@@ -1,7 +1,6 @@
 namespace Divvy.Coordination.Layout;
 
-/// <summary>What one server's instances are asked for, as it is in the store: so that whichever server plans knows it.
-/// </summary>
+/// <summary>The load on one server's instances. It is kept in the store so that any server can plan with it.</summary>
 public sealed record LoadRecord
 {
     public IReadOnlyList<SessionLoadRecord> Sessions { get; init; } = [];

@@ -33,14 +33,14 @@ public sealed record NamespaceConfig
     /// <summary>Warm standbys per shard, 0 to 2.</summary>
     public int Standbys { get; init; }
 
-    /// <summary>Of those, how many answer reads of hot keys beside the owner. Mode <c>affinity</c> only.</summary>
+    /// <summary>Of those, how many serve reads of hot keys beside the owner. Mode <c>affinity</c> only.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int ReadReplicas { get; init; }
 
-    /// <summary>How long an instance may be silent before its session ends; null: the server's default.</summary>
+    /// <summary>How long an instance may be silent before its session expires; null: the server's default.</summary>
     public int? SessionTtlMs { get; init; }
 
-    /// <summary>Planned moves under way at the same time; null: the planner's default.</summary>
+    /// <summary>Planned moves in progress at the same time; null: the planner's default.</summary>
     public int? MaxMovesInFlight { get; init; }
 
     /// <summary>Of those, how many one instance takes part in; null: the planner's default.</summary>
@@ -62,7 +62,7 @@ public sealed record NamespaceConfig
     /// core's default.</summary>
     public int? HealthFailures { get; init; }
 
-    /// <summary>The first such pause; null: the core's default.</summary>
+    /// <summary>The length of the first suspension; null: the core's default.</summary>
     public int? HealthPauseMs { get; init; }
 
     /// <summary>The longest; null: the core's default.</summary>
@@ -83,8 +83,7 @@ public sealed record NamespaceConfig
     /// <summary>How much the time that requests take counts; null: the planner's default.</summary>
     public int? BusyWeight { get; init; }
 
-    /// <summary>How long a shard that has moved is not moved again for the sake of balance; null: the core's
-    /// default.</summary>
+    /// <summary>How long after a move a shard is excluded from rebalancing; null: the core's default.</summary>
     public int? MoveCooldownMs { get; init; }
 
     /// <summary>From how many times the mean load of a shard on one is split; 0: never. Null: the core's

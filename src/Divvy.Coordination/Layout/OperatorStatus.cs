@@ -1,6 +1,6 @@
 namespace Divvy.Coordination.Layout;
 
-/// <summary>What an operator says about an instance.</summary>
+/// <summary>The status that an operator sets for an instance.</summary>
 public enum OperatorStatus
 {
     /// <summary>It keeps its shards and gets no new ones.</summary>

@@ -23,16 +23,16 @@ public sealed record ServiceRecord
     /// <summary>Names the process and its attempt to register: the same nonce gets the same session (R2).</summary>
     public string Nonce { get; init; } = "";
 
-    /// <summary>The instance serves a new shard once its record says so (R22), and not as soon as its handlers have
-    /// returned.</summary>
+    /// <summary>The instance serves a new shard once its record names the instance (R22), and not as soon as its
+    /// handlers have returned.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WaitsToServe { get; init; }
 
-    /// <summary>The instance takes up what shards that it serves are split into or merged to (R25).</summary>
+    /// <summary>The instance activates the shards that result from splitting or merging its shards (R25).</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Inherits { get; init; }
 
-    /// <summary>The instance answers reads as a standby, where the namespace has read replicas.</summary>
+    /// <summary>The instance serves reads as a standby, where the namespace has read replicas.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AnswersReads { get; init; }
 

@@ -1,6 +1,6 @@
 namespace Divvy.Coordination.Layout;
 
-/// <summary>What an instance says about itself in its session key.</summary>
+/// <summary>The status that an instance reports in its session key.</summary>
 public enum ServiceStatus
 {
     Active,

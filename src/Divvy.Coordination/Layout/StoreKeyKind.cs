@@ -15,7 +15,7 @@ public enum StoreKeyKind
     /// <summary>A session: an instance that lives.</summary>
     Service,
 
-    /// <summary>What an operator said about an instance; outlives its sessions (R5).</summary>
+    /// <summary>The status that an operator set for an instance; outlives its sessions (R5).</summary>
     Status,
 
     /// <summary>A shard record.</summary>

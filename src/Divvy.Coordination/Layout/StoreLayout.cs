@@ -3,10 +3,9 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Coordination.Layout;
 
-/// <summary>Where everything is in the store (docs/operate/operations.md lists it for people). All keys, with the prefix
-/// removed, lie between <c>/services/</c> and <c>/shards0</c>, but for the states of listed shards: one range read and
-/// one watch over <see cref="RangeStart"/>..<see cref="RangeEnd"/> show all of it in the order it happened.
-/// Immutable.</summary>
+/// <summary>The layout of keys in the store (see docs/operate/operations.md). Without the prefix, all keys except the
+/// states of listed shards lie between <c>/services/</c> and <c>/shards0</c>, so one range read and one watch over
+/// <see cref="RangeStart"/>..<see cref="RangeEnd"/> show every change in order. Immutable.</summary>
 public sealed class StoreLayout
 {
     /// <summary>The longest a namespace, instance, shard or server name may be.</summary>
@@ -113,8 +112,8 @@ public sealed class StoreLayout
     public string Event(string name, long sequence, string server) =>
         string.Create(CultureInfo.InvariantCulture, $"{Prefix}{EventsRoot}{name}/{sequence:d20}-{server}");
 
-    /// <summary>Whether a name may stand in a key: 1 to <see cref="MaxNameLength"/> letters, digits, '-', '_', '.',
-    /// ':'.</summary>
+    /// <summary>Whether a name is valid in a key: 1 to <see cref="MaxNameLength"/> letters, digits, '-', '_', '.', ':'.
+    /// </summary>
     public static bool IsName(string? name) =>
         name is { Length: > 0 and <= MaxNameLength }
         && name.AsSpan().IndexOfAnyExcept(NameCharacters) < 0;

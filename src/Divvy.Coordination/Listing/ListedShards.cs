@@ -25,7 +25,7 @@ namespace Divvy.Coordination.Listing;
 /// <para>The controller assigns what has a record and misses nothing (<see cref="PlanningView"/>), so a shard
 /// exists from the moment it was added and takes no slot once it is finished. The state that stays keeps the name: who
 /// adds it again, late or twice, is told that it is finished.</para>
-/// <para>Which rules of docs/design/handoff.md carry this. R6: records are added and removed by compare-and-swap, and adding
+/// <para>Rules from docs/design/handoff.md. R6: records are added and removed by compare-and-swap, and adding
 /// compares the namespace's configuration, so that no shard is added to a namespace that is being removed. R9, new
 /// generations above the old: a record that was forgotten and added again gets its first generation from its own mod
 /// revision when it is first assigned. Each generation of a shard is at most the revision that wrote it (the first is

@@ -27,12 +27,12 @@ internal static class ListingRequests
     public const int MaxStateBytes = 16 * 1024;
 
     public static RpcException Refuse(string why) =>
-        new(RpcStatusCode.InvalidArgument, $"the call is refused: {why}");
+        new(RpcStatusCode.InvalidArgument, $"the call is rejected: {why}");
 
     public static void CheckCount(int count, int most, string verb)
     {
         if (count > most)
-            throw Refuse($"it names {count} shards to {verb}; at most {most} are taken at a time");
+            throw Refuse($"it names {count} shards to {verb}; at most {most} are allowed at a time");
     }
 
     public static IReadOnlyList<ShardAddition> Read(IReadOnlyCollection<Rpc.Sharding.ShardAddition> additions) =>
@@ -74,13 +74,13 @@ internal static class ListingRequests
         if (addition.Parents.Length > MaxParents)
         {
             throw Refuse(
-                $"shard {addition.Shard} has {addition.Parents.Length} parents; at most {MaxParents} are taken");
+                $"shard {addition.Shard} has {addition.Parents.Length} parents; at most {MaxParents} are allowed");
         }
         foreach (var parent in addition.Parents)
             CheckName(parent.Value);
         var (start, end) = addition.Range;
         if (end != 0 && end <= start)
-            throw Refuse($"the range of shard {addition.Shard} ends at {end:x16}, not behind its start {start:x16}");
+            throw Refuse($"the range of shard {addition.Shard} ends at {end:x16}, not after its start {start:x16}");
     }
 
     private static void CheckName(string name)
@@ -95,6 +95,6 @@ internal static class ListingRequests
     private static void CheckState(string shard, int length)
     {
         if (length > MaxStateBytes)
-            throw Refuse($"the state of shard {shard} has {length} bytes; at most {MaxStateBytes} are taken");
+            throw Refuse($"the state of shard {shard} has {length} bytes; at most {MaxStateBytes} are allowed");
     }
 }

@@ -62,7 +62,7 @@ internal sealed class ListingService(
     public ValueTask<WriteShardStateResponse> FinishAsync(FinishShardRequest request, RpcServerContext context) =>
         AnswerAsync("finish a shard", async () =>
         {
-            var last = request.Last ?? throw ListingRequests.Refuse("it says neither who finishes nor which shard");
+            var last = request.Last ?? throw ListingRequests.Refuse("it specifies neither the owner nor the shard");
             ListingRequests.CheckCount(request.Children.Count, ListingRequests.MaxChildren, "add as children");
             return ToMessage(await shards.FinishAsync(
                 last.Namespace, ListingRequests.Read(last), ListingRequests.Read(request.Children),
@@ -103,7 +103,7 @@ internal sealed class ListingService(
             metrics.StoreError(what);
             throw new RpcException(
                 RpcStatusCode.Unavailable,
-                $"server {server} could not {what}, its store did not answer: {failure.Message}", inner: failure);
+                $"server {server} could not {what}, its store did not respond: {failure.Message}", inner: failure);
         }
     }
 

@@ -1,4 +1,4 @@
 namespace Divvy.Coordination.Mirror;
 
-/// <summary>A session key that changed: null before: a session began; null after: it ended.</summary>
+/// <summary>A session key that changed: null before: a session began; null after: it was closed.</summary>
 public sealed record InstanceChange(MirroredInstance? Before, MirroredInstance? After);

@@ -15,15 +15,15 @@ internal static partial class MirrorLog
 
     [LoggerMessage(
         LogLevel.Warning,
-        "The store was compacted at {Compacted}, past {Known}, the last revision seen: reading it anew")]
+        "The store was compacted at {Compacted}, past {Known}, the last revision seen: reloading it")]
     public static partial void WatchCompacted(this ILogger logger, long compacted, long known);
 
     [LoggerMessage(
         LogLevel.Error,
-        "The store went back from revision {Known} to {Now}: was it restored from a backup? End all instances before"
+        "The store went back from revision {Known} to {Now}: was it restored from a backup? Stop all instances before"
         + " starting them again, since their generations may be issued twice")]
     public static partial void StoreWentBack(this ILogger logger, long known, long now);
 
-    [LoggerMessage(LogLevel.Error, "A change of the store could not be passed on to one of its readers")]
+    [LoggerMessage(LogLevel.Error, "Failed to deliver a store change to one of its readers")]
     public static partial void ObserverFailed(this ILogger logger, Exception failure);
 }

@@ -23,7 +23,7 @@ public sealed record NamespaceSnapshot : ISessionDirectory
     public ImmutableSortedDictionary<InstanceId, MirroredInstance> Instances { get; init; } =
         ImmutableSortedDictionary<InstanceId, MirroredInstance>.Empty;
 
-    /// <summary>What operators said about instances, living or not.</summary>
+    /// <summary>The statuses that operators set for instances, live or not.</summary>
     public ImmutableSortedDictionary<InstanceId, OperatorStatus> Statuses { get; init; } =
         ImmutableSortedDictionary<InstanceId, OperatorStatus>.Empty;
 
@@ -41,7 +41,7 @@ public sealed record NamespaceSnapshot : ISessionDirectory
     public ImmutableSortedDictionary<string, MirroredEvents> Events { get; init; } =
         ImmutableSortedDictionary.Create<string, MirroredEvents>(StringComparer.Ordinal);
 
-    /// <summary>What instances are asked for, by the server that says so.</summary>
+    /// <summary>The load on instances, by reporting server.</summary>
     public ImmutableSortedDictionary<string, LoadRecord> Loads { get; init; } =
         ImmutableSortedDictionary.Create<string, LoadRecord>(StringComparer.Ordinal);
 
@@ -85,7 +85,7 @@ public sealed record NamespaceSnapshot : ISessionDirectory
 
     public static NamespaceSnapshot Empty(string name) => new(name);
 
-    /// <summary>The shards in whose records a session stands, as owner, next or former owner, or standby.</summary>
+    /// <summary>The shards whose records name a session as owner, next or former owner, or standby.</summary>
     public ImmutableHashSet<ShardId> ShardsOf(SessionId session) => ShardsBySession.GetValueOrDefault(session, []);
 
     /// <summary>How many shards have no owner that lives.</summary>

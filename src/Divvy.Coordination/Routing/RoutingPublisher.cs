@@ -82,7 +82,7 @@ internal sealed class RoutingPublisher(
         }
         catch (OperationCanceledException) when (limit.Stopping.IsCancellationRequested)
         {
-            throw new RpcException(RpcStatusCode.Unavailable, $"server {options.ServerId} stops: carry on at another");
+            throw new RpcException(RpcStatusCode.Unavailable, $"server {options.ServerId} is stopping: use another");
         }
         catch (EtcdException failure)
         {
@@ -114,7 +114,7 @@ internal sealed class RoutingPublisher(
             throw new RpcException(
                 RpcStatusCode.Unavailable,
                 $"server {options.ServerId} has not caught up with revision {request.KnownRevision}:"
-                    + " its store is behind or away");
+                    + " its store is behind or unavailable");
         }
     }
 

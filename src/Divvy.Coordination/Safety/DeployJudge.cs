@@ -20,7 +20,7 @@ internal static class DeployJudge
         {
             No => $"Not safe to deploy: {reasons[0].Text.Split(" (")[0]}.",
             Wait => $"Wait before you deploy: {reasons[0].Text}.",
-            _ => "Safe to deploy: every shard is served, nothing is moving, and the store answers.",
+            _ => "Safe to deploy: every shard is served, nothing is moving, and the store responds.",
         };
         return new DeployVerdict(answer, sentence, reasons);
     }
@@ -30,7 +30,7 @@ internal static class DeployJudge
         foreach (var problem in store.DiskProblems)
             yield return new(No, problem);
         if (store.Failure is { } failure)
-            yield return new(No, $"the store does not answer ({failure})");
+            yield return new(No, $"the store does not respond ({failure})");
         foreach (var alarm in store.Alarms)
             yield return new(No, $"the store has an alarm ({alarm})");
         foreach (var warning in store.Warnings)

@@ -1,6 +1,6 @@
 namespace Divvy.Coordination.Safety;
 
-/// <summary>One thing that a <see cref="DeployVerdict"/> rests on.</summary>
+/// <summary>One reason for a <see cref="DeployVerdict"/>.</summary>
 /// <param name="Answer">What follows from it alone; with <c>yes</c> it is only worth knowing, and with
 /// <see cref="Warning"/> it needs attention but does not block a deployment.</param>
 /// <param name="Text">A clause, perhaps with details in parentheses.</param>

@@ -39,7 +39,7 @@ internal sealed record RegistrationRequest
         var errors = Check(register).ToList();
         if (errors.Count > 0)
             throw new RpcException(
-                RpcStatusCode.InvalidArgument, $"the registration is refused: {string.Join("; ", errors)}");
+                RpcStatusCode.InvalidArgument, $"the registration is rejected: {string.Join("; ", errors)}");
         return new RegistrationRequest
         {
             Space = register.Namespace,
@@ -82,7 +82,7 @@ internal sealed record RegistrationRequest
                 + " processes apart";
         }
         if (register.Labels.Count > MaxLabels)
-            yield return $"there are {register.Labels.Count} labels; at most {MaxLabels} are taken";
+            yield return $"there are {register.Labels.Count} labels; at most {MaxLabels} are allowed";
         if (register.Zone.Length + register.Address.Length
             + register.Labels.Sum(label => label.Key.Length + label.Value.Length) > MaxTextLength * 4)
             yield return $"address, zone and labels are longer than {MaxTextLength * 4} characters together";

@@ -64,6 +64,6 @@ internal static class RoleMessages
         ShardRole.Yielding => RoleKind.RoleYielding,
         ShardRole.Closing => RoleKind.RoleClosing,
         ShardRole.Activating => RoleKind.RoleActivating,
-        _ => throw new ArgumentOutOfRangeException(nameof(role), role, "a role the wire has no word for"),
+        _ => throw new ArgumentOutOfRangeException(nameof(role), role, "the protocol has no value for this role"),
     };
 }

@@ -21,7 +21,7 @@ internal sealed class SessionHub
             stream,
             (_, older) =>
             {
-                older.Outbox.End("the session goes on in a newer stream");
+                older.Outbox.End("the session continues in a newer stream");
                 return stream;
             });
 

@@ -31,7 +31,7 @@ internal static partial class SessionLog
     [LoggerMessage(LogLevel.Information, "Instance {Session} registered in namespace {Namespace} from {Address}")]
     public static partial void Registered(this ILogger logger, SessionRef session, string @namespace, string address);
 
-    [LoggerMessage(LogLevel.Information, "Instance {Session} carries on its session in namespace {Namespace}")]
+    [LoggerMessage(LogLevel.Information, "Instance {Session} resumed its session in namespace {Namespace}")]
     public static partial void Resumed(this ILogger logger, SessionRef session, string @namespace);
 
     [LoggerMessage(LogLevel.Information, "Instance {Session} in namespace {Namespace} reports status DRAINING")]
@@ -60,12 +60,12 @@ internal static partial class SessionLog
     public static partial void RenewalFailing(
         this ILogger logger, SessionRef session, string @namespace, string reason);
 
-    [LoggerMessage(LogLevel.Debug, "Nothing follows from {Kind} of shard {Shard} by {Session}: {Refusal}")]
+    [LoggerMessage(LogLevel.Debug, "Ignored {Kind} of shard {Shard} by {Session}: {Refusal}")]
     public static partial void AcknowledgementIgnored(
         this ILogger logger, AckKind kind, ShardId shard, SessionRef session, StepRefusal refusal);
 
     [LoggerMessage(
-        LogLevel.Warning, "{Count} steps of namespace {Namespace} could not be carried out, trying again: {Reason}")]
+        LogLevel.Warning, "{Count} steps of namespace {Namespace} failed; retrying: {Reason}")]
     public static partial void StepsFailed(this ILogger logger, int count, string @namespace, string reason);
 
     [LoggerMessage(LogLevel.Debug, "The stream of {Session} in namespace {Namespace} has ended: {Reason}")]

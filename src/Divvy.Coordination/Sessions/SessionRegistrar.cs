@@ -76,7 +76,7 @@ internal sealed class SessionRegistrar(IEtcdClient store, StoreLayout layout, st
         throw new RpcException(
             RpcStatusCode.NotFound,
             $"the session {request.Session} of {request.Instance} in namespace {request.Space} is gone:"
-                + " drop every shard and register anew, without a session and with another nonce");
+                + " drop every shard and register again, without a session and with another nonce");
     }
 
     private async Task<Registration?> BeginAsync(

@@ -35,7 +35,7 @@ internal sealed class SessionService(
         }
         catch (OperationCanceledException) when (limit.Stopping.IsCancellationRequested)
         {
-            throw new RpcException(RpcStatusCode.Unavailable, $"server {options.ServerId} stops: carry on at another");
+            throw new RpcException(RpcStatusCode.Unavailable, $"server {options.ServerId} is stopping: use another");
         }
         catch (EtcdException failure)
         {
@@ -70,7 +70,7 @@ internal sealed class SessionService(
             throw new RpcException(
                 RpcStatusCode.Unavailable,
                 $"server {options.ServerId} could not open the stream within {options.OpenTimeout.TotalSeconds:0.#} s:"
-                    + " no registration came, or its store is behind or away");
+                    + " no registration came, or its store is behind or unavailable");
         }
     }
 

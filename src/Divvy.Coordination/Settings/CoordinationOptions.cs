@@ -3,88 +3,90 @@ using Divvy.Coordination.Layout;
 
 namespace Divvy.Coordination;
 
-/// <summary>How a server coordinates. Immutable; check it with <see cref="Validate"/> before use.</summary>
+/// <summary>Options for coordination on a server. Immutable; call <see cref="Validate"/> before use.</summary>
 public sealed record CoordinationOptions
 {
-    /// <summary>Shortest session an etcd with default settings grants is 2 s; below 1 s nothing is sensible.</summary>
+    /// <summary>The shortest session TTL, 1 second. An etcd with default settings grants at least 2 seconds.</summary>
     public static readonly TimeSpan ShortestTtl = TimeSpan.FromSeconds(1);
 
     public static readonly TimeSpan LongestTtl = TimeSpan.FromHours(1);
 
-    /// <summary>4 s: an election in the store fits between a heartbeat and the session's end, and so does the wait for
-    /// a processor on a very busy machine (docs/reference/performance.md).</summary>
+    /// <summary>4 seconds: long enough for a session to survive an election in the store, or the wait for a processor
+    /// on a very busy machine (docs/reference/performance.md).</summary>
     public static readonly TimeSpan DefaultSessionTtl = TimeSpan.FromSeconds(4);
 
-    /// <summary>Names this server in keys, logs and answers: letters, digits, '-', '_', '.', ':'. Unique among the
-    /// servers of a store.</summary>
+    /// <summary>The ID of this server in keys, logs and responses. It can contain letters, digits, '-', '_', '.' and
+    /// ':', and must be unique among the servers of a store.</summary>
     public required string ServerId { get; init; }
 
-    /// <summary>Put before every key; empty for none.</summary>
+    /// <summary>A prefix for every key in the store. Default: none.</summary>
     public string Prefix { get; init; } = "";
 
-    /// <summary>How long an instance may be silent before its session ends, where its namespace says nothing. Default
-    /// <see cref="DefaultSessionTtl"/>; 1 s to 1 h, whole seconds in the store.</summary>
+    /// <summary>How long an instance can be unresponsive before its session expires, unless its namespace overrides it.
+    /// Range: 1 s to 1 h, stored in whole seconds. Default: <see cref="DefaultSessionTtl"/>.</summary>
     public TimeSpan SessionTtl { get; init; } = DefaultSessionTtl;
 
-    /// <summary>How long a namespace is without a controller when its server dies. Default 5 s: shards keep their
-    /// owners meanwhile, only new decisions wait. 1 s to 1 h.</summary>
+    /// <summary>How long a namespace has no controller after the server that led it fails. Shards keep their owners
+    /// meanwhile; only new decisions wait. Range: 1 s to 1 h. Default: 5 seconds.</summary>
     public TimeSpan ControllerTtl { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a controller waits after the first instance of a namespace came, so that the first plan sees
-    /// those that start together. Default 200 ms; 0 to 1 min.</summary>
+    /// <summary>How long a controller waits before its first plan after the first instance registers. The plan then
+    /// includes instances that start together. Range: 0 to 1 minute. Default: 200 ms.</summary>
     public TimeSpan SettleDelay { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long a controller collects changes before it plans. Default 5 ms; 0 to 1 s.</summary>
+    /// <summary>How long a controller collects changes before it plans. Range: 0 to 1 s. Default: 5 ms.</summary>
     public TimeSpan PlanDelay { get; init; } = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>How long a message to an instance or a router may wait to be taken before the stream is dropped: it
-    /// reconnects and starts from the current state. Default 10 s; 100 ms to 1 min.</summary>
+    /// <summary>How long a message to an instance or router can stay unread before the stream is dropped. The client
+    /// then reconnects and starts from the current state. Range: 100 ms to 1 minute. Default: 10 seconds.</summary>
     public TimeSpan SendTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a stream may take to send its first message, and this server to catch up with what that
-    /// message has seen. Default 10 s; 100 ms to 1 min.</summary>
+    /// <summary>The time limit for opening a stream. It covers the first message, and this server catching up with the
+    /// revision in that message. Range: 100 ms to 1 minute. Default: 10 seconds.</summary>
     public TimeSpan OpenTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Transactions of one controller or step executor under way at the same time. Default 8; 1 to
-    /// 64.</summary>
+    /// <summary>The maximum concurrent transactions per controller or step executor. Range: 1 to 64. Default: 8.
+    /// </summary>
     public int MaxTransactionsInFlight { get; init; } = 8;
 
-    /// <summary>Operations and compares in a transaction. Default 128, etcd's own default (--max-txn-ops); 8 to
-    /// 1024.</summary>
+    /// <summary>The maximum number of operations and comparisons in a transaction. Range: 8 to 1024. Default: 128, as
+    /// for etcd's --max-txn-ops.</summary>
     public int MaxTransactionOperations { get; init; } = 128;
 
-    /// <summary>Session and routing streams this server takes. Default 10,000; 1 to 1,000,000.</summary>
+    /// <summary>The maximum session and routing streams on this server. Range: 1 to 1,000,000. Default: 10,000.
+    /// </summary>
     public int MaxStreams { get; init; } = 10_000;
 
-    /// <summary>Events kept per namespace. Default 1,000; 10 to 100,000.</summary>
+    /// <summary>The number of events kept per namespace. Range: 10 to 100,000. Default: 1,000.</summary>
     public int MaxEvents { get; init; } = 1_000;
 
-    /// <summary>After how many bytes of values, or of reports, from this server the store's history is compacted.
-    /// Default null, never: a store that is shared is compacted by its operator.</summary>
+    /// <summary>How many bytes of values or reports this server writes before it compacts the store's history. Default:
+    /// null (never), because a shared store is compacted by its operator.</summary>
     public long? CompactAfterBytes { get; init; }
 
-    /// <summary>Called before values are set; false rejects the write as full. Default null: no limit.</summary>
+    /// <summary>A callback that checks for free space before values are set. False rejects the write. Default: no
+    /// limit.</summary>
     public Func<ValueTask<bool>>? HasRoomForValues { get; init; }
 
     /// <summary>Where the keys of peer credentials come from. The simulator replaces it.</summary>
     internal Func<int, byte[]> RandomBytes { get; init; } = RandomNumberGenerator.GetBytes;
 
-    /// <summary>Whether instances are asked for their reports, which a console shows. Default: no.</summary>
+    /// <summary>Whether instances are asked to send reports for the console. Default: false.</summary>
     public bool TakesReports { get; init; }
 
-    /// <summary>Where the store is a member in this process: its id, and those of the members it is connected to. Null:
-    /// each endpoint of the store is asked whether it is there.</summary>
+    /// <summary>Returns the IDs of the in-process store member and of the members it is connected to. If null, each
+    /// endpoint of the store is probed.</summary>
     public Func<IReadOnlySet<ulong>>? ReachedMembers { get; init; }
 
-    /// <summary>Where the store is a member in this process: finds the members whose disks do not respond, and returns
-    /// a sentence for each.</summary>
+    /// <summary>Returns a sentence for each member whose disk does not respond. Used when a store member runs in this
+    /// process.</summary>
     public Func<CancellationToken, Task<IReadOnlyList<string>>>? DiskProblems { get; init; }
 
-    /// <summary>Returns what operators should know about this server, as clauses that follow its name: "lets
-    /// everybody ...". Every server shows them with its deploy verdict. Default null: none.</summary>
+    /// <summary>Returns warnings about this server for operators. Each is a clause that follows the server's name:
+    /// "lets everybody ...". Every server shows them with its deploy verdict. Default: none.</summary>
     public Func<IReadOnlyList<string>>? Warnings { get; init; }
 
-    /// <summary>Everything that is wrong, one sentence each; empty if nothing is.</summary>
+    /// <summary>Returns one sentence for each invalid option, or an empty list.</summary>
     public IReadOnlyList<string> Validate()
     {
         var errors = new List<string>();

@@ -7,7 +7,7 @@ using Divvy.Core.Identity;
 namespace Divvy.Coordination.Steps;
 
 /// <summary>Carries out steps: many in one transaction, each still its own compare-and-swap.</summary>
-/// <remarks>A transaction of many steps is refused as soon as one condition of one step fails. Its other branch then
+/// <remarks>A transaction of many steps is rejected as soon as one condition of one step fails. Its other branch then
 /// returns every compared key, so the steps that failed are known exactly; they are reported as conflicts and the rest
 /// is tried again at once. One step's conflict never fails another, and a transaction is tried at most once more for
 /// every step in it. Thread-safe.</remarks>
@@ -34,7 +34,7 @@ public sealed class StepCommitter
     /// returns.</summary>
     public Action<string, IReadOnlyList<RecordStep>>? Committed { get; set; }
 
-    /// <summary>Called with the number of steps of a transaction that have to be decided anew.</summary>
+    /// <summary>Called with the number of steps of a transaction that have to be decided again.</summary>
     public Action<string, int>? Conflicted { get; set; }
 
     /// <summary>Applies the floor of generations to a step before it is written (R21).</summary>
@@ -42,8 +42,8 @@ public sealed class StepCommitter
 
     /// <summary>Carries out the steps of a namespace, several transactions at a time, and returns what became of each,
     /// in their order.
-    /// <exception cref="EtcdException">The store did not answer: some may have been done, some
-    /// not.</exception></summary>
+    /// <exception cref="EtcdException">The store did not respond: some may have been done, some not.</exception>
+    /// </summary>
     public Task<IReadOnlyList<StepResult>> CommitAsync(
         string space, IReadOnlyList<RecordStep> steps, LeaderKey? guard, CancellationToken cancellationToken) =>
         CommitAsync(space, [.. steps.Select(step => StoreStep.Of(layout, space, step))], guard, cancellationToken);

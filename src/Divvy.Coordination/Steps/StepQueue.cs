@@ -5,7 +5,7 @@ using Divvy.Core.Assignment;
 namespace Divvy.Coordination.Steps;
 
 /// <summary>Collects the steps that follow from acknowledgements, across all sessions of this server, into
-/// transactions: while one is under way the next one fills, so that a move of a thousand shards costs some tens of
+/// transactions: while one is in progress the next one fills, so that a move of a thousand shards costs some tens of
 /// transactions and a move of one shard waits for nobody. Thread-safe.</summary>
 public sealed class StepQueue(StepCommitter committer)
 {
@@ -18,8 +18,8 @@ public sealed class StepQueue(StepCommitter committer)
     private readonly Channel<Submission> queue = Channel.CreateBounded<Submission>(Capacity);
 
     /// <summary>Carries out steps and returns what became of each, in their order.
-    /// <exception cref="EtcdException">The store did not answer: some may have been done, some
-    /// not.</exception></summary>
+    /// <exception cref="EtcdException">The store did not respond: some may have been done, some not.</exception>
+    /// </summary>
     public async Task<IReadOnlyList<StepResult>> SubmitAsync(
         string space, IReadOnlyList<RecordStep> steps, CancellationToken cancellationToken)
     {

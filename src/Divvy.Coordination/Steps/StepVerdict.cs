@@ -5,7 +5,7 @@ public enum StepVerdict
 {
     Committed,
 
-    /// <summary>Something it compares has changed: decide anew from the newer state.</summary>
+    /// <summary>Something it compares has changed: decide again from the newer state.</summary>
     Conflict,
 
     /// <summary>The guard did not hold: this controller does not lead any more.</summary>

@@ -31,20 +31,20 @@ public sealed class CoordinationMetrics : IDisposable
             "divvy.steps", description: "Steps of shard records this server carried out, by kind.");
         conflicts = Meter.CreateCounter<long>(
             "divvy.step.conflicts",
-            description: "Steps that found the record or a session changed and were decided anew.");
+            description: "Steps that found the record or a session changed and were decided again.");
         storeErrors = Meter.CreateCounter<long>(
-            "divvy.store.errors", description: "Store calls that failed for good, by what was tried.");
+            "divvy.store.errors", description: "Store calls that failed permanently, by operation.");
         registrations = Meter.CreateCounter<long>(
             "divvy.registrations", description: "Registrations, by outcome: new, resumed, refused.");
         resends = Meter.CreateCounter<long>(
             "divvy.role.resends", description: "Full role sets sent again because an instance's digest was different.");
         failures = Meter.CreateCounter<long>(
             "divvy.handler.failures",
-            description: "Shards an instance could not prepare, activate or yield, by what it was.");
+            description: "Shards an instance could not prepare, activate or yield, by operation.");
         moveDuration = Meter.CreateHistogram(
             "divvy.move.duration", "s", "Planned moves from preparing to their end, by outcome.", null, seconds);
         redistribution = Meter.CreateHistogram(
-            "divvy.redistribution", "s", "From a shard's revocation to its new owner's word that it serves.", null,
+            "divvy.redistribution", "s", "Time from a shard's revocation until its new owner serves it.", null,
             seconds);
         planDuration = Meter.CreateHistogram(
             "divvy.plan.duration", "s", "Computing one plan.", null, seconds);

@@ -75,7 +75,7 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter)
         foreach (var member in members)
         {
             if (CardOf(member) is { } card && card.Address != member.Address)
-                yield return new(PilotAction.Relocate, member with { Address = card.Address }, "it answers there");
+                yield return new(PilotAction.Relocate, member with { Address = card.Address }, "it responds there");
             if (!member.IsVoter && IsReady(member) && Voters < MaxVoters)
                 yield return new(PilotAction.Promote, member, "it has caught up");
         }

@@ -28,20 +28,20 @@ internal static class Bootstrap
                 ? all.IsComplete && all.Cards.Any(card => card.Name == own.Candidate && card.Record.Disk != own.Disk)
                 : candidate.Record.Round > pledge.Round;
             return isFree
-                ? (own with { Pledge = null }, "its candidate has given up")
-                : (own, $"it has pledged to {own.Candidate}{(candidate is null ? ", which must come back" : "")}");
+                ? (own with { Pledge = null }, "its candidate has withdrawn")
+                : (own, $"it has voted for {own.Candidate}{(candidate is null ? ", which must come back" : "")}");
         }
 
         if (self.Stands && all.Cards.Count(card => card.Record.Pledge == self.Candidacy) >= all.Quorum)
-            return (own with { Founds = true }, "it founds the cluster");
+            return (own with { Founds = true }, "it bootstraps the cluster");
         var oldest = OldestOf(all.Cards.Where(card => card.Stands || card.Record.Pledge is null).Append(self));
         if (oldest.Record.Disk != own.Disk)
             return Follow(self, oldest);
         if (all.Cards.Count < all.Quorum)
-            return (own, $"{all.Cards.Count} of the {all.Quorum} nodes that it takes to found one answer");
+            return (own, $"{all.Cards.Count} of the {all.Quorum} nodes needed to bootstrap a cluster respond");
         return waited >= Patience || all is { IsComplete: true, Cards.Count: > 1 }
-            ? (own with { Pledge = self.Candidacy }, "it is the oldest that is free, and stands")
-            : (own, "it leaves others time to answer");
+            ? (own with { Pledge = self.Candidacy }, "it is the oldest free node and becomes a candidate")
+            : (own, "it waits for other nodes to respond");
     }
 
     public static NodeCard OldestOf(IEnumerable<NodeCard> cards) => cards
@@ -56,5 +56,5 @@ internal static class Bootstrap
     private static (NodeRecord, string) Follow(NodeCard self, NodeCard oldest) =>
         self.Stands ? (self.Record with { Pledge = null, Round = self.Record.Round + 1 }, $"{oldest.Name} is older")
         : !oldest.Stands ? (self.Record, $"{oldest.Name} is older")
-        : (self.Record with { Pledge = oldest.Candidacy, Candidate = oldest.Name }, $"it has pledged to {oldest.Name}");
+        : (self.Record with { Pledge = oldest.Candidacy, Candidate = oldest.Name }, $"it has voted for {oldest.Name}");
 }

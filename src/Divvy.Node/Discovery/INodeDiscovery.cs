@@ -1,10 +1,10 @@
 namespace Divvy.Node.Discovery;
 
-/// <summary>Tells a node where the nodes of its service may be.</summary>
+/// <summary>Finds the addresses of the nodes of a service.</summary>
 public interface INodeDiscovery
 {
-    /// <summary>The nodes' addresses now, the asking node's own included: <c>host:port</c>, or a host alone for the
-    /// port that the asking node has. Called about once a second, one call at a time. When it throws, the node logs
-    /// why and keeps the last list.</summary>
+    /// <summary>Returns the current addresses of all nodes, including this one, as <c>host:port</c>. A host without a
+    /// port uses this node's port. Called about once a second, never concurrently. If it throws, the node logs the
+    /// error and keeps the last list.</summary>
     ValueTask<IReadOnlyList<string>> FindAsync(CancellationToken cancellationToken);
 }

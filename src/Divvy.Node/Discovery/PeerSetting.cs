@@ -30,7 +30,7 @@ internal static class PeerSetting
                 case "kubernetes" or "k8s":
                     return KubernetesClientConfiguration.IsInCluster()
                         ? new KubernetesDiscovery(rest, KubernetesClientConfiguration.InClusterConfig())
-                        : throw new FormatException($"'{text}' works in a pod with a service account; this is none.");
+                        : throw new FormatException($"'{text}' works only in a pod with a service account.");
             }
         }
 
@@ -40,5 +40,5 @@ internal static class PeerSetting
     }
 
     private static string AddressOf(string text, int port) => NodeAddress.Read(text, port) ?? throw new FormatException(
-        $"'{text}' is no address: write HOST:PORT,HOST:PORT, file:PATH, dns:NAME, srv:NAME or kubernetes:SELECTOR.");
+        $"'{text}' is not an address: use HOST:PORT,HOST:PORT, file:PATH, dns:NAME, srv:NAME or kubernetes:SELECTOR.");
 }

@@ -81,7 +81,7 @@ internal sealed class ClusterSearch(
         var ready = settled.Where(answer => answer.Card.Phase == NodePhase.Ready).DistinctBy(answer => answer.Card.Id);
         return ready.Count() < Autopilot.MaxMembers ? null : throw new ShardServerException(
             ServerProblem.InUse,
-            $"the cluster has {Autopilot.MaxMembers} nodes, the most there can be: run more instances on servers.");
+            $"the cluster has {Autopilot.MaxMembers} nodes, which is the maximum: run more instances on servers.");
     }
 
     private static MemberRecord RecordOf(ClusterMember member) =>

@@ -25,7 +25,7 @@ internal static partial class NodeLog
     public static partial void Piloted(
         this ILogger logger, PilotAction action, string node, string address, string reason);
 
-    [LoggerMessage(LogLevel.Warning, "Node {Node} is no member any more; its data is set aside")]
+    [LoggerMessage(LogLevel.Warning, "Node {Node} is no longer a member; its data is set aside")]
     public static partial void Removed(this ILogger logger, string node);
 
     [LoggerMessage(LogLevel.Warning, "Node {Node} sets its data aside and joins again, because {Reason}")]
@@ -39,16 +39,16 @@ internal static partial class NodeLog
     [LoggerMessage(LogLevel.Warning, "Node {Node} stays a member and keeps its data: the others cannot do without it")]
     public static partial void Stays(this ILogger logger, string node);
 
-    [LoggerMessage(LogLevel.Warning, "Discovery fails, so the last list of peers stays: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Discovery failed; keeping the last list of peers: {Reason}")]
     public static partial void DiscoveryFails(this ILogger logger, string reason);
 
     [LoggerMessage(
         LogLevel.Error,
         "The node at {Address} is of another cluster (service {Service}, cluster {Cluster:x}) and is ignored: give"
-        + " each service ports of its own, or empty the data folder of the node that is wrong")]
+        + " each service ports of its own, or empty the data directory of the misplaced node")]
     public static partial void Foreign(this ILogger logger, string address, string service, ulong cluster);
 
-    [LoggerMessage(LogLevel.Critical, "The node cannot go on, so the application stops")]
+    [LoggerMessage(LogLevel.Critical, "The node cannot continue; stopping the application")]
     public static partial void Failed(this ILogger logger, Exception failure);
 
     [LoggerMessage(LogLevel.Warning, "No TLS with the node at {Address}: {Cause}")]
@@ -62,6 +62,6 @@ internal static partial class NodeLog
 
     [LoggerMessage(
         LogLevel.Warning,
-        "Whoever reaches {Address} can join and read all data: set Divvy:Node:Secret or Divvy:Node:Tls")]
+        "Anyone who can reach {Address} can join and read all data: set Divvy:Node:Secret or Divvy:Node:Tls")]
     public static partial void OpenPort(this ILogger logger, string address);
 }

@@ -40,5 +40,5 @@ internal sealed class PeerBook(NodeConfig config, INodeWorld world)
     private static string[] Checked(IReadOnlyList<string> found, int port) => found.Count > MaxAddresses
         ? throw new FormatException($"it names {found.Count} addresses; the limit is {MaxAddresses}")
         : [.. found.Select(text => NodeAddress.Read(text, port)
-            ?? throw new FormatException($"'{text}' is no address: {NodeAddress.Forms}")).Distinct()];
+            ?? throw new FormatException($"'{text}' is not an address: {NodeAddress.Forms}")).Distinct()];
 }

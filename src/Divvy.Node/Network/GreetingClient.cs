@@ -66,6 +66,6 @@ internal sealed class GreetingClient(NodeSecurity security) : IDisposable
         // Nodes have an authority of their own, and addresses that no certificate can know in advance.
         return errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateNameMismatch
             ? null
-            : $"its certificate of {shown?.Issuer} has expired, or is not of this node's authority";
+            : $"its certificate of {shown?.Issuer} has expired, or was not issued by this node's authority";
     }
 }

@@ -12,7 +12,7 @@ public sealed class CredentialHandler : HttpMessageHandler
     private (TlsMaterial Tls, HttpMessageInvoker Invoker)? connections;
 
     /// <param name="credentials">Copied.</param>
-    /// <param name="create">Makes the handler that connects, anew for new certificates.</param>
+    /// <param name="create">Makes the handler that connects, again for new certificates.</param>
     /// <exception cref="InvalidOperationException">The credentials cannot be used.</exception>
     public CredentialHandler(ServerCredentials credentials, Func<SocketsHttpHandler> create)
     {

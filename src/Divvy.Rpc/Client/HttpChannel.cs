@@ -9,8 +9,8 @@ using Grpc.Net.Client;
 namespace Divvy.Rpc.Client;
 
 /// <summary>A channel to one address over HTTP/2: with prior knowledge for <c>http</c>, by ALPN for <c>https</c>.
-/// Connections are made when calls need them, shared by all calls, and made anew after they were lost; a call that
-/// cannot be carried ends with <see cref="RpcStatusCode.Unavailable"/>. Thread-safe. Disposing the channel ends its
+/// Connections are made when calls need them, shared by all calls, and reopened after they were lost; a call that
+/// cannot be carried fails with <see cref="RpcStatusCode.Unavailable"/>. Thread-safe. Disposing the channel cancels its
 /// calls.</summary>
 public sealed class HttpChannel : IRpcChannel
 {

@@ -1,6 +1,6 @@
 namespace Divvy.Rpc.Client;
 
-/// <summary>Exponential pauses between rounds over the endpoints, with jitter over their upper half, so that clients
+/// <summary>Exponential backoff between rounds over the endpoints, with jitter over their upper half, so that clients
 /// that failed together do not return together.</summary>
 public static class RetryBackoff
 {
@@ -8,8 +8,8 @@ public static class RetryBackoff
     private const int MaxDoublings = 30;
 
     /// <param name="round">How many rounds over all endpoints failed, from 1.</param>
-    /// <param name="lowest">The pause after the first round.</param>
-    /// <param name="highest">The longest pause.</param>
+    /// <param name="lowest">The delay after the first round.</param>
+    /// <param name="highest">The maximum delay.</param>
     /// <param name="dice">Uniform in [0, 1).</param>
     public static TimeSpan Pause(int round, TimeSpan lowest, TimeSpan highest, double dice)
     {

@@ -67,7 +67,7 @@ public sealed record ServerCredentials
             : token;
     }
 
-    /// <summary>Reads the files, and says why they cannot be used; null: they can.</summary>
+    /// <summary>Reads the files and returns why they cannot be used, or null if they can.</summary>
     public string? FindFault()
     {
         try

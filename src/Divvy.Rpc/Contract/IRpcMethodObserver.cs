@@ -15,6 +15,6 @@ public interface IRpcMethodObserver
     /// <param name="bytes">Size of the message, without its frame.</param>
     void Sent(long bytes);
 
-    /// <summary>The handler ended.</summary>
+    /// <summary>The handler completed.</summary>
     void Ended(RpcStatusCode code, TimeSpan elapsed);
 }

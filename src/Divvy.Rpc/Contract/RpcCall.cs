@@ -6,20 +6,21 @@ namespace Divvy.Rpc;
 public abstract class RpcCall<TRequest, TResponse> : IAsyncDisposable
 {
     /// <summary>Sends one request; completes when it was handed to the transport (flow control applies).
-    /// <exception cref="RpcException">The call has ended.</exception></summary>
+    /// <exception cref="RpcException">The call has completed.</exception></summary>
     public abstract ValueTask WriteAsync(TRequest request, CancellationToken cancellationToken = default);
 
     /// <summary>Half-closes: no more requests.</summary>
     public abstract ValueTask CompleteAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>The next response, or null once the server ended the call with OK.
-    /// <exception cref="RpcException">The call ended with another status, or the deadline passed.</exception></summary>
+    /// <summary>The next response, or null once the server completed the call with OK.
+    /// <exception cref="RpcException">The call completed with another status, or the deadline passed.</exception>
+    /// </summary>
     public abstract ValueTask<TResponse?> ReadAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Waits for the server's initial metadata.</summary>
     public abstract ValueTask<RpcMetadata> ResponseHeadersAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>The trailing metadata; empty until the call has ended.</summary>
+    /// <summary>The trailing metadata; empty until the call has completed.</summary>
     public abstract RpcMetadata Trailers { get; }
 
     public abstract ValueTask DisposeAsync();

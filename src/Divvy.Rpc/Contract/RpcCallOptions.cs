@@ -1,12 +1,12 @@
 namespace Divvy.Rpc;
 
-/// <summary>What a caller says about one call.</summary>
+/// <summary>Options for one call.</summary>
 public sealed record RpcCallOptions
 {
     public static readonly RpcCallOptions Default = new();
 
-    /// <summary>Time left for the whole call, sent as <c>grpc-timeout</c> and enforced here as well; null: no
-    /// limit.</summary>
+    /// <summary>The time limit for the call, sent as <c>grpc-timeout</c> and also enforced locally. Default: none.
+    /// </summary>
     public TimeSpan? Timeout { get; init; }
 
     /// <summary>Metadata sent with the call.</summary>

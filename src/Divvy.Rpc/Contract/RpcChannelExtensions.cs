@@ -23,7 +23,7 @@ public static class RpcChannelExtensions
         var response = await call.ReadAsync(cancellationToken).ConfigureAwait(false)
             ?? throw new RpcException(RpcStatusCode.Internal, $"{method.Path} ended with OK but without a response");
         if (await call.ReadAsync(cancellationToken).ConfigureAwait(false) is not null)
-            throw new RpcException(RpcStatusCode.Internal, $"{method.Path} answered a unary call more than once");
+            throw new RpcException(RpcStatusCode.Internal, $"{method.Path} responded to a unary call more than once");
         return response;
     }
 

@@ -1,7 +1,7 @@
 namespace Divvy.Rpc;
 
-/// <summary>A call that ended with a status other than <see cref="RpcStatusCode.OK"/>. A handler throws it to answer
-/// with that status; a client gets it from whatever part of the call it was waiting for.</summary>
+/// <summary>A call that completed with a status other than <see cref="RpcStatusCode.OK"/>. A handler throws it to
+/// respond with that status; a client gets it from whatever part of the call it was waiting for.</summary>
 public sealed class RpcException : Exception
 {
     public RpcException(RpcStatusCode code, string detail, RpcMetadata? trailers = null, Exception? inner = null)
@@ -20,8 +20,8 @@ public sealed class RpcException : Exception
     /// <summary>The status message as it goes over the wire, without the code.</summary>
     public string Detail { get; }
 
-    /// <summary>The request certainly reached no handler (no connection was made, or the server refused the stream
-    /// unseen), so that even a call that must not be done twice may be tried again.</summary>
+    /// <summary>The request certainly reached no handler (no connection was made, or the server rejected the stream
+    /// unseen), so that even a call that is not idempotent can be retried.</summary>
     public bool NeverSent { get; init; }
 
     /// <summary>Metadata that came (client) or goes (server) with the status.</summary>

@@ -2,7 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Divvy.Rpc;
 
-/// <summary>One call as its handler sees it. Valid until the handler ends.</summary>
+/// <summary>One call as its handler sees it. Valid until the handler returns.</summary>
 public abstract class RpcServerContext
 {
     /// <summary>Full method path, for example <c>/etcdserverpb.KV/Put</c>.</summary>
@@ -29,7 +29,7 @@ public abstract class RpcServerContext
     public abstract TimeSpan? TimeLeft { get; }
 
     /// <summary>Cancelled when the client went away, the deadline passed or the server stops. A transport may start to
-    /// watch for these when the token is asked for: a handler that ends at once need not ask.</summary>
+    /// watch for these when the token is asked for: a handler that returns at once need not ask.</summary>
     public abstract CancellationToken CancellationToken { get; }
 
     /// <summary>Metadata to send with the final status.</summary>

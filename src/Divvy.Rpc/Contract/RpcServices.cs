@@ -3,7 +3,7 @@ using Google.Protobuf;
 namespace Divvy.Rpc;
 
 /// <summary>The handlers of a server, by method path. Filled once at start, then only read: it is given to the Kestrel
-/// endpoint, to in-process channels, or to both. Handlers answer errors by throwing <see cref="RpcException"/>; any
+/// endpoint, to in-process channels, or to both. Handlers report errors by throwing <see cref="RpcException"/>; any
 /// other exception becomes <see cref="RpcStatusCode.Unknown"/> without its text.</summary>
 public sealed class RpcServices
 {
@@ -15,8 +15,8 @@ public sealed class RpcServices
     private Func<RpcHandler, IRpcMethodObserver>? observing;
     private int activeCalls;
 
-    /// <summary>Called once per call when it ends, with the method path (or <see cref="UnknownMethod"/>), the status
-    /// and the time it took. Must not throw.</summary>
+    /// <summary>Called once per call when it completes, with the method path (or <see cref="UnknownMethod"/>), the
+    /// status and the time it took. Must not throw.</summary>
     public Action<string, RpcStatusCode, TimeSpan>? CallEnded { get; set; }
 
     /// <summary>Called when a handler failed with anything but an <see cref="RpcException"/> or the cancellation of

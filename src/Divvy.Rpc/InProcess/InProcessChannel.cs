@@ -9,7 +9,7 @@ namespace Divvy.Rpc.InProcess;
 /// handler: neither may block. Thread-safe. Disposing the channel cancels its calls.</summary>
 /// <param name="services">The handlers. May still be filled until the first call.</param>
 /// <param name="timeProvider">The clock of deadlines; the system's by default.</param>
-/// <param name="target">What the channel says that it leads to, where there are several.</param>
+/// <param name="target">The target name that the channel reports, where there are several.</param>
 public sealed class InProcessChannel(
     RpcServices services, TimeProvider? timeProvider = null, string target = InProcessChannel.Name) : IRpcChannel
 {

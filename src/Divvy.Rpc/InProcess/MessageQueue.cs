@@ -28,7 +28,7 @@ internal sealed class MessageQueue<T>
             if (closed)
                 return new ValueTask<bool>(false);
             if (unsent is not null)
-                throw new InvalidOperationException("a write is under way already: one writer at a time");
+                throw new InvalidOperationException("a write is already in progress: one writer at a time");
             if (!reading)
             {
                 if (count < Window)
@@ -56,7 +56,7 @@ internal sealed class MessageQueue<T>
         lock (gate)
         {
             if (reading)
-                throw new InvalidOperationException("a read is under way already: one reader at a time");
+                throw new InvalidOperationException("a read is already in progress: one reader at a time");
             if (count == 0)
             {
                 if (closed)

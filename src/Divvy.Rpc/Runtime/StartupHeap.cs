@@ -4,7 +4,7 @@ namespace Divvy.Rpc.Runtime;
 public static class StartupHeap
 {
     /// <summary>Moves them to the oldest generation now, unless they are there. The first two collections copy
-    /// megabytes of them while all threads stand still: 30 ms of work, but longer than a session lasts when it falls
+    /// megabytes of them while all threads are suspended: 30 ms of work, but longer than a session lasts when it falls
     /// into a time in which other processes take the processors.</summary>
     public static void Settle()
     {

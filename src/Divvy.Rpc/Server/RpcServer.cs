@@ -21,7 +21,7 @@ internal sealed class RpcServer(IServer server) : IServer
         if (services.Any(static service => service.ServiceType == typeof(RpcServer)))
             return;
         var server = services.LastOrDefault(static service => service.ServiceType == typeof(IServer))
-            ?? throw new InvalidOperationException("no server to answer calls with: UseKestrel comes first");
+            ?? throw new InvalidOperationException("no server to handle calls: call UseKestrel first");
         services.AddSingleton(provider => new RpcServer(Create(provider, server)));
         services.AddSingleton<IServer>(static provider => provider.GetRequiredService<RpcServer>());
     }

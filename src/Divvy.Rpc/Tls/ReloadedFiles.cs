@@ -1,8 +1,8 @@
 namespace Divvy.Rpc.Tls;
 
-/// <summary>What is made of some small files, made anew when their content has changed: whoever asks a second or more
-/// after the last look pays for the next. Content counts, since times and links say little in a mounted secret. While
-/// the files are half written or wrong, the last good value stays. Thread-safe.</summary>
+/// <summary>A value loaded from small files and reloaded when their content changes. The files are checked on access,
+/// at most once a second. Content is compared, because times and links are unreliable in a mounted secret. While the
+/// files are incomplete or invalid, the last good value stays. Thread-safe.</summary>
 public sealed class ReloadedFiles<T>
     where T : class
 {
@@ -17,7 +17,7 @@ public sealed class ReloadedFiles<T>
     private string? fault;
     private long lookedAt;
 
-    /// <param name="paths">The files; null stands for none.</param>
+    /// <param name="paths">The files; null means none.</param>
     /// <param name="load">Reads them, or throws <see cref="InvalidOperationException"/>, which the first time comes out
     /// of this constructor.</param>
     /// <param name="time">The system's when null.</param>

@@ -7,7 +7,7 @@ public static class SmallFile
 {
     public const int MaxLength = 4 << 20;
 
-    /// <summary>Its text: UTF-8, or what its byte order mark says.</summary>
+    /// <summary>Its text: UTF-8, or the encoding of its byte order mark.</summary>
     /// <exception cref="InvalidOperationException">It cannot be read, is no such text, or is too long.</exception>
     public static string ReadText(string path)
     {

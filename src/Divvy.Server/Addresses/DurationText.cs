@@ -2,13 +2,13 @@ using Divvy.Configuration;
 
 namespace Divvy.Server.Addresses;
 
-/// <summary>Reads lengths of time as they are typed: <c>10s</c>, <c>500ms</c>, <c>1m30s</c>, <c>1.5h</c>.</summary>
+/// <summary>Parses durations such as <c>10s</c>, <c>500ms</c>, <c>1m30s</c> and <c>1.5h</c>.</summary>
 public static class DurationText
 {
-    /// <summary>Longer is a typing mistake, and longer than timers can wait.</summary>
+    /// <summary>The longest duration accepted. Longer values are likely typos and can exceed timer limits.</summary>
     public static readonly TimeSpan Longest = TimeSpan.FromDays(31);
 
-    /// <summary>Reads one; the error says what a duration looks like.</summary>
+    /// <summary>Parses a duration. On failure, the error describes the expected format.</summary>
     public static bool TryParse(string text, out TimeSpan duration, out string error)
     {
         duration = default;

@@ -5,9 +5,9 @@ using System.Net.Sockets;
 
 namespace Divvy.Server.Addresses;
 
-/// <summary>Where a server listens: <c>127.0.0.1:2379</c>, <c>:2379</c> or <c>2379</c> (both loopback),
-/// <c>0.0.0.0:2379</c> (all IPv4 interfaces), <c>[::]:2379</c> (all interfaces, IPv4 and IPv6). Port 0: the system
-/// chooses.</summary>
+/// <summary>An address to listen on: <c>127.0.0.1:2379</c>, <c>:2379</c> or <c>2379</c> (both loopback),
+/// <c>0.0.0.0:2379</c> (all IPv4 interfaces), <c>[::]:2379</c> (all interfaces, IPv4 and IPv6). Port 0 selects a free
+/// port.</summary>
 [TypeConverter(typeof(TextConverter<ListenAddress>))]
 public readonly record struct ListenAddress(IPAddress Address, int Port) : IReadable<ListenAddress>
 {
@@ -34,7 +34,7 @@ public readonly record struct ListenAddress(IPAddress Address, int Port) : IRead
         return true;
     }
 
-    /// <summary>Several, separated by commas.</summary>
+    /// <summary>Parses a comma-separated list of addresses.</summary>
     public static bool TryParseAll(string text, out IReadOnlyList<ListenAddress>? addresses, out string error)
     {
         var all = new List<ListenAddress>();

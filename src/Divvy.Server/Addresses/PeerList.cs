@@ -3,8 +3,8 @@ using Divvy.Store;
 
 namespace Divvy.Server.Addresses;
 
-/// <summary>The members of a new cluster as they are typed: <c>n1=http://HOST:PORT,n2=...</c>, as etcd's
-/// <c>--initial-cluster</c>. A name may come twice, with another URL each time.</summary>
+/// <summary>The members of a new cluster, in the format of etcd's <c>--initial-cluster</c>:
+/// <c>n1=http://HOST:PORT,n2=...</c>. A name can appear more than once, with a different URL each time.</summary>
 [TypeConverter(typeof(TextConverter<PeerList>))]
 public sealed record PeerList(IReadOnlyList<InitialMember> Members) : IReadable<PeerList>
 {

@@ -2,11 +2,12 @@ using System.ComponentModel;
 
 namespace Divvy.Server.Addresses;
 
-/// <summary>Where members of the store reach each other: <c>http://HOST:PORT</c> or <c>https://HOST:PORT</c>.</summary>
+/// <summary>The URL at which store members reach a member: <c>http://HOST:PORT</c> or <c>https://HOST:PORT</c>.
+/// </summary>
 [TypeConverter(typeof(TextConverter<PeerUrl>))]
 public readonly record struct PeerUrl(Uri Url) : IReadable<PeerUrl>
 {
-    /// <summary>Scheme, host and port alone: members compare these texts.</summary>
+    /// <summary>The scheme, host and port only. Members compare URLs in this form.</summary>
     public string Text => Url.GetLeftPart(UriPartial.Authority);
 
     public static bool TryParse(string text, out PeerUrl url, out string error)
@@ -20,7 +21,7 @@ public readonly record struct PeerUrl(Uri Url) : IReadable<PeerUrl>
         return true;
     }
 
-    /// <summary>Several, separated by commas.</summary>
+    /// <summary>Parses a comma-separated list of peer URLs.</summary>
     public static bool TryParseAll(string text, out IReadOnlyList<PeerUrl>? urls, out string error)
     {
         var all = new List<PeerUrl>();

@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace Divvy.Server.Addresses;
 
-/// <summary>Addresses of servers as they are typed: separated by commas, with or without <c>http://</c>.</summary>
+/// <summary>A comma-separated list of server addresses, with or without <c>http://</c>.</summary>
 [TypeConverter(typeof(TextConverter<ServerList>))]
 public sealed record ServerList(IReadOnlyList<Uri> Servers) : IReadable<ServerList>
 {

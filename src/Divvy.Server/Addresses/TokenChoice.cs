@@ -2,12 +2,12 @@ using System.ComponentModel;
 
 namespace Divvy.Server.Addresses;
 
-/// <summary>The kind of tokens as it is typed for etcd: <c>simple</c>, or
+/// <summary>The token type, in etcd's format: <c>simple</c>, or
 /// <c>jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m</c>.</summary>
-/// <param name="Method">How they are signed; null: they are simple.</param>
-/// <param name="PrivateKeyPath">The key that signs.</param>
-/// <param name="PublicKeyPath">The key that checks.</param>
-/// <param name="Ttl">How long one is good; null: five minutes, as etcd's.</param>
+/// <param name="Method">The signing algorithm, or null for simple tokens.</param>
+/// <param name="PrivateKeyPath">The key that signs tokens.</param>
+/// <param name="PublicKeyPath">The key that verifies tokens.</param>
+/// <param name="Ttl">The token lifetime. Default: 5 minutes, as in etcd.</param>
 [TypeConverter(typeof(TextConverter<TokenChoice>))]
 public sealed record TokenChoice(
     string? Method = null, string? PrivateKeyPath = null, string? PublicKeyPath = null, TimeSpan? Ttl = null)
@@ -16,7 +16,7 @@ public sealed record TokenChoice(
     public static bool TryParse(string text, out TokenChoice? choice, out string error)
     {
         choice = null;
-        error = $"'{text}' is no kind of token: write simple, or jwt,sign-method=RS256,priv-key=FILE.";
+        error = $"'{text}' is not a token type: use simple, or jwt,sign-method=RS256,priv-key=FILE.";
         var parts = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (parts is not (["simple"] or ["jwt", _, ..]))
             return false;

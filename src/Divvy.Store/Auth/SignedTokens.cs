@@ -5,7 +5,7 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace Divvy.Store.Auth;
 
-/// <summary>JSON web tokens with etcd's claims: the user, the revision of users and roles at the login, and the end.
+/// <summary>JSON web tokens with etcd's claims: the user, the revision of users and roles at the login, and the expiry.
 /// Members keep nothing about them, so they outlive restarts. Thread-safe.</summary>
 public sealed class SignedTokens
 {
@@ -37,8 +37,8 @@ public sealed class SignedTokens
     /// <param name="method">RS, PS, ES or HS with 256, 384 or 512, for example <c>RS256</c>.</param>
     /// <param name="privateKeyPath">The key (PEM), or the secret of HS; null: tokens are checked, none is made.</param>
     /// <param name="publicKeyPath">The public key or a certificate (PEM); not needed beside the private key.</param>
-    /// <param name="timeToLive">How long a token is good from the login on.</param>
-    /// <exception cref="ArgumentException">They cannot work; says why.</exception>
+    /// <param name="timeToLive">How long a token is valid from the login on.</param>
+    /// <exception cref="ArgumentException">The arguments are invalid.</exception>
     public static SignedTokens Load(string method, string? privateKeyPath, string? publicKeyPath, TimeSpan timeToLive)
     {
         try

@@ -35,7 +35,7 @@ internal static partial class DiskSync
         var error = Sync(directory);
         // Network shares cannot flush a directory; their server commits each name change itself.
         if (!(OperatingSystem.IsWindows() && error == WindowsInvalidFunction))
-            Check(error, $"the folder {path}");
+            Check(error, $"the directory {path}");
     }
 
     private static void Check(int error, string what)
@@ -63,7 +63,7 @@ internal static partial class DiskSync
         static int ErrorOf(int result) => result == -1 ? Marshal.GetLastPInvokeError() : 0;
     }
 
-    private static SafeFileHandle OpenDirectory(string path) => PhysicalDisk.Try($"open the folder {path}", () =>
+    private static SafeFileHandle OpenDirectory(string path) => PhysicalDisk.Try($"open the directory {path}", () =>
         OperatingSystem.IsWindows()
             ? File.OpenHandle(path, FileMode.Open, FileAccess.Write, PhysicalDisk.Sharing, WindowsDirectory)
         : Open(path, OpenReadOnly) is >= 0 and var descriptor ? new SafeFileHandle(descriptor, ownsHandle: true)

@@ -1,8 +1,7 @@
 namespace Divvy.Store.Disk;
 
-/// <summary>One folder of a store member, as the code that keeps things in it sees it: the seam where a test or a
-/// simulation puts
-/// a disk that forgets, tears and fails. Names are plain file names. Not thread-safe but where said.
+/// <summary>One directory of a store member, as the code that keeps things in it sees it: the seam where a test or a
+/// simulation puts a disk that forgets, tears and fails. Names are plain file names. Not thread-safe unless noted.
 /// <para>What survives a crash: the content of a file up to its last <see cref="IDiskFile.Flush"/>, and the names as
 /// of the last
 /// <see cref="SyncFolder"/>. Anything else may be there, or not, sector by sector.</para></summary>

@@ -1,8 +1,8 @@
 namespace Divvy.Store.Disk;
 
-/// <summary>An open file. One writer; reads may go on beside it.
-/// <exception cref="DiskException">Any call: the operating system refused, with the file named. After a failed
-/// <see cref="Flush"/> nothing is known about what the disk holds, and the caller must stop using the
+/// <summary>An open file. One writer; reads may run concurrently.
+/// <exception cref="DiskException">Any call: the operating system reported an error, with the file named. After a
+/// failed <see cref="Flush"/> nothing is known about what the disk holds, and the caller must stop using the
 /// file.</exception></summary>
 public interface IDiskFile : IDisposable
 {

@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Divvy.Store.Disk;
 
-/// <summary>A folder of the file system, held by one process at a time: a second one is refused by the file
+/// <summary>A directory of the file system, held by one process at a time: a second one is rejected by the file
 /// <c>lock</c>.</summary>
 public sealed class PhysicalDisk : IDisk
 {
@@ -18,7 +18,7 @@ public sealed class PhysicalDisk : IDisk
     private readonly FileStream held;
     private readonly SyncGuard guard;
 
-    /// <summary>Takes a folder, making it when it is missing.
+    /// <summary>Takes a directory, making it when it is missing.
     /// <exception cref="DiskException">It cannot be made or written, or another process holds it.</exception></summary>
     public PhysicalDisk(string folder)
         : this(folder, null)
@@ -29,7 +29,7 @@ public sealed class PhysicalDisk : IDisk
     internal PhysicalDisk(string folder, PhysicalDisk? sibling)
     {
         (Place, guard) = (Path.GetFullPath(folder), sibling?.guard ?? new SyncGuard());
-        Try($"make the folder {Place}", () => MakeDirectory(Path.TrimEndingDirectorySeparator(Place)));
+        Try($"create the directory {Place}", () => MakeDirectory(Path.TrimEndingDirectorySeparator(Place)));
         // The previous process may have stopped between a rename and its sync.
         SyncFolder();
         var path = PathOf(LockName);
@@ -39,7 +39,8 @@ public sealed class PhysicalDisk : IDisk
         }
         catch (IOException failure) when (IsLocked(failure))
         {
-            throw new DiskException($"cannot lock {path}: another process uses this folder: {failure.Message}", failure)
+            throw new DiskException(
+                $"cannot lock {path}: another process uses this directory: {failure.Message}", failure)
             {
                 IsInUse = true,
             };

@@ -28,7 +28,7 @@ public sealed class Failpoint
     public long Count => Interlocked.Read(ref count);
 
     /// <summary>The place is reached by code that may block.
-    /// <exception cref="FailpointException">The terms say <c>return</c>.</exception></summary>
+    /// <exception cref="FailpointException">The terms specify <c>return</c>.</exception></summary>
     public void Hit()
     {
         if (armed is not null && Take() is { } term)
@@ -36,7 +36,7 @@ public sealed class Failpoint
     }
 
     /// <summary>The place can leave out what comes next.</summary>
-    /// <returns>The terms say <c>return</c>: it is to be left out.</returns>
+    /// <returns>The terms specify <c>return</c>: it is to be left out.</returns>
     public bool Skips()
     {
         if (armed is null || Take() is not { } term)

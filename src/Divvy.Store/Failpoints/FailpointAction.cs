@@ -10,7 +10,7 @@ public enum FailpointAction
     Return,
     Sleep,
 
-    /// <summary>The process ends at once, as in a crash.</summary>
+    /// <summary>The process exits immediately, as in a crash.</summary>
     Panic,
     Break,
     Print,

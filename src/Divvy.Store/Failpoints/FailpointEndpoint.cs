@@ -4,9 +4,9 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Divvy.Store.Failpoints;
 
-/// <summary>gofail's HTTP protocol: <c>GET /</c> lists, <c>GET|PUT|DELETE /NAME</c> reads, sets and clears one,
-/// <c>GET /NAME/count</c> says how
-/// often it acted, <c>PUT /failpoints</c> sets several. Meant for a port of its own.</summary>
+/// <summary>gofail's HTTP protocol: <c>GET /</c> lists, <c>GET|PUT|DELETE /NAME</c> reads, sets and clears one, <c>GET
+/// /NAME/count</c> returns how often it acted, <c>PUT /failpoints</c> sets several. Meant for a port of its own.
+/// </summary>
 public static class FailpointEndpoint
 {
     private const string CountSuffix = "/count";

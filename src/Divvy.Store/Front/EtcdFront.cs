@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Http;
 
 namespace Divvy.Store.Front;
 
-/// <summary>What etcd answers over HTTP on the port of its clients: the JSON gateway, <c>/health</c>, <c>/livez</c>,
-/// <c>/readyz</c>, <c>/version</c> and <c>/metrics</c>. Made by <see cref="EmbeddedStore.CreateFront"/>.</summary>
+/// <summary>The HTTP endpoints of etcd's client port: the JSON gateway, <c>/health</c>, <c>/livez</c>, <c>/readyz</c>,
+/// <c>/version</c> and <c>/metrics</c>. Made by <see cref="EmbeddedStore.CreateFront"/>.</summary>
 public sealed class EtcdFront
 {
     public const string MetricsPath = "/metrics";

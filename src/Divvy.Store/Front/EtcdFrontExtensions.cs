@@ -7,13 +7,13 @@ namespace Divvy.Store.Front;
 /// <summary>Puts etcd's HTTP endpoints into an ASP.NET Core pipeline.</summary>
 public static class EtcdFrontExtensions
 {
-    /// <summary>Serves etcd's endpoints on one port, where they win over whatever else has their paths, and
-    /// <c>/metrics</c> on every port. Every other request goes on to what is mapped after it. Call it right after
+    /// <summary>Serves etcd's endpoints on one port, where they take precedence over other endpoints, and
+    /// <c>/metrics</c> on every port. Every other request passes to the next middleware. Call it right after
     /// <c>UseRpc</c>.</summary>
     /// <param name="app">The pipeline.</param>
-    /// <param name="front">What answers.</param>
+    /// <param name="front">The endpoints.</param>
     /// <param name="isEtcdPort">Whether a local port is the one with etcd's endpoints; null: every port is.</param>
-    /// <param name="otherMetrics">Answers <c>/metrics</c> with other metrics of the same process, in the text format;
+    /// <param name="otherMetrics">Serves <c>/metrics</c> with other metrics of the same process, in the text format;
     /// etcd's are written after them. Their names must be others than etcd's. Null: there are none.</param>
     public static IApplicationBuilder UseEtcdFront(
         this IApplicationBuilder app,

@@ -34,7 +34,7 @@ public sealed class BackendMetrics
 
     public void DefragmentStarted() => defragmenting.Set(1);
 
-    /// <summary>A defragmentation ended, well or not.</summary>
+    /// <summary>A defragmentation finished, successfully or not.</summary>
     public void DefragmentEnded(TimeSpan elapsed)
     {
         defragmenting.Set(0);

@@ -16,7 +16,7 @@ public sealed class CompactionMetrics
         "Bucketed histogram of index compaction pause duration.",
         Buckets.Exponential(0.5, 2, 14));
 
-    /// <summary>A compaction ended, all its slices included.</summary>
+    /// <summary>A compaction finished, all its slices included.</summary>
     public void Finished(TimeSpan elapsed) => total.Observe(elapsed.TotalMilliseconds);
 
     /// <summary>A slice removed records, and held the store for that long. etcd walks its index and its file one after

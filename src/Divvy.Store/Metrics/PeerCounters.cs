@@ -24,7 +24,7 @@ public sealed class PeerCounters
     /// <summary>Frames that were dropped: no connection, or a full lane.</summary>
     public long SendFailures => Interlocked.Read(ref sendFailures);
 
-    /// <summary>Connections to the member that ended.</summary>
+    /// <summary>Connections to the member that were closed.</summary>
     public long Disconnections => Interlocked.Read(ref disconnections);
 
     /// <summary>Connections open now: 2 when both directions work.</summary>

@@ -34,7 +34,7 @@ public sealed class PeerMetrics
     /// <summary>The peers to which there is a connection.</summary>
     public IEnumerable<ulong> Active => active.AboveZero;
 
-    /// <summary>Says which member this is, for the labels of connections.</summary>
+    /// <summary>Sets which member this is, for the labels of connections.</summary>
     public void Identify(ulong memberId) => Volatile.Write(ref local, memberId);
 
     /// <summary>Takes over what the transport has counted for a peer since the start.</summary>

@@ -30,8 +30,8 @@ public sealed class RaftMetrics
     /// <summary>A caller proposed a command and waits for it to be applied.</summary>
     public void ProposalStarted() => pending.Add();
 
-    /// <summary>A proposal was answered, or given up.</summary>
-    /// <param name="succeeded">Whether it was applied; a refusal by the state machine is an application too.</param>
+    /// <summary>A proposal completed or was abandoned.</summary>
+    /// <param name="succeeded">Whether it was applied; a rejection by the state machine is an application too.</param>
     public void ProposalEnded(bool succeeded)
     {
         pending.Add(-1);

@@ -4,7 +4,7 @@ namespace Divvy.Store.Metrics;
 
 /// <summary>The store's numbers at one moment, for metrics and for people.</summary>
 /// <param name="Revision">Current revision.</param>
-/// <param name="CompactedRevision">Reads below it are refused; -1: never compacted.</param>
+/// <param name="CompactedRevision">Reads below it are rejected; -1: never compacted.</param>
 /// <param name="AppliedIndex">Commands applied.</param>
 /// <param name="Data">Keys, records, sizes, and counts of operations.</param>
 /// <param name="WatchStreams">Open watch streams.</param>

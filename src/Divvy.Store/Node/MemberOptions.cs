@@ -6,7 +6,7 @@ using Divvy.Store.Metrics;
 
 namespace Divvy.Store.Node;
 
-/// <summary>Settings that a member goes by while it runs, however it began.</summary>
+/// <summary>Runtime options of a member, however it was started.</summary>
 public abstract record MemberOptions
 {
     /// <summary>The most that <see cref="MaxRequestBytes"/> may be: a request travels between members in one
@@ -15,54 +15,57 @@ public abstract record MemberOptions
 
     internal const int DefaultRequestBytes = 1536 * 1024;
 
-    /// <summary>The member's name in MemberList. Default <c>default</c>, as etcd's.</summary>
+    /// <summary>The member's name in MemberList. Default: <c>default</c>, as in etcd.</summary>
     public string Name { get; init; } = "default";
 
-    /// <summary>Where clients reach the store, for MemberList. Default: none.</summary>
+    /// <summary>The client URLs that MemberList reports for this member. Default: none.</summary>
     public IReadOnlyList<string> AdvertiseClientUrls { get; init; } = [];
 
-    /// <summary>How long a member hears nothing from a leader before it looks for another; each wait is drawn from one
-    /// to two of these. At least three heartbeats. Default one second, as etcd's.</summary>
+    /// <summary>How long a member waits for an unresponsive leader before it starts an election. Each wait is random,
+    /// one to two times this value. Minimum: three heartbeats. Default: 1 second, as in etcd.</summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Shorter leases of clients are raised to this; whole seconds, at least one. Null (default): one and a
-    /// half election timeouts, rounded up, as etcd's. The store's own process may always have one second.</summary>
+    /// <summary>The minimum TTL of client leases, in whole seconds, at least one. Shorter TTLs are raised to it; the
+    /// store's own process can always use 1 second. Default: 1.5 election timeouts, rounded up, as in etcd.</summary>
     public TimeSpan? MinLeaseTtl { get; init; }
 
-    /// <summary>How long a simple token lives after its last use. Default five minutes, as etcd's.</summary>
+    /// <summary>How long a simple token stays valid after its last use. Default: 5 minutes, as in etcd.</summary>
     public TimeSpan TokenTtl { get; init; } = TokenBook.TimeToLive;
 
-    /// <summary>History older than this is compacted while this member leads. Zero (default): none is.</summary>
+    /// <summary>How long history is kept before this member, as leader, compacts it. Default: zero (disabled).
+    /// </summary>
     public TimeSpan RetainedTime { get; init; }
 
-    /// <summary>The same for all but so many revisions, in the place of <see cref="RetainedTime"/>.</summary>
+    /// <summary>The number of revisions to keep when compacting. Use it instead of
+    /// <see cref="RetainedTime"/>.</summary>
     public long RetainedRevisions { get; init; }
 
-    /// <summary>Bytes of log after which a snapshot is written, or the size of the last snapshot if that is more.
-    /// From 4,096. Default 64 MiB.</summary>
+    /// <summary>How many bytes of log trigger a snapshot. The size of the last snapshot applies if it is larger.
+    /// Minimum: 4,096. Default: 64 MiB.</summary>
     public long SnapshotBytes { get; init; } = 64 << 20;
 
-    /// <summary>Puts are refused while the records take more than this, by estimate; compaction frees what is
-    /// superseded. Default 2 GiB, as etcd's.</summary>
+    /// <summary>The estimated size of all records above which puts are rejected. Compaction frees superseded records.
+    /// Default: 2 GiB, as in etcd.</summary>
     public long QuotaBytes { get; init; } = 2L * 1024 * 1024 * 1024;
 
-    /// <summary>Largest writing request, in bytes. Default 1.5 MiB, as etcd's.</summary>
+    /// <summary>The maximum size of a write request, in bytes. Default: 1.5 MiB, as in etcd.</summary>
     public int MaxRequestBytes { get; init; } = DefaultRequestBytes;
 
-    /// <summary>Most compares, and most operations of a branch, of a transaction. Default 128, as etcd's.</summary>
+    /// <summary>The maximum comparisons, and operations per branch, in a transaction. Default: 128, as in etcd.
+    /// </summary>
     public int MaxTxnOperations { get; init; } = RequestRules.DefaultMaxTxnOperations;
 
-    /// <summary>Learners that the cluster may have at once while this member leads. Default 1, as etcd's.</summary>
+    /// <summary>The maximum number of learners while this member leads. Default: 1, as in etcd.</summary>
     public int MaxLearners { get; init; } = 1;
 
-    /// <summary>A new leader gives every lease an election timeout more, for its holder to find that leader. Default
-    /// true, as in etcd.</summary>
+    /// <summary>Whether a new leader extends every lease by an election timeout, so that its holder can find that
+    /// leader. Default: true, as in etcd.</summary>
     public bool ExtendsLeases { get; init; } = true;
 
-    /// <summary>Bounds of watches. Default: etcd's numbers.</summary>
+    /// <summary>The limits for watches. Default: the same as in etcd.</summary>
     public WatchLimits WatchLimits { get; init; } = new();
 
-    /// <summary>Places where faults can be injected. Default: ones of its own, all off.</summary>
+    /// <summary>The points where faults can be injected. Default: a new registry with all failpoints off.</summary>
     public FailpointRegistry Failpoints { get; init; } = new();
 
     /// <summary>What the store counts as it works.</summary>

@@ -124,7 +124,7 @@ internal sealed class SnapshotUpkeep(
         if (folder is null)
         {
             throw new RpcException(
-                RpcStatusCode.FailedPrecondition, "a store in memory has no snapshots: give it a data folder");
+                RpcStatusCode.FailedPrecondition, "a store in memory has no snapshots: give it a data directory");
         }
 
         await writing.WaitAsync().ConfigureAwait(false);

@@ -10,7 +10,7 @@ internal static partial class StoreLog
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "A snapshot could not be written, the log goes on growing until one can: {Reason}")]
+        Message = "Failed to write a snapshot; the log keeps growing until one succeeds: {Reason}")]
     public static partial void LogSnapshotFailed(this ILogger logger, string reason);
 
     [LoggerMessage(
@@ -23,7 +23,7 @@ internal static partial class StoreLog
 
     [LoggerMessage(
         Level = LogLevel.Critical,
-        Message = "This member was removed from its cluster, as member {Says} tells; it can stop now. To let it join"
-            + " again, add it as a new member and start it with an empty data folder")]
+        Message = "This member was removed from its cluster, as member {Says} reports; it can stop now. To let it join"
+            + " again, add it as a new member and start it with an empty data directory")]
     public static partial void LogRemoved(this ILogger logger, string says);
 }

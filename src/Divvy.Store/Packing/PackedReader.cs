@@ -51,7 +51,7 @@ internal ref struct PackedReader(ReadOnlyMemory<byte> input)
     {
         var count = Unsigned();
         if (count > (ulong)(span.Length - at))
-            throw new FormatException($"{count} things are said to follow in {span.Length - at} bytes");
+            throw new FormatException($"{count} items are declared in {span.Length - at} bytes");
         return (int)count;
     }
 

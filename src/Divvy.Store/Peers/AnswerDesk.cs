@@ -23,7 +23,7 @@ internal sealed class AnswerDesk(
         lock (gate)
         {
             if (running.ContainsKey(number))
-                throw new InvalidDataException($"a second request {number} while the first is being answered");
+                throw new InvalidDataException($"a second request {number} while the first is being handled");
             if (running.Count < limit && !stopping.IsCancellationRequested)
             {
                 running.Add(number, Task.Run(() => AnswerAsync(number, request, timeout)));
@@ -31,7 +31,7 @@ internal sealed class AnswerDesk(
             }
         }
 
-        Fail(number, $"{limit} requests are being answered already");
+        Fail(number, $"{limit} requests are being handled already");
     }
 
     public async ValueTask DisposeAsync()

@@ -13,8 +13,8 @@ public sealed record ClusterInformation(ulong ClusterId, NodeId AnsweredBy, IRea
     private const int SmallestMember = 5;
 
     /// <summary>Asks the member at a peer URL.
-    /// <exception cref="PeerUnavailableException">It cannot be reached, or did not answer; says what to look
-    /// at.</exception></summary>
+    /// <exception cref="PeerUnavailableException">It cannot be reached, or did not respond; the message lists what to
+    /// check.</exception></summary>
     public static async Task<ClusterInformation> AskAsync(
         Uri url, PeerTlsOptions? tls, CancellationToken cancellationToken)
     {
@@ -23,7 +23,7 @@ public sealed record ClusterInformation(ulong ClusterId, NodeId AnsweredBy, IRea
             .ConfigureAwait(false);
         if (dialed.Answer.Information is { } information)
             return information;
-        throw new PeerUnavailableException($"the peer at {url} does not tell its cluster: {dialed.Answer.Reason}");
+        throw new PeerUnavailableException($"the peer at {url} did not return its cluster: {dialed.Answer.Reason}");
     }
 
     internal static TimeSpan DefaultTimeout => TimeSpan.FromSeconds(5);

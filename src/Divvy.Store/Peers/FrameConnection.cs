@@ -102,7 +102,7 @@ internal sealed class FrameConnection(
         }
         catch (InvalidDataException failure)
         {
-            End($"it sent what it may not: {failure.Message}");
+            End($"it sent invalid data: {failure.Message}");
         }
         catch (Exception failure) when (IsOfConnection(failure))
         {

@@ -9,10 +9,10 @@ public interface IPeerObserver
     /// <summary>How long a ping took there and back.</summary>
     void RoundTrip(NodeId peer, TimeSpan time);
 
-    /// <summary>This member's connection to another one stands.</summary>
+    /// <summary>This member's connection to another one is established.</summary>
     void Connected(NodeId peer);
 
-    /// <summary>It ended, or could not be made; once per change.</summary>
+    /// <summary>The connection closed, or could not be opened; once per change.</summary>
     void Disconnected(NodeId peer, string reason);
 
     /// <summary>A snapshot came from a member, whole and durable.</summary>
@@ -21,8 +21,8 @@ public interface IPeerObserver
     /// <param name="synchronising">What of this went into making it durable.</param>
     void SnapshotReceived(NodeId peer, TimeSpan total, TimeSpan synchronising);
 
-    /// <summary>Another member says that this one was removed from the cluster, for good: ids are not used
-    /// again.</summary>
+    /// <summary>Another member reports that this one was removed from the cluster, permanently: ids are not used again.
+    /// </summary>
     void RemovedFromCluster(NodeId says);
 
     /// <summary>Another process was this member before this one started, and still is.</summary>

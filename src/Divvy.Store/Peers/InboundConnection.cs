@@ -92,7 +92,7 @@ internal sealed class InboundConnection(FrameConnection connection, PeerAddress 
                 Find(frame)?.GiveUp("the sender gave it up");
                 break;
             default:
-                throw new InvalidDataException($"a frame of kind {kind} on a connection that gives answers only");
+                throw new InvalidDataException($"a frame of kind {kind} on a connection that only sends responses");
         }
     }
 

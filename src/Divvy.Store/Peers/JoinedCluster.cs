@@ -10,14 +10,14 @@ namespace Divvy.Store.Peers;
 /// <param name="Members">All members, the new one included.</param>
 public sealed record JoinedCluster(ulong ClusterId, NodeId MemberId, IReadOnlyList<MemberRecord> Members)
 {
-    /// <summary>Asks running members about their cluster, one after the other, until one answers. The new member was
+    /// <summary>Asks running members about their cluster, one after the other, until one responds. The new member was
     /// added to the cluster before (MemberAdd); it recognises itself by its peer URLs. A member that lags may not know
     /// of it yet: then every other member it names is asked too.</summary>
     /// <param name="members">Peer URLs of running members.</param>
     /// <param name="ownPeerUrls">Where the others are to reach the new member: what it was added with.</param>
     /// <param name="tls">Certificates, if the URLs are https.</param>
-    /// <param name="cancellationToken">Ends the asking.</param>
-    /// <exception cref="PeerUnavailableException">Nobody answered; says why, for each.</exception>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="PeerUnavailableException">No member responded; the message lists each cause.</exception>
     /// <exception cref="NotAddedException">The cluster does not know these peer URLs.</exception>
     public static async Task<JoinedCluster> AskAsync(
         IReadOnlyList<Uri> members,
@@ -46,7 +46,7 @@ public sealed record JoinedCluster(ulong ClusterId, NodeId MemberId, IReadOnlyLi
         }
 
         throw notAdded as Exception
-            ?? new PeerUnavailableException($"no member of the cluster answers: {string.Join("; ", failures)}");
+            ?? new PeerUnavailableException($"no member of the cluster responds: {string.Join("; ", failures)}");
     }
 
     internal static MemberInformation? Find(ClusterInformation cluster, IReadOnlyList<Uri> ownPeerUrls) =>

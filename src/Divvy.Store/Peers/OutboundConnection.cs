@@ -51,7 +51,7 @@ internal sealed class OutboundConnection(
         }
         catch (TimeoutException)
         {
-            throw new PeerUnavailableException($"{Label} did not answer within {timeout.TotalSeconds:0.#} s");
+            throw new PeerUnavailableException($"{Label} did not respond within {timeout.TotalSeconds:0.#} s");
         }
         finally
         {
@@ -95,7 +95,7 @@ internal sealed class OutboundConnection(
                 transfer?.Finish(OutgoingSnapshot.ResultOf(frame));
                 break;
             default:
-                throw new InvalidDataException($"a frame of kind {kind} on a connection that takes answers only");
+                throw new InvalidDataException($"a frame of kind {kind} on a connection that only receives responses");
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed class PeerDialer(PeerTls? tls, TimeProvider time, TimeSpan timeo
         }
         catch (OperationCanceledException) when (limit.IsCancellationRequested)
         {
-            throw new PeerUnavailableException($"the peer at {url} did not answer within {timeout.TotalSeconds:0.#} s");
+            throw new PeerUnavailableException($"the peer at {url} timed out after {timeout.TotalSeconds:0.#} s");
         }
         catch (SocketException failure)
         {
@@ -37,7 +37,7 @@ internal sealed class PeerDialer(PeerTls? tls, TimeProvider time, TimeSpan timeo
         catch (InvalidDataException failure)
         {
             throw new PeerUnavailableException(
-                $"the peer at {url} answered with something else than a hello: {failure.Message}", failure);
+                $"the peer at {url} responded with something other than a hello: {failure.Message}", failure);
         }
         catch (IOException failure)
         {
@@ -45,7 +45,7 @@ internal sealed class PeerDialer(PeerTls? tls, TimeProvider time, TimeSpan timeo
                 ? "does it trust this member's certificate?"
                 : "is its URL https, or another protocol's?";
             throw new PeerUnavailableException(
-                $"the peer at {url} ended the connection: {FrameConnection.Describe(failure)} ({hint})", failure);
+                $"the peer at {url} closed the connection: {FrameConnection.Describe(failure)} ({hint})", failure);
         }
     }
 

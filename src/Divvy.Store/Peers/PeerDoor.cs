@@ -32,8 +32,7 @@ public sealed class PeerDoor
         }
     }
 
-    /// <summary>Says where a member is now, whatever the log says: when most have moved, the log cannot be
-    /// told.</summary>
+    /// <summary>Overrides a member's address in the log, which cannot be updated after a majority has moved.</summary>
     public void Locate(ulong peer, Uri url)
     {
         var id = new NodeId(peer);

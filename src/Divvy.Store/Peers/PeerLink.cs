@@ -179,11 +179,11 @@ internal sealed class PeerLink : IAsyncDisposable
         if (answer.Status is HelloStatus.Accepted or HelloStatus.WrongCluster or HelloStatus.WrongMember
             && (answer.ClusterId != context.Options.ClusterId || answer.Member != expected))
         {
-            return $"the peer at {url} says it is member {answer.Member} of cluster {answer.ClusterId:x},"
+            return $"the peer at {url} identifies as member {answer.Member} of cluster {answer.ClusterId:x},"
                 + $" expected member {Peer.Label} of cluster {context.Options.ClusterId:x}";
         }
 
-        return answer.Status == HelloStatus.Accepted ? null : $"the peer at {url} refused: {answer.Reason}";
+        return answer.Status == HelloStatus.Accepted ? null : $"the peer at {url} rejected the hello: {answer.Reason}";
     }
 
     private void ReportDown(string reason)

@@ -149,8 +149,8 @@ internal sealed class PeerListener : IAsyncDisposable
 
     private static string RefusalOf(Exception failure) => failure switch
     {
-        OperationCanceledException => "it said nothing for too long",
-        InvalidDataException => $"it sent something else than a hello: {failure.Message}",
+        OperationCanceledException => "it sent nothing for too long",
+        InvalidDataException => $"it sent something other than a hello: {failure.Message}",
         AuthenticationException => failure.Message,
         _ => FrameConnection.Describe(failure),
     };

@@ -22,10 +22,10 @@ internal static partial class PeerLog
         Level = LogLevel.Information, Message = "The connection of member {Peer} from {Remote} ended: {Reason}")]
     public static partial void Ended(this ILogger logger, string peer, string remote, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Refused a connection from {Remote}: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Rejected a connection from {Remote}: {Reason}")]
     public static partial void Refused(this ILogger logger, string remote, string reason);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "A connection from {Remote} ended by a defect")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "A connection from {Remote} closed because of an internal error")]
     public static partial void Defect(this ILogger logger, Exception failure, string remote);
 
     [LoggerMessage(
@@ -48,9 +48,9 @@ internal static partial class PeerLog
         Level = LogLevel.Warning, Message = "The snapshot at {Last} from member {Peer} did not arrive: {Reason}")]
     public static partial void SnapshotNotReceived(this ILogger logger, string peer, EntryId last, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot accept connections at {Url}, trying on: {Failure}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot accept connections at {Url}; retrying: {Failure}")]
     public static partial void AcceptFailed(this ILogger logger, Uri url, string failure);
 
-    [LoggerMessage(LogLevel.Error, "The certificates for members stay as they were: {Cause}")]
+    [LoggerMessage(LogLevel.Error, "Failed to reload the peer certificates; keeping the previous ones: {Cause}")]
     public static partial void CertificatesStay(ILogger logger, string cause);
 }

@@ -229,5 +229,5 @@ internal sealed class PeerRegistry(PeerLinkContext context) : IAsyncDisposable
 
     private static string Describe(Hello hello) => hello.AsksForInformation
         ? "it asks for the cluster's members"
-        : $"it says it is member {hello.Sender.Label} of cluster {hello.ClusterId:x}, and looks for {hello.To}";
+        : $"it claims to be member {hello.Sender.Label} of cluster {hello.ClusterId:x}, and looks for {hello.To}";
 }

@@ -6,14 +6,14 @@ namespace Divvy.Store.Peers;
 /// both are checked against one authority. The files are PEM.</summary>
 public sealed record PeerTlsOptions
 {
-    /// <summary>This member's certificate, good for a server and for a client, with the names of its peer URLs.
-    /// </summary>
+    /// <summary>The path of this member's certificate. It must be valid for server and client use and name its peer
+    /// URLs.</summary>
     public required string CertificatePath { get; init; }
 
-    /// <summary>The private key of the certificate.</summary>
+    /// <summary>The path of the certificate's private key.</summary>
     public required string KeyPath { get; init; }
 
-    /// <summary>The certificates of the authorities that issue members' certificates; no other is trusted.</summary>
+    /// <summary>The path of the authority certificates that issue member certificates. No others are trusted.</summary>
     public required string TrustedAuthorityPath { get; init; }
 
     /// <summary>Keys derived from the nodes' shared secret. If set, the paths are empty.</summary>

@@ -10,17 +10,17 @@ namespace Divvy.Store.Peers;
 
 /// <summary>Messages between members over TCP, in clear or with mutual TLS.
 /// <para><b>Connections.</b> Each member keeps one connection to each other one; on it go its Raft messages, requests
-/// and snapshots, and the answers come back. So two members have two connections, and each side decides alone when its
-/// own is dead: a ping goes out all the time, and when nothing comes back the connection is made anew, after a wait
-/// that grows and is spread by chance. The listening side closes what has gone silent.</para>
-/// <para><b>Hello.</b> Either side says at first which member of which cluster it is, and the opener whom it means to
-/// reach. A wrong cluster, a wrong member and a member that was removed are refused, with a reason that both sides log
+/// and snapshots, and the responses come back. So two members have two connections, and each side decides alone when
+/// its own is dead: a ping goes out all the time, and when nothing comes back the connection is reopened, with
+/// exponential backoff and jitter. The listening side closes what has gone silent.</para>
+/// <para><b>Hello.</b> Either side first states which member of which cluster it is, and the opener whom it means to
+/// reach. A wrong cluster, a wrong member and a member that was removed are rejected, with a reason that both sides log
 /// (see <see cref="PeerRegistry"/> for who is let in). Messages carry no sender: it is that of the hello.</para>
 /// <para><b>Lanes.</b> Control before log before requests before snapshot chunks: see <see cref="OutgoingLanes"/>. A
 /// full lane drops, and a drop of a Raft message is told to the receiver, which then probes. Snapshot chunks need
 /// credit, which the receiver grants as its disk takes them: neither a slow disk nor a large snapshot can delay a
 /// heartbeat by more than the window (<see cref="PeerLimits.SnapshotWindow"/>).</para>
-/// <para><b>Damage.</b> Every frame has a checksum and every length a limit; what breaks either ends the connection,
+/// <para><b>Damage.</b> Every frame has a checksum and every length a limit; what breaks either closes the connection,
 /// not the process. A snapshot has a SHA-256 over all of it besides, and is delivered only when that held.</para>
 /// Thread-safe.</summary>
 public sealed class PeerTransport : IPeerTransport
@@ -141,7 +141,7 @@ public sealed class PeerTransport : IPeerTransport
             ? link.RequestAsync(request, cancellationToken)
             : throw new PeerUnavailableException($"member {to} is not known here");
 
-    /// <summary>Closes every connection, ends transfers under way and waits until nothing runs any more.</summary>
+    /// <summary>Closes every connection, cancels transfers in progress and waits until nothing runs any more.</summary>
     public async ValueTask DisposeAsync()
     {
         options.Door?.Close();
@@ -165,7 +165,7 @@ public sealed class PeerTransport : IPeerTransport
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new IOException(
-                $"cannot prepare the folder {options.SnapshotFolder} for snapshots: {failure.Message}", failure);
+                $"cannot prepare the directory {options.SnapshotFolder} for snapshots: {failure.Message}", failure);
         }
     }
 }

@@ -5,60 +5,59 @@ namespace Divvy.Store.Peers;
 /// <summary>How a member talks to the others.</summary>
 public sealed record PeerTransportOptions
 {
-    /// <summary>This member.</summary>
+    /// <summary>The ID of this member.</summary>
     public required NodeId Self { get; init; }
 
-    /// <summary>The cluster it belongs to; members of another one are refused.</summary>
+    /// <summary>The ID of this member's cluster. Members of other clusters are rejected.</summary>
     public required ulong ClusterId { get; init; }
 
-    /// <summary>This member's name, for people.</summary>
+    /// <summary>The display name of this member.</summary>
     public string Name { get; init; } = "";
 
-    /// <summary>Where it listens: <c>http://host:port</c>, or <c>https://host:port</c> with <see cref="Tls"/>; port 0
-    /// takes a free one.</summary>
+    /// <summary>The URLs to listen on. Use <c>http://host:port</c>, or <c>https://host:port</c> with <see cref="Tls"/>.
+    /// Port 0 selects a free port.</summary>
     public required IReadOnlyList<Uri> ListenUrls { get; init; }
 
-    /// <summary>See <see cref="PeerOptions.Door"/>.</summary>
+    /// <summary>The source of connections when the process itself listens. See
+    /// <see cref="PeerOptions.Door"/>.</summary>
     public PeerDoor? Door { get; init; }
 
-    /// <summary>Where the others reach it. Default: where it listens.</summary>
+    /// <summary>The URLs at which other members reach this one. Default: the listen URLs.</summary>
     public IReadOnlyList<Uri> AdvertiseUrls { get; init; } = [];
 
-    /// <summary>Needed for https URLs, its own or others'.</summary>
+    /// <summary>The certificates for TLS. Required if this or any other member has an https URL.</summary>
     public PeerTlsOptions? Tls { get; init; }
 
-    /// <summary>Where snapshots from others are put, made if it is missing. Files of earlier transfers that nobody took
-    /// over (<c>*.part</c>, <c>*.received</c>) are deleted at the start.</summary>
+    /// <summary>The directory for received snapshots, created if missing. Files left by earlier transfers
+    /// (<c>*.part</c>, <c>*.received</c>) are deleted at startup.</summary>
     public required string SnapshotFolder { get; init; }
 
-    /// <summary>Answers a process that asks for the cluster before it belongs to it; null from it: not known
-    /// yet.</summary>
+    /// <summary>Returns the cluster information for a process that wants to join, or null if it is not known yet.
+    /// </summary>
     public Func<ClusterInformation?> Information { get; init; } = static () => null;
 
     public PeerLimits Limits { get; init; } = new();
 
-    /// <summary>Between pings, which measure the round trip and prove that the other side lives. Default 0.5 s.
-    /// </summary>
+    /// <summary>The interval between pings, which measure round-trip time and liveness. Default: 500 ms.</summary>
     public TimeSpan PingInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>A connection on which nothing came for so long is made anew. Default 2 s.</summary>
+    /// <summary>How long a connection can receive nothing before it is reopened. Default: 2 seconds.</summary>
     public TimeSpan DeadAfter { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>For name lookup, connecting, TLS and hellos together. Default 5 s.</summary>
+    /// <summary>The total time limit for name lookup, connecting, TLS and the handshake. Default: 5 seconds.</summary>
     public TimeSpan DialTimeout { get; init; } = ClusterInformation.DefaultTimeout;
 
-    /// <summary>How long an answer to a request is waited for, unless the caller gives up before. Default 5 s.
-    /// </summary>
+    /// <summary>How long to wait for a response, unless the caller cancels first. Default: 5 seconds.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>A snapshot transfer that does not move for so long is given up, on both sides. Default 30 s.</summary>
+    /// <summary>How long a snapshot transfer can stall before both sides abandon it. Default: 30 seconds.</summary>
     public TimeSpan SnapshotStallTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Opens the file a snapshot is received into.</summary>
     internal Func<string, Stream> CreateFile { get; init; } = static path =>
         new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.Read, bufferSize: 0, useAsync: true);
 
-    /// <summary>Every complaint about the settings; empty when they are sound.</summary>
+    /// <summary>Returns one message for each invalid option, or an empty list.</summary>
     public IReadOnlyList<string> Validate()
     {
         var errors = new List<string>();

@@ -29,7 +29,7 @@ internal static class PeerUrls
         {
             var text = reader.Text(Hello.MaxText);
             if (!Uri.TryCreate(text, UriKind.Absolute, out var parsed))
-                throw new InvalidDataException($"'{text}' is no URL");
+                throw new InvalidDataException($"'{text}' is not a URL");
             url = parsed;
         }
 

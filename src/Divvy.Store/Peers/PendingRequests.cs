@@ -52,7 +52,7 @@ internal sealed class PendingRequests
         }
 
         request.TrySetException(new PeerUnavailableException(
-            $"{peer} could not answer: {Encoding.UTF8.GetString(answer.Body)}"));
+            $"{peer} could not respond: {Encoding.UTF8.GetString(answer.Body)}"));
     }
 
     /// <summary>Fails all that wait, and all that come.</summary>

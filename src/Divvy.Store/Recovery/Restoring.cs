@@ -27,7 +27,7 @@ internal static class Restoring
         if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
         {
             throw new DiskException(
-                $"{Path.GetFullPath(folder)} is not empty: restore into a folder that does not exist yet, and remove"
+                $"{Path.GetFullPath(folder)} is not empty: restore into a directory that does not exist yet, and remove"
                 + " the old one when the new one works");
         }
 

@@ -5,7 +5,7 @@ namespace Divvy.Store.Recovery;
 /// <param name="RaftTerm">Term of the last log entry in it.</param>
 /// <param name="RaftIndex">Index of the last log entry in it.</param>
 /// <param name="Revision">The store's revision.</param>
-/// <param name="CompactedRevision">Reads below it are refused; -1: never compacted.</param>
+/// <param name="CompactedRevision">Reads below it are rejected; -1: never compacted.</param>
 /// <param name="Keys">Keys that exist.</param>
 /// <param name="Records">Records, superseded ones included.</param>
 /// <param name="Leases">Leases that exist.</param>

@@ -4,14 +4,15 @@ using Divvy.Store.Snapshots;
 
 namespace Divvy.Store.Recovery;
 
-/// <summary>What an operator does to data folders while no server runs on them: look at a kept snapshot, make folders
-/// from it, and make a cluster of the one member that is left.</summary>
+/// <summary>What an operator does to data directories while no server runs on them: look at a kept snapshot, make
+/// directories from it, and make a cluster of the one member that is left.</summary>
 public static class StoreRecovery
 {
     /// <summary>The most that the revision can be raised by at a time.</summary>
     public const long MaxRevisionBump = 1_000_000_000_000;
 
-    /// <summary>Reads and checks a snapshot, as the Maintenance API sent it or as it lies in a data folder.</summary>
+    /// <summary>Reads and checks a snapshot, as the Maintenance API sent it or as it lies in a data directory.
+    /// </summary>
     /// <exception cref="SnapshotDamagedException">It is not as it was written; names the file.</exception>
     /// <exception cref="DiskException">It cannot be opened.</exception>
     public static SnapshotSummary Inspect(string path)
@@ -34,22 +35,23 @@ public static class StoreRecovery
             new FileInfo(path).Length);
     }
 
-    /// <summary>Makes the data folder of a member of a new cluster. Each member restores the same snapshot with the
-    /// same members; keys, their history, leases, users and roles are those of the snapshot, and revisions go on from
-    /// it. The sessions of Divvy's instances end, and the servers raise all generations when they start.</summary>
+    /// <summary>Makes the data directory of a member of a new cluster. Each member restores the same snapshot with the
+    /// same members; keys, their history, leases, users and roles are those of the snapshot, and revisions continue
+    /// from it. The sessions of Divvy's instances expire, and the servers raise all generations when they start.
+    /// </summary>
     /// <param name="path">The snapshot.</param>
-    /// <param name="options">Name, data folder and members (<see cref="EmbeddedStoreOptions.InitialCluster"/>; none:
+    /// <param name="options">Name, data directory and members (<see cref="EmbeddedStoreOptions.InitialCluster"/>; none:
     /// this one alone) of the new cluster.</param>
     /// <returns>The ids of the new cluster and of this member.</returns>
     /// <exception cref="SnapshotDamagedException">It is not as it was written; names the file.</exception>
-    /// <exception cref="DiskException">The folder is not empty, or cannot be written.</exception>
-    /// <exception cref="ArgumentException">The options name no data folder, or cannot work.</exception>
+    /// <exception cref="DiskException">The directory is not empty, or cannot be written.</exception>
+    /// <exception cref="ArgumentException">The options name no data directory, or are invalid.</exception>
     public static (ulong ClusterId, ulong MemberId) Restore(string path, EmbeddedStoreOptions options) =>
         Restore(path, options, bumpRevision: 0);
 
     /// <summary>The same, with the revision raised by <paramref name="bumpRevision"/> and all history marked as
-    /// compacted, so that clients never see a revision twice and watchers read again. 0: neither is done. Every member
-    /// needs the same value.</summary>
+    /// compacted, so that clients never see a revision twice and watchers read from scratch. 0: neither is done. Every
+    /// member needs the same value.</summary>
     public static (ulong ClusterId, ulong MemberId) Restore(
         string path, EmbeddedStoreOptions options, long bumpRevision)
     {
@@ -60,11 +62,11 @@ public static class StoreRecovery
         return (identity.ClusterId, identity.MemberId);
     }
 
-    /// <summary>Makes the member of a data folder a cluster of its own, after the majority of its cluster was lost for
-    /// good. Writes that it never received are gone. The folders of the other members must never be started
-    /// again. Sessions end and generations are raised, as after a restore.</summary>
-    /// <exception cref="IOException">The folder is in use, damaged, or holds no member; says which.</exception>
-    /// <exception cref="ArgumentException">The options name no data folder.</exception>
+    /// <summary>Makes the member of a data directory a cluster of its own, after the majority of its cluster was lost
+    /// permanently. Writes that it never received are gone. The directories of the other members must never be started
+    /// again. Sessions expire and generations are raised, as after a restore.</summary>
+    /// <exception cref="IOException">The directory is in use, damaged, or holds no member.</exception>
+    /// <exception cref="ArgumentException">The options name no data directory.</exception>
     public static RecoveredMember ForceNewCluster(EmbeddedStoreOptions options) =>
         ForceNewCluster(options, bumpRevision: 0);
 

@@ -10,7 +10,7 @@ public interface IPeerReceiver
 
     /// <summary>A snapshot has arrived as it was sent. Reads all of it, which takes a while.</summary>
     /// <param name="install">The leader's message.</param>
-    /// <param name="path">The file's full path, in the folder the transport was given; the receiver owns it.</param>
+    /// <param name="path">The file's full path, in the directory the transport was given; the receiver owns it.</param>
     /// <returns>Why it cannot be used, for the sender; null: it is, or it is not needed any more.</returns>
     string? ReceiveSnapshot(Message install, string path);
 
@@ -19,7 +19,7 @@ public interface IPeerReceiver
 
     void SnapshotSent(NodeId peer, bool succeeded);
 
-    /// <summary>Answers a peer's <see cref="IPeerTransport.RequestAsync"/>; what it throws reaches the peer as a
+    /// <summary>Handles a peer's <see cref="IPeerTransport.RequestAsync"/>; what it throws reaches the peer as a
     /// failure with its message.</summary>
     ValueTask<ReadOnlyMemory<byte>> AnswerAsync(
         NodeId from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken);

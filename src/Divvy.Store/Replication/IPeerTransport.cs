@@ -3,8 +3,8 @@ using Divvy.Consensus.Raft;
 
 namespace Divvy.Store.Replication;
 
-/// <summary>Carries messages between the members of a cluster. Raft repeats itself, so a message may be lost, and what
-/// cannot be sent is dropped and told to <see cref="IPeerReceiver.Unreachable"/>. Nothing here blocks; thread-safe.
+/// <summary>Carries messages between the members of a cluster. Raft retries, so a message may be lost, and what cannot
+/// be sent is dropped and reported to <see cref="IPeerReceiver.Unreachable"/>. Nothing here blocks; thread-safe.
 /// </summary>
 public interface IPeerTransport : IAsyncDisposable
 {
@@ -19,11 +19,11 @@ public interface IPeerTransport : IAsyncDisposable
     void Send(ImmutableArray<Message> messages);
 
     /// <summary>Streams a snapshot to the member that <paramref name="install"/> names and then delivers that message
-    /// there. How it ended comes by <see cref="IPeerReceiver.SnapshotSent"/>; the source is disposed.</summary>
+    /// there. The outcome is reported to <see cref="IPeerReceiver.SnapshotSent"/>; the source is disposed.</summary>
     void SendSnapshot(Message install, ISnapshotSource source);
 
     /// <summary>Asks a member something outside Raft.
-    /// <exception cref="PeerUnavailableException">It cannot be reached, or went away before it answered.</exception>
+    /// <exception cref="PeerUnavailableException">It cannot be reached, or went away before it responded.</exception>
     /// </summary>
     ValueTask<ReadOnlyMemory<byte>> RequestAsync(
         NodeId to, ReadOnlyMemory<byte> request, CancellationToken cancellationToken);

@@ -5,7 +5,7 @@ namespace Divvy.Store.Wal;
 /// file and the offset.</summary>
 public sealed class WalDamagedException(string place, string file, long offset, string what)
     : IOException($"the write-ahead log is damaged: {Path.Combine(place, file)} at offset {offset}: {what}. "
-        + "Restore this member from a snapshot, or remove it and let it join again with an empty data folder.")
+        + "Restore this member from a snapshot, or remove it and let it rejoin with an empty data directory.")
 {
     public string FileName { get; } = file;
 }

@@ -3,6 +3,7 @@ namespace Divvy.Store.Wal;
 /// <summary>How a log is laid out.</summary>
 public sealed record WalOptions
 {
-    /// <summary>Bytes of a segment, written with zeros ahead of use. Default 64,000,000, as etcd's.</summary>
+    /// <summary>The size of a log segment in bytes. Segments are zero-filled ahead. Default: 64,000,000, as in etcd.
+    /// </summary>
     public long SegmentSize { get; init; } = 64_000_000;
 }

@@ -90,7 +90,7 @@ internal sealed class WalReader(IDisk disk)
         var header = WalFrame.Read(bytes.AsSpan(at));
         var isSealed = header is { Checks: true, Length: WalFrame.SealMark };
         if (isSealed && isLast)
-            throw Damaged(segment, at, $"it says that segment {header.Durable} follows, which is missing");
+            throw Damaged(segment, at, $"it records that segment {header.Durable} follows, which is missing");
         return isSealed || (!isLast && IsEmpty(bytes, at, bytes.Length));
     }
 

@@ -5,20 +5,17 @@ using Divvy.Store.Disk;
 namespace Divvy.Store.Wal;
 
 /// <summary>The write-ahead log of one member: what Raft must not forget, in segments of a fixed size.
-/// <para><b>Durable when.</b> <see cref="Append(HardState?, ImmutableArray{Entry})"/> only collects; <see
-/// cref="Commit"/> writes what was
-/// collected with one write and, when asked, one synchronisation: many acknowledgements share it (group commit). A
-/// failed
-/// synchronisation is final: the kernel may have dropped the pages it could not write, so nothing written since is
-/// trusted,
-/// and the log refuses every further call (fsyncgate; etcd treats it the same way).</para>
-/// <para><b>Segments.</b> The next one is made ahead (<see cref="PrepareNext"/>), filled with zeros under another
-/// name, so that neither making nor growing a file stands in the way of a commit. A full segment is cut to its content
-/// and sealed with the number of the next; its head says how large it was made. So a segment that lost its end, or its
-/// successor, is noticed. Segments that a snapshot has made unnecessary are deleted (<see cref="ReleaseBefore"/>).
-/// </para>
+/// <para><b>Durable when.</b> <see cref="Append(HardState?, ImmutableArray{Entry})"/> only collects;
+/// <see cref="Commit"/> writes what was collected with one write and, when asked, one synchronisation: many
+/// acknowledgements share it (group commit). A failed synchronisation is final: the kernel may have dropped the pages
+/// it could not write, so nothing written since is trusted, and the log rejects every further call (fsyncgate; etcd
+/// treats it the same way).</para>
+/// <para><b>Segments.</b> The next one is made ahead (<see cref="PrepareNext"/>), filled with zeros under another name,
+/// so that neither making nor growing a file delays a commit. A full segment is cut to its content and sealed with the
+/// number of the next; its head records how large it was made. So a segment that lost its end, or its successor, is
+/// noticed. Segments that a snapshot has made unnecessary are deleted (<see cref="ReleaseBefore"/>).</para>
 /// <para><b>Damage.</b> See <see cref="WalReader"/>: a torn end of the last segment is cut, anything else is
-/// refused.</para>
+/// rejected.</para>
 /// Not thread-safe, except that <see cref="PrepareNext"/> may run beside the others.</summary>
 public sealed class WriteAheadLog : IDisposable
 {
@@ -47,14 +44,14 @@ public sealed class WriteAheadLog : IDisposable
         (this.disk, this.options, this.identity, this.segment, this.file) = (disk, options, identity, segment, file);
     }
 
-    /// <summary>The folder holds a log.</summary>
+    /// <summary>The directory holds a log.</summary>
     public static bool Exists(IDisk disk) => disk.List().Any(name => WalSegment.Parse(name) is not null);
 
-    /// <summary>Begins a log in a folder that has none.</summary>
+    /// <summary>Begins a log in a directory that has none.</summary>
     public static WriteAheadLog Create(IDisk disk, WalIdentity identity, WalOptions? options = null)
     {
         if (Exists(disk))
-            throw new DiskException($"{disk.Place} already holds a write-ahead log: open it, or take an empty folder");
+            throw new DiskException($"{disk.Place} already holds a write-ahead log: open it or use an empty directory");
         options ??= new WalOptions();
         var first = new WalSegment(0, LogIndex.Zero);
         disk.Create(NextName, options.SegmentSize).Dispose();

@@ -68,7 +68,7 @@ public sealed class EtcdFlagsTests
     [InlineData("ETCD_MAX_TXN_OPS=0", "ETCD_MAX_TXN_OPS 0 is out of range")]
     [InlineData("--max-request-bytes 33554433", "out of range")]
     [InlineData("--etcd x --max-txn-ops 5", "is about the embedded store")]
-    [InlineData("--auth-token jwt", "is no kind of token")]
+    [InlineData("--auth-token jwt", "is not a token type")]
     [InlineData("--auth-token jwt,priv-key=k", "names no sign-method")]
     [InlineData("--auth-token jwt,sign-method=RS256,ttl=5", "'ttl=5' cannot follow")]
     [InlineData("--auth-token jwt,pub-key=a,pub-key=b", "'pub-key=b' cannot follow")]

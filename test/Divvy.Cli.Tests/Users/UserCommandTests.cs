@@ -49,7 +49,7 @@ public sealed class UserCommandTests : IDisposable
     public async Task Users_AddedRotatedAndRemoved_KeepOnlyHashes()
     {
         (await RunAsync("users add ann", ExitCode.Usage)).ShouldContain("needs --role");
-        (await RunAsync("users add ann --role boss", ExitCode.Usage)).ShouldContain("'boss' is no role");
+        (await RunAsync("users add ann --role boss", ExitCode.Usage)).ShouldContain("'boss' is not a role");
         var token = await RunAsync("users add ann --role view,host:game");
         await RunAsync("users add ann");
         (await File.ReadAllTextAsync(home.File("users.json"))).ShouldNotContain(token);

@@ -103,7 +103,7 @@ public sealed class KvTests(StoreFixture stores) : IClassFixture<StoreFixture>
 
         failure.Code.ShouldBe(Divvy.Rpc.RpcStatusCode.OutOfRange);
         failure.Detail.ShouldBe("etcdserver: mvcc: required revision has been compacted");
-        failure.Hint.ShouldContain("read the range anew");
+        failure.Hint.ShouldContain("read the range again");
         failure.OutcomeUnknown.ShouldBeFalse();
     }
 

@@ -122,7 +122,7 @@ public sealed class AdminApiTests(StoreFixture stores) : IClassFixture<StoreFixt
 
     [Theory]
     [InlineData("""{"shards":[{"id":"a b"}]}""", 400, "'a b'")]
-    [InlineData("""{"shards":[{"id":"a","range":"9-1"}]}""", 400, "not behind its start")]
+    [InlineData("""{"shards":[{"id":"a","range":"9-1"}]}""", 400, "not after its start")]
     [InlineData("""{"shards":[{"id":"a","range":"nine"}]}""", 400, "'nine'")]
     [InlineData("""{"shards":[{}]}""", 400, "letters")]
     [InlineData("""{"shards":[{"id":"a"},{"id":"a"}]}""", 400, "twice")]

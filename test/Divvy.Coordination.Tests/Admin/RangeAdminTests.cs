@@ -39,7 +39,7 @@ public sealed class RangeAdminTests(StoreFixture stores) : IClassFixture<StoreFi
     [InlineData("0/split", """{"at":"middle"}""", 400, "'middle' is not a hash")]
     [InlineData("0/split", """{"at":"4000000000000000"}""", 400, "0000000000000000-4000000000000000")]
     [InlineData("3/merge", "{}", 400, "highest keys")]
-    [InlineData("0/merge", """{"with":"2"}""", 400, "no neighbours")]
+    [InlineData("0/merge", """{"with":"2"}""", 400, "not neighbours")]
     public async Task Request_ThatCannotBeDone_SaysWhy(string path, string body, int status, string mentions)
     {
         await using var cluster = await StartAsync();
@@ -66,7 +66,7 @@ public sealed class RangeAdminTests(StoreFixture stores) : IClassFixture<StoreFi
         using var second = await old.First.ServeAsync();
         using var answer = await second.PostAsync($"{Shards}/0/split", Json("{}"));
         answer.StatusCode.ShouldBe(HttpStatusCode.Conflict);
-        (await answer.Content.ReadAsStringAsync()).ShouldContain("runs a version that cannot take up split shards");
+        (await answer.Content.ReadAsStringAsync()).ShouldContain("runs a version that cannot activate split shards");
     }
 
     private async Task<TestCluster> StartAsync(Action<ScriptedInstance>? prepare = null)

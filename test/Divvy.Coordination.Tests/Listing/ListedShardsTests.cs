@@ -218,7 +218,7 @@ public sealed class ListedShardsTests(StoreFixture stores) : IClassFixture<Store
     [InlineData("a b", 0, 0, 0, "letters")]
     [InlineData("a", 20_000, 0, 0, "16384")]
     [InlineData("a", 0, 17, 0, "17 parents")]
-    [InlineData("a", 0, 0, 5, "not behind its start")]
+    [InlineData("a", 0, 0, 5, "not after its start")]
     public async Task Add_WhatCannotBe_IsRefusedWithTheReason(string name, int state, int parents, int start, string mentions)
     {
         await using var cluster = await TestCluster.StartAsync(stores, StoreKind.Embedded, NamespaceConfig.Listed);

@@ -57,7 +57,7 @@ public sealed class SessionStreamTests(StoreFixture stores) : IClassFixture<Stor
         var refusal = await Should.ThrowAsync<RpcException>(a.ConnectAsync(cluster.First.Channel, resume: true));
 
         refusal.Code.ShouldBe(RpcStatusCode.NotFound);
-        refusal.Detail.ShouldContain("register anew");
+        refusal.Detail.ShouldContain("register again");
     }
 
     [Theory, MemberData(nameof(Stores))]

@@ -41,7 +41,7 @@ public sealed class AccessDoorTests
 
         bench.Write("{ \"users\": [");
         bench.Caller.May(DoorBench.Rule, "game").ShouldBeTrue();
-        bench.Log.Text.ShouldContain("The users stay as they were");
+        bench.Log.Text.ShouldContain("keeping the previous users");
         bench.Write(new UsersFile { Users = [users.Users[0] with { Roles = ["view"] }] }.ToJson());
 
         (await bench.ShowAsync(token)).ShouldBe(403);

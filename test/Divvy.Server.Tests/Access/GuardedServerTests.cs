@@ -163,8 +163,8 @@ public sealed class GuardedServerTests
     }
 
     [Theory]
-    [InlineData(null, "other machines are refused at 0.0.0.0:2379")]
-    [InlineData("host", "Whoever reaches this server has the roles host")]
+    [InlineData(null, "other machines are rejected at 0.0.0.0:2379")]
+    [InlineData("host", "Anyone who can reach this server has the roles host")]
     public void Describe_BeyondLoopback_SaysWhatIsOpen(string? anonymous, string expected)
     {
         using var log = new KeptLog();

@@ -33,10 +33,10 @@ public sealed class UsersFileTests
     [InlineData("\"tokens\": []", "\"tokens\": [\"topsecret\"]", "64 hex digits")]
     [InlineData("\"tokens\": []", "\"tokens\": topsecret", "line 2: this is not JSON")]
     [InlineData("tokens", "token", "line 2: $.Users[0].token is unknown")]
-    [InlineData("view:*", "admin:", "'admin:' is no role")]
-    [InlineData("view:*", "3", "'3' is no role")]
+    [InlineData("view:*", "admin:", "'admin:' is not a role")]
+    [InlineData("view:*", "3", "'3' is not a role")]
     [InlineData("}, ],", "}, {\"name\": \"Zoë\"} ],", "the name Zoë is there twice")]
-    [InlineData("https", "http", "no https URL")]
+    [InlineData("https", "http", "not an https URL")]
     public void Parse_Mistake_IsNamedWithoutAnySecret(string right, string wrong, string expected)
     {
         var message = Should.Throw<FormatException>(() => UsersFile.Parse(Typed.Replace(right, wrong))).Message;

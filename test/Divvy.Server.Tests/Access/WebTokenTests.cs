@@ -31,10 +31,10 @@ public sealed class WebTokenTests : IDisposable
     [Theory]
     [InlineData("groups", "on-call", 200, "Audit: ann")]
     [InlineData("groups", "admin", 403, "ann has none")]
-    [InlineData("iss", "urn:another", 401, "no user or issuer")]
+    [InlineData("iss", "urn:another", 401, "known user or issuer")]
     [InlineData("aud", "another", 401, "another audience")]
     [InlineData("exp", 1, 401, "has expired")]
-    [InlineData("exp", null, 401, "has no end")]
+    [InlineData("exp", null, 401, "has no expiry")]
     [InlineData("nbf", 32_000_000_000, 401, "not valid yet")]
     [InlineData("sub", null, 401, "no claim sub")]
     [InlineData("sub", "a\nb\u202e", 200, @"Audit: a\u000ab\u202e at")]
@@ -85,7 +85,7 @@ public sealed class WebTokenTests : IDisposable
 
         (await bench.ShowAsync(Token("iss", "urn:later"))).ShouldBe(200);
         (await bench.ShowAsync(Token())).ShouldBe(401);
-        bench.Log.Lines.Count(line => line.Contains("The users stay as they were")).ShouldBe(1);
+        bench.Log.Lines.Count(line => line.Contains("keeping the previous users")).ShouldBe(1);
     }
 
     [Fact]

@@ -216,7 +216,7 @@ public sealed class PeerConnectionTests
         time.Advance(TimeSpan.FromMinutes(6));
 
         (await Should.ThrowAsync<PeerUnavailableException>(() => Wait.For(answer, "the end of the request")))
-            .Message.ShouldContain("did not answer within 300 s");
+            .Message.ShouldContain("did not respond within 300 s");
     }
 
     [Fact]

@@ -14,10 +14,10 @@ public sealed class PeerHelloTests
         here.Transport.SetPeers([there.Address]);
 
         (await here.Log.ContainingAsync("No connection")).ShouldContain(
-            $"the peer at {there.Transport.ListenUrls[0]} says it is member 2 of cluster c2,"
+            $"the peer at {there.Transport.ListenUrls[0]} identifies as member 2 of cluster c2,"
             + " expected member m2 (2) of cluster c1");
-        (await there.Log.ContainingAsync("Refused")).ShouldContain(
-            "it says it is member m1 (1) of cluster c1, and looks for 2: this is a member of cluster c2");
+        (await there.Log.ContainingAsync("Rejected")).ShouldContain(
+            "it claims to be member m1 (1) of cluster c1, and looks for 2: this is a member of cluster c2");
         here.Transport.Send([PeerMessages.Heartbeat(there.Id)]);
         (await here.Receiver.NextUnreachableAsync()).ShouldBe(there.Id);
         there.Receiver.HasMessages.ShouldBeFalse();
@@ -31,8 +31,8 @@ public sealed class PeerHelloTests
         here.Transport.SetPeers([new PeerAddress(new NodeId(0x77), "seven", there.Address.Urls)]);
 
         (await here.Log.ContainingAsync("No connection")).ShouldContain(
-            "says it is member 2 of cluster c1, expected member seven (77) of cluster c1");
-        (await there.Log.ContainingAsync("Refused")).ShouldContain("this is member 2, not 77");
+            "identifies as member 2 of cluster c1, expected member seven (77) of cluster c1");
+        (await there.Log.ContainingAsync("Rejected")).ShouldContain("this is member 2, not 77");
     }
 
     [Fact]
@@ -45,8 +45,8 @@ public sealed class PeerHelloTests
         first.Transport.SetPeers([]);
 
         (await second.Observer.NextRemovedAsync()).ShouldBe(first.Id);
-        (await second.Log.ContainingAsync("refused: ")).ShouldContain("member 2 was removed from the cluster");
-        (await first.Log.ContainingAsync("Refused")).ShouldContain("member 2 was removed from the cluster");
+        (await second.Log.ContainingAsync("rejected the hello: ")).ShouldContain("member 2 was removed from the cluster");
+        (await first.Log.ContainingAsync("Rejected")).ShouldContain("member 2 was removed from the cluster");
         first.Transport.Send([PeerMessages.Heartbeat(second.Id)]);
         second.Receiver.HasMessages.ShouldBeFalse();
     }
@@ -93,7 +93,7 @@ public sealed class PeerHelloTests
         await using var host = new PeerHost(1);
         using var raw = await RawPeer.ConnectAsync(host);
         await raw.Stream.WriteAsync("GET / HTTP/1.1\r\nHost: here\r\n\r\n"u8.ToArray());
-        await host.Log.ContainingAsync("it sent something else than a hello");
+        await host.Log.ContainingAsync("it sent something other than a hello");
     }
 
     [Fact]

@@ -30,7 +30,7 @@ public sealed class PeerTlsTests : IDisposable
         await using var first = Host(1, authority);
         await using var stranger = Host(2, foreign, trusted: authority);
         stranger.Transport.SetPeers([first.Address]);
-        (await first.Log.ContainingAsync("Refused")).ShouldContain("its certificate CN=m2 is not trusted");
+        (await first.Log.ContainingAsync("Rejected")).ShouldContain("its certificate CN=m2 is not trusted");
         await stranger.Log.ContainingAsync("No connection to member m1 (1)");
         first.Receiver.HasMessages.ShouldBeFalse();
     }
@@ -60,7 +60,7 @@ public sealed class PeerTlsTests : IDisposable
             // Whether the refusal arrives inside the handshake depends on the version of TLS.
         }
 
-        (await host.Log.ContainingAsync("Refused")).ShouldContain("it showed no certificate");
+        (await host.Log.ContainingAsync("Rejected")).ShouldContain("it showed no certificate");
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class PeerTlsTests : IDisposable
         await using var clear = new PeerHost(2);
         var url = new UriBuilder(secure.Transport.ListenUrls[0]) { Scheme = "http" }.Uri;
         clear.Transport.SetPeers([secure.AddressAt(url)]);
-        await secure.Log.ContainingAsync("Refused");
+        await secure.Log.ContainingAsync("Rejected");
         (await clear.Log.ContainingAsync("No connection")).ShouldContain($"the peer at {url}");
     }
 

@@ -84,7 +84,7 @@ public sealed class VisitTests(Chromium chromium) : IAsyncLifetime
         await using var tab = await chromium.OpenAsync(cluster, "instance?ns=game&id=a", user: null);
         await tab.Page.GetByLabel("Token").FillAsync("wrong");
         await tab.Button("Log in").ClickAsync();
-        await tab.Page.GetByText("The token is of no user").WaitForAsync();
+        await tab.Page.GetByText("The token does not belong to a known user").WaitForAsync();
         await tab.CheckAccessibilityAsync();
         await tab.LogInAsync(TestCluster.Admin);
         await tab.Button("Drain").ClickAsync();

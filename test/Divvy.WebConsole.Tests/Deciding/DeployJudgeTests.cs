@@ -29,7 +29,7 @@ public sealed class DeployJudgeTests
     [Fact]
     public void Store_FailingOrAlarmed_IsNo()
     {
-        DeployJudge.Judge(StoreOf(3) with { Failure = "no leader" }, []).Sentence.ShouldBe("Not safe to deploy: the store does not answer.");
+        DeployJudge.Judge(StoreOf(3) with { Failure = "no leader" }, []).Sentence.ShouldBe("Not safe to deploy: the store does not respond.");
         DeployJudge.Judge(StoreOf(3) with { Alarms = ["NOSPACE"] }, []).Answer.ShouldBe("no");
     }
 

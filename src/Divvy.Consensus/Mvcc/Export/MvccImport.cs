@@ -3,15 +3,12 @@ using Divvy.Consensus.Mvcc.Hashing;
 
 namespace Divvy.Consensus.Mvcc.Export;
 
-/// <summary>
-/// Reads a store back from an <see cref="MvccExport"/>: the same answers to every read at every revision from the
-/// compacted one on, the same changes to every watch, the same leases with the same keys, the same hashes. Counts of
-/// operations start anew.
-/// <para>The bytes may come in pieces of any size. What is damaged, cut off or does not fit together is refused with
-/// an
-/// <see cref="InvalidDataException"/> that says what is wrong; the import is of no use after that. One owner
-/// serialises all calls.</para>
-/// </summary>
+/// <summary>Reads a store back from an <see cref="MvccExport"/>: the same responses to every read at every revision
+/// from the compacted one on, the same changes to every watch, the same leases with the same keys, the same hashes.
+/// Counts of operations restart from zero.
+/// <para>The bytes may come in pieces of any size. What is damaged, cut off or does not fit together is rejected with
+/// an <see cref="InvalidDataException"/> that describes what is wrong; the import is of no use after that. One owner
+/// serialises all calls.</para></summary>
 public sealed class MvccImport(MvccOptions options)
 {
     private readonly ImportedState state = new(options);

@@ -2,10 +2,10 @@ using Divvy.Consensus.Mvcc.Leases;
 
 namespace Divvy.Consensus.Mvcc.Hashing;
 
-/// <summary>
-/// A hash of the store, computed in pieces at a fixed revision. Members that applied the same log have the same one,
-/// wherever each stands with the physical work of compactions, and whether it lived through the log or was read back
-/// from an export. The number is this store's own: etcd's members compute another one for the same contents.
+/// <summary>A hash of the store, computed in pieces at a fixed revision. Members that applied the same log have the
+/// same one, regardless of its progress in the physical work of compactions, and whether it lived through the log or
+/// was read back from an export. The number is this store's own: etcd's members compute another one for the same
+/// contents.
 /// <para>What goes in: for each key in order, each record that the store keeps from the compacted revision up to the
 /// hashed one, which is the newest at the compacted revision unless that is a tombstone, and all after it. A record
 /// goes in as key, mod revision, place within the revision, create revision, version, lease, value. The hash of the
@@ -35,8 +35,8 @@ public sealed class HashCursor
             Pin(true);
     }
 
-    /// <summary>Compacted and FutureRevision are etcd's refusals. A revision that was asked for must be above the
-    /// compacted one: unlike a range, a hash at the compacted revision is refused.</summary>
+    /// <summary>Compacted and FutureRevision are etcd's rejections. A revision that was asked for must be above the
+    /// compacted one: unlike a range, a hash at the compacted revision is rejected.</summary>
     public MvccOutcome Outcome { get; }
 
     /// <summary>The revision that is hashed.</summary>
@@ -61,7 +61,7 @@ public sealed class HashCursor
         return !IsDone;
     }
 
-    /// <summary>Ends it early, or does nothing.</summary>
+    /// <summary>Stops it early, or does nothing.</summary>
     public void Release()
     {
         if (isPinned)

@@ -1,19 +1,18 @@
 namespace Divvy.Consensus.Mvcc.Leases;
 
-/// <summary>
-/// When each lease ends, on the monotonic clock of the member that leads. None of this is replicated: a renewal costs
-/// no place in the log, and a new leader starts every lease anew (<see cref="Restart"/>), which can only make it live
-/// longer than it was promised. What is due is not removed here: the leader proposes a revoke, and the lease ends
-/// everywhere when that is applied.
+/// <summary>When each lease expires, on the monotonic clock of the member that leads. None of this is replicated: a
+/// renewal costs no place in the log, and a new leader restarts every lease (<see cref="Restart"/>), which can only
+/// make it live longer than it was promised. What is due is not removed here: the leader proposes a revoke, and the
+/// lease expires everywhere when that is applied.
 /// <para>The heap holds one entry a lease. A renewal leaves the entry where it is; an entry that comes up early is
 /// put back at its lease's real deadline.</para>
 /// <para><b>Checkpoints.</b> So that changes of leader do not keep a long lease alive for ever, what is left of it goes
 /// into the log now and then (<see cref="TakeCheckpoints"/>). A checkpoint must not outlast a renewal: the next leader
-/// would count from it and end the lease before the time that was promised. So a lease knows how many checkpoints were
-/// taken since its last clean renewal (<see cref="Mark"/>); while there are any, a renewal is only to be answered once
-/// a checkpoint of zero, which means the full time, has been applied behind them (<see cref="Cleared"/>). Renewals of
-/// leases without a checkpoint stay free of the log, and a lease that is renewed in time never gets one.</para>
-/// </summary>
+/// would count from it and expire the lease before the time that was promised. So a lease knows how many checkpoints
+/// were taken since its last clean renewal (<see cref="Mark"/>); while there are any, a renewal is only to be
+/// acknowledged once a checkpoint of zero, which means the full time, has been applied behind them
+/// (<see cref="Cleared"/>). Renewals of leases without a checkpoint stay free of the log, and a lease that is renewed
+/// in time never gets one.</para></summary>
 /// <param name="checkpointInterval">How long a lease goes on without a renewal or a checkpoint before it gets one;
 /// leases with no more than this left get none. Null: no lease does.</param>
 public sealed class LeaseDeadlines(TimeSpan? checkpointInterval = null)
@@ -28,8 +27,8 @@ public sealed class LeaseDeadlines(TimeSpan? checkpointInterval = null)
     /// <summary>Starts to count a lease.</summary>
     public void Start(long id, TimeSpan ttl, TimeSpan now) => Add(id, ttl, now + ttl, now);
 
-    /// <summary>Starts every lease of a store anew, from what its last checkpoint left or else from its full
-    /// time.</summary>
+    /// <summary>Restarts every lease of a store, from what its last checkpoint left or else from its full time.
+    /// </summary>
     public void Restart(IEnumerable<Lease> leases, TimeSpan now)
     {
         // A checkpoint of the same leader may still be on its way through the log.
@@ -58,7 +57,7 @@ public sealed class LeaseDeadlines(TimeSpan? checkpointInterval = null)
     }
 
     /// <summary>Above zero when a checkpoint of the lease was taken since it was last cleared: then the renewal that
-    /// was just made is to be answered only after <see cref="Cleared"/>.</summary>
+    /// was just made is to be acknowledged only after <see cref="Cleared"/>.</summary>
     public int Mark(long id) => entries.GetValueOrDefault(id)?.Mark ?? 0;
 
     /// <summary>A checkpoint was applied; it may be one that an earlier leader took.</summary>

@@ -1,8 +1,7 @@
 namespace Divvy.Consensus.Mvcc.Watching;
 
-/// <summary>
-/// Tells watchers what changed, in order, without gaps or repeats, and without letting one that reads slowly hold up
-/// the store or the others.
+/// <summary>Tells watchers what changed, in order, without gaps or duplicates, and without letting one that reads
+/// slowly hold up the store or the others.
 /// <para><b>States of a watcher.</b> <i>Synced</i>: it was told of everything, and each new revision is handed to its
 /// stream as it is applied. <i>Unsynced</i>: it started in the past, or its stream was full when something changed;
 /// it remembers the first revision it was not told of and reads on from the store's log, whole revisions at a time,
@@ -12,9 +11,9 @@ namespace Divvy.Consensus.Mvcc.Watching;
 /// cref="Poll"/>. After each of these, and after each request to a stream: <see cref="TakeSignaled"/>, and for every
 /// stream in it send what <see cref="WatchStream.Take"/> gives. All calls are serialised by the owner; messages may
 /// be read outside.</para>
-/// <para><b>Progress.</b> The answer to a manual request says that every watcher of the stream was told of everything
-/// up to its revision. So it waits until all are synced, and until no start that lies ahead is passed over: a client
-/// that resumes from it would otherwise miss events, or get some it did not ask for.</para>
+/// <para><b>Progress.</b> The response to a manual request confirms that every watcher of the stream was told of
+/// everything up to its revision. So it waits until all are synced, and until no start that lies ahead is passed over:
+/// a client that resumes from it would otherwise miss events, or get some it did not ask for.</para>
 /// <para>Source: etcd's documentation of the Watch API and of its guarantees (ordered, unique, reliable, atomic,
 /// resumable, bookmarkable).</para>
 /// </summary>

@@ -11,7 +11,7 @@ public enum WatchRefusal
     /// <summary>The token that the client sent is not known.</summary>
     InvalidToken,
 
-    /// <summary>Users count, and the client did not say who it is.</summary>
+    /// <summary>Authentication is enabled, and the client did not identify itself.</summary>
     UserNameEmpty,
 
     /// <summary>Users or roles kept changing while the client's rights were looked at.</summary>

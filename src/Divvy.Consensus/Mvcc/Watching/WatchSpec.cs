@@ -1,7 +1,7 @@
 namespace Divvy.Consensus.Mvcc.Watching;
 
 /// <summary>What a watcher wants to hear.</summary>
-/// <param name="Keys">The keys. An interval that holds none is refused.</param>
+/// <param name="Keys">The keys. An interval that holds none is rejected.</param>
 public sealed record WatchSpec(KeyRange Keys)
 {
     /// <summary>The watcher's number on its stream; 0: the stream chooses.</summary>
@@ -17,7 +17,7 @@ public sealed record WatchSpec(KeyRange Keys)
     /// <summary>Send each changed key's record from before too, unless that was compacted.</summary>
     public bool PreviousRecords { get; init; }
 
-    /// <summary>Say the revision now and then when nothing else is said.</summary>
+    /// <summary>Whether to send the revision periodically while there are no events.</summary>
     public bool ProgressNotify { get; init; }
 
     /// <summary>Large messages may be cut between events. Cutting needs the encoded size, so the shell does

@@ -29,7 +29,7 @@ public sealed class WatchStream
     /// <summary>Events that wait to be taken.</summary>
     public int PendingEvents => readyEvents;
 
-    /// <summary>False while the client leaves so many answers unread that its next request has to wait.</summary>
+    /// <summary>False while the client leaves so many responses unread that its next request has to wait.</summary>
     public bool AcceptsRequests => ready.Count < 2 * hub.Limits.MaxQueuedMessages;
 
     internal bool IsSignaled { get; set; }
@@ -37,7 +37,7 @@ public sealed class WatchStream
     private bool IsFull =>
         ready.Count >= hub.Limits.MaxQueuedMessages || readyBytes >= hub.Limits.MaxQueuedBytes;
 
-    /// <summary>Starts a watch; the answer is queued before its first event.</summary>
+    /// <summary>Starts a watch; the response is queued before its first event.</summary>
     public void Create(WatchSpec spec)
     {
         var current = hub.Store.Revision;
@@ -60,10 +60,10 @@ public sealed class WatchStream
         CatchUp();
     }
 
-    /// <summary>Answers a create that the owner has refused, in its turn.</summary>
+    /// <summary>Responds to a create that the owner has rejected, in its turn.</summary>
     public void Refuse(WatchRefusal refusal) => Enqueue(new WatchRefused(refusal, hub.Store.Revision));
 
-    /// <summary>Ends a watch; nothing is answered when there is none of that number.</summary>
+    /// <summary>Cancels a watch; no response is sent when there is none of that number.</summary>
     public void Cancel(long watchId)
     {
         if (!watchers.TryGetValue(watchId, out var watcher))
@@ -94,7 +94,7 @@ public sealed class WatchStream
         return ready.Count > 0 || unsynced.Count > 0;
     }
 
-    /// <summary>Ends the stream and all its watches.</summary>
+    /// <summary>Closes the stream and all its watches.</summary>
     public void Close()
     {
         isClosed = true;

@@ -2,16 +2,16 @@ using System.Collections.Immutable;
 
 namespace Divvy.Consensus.Raft.Membership;
 
-/// <summary>Turns a membership and a change into the next membership, or says why it cannot (paper section 6, thesis
+/// <summary>Turns a membership and a change into the next membership, or reports why it cannot (paper section 6, thesis
 /// chapter 4). Pure: every member computes the same from the same log.</summary>
 public static class MembershipChanger
 {
     public static MembershipOutcome Apply(MembershipState state, MembershipChange change)
     {
         if (change.IsLeaveJoint)
-            return state.IsJoint ? Leave(state) : new MembershipOutcome(null, "no joint change is under way");
+            return state.IsJoint ? Leave(state) : new MembershipOutcome(null, "no joint change is in progress");
         if (state.IsJoint)
-            return new MembershipOutcome(null, "a joint change is under way: it must end first");
+            return new MembershipOutcome(null, "a joint change is in progress: it must end first");
         if (change.Steps.Any(step => step.Node.IsNone))
             return new MembershipOutcome(null, "node 0 is nobody");
 

@@ -3,7 +3,7 @@ using Divvy.Consensus.Raft.Quorum;
 
 namespace Divvy.Consensus.Raft.Membership;
 
-/// <summary>Who belongs to the cluster. <see cref="Outgoing"/> is not empty while a joint change is under way;
+/// <summary>Who belongs to the cluster. <see cref="Outgoing"/> is not empty while a joint change is in progress;
 /// <see cref="LearnersNext"/> are outgoing voters that become learners when it ends.</summary>
 public sealed record MembershipState
 {

@@ -24,7 +24,7 @@ public readonly record struct MajorityConfig(ImmutableSortedSet<NodeId> Voters)
         return new LogIndex(indexes[Voters.Count - ((Voters.Count / 2) + 1)]);
     }
 
-    /// <summary>What the votes say: true for yes, false for no, null for none yet.</summary>
+    /// <summary>Counts the votes: true for yes, false for no, null for none yet.</summary>
     public VoteResult Count(Func<NodeId, bool?> vote)
     {
         if (Voters.IsEmpty)

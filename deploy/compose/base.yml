@@ -1,4 +1,4 @@
-# What the other files extend. The labs listen on loopback only, so they run on the host's network.
+# The base that the other files extend. The labs listen on loopback only, so they run on the host's network.
 services:
   divvy:
     build:

@@ -1,4 +1,4 @@
-# docs/labs/runbook.md: three servers and three instances. As one asserting run: docker compose -f FILE run --rm check
+# docs/labs/runbook.md: three servers and three instances. To run it as a test: docker compose -f FILE run --rm check
 name: divvy-failover-lab
 services:
   cluster:

@@ -1,5 +1,5 @@
 # docs/guides/hot-keys.md: the gateway at 127.0.0.1:8000, Prometheus at 9090, Grafana at 3000 (admin, foobar), Jaeger at 16686.
-# As one asserting run: docker compose -f FILE run --rm check
+# To run it as a test: docker compose -f FILE run --rm check
 name: divvy-hot-partition-lab
 services:
   shards:

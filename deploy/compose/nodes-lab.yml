@@ -1,4 +1,4 @@
-# docs/operate/nodes.md: three nodes that choose their founder. curl -d hello 127.0.0.1:11002/messages/ann
+# docs/operate/nodes.md: three nodes that bootstrap a cluster. curl -d hello 127.0.0.1:11002/messages/ann
 name: divvy-nodes-lab
 x-node: &node
   RAFT_DIR: /home/app/data

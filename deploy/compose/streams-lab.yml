@@ -1,5 +1,5 @@
 # docs/guides/streams.md: a stream, a producer and three workers; more with --scale worker=5.
-# As one asserting run: docker compose -f FILE run --rm check
+# To run it as a test: docker compose -f FILE run --rm check
 name: divvy-streams-lab
 services:
   emulators:
@@ -24,7 +24,7 @@ services:
       stream: {condition: service_completed_successfully}
   worker:
     extends: {file: base.yml, service: lab}
-    # These containers have one host name and one process id, so each draws a name.
+    # These containers share a host name and a process ID, so each picks a random name.
     entrypoint: [sh, -c, 'exec dotnet /app/divvy.dll "$$@" --worker "worker-$$(head -c 8 /proc/sys/kernel/random/uuid)"', divvy]
     command: [stream, consume]
     scale: 3

@@ -1,4 +1,4 @@
-// One key that everybody wants: its shard suffers, and all whose keys are there.
+// One very hot key: it slows its shard, and every other key on that shard.
 import { celebrityKey, celebrityScenarios, latencies, limits, summary, summaryTrendStats, value } from './lab.js';
 
 export { celebrity, normal } from './lab.js';

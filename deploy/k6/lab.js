@@ -13,7 +13,7 @@ const trends = {
   normal_traffic: new Trend('normal_latency'),
 };
 
-/** Requests at a constant rate, whatever becomes of those before them. */
+/** Requests at a constant rate, without waiting for earlier responses. */
 export function stream(rate, exec) {
   return {
     executor: 'constant-arrival-rate',
@@ -30,7 +30,7 @@ export function limits(p95, failed) {
   return { http_req_duration: [`p(95)<${p95}`], errors: [`rate<${failed}`] };
 }
 
-/** Asks for a key and counts what came of it. */
+/** Requests a key and records the outcome. */
 export function read(key, traffic) {
   const answer = http.get(`${baseUrl}/data/${encodeURIComponent(key)}`, { tags: { name: 'GET /data/{key}' } });
   errors.add(answer.status !== 200);
@@ -42,7 +42,7 @@ export function pick(prefix, count) {
   return `${prefix}-${Math.floor(Math.random() * count)}`;
 }
 
-/** The loads with a celebrity: 30 requests a second for 500 users, and 100 for one. */
+/** The loads with a celebrity: 30 requests per second for 500 users, and 100 for one. */
 export const celebrityScenarios = {
   normal: stream(30, 'normal'),
   celebrity: stream(100, 'celebrity'),
@@ -56,7 +56,7 @@ export function celebrity() {
   read(celebrityKey, 'celebrity_traffic');
 }
 
-/** The summary as 'divvy load -o json' has it. */
+/** The summary in the format of 'divvy load -o json'. */
 export function summary(scenario, data, more) {
   return { stdout: `${JSON.stringify({ scenario, total_requests: value(data, 'http_reqs', 'count'), ...more }, null, 2)}\n` };
 }

@@ -1,4 +1,4 @@
-// A thousand keys alike: the shards share the load.
+// A thousand equally popular keys: the shards share the load.
 import { latencies, limits, pick, read, stream, summary, summaryTrendStats, value } from './lab.js';
 
 export const options = {

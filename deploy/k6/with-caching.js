@@ -1,4 +1,4 @@
-// The celebrity's load, answered from the gateway's memory.
+// The celebrity's load, served from the gateway's cache.
 import http from 'k6/http';
 import {
   baseUrl, celebrityKey, celebrityScenarios, latencies, limits, summary, summaryTrendStats, value,
@@ -11,7 +11,7 @@ export const options = { scenarios: celebrityScenarios, thresholds: limits(500, 
 /** Runs once, before the load. */
 export function setup() {
   const answer = http.post(`${baseUrl}/admin/cache`, JSON.stringify({ enabled: true, ttl_seconds: 60 }));
-  if (answer.status !== 200) throw new Error(`the gateway answered ${answer.status} when told to turn its cache on`);
+  if (answer.status !== 200) throw new Error(`the gateway returned ${answer.status} when told to turn its cache on`);
 }
 
 export function handleSummary(data) {

@@ -1,4 +1,4 @@
-// Few keys get most requests: the n-th most wanted of a thousand comes 1 / n^1.5 as often as the first, user-0.
+// Few keys get most requests: the n-th most popular of a thousand occurs 1 / n^1.5 as often as the first, user-0.
 import { latencies, limits, read, stream, summary, summaryTrendStats, value } from './lab.js';
 
 export const options = {

@@ -15,7 +15,7 @@ spec:
     spec:
       terminationGracePeriodSeconds: 45
       automountServiceAccountToken: false
-      # Their variables could be taken for settings: DIVVY_*, ETCD_*.
+      # Service link variables could be mistaken for settings: DIVVY_*, ETCD_*.
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true

@@ -16,7 +16,7 @@ spec:
     spec:
       terminationGracePeriodSeconds: 45
       automountServiceAccountToken: false
-      # Their variables could be taken for settings: DIVVY_*, ETCD_*.
+      # Service link variables could be mistaken for settings: DIVVY_*, ETCD_*.
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
@@ -40,7 +40,7 @@ spec:
             - {name: ASPNETCORE_URLS, value: "http://*:8080"}
             - {name: Divvy__Node__Port, value: "7400"}
             - {name: Divvy__Node__Peers, value: "dns:game-peers"}
-            # As many as start the first time.
+            # The number of nodes at the first start.
             - {name: Divvy__Node__BootstrapExpect, value: "3"}
             # Cannot be changed later: see docs/operate/sizing.md.
             - {name: Divvy__Node__Shards, value: "60"}
@@ -98,7 +98,7 @@ metadata: {name: game-peers}
 spec:
   selector: {app: game}
   clusterIP: None
-  # Nobody is ready before they have found each other.
+  # No pod is ready until the pods have found each other.
   publishNotReadyAddresses: true
   ports:
     - {name: raft, port: 7400, targetPort: raft}

@@ -1,9 +1,9 @@
-# Three servers that keep the store together. Needs the Secret divvy-users: see docs/operate/deployment.md.
+# Three servers that replicate the store. Needs the Secret divvy-users: see docs/operate/deployment.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: divvy}
 spec:
-  # As many as --peers names. Members are added with `divvy store members add`, not by scaling.
+  # Must match --peers. Members are added with `divvy store members add`, not by scaling.
   replicas: 3
   serviceName: divvy-peers
   podManagementPolicy: Parallel
@@ -16,7 +16,7 @@ spec:
     spec:
       terminationGracePeriodSeconds: 45
       automountServiceAccountToken: false
-      # Their variables could be taken for settings: DIVVY_*, ETCD_*.
+      # Service link variables could be mistaken for settings: DIVVY_*, ETCD_*.
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
@@ -68,7 +68,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
           lifecycle:
-            # First the pod leaves its Service; then SIGTERM sends its sessions and leadership to the others.
+            # First the pod leaves its Service; then SIGTERM transfers its sessions and leadership to the others.
             preStop:
               sleep: {seconds: 5}
           resources:
@@ -98,7 +98,7 @@ metadata: {name: divvy-peers}
 spec:
   selector: {app: divvy}
   clusterIP: None
-  # Nobody is ready before they have found each other.
+  # No pod is ready until the pods have found each other.
   publishNotReadyAddresses: true
   ports:
     - {name: grpc, port: 2379, targetPort: grpc}

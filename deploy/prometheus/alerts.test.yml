@@ -1,4 +1,4 @@
-# promtool test rules alerts.test.yml: all is well for 20 minutes, and then nothing is.
+# promtool test rules alerts.test.yml: everything is healthy for 20 minutes, and then everything fails.
 rule_files: [alerts.yml]
 tests:
   - interval: 1m
@@ -34,7 +34,7 @@ tests:
           - {labels: '{alertname="DivvyShardsUnowned"}', value: 1}
           - {labels: '{alertname="DivvyMovesDoNotEnd"}', value: 1}
           - {labels: '{alertname="DivvyHandlersFail"}', value: 1}
-  # One cluster vanishes beside another that is well.
+  # One cluster vanishes beside another that is healthy.
   - interval: 1m
     input_series:
       - {series: 'up{job="divvy-carts"}', values: 1x40}

@@ -7,8 +7,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not answer."
-          runbook: "Start it and restart no other meanwhile. If its disk is lost, see docs/operate/operations.md#replacing-a-dead-member"
+          summary: "{{ $labels.instance }} does not respond."
+          runbook: "Start it and don't restart another server until then. If its disk is lost, see docs/operate/operations.md#replacing-a-dead-member"
       # Discovery by DNS forgets a pod that has no address, and with it the series above.
       - alert: DivvyTooFewServers
         expr: count by (job) (up{job=~"divvy.*"}) < 3
@@ -16,7 +16,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} finds only {{ $value }} servers."
-          runbook: "Look for a pod that is pending, and restart no other meanwhile, see docs/operate/operations.md#replacing-a-dead-member"
+          runbook: "Look for a pod that is pending, and don't restart another server until it runs, see docs/operate/operations.md#replacing-a-dead-member"
       # A cluster whose targets have all vanished is missed for an hour.
       - alert: DivvyNoServer
         expr: >-
@@ -25,15 +25,15 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No server of {{ or $labels.job \"any cluster\" }} answers, or none is scraped."
+          summary: "No server of {{ or $labels.job \"any cluster\" }} responds, or none is scraped."
           runbook: "Instances serve nothing without servers. If they run, check the scrape job, see docs/operate/deployment.md#alerts"
       - alert: DivvyNoLeader
         expr: etcd_server_has_leader{job=~"divvy.*"} == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} knows no leader of the store."
-          runbook: "Run `divvy store status` and bring most members back, see docs/operate/operations.md#the-majority-is-lost"
+          summary: "{{ $labels.instance }} sees no store leader."
+          runbook: "Run `divvy store status` and bring a majority of members back, see docs/operate/operations.md#the-majority-is-lost"
       - alert: DivvyLeaderChanges
         expr: increase(etcd_server_leader_changes_seen_total{job=~"divvy.*"}[15m]) > 5
         for: 5m
@@ -47,7 +47,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} waits over 250 ms for its disk."
-          runbook: "Give the data folder a disk of its own, see docs/operate/sizing.md#what-it-costs"
+          runbook: "Give the data directory a disk of its own, see docs/operate/sizing.md#what-it-costs"
       - alert: DivvyStoreFillsUp
         expr: etcd_mvcc_db_total_size_in_bytes{job=~"divvy.*"} / etcd_server_quota_backend_bytes > 0.8
         for: 5m
@@ -61,7 +61,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No server plans for {{ $labels.namespace }}."
-          runbook: "Ask each server for /ready, which says what it lacks, see docs/operate/troubleshooting.md#the-store"
+          runbook: "Check /ready on each server, which reports what is missing, see docs/operate/troubleshooting.md#the-store"
       - alert: DivvyShardsUnowned
         expr: min by (job, namespace) (divvy_shards_unowned) > 0
         for: 1m
@@ -75,7 +75,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Shards of {{ $labels.namespace }} stay {{ $labels.phase }}, and their requests wait."
-          runbook: "`divvy shards list` names the instance that holds them up, see docs/operate/troubleshooting.md#shards"
+          runbook: "`divvy shards list` names the instance that blocks them, see docs/operate/troubleshooting.md#shards"
       - alert: DivvyHandlersFail
         expr: max by (job, namespace) (max_over_time(divvy_instances_suspended[2m])) > 0
         for: 5m

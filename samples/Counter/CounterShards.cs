@@ -5,8 +5,8 @@ using Divvy.Core.Identity;
 
 namespace Counter;
 
-/// <summary>The counters of the shards that are here. They live while somebody hands them over: a real service would
-/// also store them, with the generation as fencing token.</summary>
+/// <summary>The counters of the shards this instance owns. They survive only by state transfer: a real service would
+/// also store them, with the generation as the fencing token.</summary>
 internal sealed class CounterShards : IShardHandler
 {
     private readonly ConcurrentDictionary<ShardId, ConcurrentDictionary<string, long>> shards = [];

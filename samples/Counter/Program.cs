@@ -17,13 +17,13 @@ builder.Services.AddShardHost<CounterShards>("counters", options =>
 });
 builder.Services.AddHealthChecks().AddShardHost();
 
-// Only for callers that want to know the way themselves, as /increment below.
+// Needed only by callers that route requests themselves, such as /increment below.
 builder.Services.AddShardRouter("counters", options => options.Servers = servers);
 builder.Services.AddHttpClient("counters").AddShardRouting();
 
 var app = builder.Build();
 
-// Runs at the owner of the counter's shard, whichever instance is called.
+// Runs on the owner of the counter's shard, whichever instance is called.
 app.MapPost("/counters/{counter}", (string counter, Shard shard, CounterShards shards) =>
     new
     {
@@ -34,7 +34,7 @@ app.MapPost("/counters/{counter}", (string counter, Shard shard, CounterShards s
     })
     .RequireShard("counter");
 
-// Runs anywhere and asks the owner itself. An increment is not idempotent: it is sent again only if it was certainly
+// Runs anywhere and calls the owner. An increment is not idempotent: it is retried only if it was certainly
 // not executed.
 app.MapPost("/increment/{name}", async (string name, IHttpClientFactory clients, CancellationToken cancellationToken) =>
 {

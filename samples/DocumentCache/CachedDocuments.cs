@@ -3,13 +3,13 @@ using Microsoft.Extensions.Caching.Memory;
 
 namespace DocumentCache;
 
-/// <summary>Only a key's owner writes it, so nobody has to tell the owner's cache of changes. Entries are kept by
-/// generation: those of a shard that has been away are never found again.</summary>
+/// <summary>Only a key's owner writes it, so the owner's cache needs no invalidation. Entries are keyed by
+/// generation: those from an earlier ownership of the shard are never read again.</summary>
 internal sealed class CachedDocuments(DocumentTable table) : IShardHandler, IDisposable
 {
     private const int EntryBytes = 256;
 
-    /// <summary>Bounds how long a write stays unseen that PostgreSQL carries out after its connection broke.</summary>
+    /// <summary>Limits staleness when PostgreSQL commits a write after its connection was lost.</summary>
     private static readonly TimeSpan lifetime = TimeSpan.FromMinutes(5);
 
     private readonly MemoryCache cache = new(new MemoryCacheOptions { SizeLimit = 256 << 20 });
@@ -18,7 +18,7 @@ internal sealed class CachedDocuments(DocumentTable table) : IShardHandler, IDis
     public async ValueTask AddAsync(ShardContext shard, HandOver? state, CancellationToken cancellationToken)
     {
         if (!await table.ClaimAsync(shard, cancellationToken))
-            throw new InvalidOperationException($"The table 'fences' knows a later owner than {shard}.");
+            throw new InvalidOperationException($"The table 'fences' has a later owner than {shard}.");
     }
 
     public async Task<string?> ReadAsync(ShardContext shard, string key) =>
@@ -32,7 +32,7 @@ internal sealed class CachedDocuments(DocumentTable table) : IShardHandler, IDis
                 return body;
             }));
 
-    /// <summary>False: the shard has a later owner, and nothing was written.</summary>
+    /// <summary>Returns false, and writes nothing, if the shard has a later owner.</summary>
     public Task<bool> WriteAsync(ShardContext shard, string key, string body) => AloneAsync(key, () =>
     {
         cache.Remove((shard.Generation, key));

@@ -3,10 +3,10 @@ using Npgsql;
 
 namespace DocumentCache;
 
-/// <summary>Documents in PostgreSQL, which takes writes only from the latest owner of their shard.</summary>
+/// <summary>Documents in PostgreSQL, which accepts writes only from the latest owner of their shard.</summary>
 internal sealed class DocumentTable(NpgsqlDataSource database)
 {
-    /// <summary>Shuts all former owners out. False: a later one has been here.</summary>
+    /// <summary>Fences off all former owners. Returns false if a later owner has claimed the shard.</summary>
     public async Task<bool> ClaimAsync(ShardContext shard, CancellationToken cancellationToken)
     {
         await using var command = Command(
@@ -18,7 +18,7 @@ internal sealed class DocumentTable(NpgsqlDataSource database)
         return await command.ExecuteNonQueryAsync(cancellationToken) == 1;
     }
 
-    /// <summary>Locks the fence, so it ends before the next owner's claim or sees it. False: it saw it.</summary>
+    /// <summary>Locks the fence, so the write commits before the next owner's claim or returns false.</summary>
     public async Task<bool> WriteAsync(ShardContext shard, string key, string body)
     {
         await using var command = Command(

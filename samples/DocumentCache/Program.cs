@@ -1,4 +1,4 @@
-// A cache before PostgreSQL, with each key at one instance and fenced writes. ../README.md has the commands.
+// A cache in front of PostgreSQL, with each key on one instance and fenced writes. ../README.md has the commands.
 using System.Text.Json;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
@@ -22,7 +22,7 @@ documents.MapGet("", async (string key, ShardContext shard, CachedDocuments cach
 documents.MapPut("", async (string key, JsonElement body, ShardContext shard, CachedDocuments cache) =>
     await cache.WriteAsync(shard, key, body.GetRawText())
         ? Results.NoContent()
-        : Results.Problem("The shard has another owner by now: try again.", statusCode: 503));
+        : Results.Problem("The shard has a new owner. Retry the request.", statusCode: 503));
 
 app.MapHealthChecks("/health", new() { Predicate = _ => false });
 app.MapHealthChecks("/ready");

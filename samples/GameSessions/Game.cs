@@ -8,7 +8,7 @@ internal sealed record Game(int TurnSeconds, int Turn, DateTimeOffset Deadline, 
 
     public static Game Begin(int turnSeconds, DateTimeOffset now) => new(turnSeconds, 1, now.AddSeconds(turnSeconds));
 
-    /// <summary>A move names its turn, so one that is sent again changes nothing.</summary>
+    /// <summary>A move names its turn, so it is idempotent.</summary>
     public Game Move(int turn, DateTimeOffset now) => Winner is null && turn == Turn && now < Deadline
         ? this with { Turn = Turn + 1, Deadline = now.AddSeconds(TurnSeconds) }
         : this;

@@ -6,7 +6,7 @@ using Divvy.Core.Keys;
 
 namespace GameSessions;
 
-/// <summary>Runs a clock for each shard that is owned here, set from the stored games.</summary>
+/// <summary>Runs a clock for each shard that this instance owns, restored from the stored games.</summary>
 internal sealed class GameShards(ShardStore store, ILogger<GameShards> logger) : IShardHandler
 {
     private readonly ConcurrentDictionary<ShardId, ShardClock> clocks = [];
@@ -15,7 +15,7 @@ internal sealed class GameShards(ShardStore store, ILogger<GameShards> logger) :
 
     public async ValueTask AddAsync(ShardContext shard, HandOver? state, CancellationToken cancellationToken)
     {
-        await DropAsync(shard, cancellationToken);     // an attempt before this one may have failed halfway
+        await DropAsync(shard, cancellationToken);     // an earlier attempt may have failed halfway
         var clock = clocks[shard.Shard] = new ShardClock(store, logger);
         foreach (var stored in store.ListOwned().Where(stored => shard.Range.Contains(KeyHash.Of(stored.Key))))
         {

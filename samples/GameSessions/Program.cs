@@ -1,4 +1,4 @@
-// Games with a clock for each turn, which runs on when their instance dies. ../README.md has the commands.
+// Games with a clock for each turn, which keeps running when their instance fails. ../README.md has the commands.
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
 using Divvy.Client.Storage;

@@ -2,7 +2,7 @@ using Divvy.Client.Storage;
 
 namespace GameSessions;
 
-/// <summary>The timers of one shard. A timer only says when to look: the stored game decides what happens, so one that
+/// <summary>The timers of one shard. A timer only triggers a check: the stored game decides what happens, so one that
 /// is out of date, or set twice, does no harm.</summary>
 internal sealed class ShardClock : IAsyncDisposable
 {
@@ -26,7 +26,7 @@ internal sealed class ShardClock : IAsyncDisposable
             timers.Enqueue(id, due);
     }
 
-    /// <summary>Stores what becomes of a game. Its timer is set first: a write that seems to fail may have happened.
+    /// <summary>Stores a game's new state. Its timer is set first: a write that seems to fail may have happened.
     /// </summary>
     public Task<Game?> ChangeAsync(string id, Func<Game?, Game?> change) => store.TransactAsync(id, transaction =>
     {
@@ -39,7 +39,7 @@ internal sealed class ShardClock : IAsyncDisposable
         return after;
     });
 
-    /// <summary>Returns when no timer is at work any more.</summary>
+    /// <summary>Returns when no timer is running any more.</summary>
     public async ValueTask DisposeAsync()
     {
         ticks.Dispose();
@@ -74,7 +74,7 @@ internal sealed class ShardClock : IAsyncDisposable
         }
         catch (ShardStoreException failure)
         {
-            logger.LogWarning("The timer of {Game} is tried again: {Reason}", id, failure.Message);
+            logger.LogWarning("Retrying the timer of {Game}: {Reason}", id, failure.Message);
             Set(id, now + retryAfter);
         }
     }

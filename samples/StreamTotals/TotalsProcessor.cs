@@ -6,8 +6,8 @@ using Npgsql;
 
 namespace StreamTotals;
 
-/// <summary>Records come at least once. The shard's position is stored in one transaction with the totals, so what
-/// comes again after a crash, or at a worker that has lost its lease, is left out.</summary>
+/// <summary>Records arrive at least once. The shard's position is stored in one transaction with the totals, so records
+/// redelivered after a crash, or read by a worker that has lost its lease, are skipped.</summary>
 internal sealed class TotalsProcessor(NpgsqlDataSource database) : IRecordProcessor
 {
     private const string LockPosition =
@@ -23,7 +23,7 @@ internal sealed class TotalsProcessor(NpgsqlDataSource database) : IRecordProces
         ON CONFLICT (key) DO UPDATE SET records = totals.records + excluded.records, bytes = totals.bytes + excluded.bytes
         """;
 
-    // Or a worker whose machine dies keeps the shard's row locked until TCP gives up, hours later.
+    // Otherwise a worker whose machine dies keeps the shard's row locked until TCP gives up, hours later.
     private const string LimitIdleness = "SET LOCAL idle_in_transaction_session_timeout = '10s'";
 
     public Task InitializeAsync(ShardStart start, CancellationToken cancellationToken) => Task.CompletedTask;

@@ -74,12 +74,12 @@ internal static class CommandLine
         }
         catch (OperationCanceledException)
         {
-            await console.Error.WriteLineAsync("divvy: stopped before it was done");
+            await console.Error.WriteLineAsync("divvy: stopped before completion");
             return (int)ExitCode.Failed;
         }
         catch (Exception failure)
         {
-            await console.Error.WriteLineAsync($"divvy: this should not have happened, please report it: {failure}");
+            await console.Error.WriteLineAsync($"divvy: unexpected error, please report it: {failure}");
             return (int)ExitCode.Failed;
         }
     }
@@ -121,7 +121,7 @@ internal static class CommandLine
             JournalCommand.Create(console),
             StoreCommand.Create(console),
             StreamCommand.Create(console),
-            new Command("lab", "Experiments with real processes.")
+            new Command("lab", "Run experiments with real processes.")
             {
                 FailoverCommand.Create(console), HotPartitionCommand.Create(console), KclCommand.Create(console),
                 EtcdLabCommand.Create(console),

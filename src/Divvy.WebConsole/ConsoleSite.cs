@@ -13,8 +13,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Divvy.WebConsole;
 
-/// <summary>The console of one server: its routes, and who may use each. Most servers are never visited, so all that
-/// is behind the routes is made for the first visitor. Thread-safe.</summary>
+/// <summary>The web console of one server: its routes and their authorization. The application behind the routes
+/// is created on the first request. Thread-safe.</summary>
 public sealed class ConsoleSite(
     CoordinationServer server, AccessDoor door, MemberSource members, ILoggerFactory loggers) : IAsyncDisposable
 {
@@ -36,7 +36,7 @@ public sealed class ConsoleSite(
     private static bool IsSupported => JsonSerializer.IsReflectionEnabledByDefault;
 #pragma warning restore IL4000
 
-    /// <summary>Maps <c>/console</c>, and <c>/</c> as the way there. The door must stand before them.</summary>
+    /// <summary>Maps <c>/console</c>, and <c>/</c> as a redirect to it. Access control must run first.</summary>
     public void Map(IEndpointRouteBuilder endpoints)
     {
         var page = AccessRule.ViewAny with { LoginPath = Links.Login };
@@ -50,7 +50,7 @@ public sealed class ConsoleSite(
         endpoints.MapGet(Links.Root + "/{page?}", ServeAsync).WithMetadata(page);
     }
 
-    /// <summary>Ends the open pages, for which a server that stops would otherwise wait.</summary>
+    /// <summary>Closes the open pages, which would otherwise delay server shutdown.</summary>
     public async ValueTask DisposeAsync()
     {
         Task<ConsoleApplication>? made;

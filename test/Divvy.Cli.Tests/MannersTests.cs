@@ -35,7 +35,7 @@ public sealed class MannersTests
     [InlineData("client --capacity 1,5", "must be a number")]
     [InlineData("events --limit 9T", "too large")]
     [InlineData("load --rps 1M", "--rps 1M is out of range")]
-    [InlineData("client --log-level 17", "is no level")]
+    [InlineData("client --log-level 17", "is not a log level")]
     [InlineData("darin a", "Did you mean 'divvy drain'?")]
     [InlineData("Instances", "Did you mean 'divvy instances'?")]
     [InlineData("ns craete a", "Did you mean 'divvy ns create'?")]

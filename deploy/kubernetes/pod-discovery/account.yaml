@@ -1,4 +1,4 @@
-# Lets the nodes of ../nodes.yaml ask the API server for each other, in the place of DNS. patch.yaml makes them do so.
+# Lets the nodes of ../nodes.yaml find each other through the API server instead of DNS. patch.yaml makes them do so.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: game}

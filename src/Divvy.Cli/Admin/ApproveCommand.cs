@@ -9,8 +9,8 @@ internal static class ApproveCommand
 {
     public static Command Create(AdminVerb verb)
     {
-        var yes = new Option<bool>("--yes") { Description = "Approve the moves that wait now." };
-        var require = new Option<string?>("--require") { Description = "Whether moves for balance wait from now on." };
+        var yes = new Option<bool>("--yes") { Description = "Approve the pending moves." };
+        var require = new Option<string?>("--require") { Description = "Whether rebalancing moves require approval." };
         require.AcceptOnlyFromAmong("on", "off");
         return verb.InNamespace(
             "approve", "Show or approve the moves that wait for approval.", [yes, require], async (call, cancel) =>
@@ -38,8 +38,8 @@ internal static class ApproveCommand
         }
         writer.WriteLine(after switch
         {
-            { Required: false } => "Moves need no approval here; --require on makes those for balance wait.",
-            { Approved: > 0 } => $"Approved, and begun as the budget of moves allows: {after.Approved}.",
+            { Required: false } => "Moves need no approval here; --require on makes rebalancing moves wait for it.",
+            { Approved: > 0 } => $"Approved, and started as the move limit allows: {after.Approved}.",
             { Waiting.Count: > 0 } => $"Waiting: {after.Waiting.Count}. Approve them with --yes.",
             _ => "No move waits for approval.",
         });

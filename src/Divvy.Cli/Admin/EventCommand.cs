@@ -10,9 +10,9 @@ internal static class EventCommand
 {
     public static Command Create(AdminVerb verb)
     {
-        var after = new Option<long?>("--after") { Description = "Only what followed this number.", HelpName = "N" };
-        var limit = new Option<int?>("--limit") { Description = "At most so many.", HelpName = "N" };
-        return verb.InNamespace("events", "What moved, when and why.", [after, limit], async (call, cancel) =>
+        var after = new Option<long?>("--after") { Description = "Show only events after number N.", HelpName = "N" };
+        var limit = new Option<int?>("--limit") { Description = "Show at most N events.", HelpName = "N" };
+        return verb.InNamespace("events", "Show what moved, when and why.", [after, limit], async (call, cancel) =>
         {
             List<string> query = [];
             if (call.Parsed.GetValue(after) is { } first)

@@ -8,29 +8,29 @@ namespace Divvy.Cli.Admin;
 /// <summary><c>divvy instances</c>, and what an operator says about one: cordon, uncordon, drain.</summary>
 internal static class InstanceCommand
 {
-    public static Command Create(AdminVerb verb) => new("instances", "Instances: who is there, and with how much.")
+    public static Command Create(AdminVerb verb) => new("instances", "List and manage the instances of a namespace.")
     {
         Aliases = { "instance" },
         Subcommands =
         {
-            verb.InNamespace("list", "The instances of a namespace.", [], async (call, cancel) => call.Show(
+            verb.InNamespace("list", "List the instances of a namespace.", [], async (call, cancel) => call.Show(
                 await call.Client.GetAsync<IReadOnlyList<InstanceView>>(call.Path("instances"), cancel),
                 Table,
-                $"No instance of {call.Namespace} is running. 'divvy client -n {call.Namespace}' starts demo ones.")),
+                $"No instance of {call.Namespace} is running. 'divvy client -n {call.Namespace}' starts a demo.")),
         },
     };
 
     public static Command Cordon(AdminVerb verb) =>
-        Say(verb, "cordon", "Let an instance keep its shards and give it no new ones.");
+        Say(verb, "cordon", "Stop assigning new shards to an instance; it keeps those it has.");
 
-    public static Command Uncordon(AdminVerb verb) => Say(verb, "uncordon", "Take back a cordon or a drain.");
+    public static Command Uncordon(AdminVerb verb) => Say(verb, "uncordon", "Undo a cordon or a drain.");
 
     public static Command Drain(AdminVerb verb) =>
-        Say(verb, "drain", "Move the shards of an instance away and give it no new ones.");
+        Say(verb, "drain", "Move all shards off an instance and assign it no new ones.");
 
     private static Command Say(AdminVerb verb, string word, string description)
     {
-        var instance = new Argument<string>("INSTANCE") { Description = "The instance." };
+        var instance = new Argument<string>("INSTANCE") { Description = "The instance ID." };
         return verb.InNamespace(word, description, [instance], async (call, cancel) =>
         {
             var path = call.Path("instances", call.Parsed.GetRequiredValue(instance), word);
@@ -40,7 +40,7 @@ internal static class InstanceCommand
     }
 
     private static string HealthOf(InstanceView instance) => instance.RetryInMs > 0
-        ? $"{instance.Health}, next try in {new Duration(TimeSpan.FromMilliseconds(instance.RetryInMs))}"
+        ? $"{instance.Health}, retry in {new Duration(TimeSpan.FromMilliseconds(instance.RetryInMs))}"
         : instance.Health;
 
     private static TextTable Table(IReadOnlyList<InstanceView> instances) =>

@@ -11,7 +11,7 @@ internal static class NamespaceCommand
 {
     public static Command Create(AdminVerb verb)
     {
-        var command = new Command("ns", "Namespaces: each is one sharded service.")
+        var command = new Command("ns", "Manage namespaces. Each namespace is one sharded service.")
         {
             List(verb), Show(verb), New(verb), Change(verb), Delete(verb),
         };
@@ -20,16 +20,16 @@ internal static class NamespaceCommand
         return command;
     }
 
-    private static Command List(AdminVerb verb) => verb.Global("list", "Every namespace.", [], async (call, cancel) =>
+    private static Command List(AdminVerb verb) => verb.Global("list", "List namespaces.", [], async (call, cancel) =>
         call.Show(
             await call.Client.GetAsync<IReadOnlyList<NamespaceView>>("namespaces", cancel),
             Table,
-            "There is no namespace, or none that you may view. 'divvy ns create NAME' makes one."));
+            "There is no namespace, or none that you may view. 'divvy ns create NAME' creates one."));
 
     private static Command Show(AdminVerb verb)
     {
         var name = Name();
-        return verb.Global("show", "One namespace.", [name], async (call, cancel) =>
+        return verb.Global("show", "Show a namespace.", [name], async (call, cancel) =>
             call.Show(await call.Client.GetAsync<NamespaceView>(Path(call, name), cancel), Details));
     }
 
@@ -50,7 +50,7 @@ internal static class NamespaceCommand
         var options = new NamespaceOptions();
         return verb.Global(
             "change",
-            "Change a namespace; what is not said stays.",
+            "Change a namespace. Settings that you don't specify keep their values.",
             [name, .. options.ForChange],
             async (call, cancel) =>
             {
@@ -89,13 +89,13 @@ internal static class NamespaceCommand
         .Add("standbys", Text(space.Standbys))
         .Add("read replicas", Text(space.ReadReplicas))
         .Add("session ttl", Time(space.SessionTtlMs))
-        .Add("moves in flight, at most", Text(space.MaxMovesInFlight))
-        .Add("of those an instance", Text(space.MaxMovesPerInstance))
+        .Add("max moves in flight", Text(space.MaxMovesInFlight))
+        .Add("max moves per instance", Text(space.MaxMovesPerInstance))
         .Add("prepare timeout", Time(space.PrepareTimeoutMs))
         .Add("activation timeout", Time(space.ActivationTimeoutMs))
         .Add("yield timeout", Time(space.YieldTimeoutMs))
-        .Add("failures before a pause", Text(space.HealthFailures))
-        .Add("pause", $"{Time(space.HealthPauseMs)} to {Time(space.HealthMaxPauseMs)}")
+        .Add("failures until suspended", Text(space.HealthFailures))
+        .Add("suspension", $"{Time(space.HealthPauseMs)} to {Time(space.HealthMaxPauseMs)}")
         .Add("load tolerance", $"{space.LoadTolerance} %")
         .Add("weights of requests, time", $"{space.RequestWeight}, {space.BusyWeight}")
         .Add("cooldown after a move", Time(space.MoveCooldownMs))

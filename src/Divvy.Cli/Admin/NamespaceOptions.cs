@@ -26,53 +26,53 @@ internal sealed class NamespaceOptions
     };
 
     private readonly Option<int?> shards = TypedOption.OptionalNumber(
-        "--shards", 1, 1_000_000, "How many shards; never changes.");
+        "--shards", 1, 1_000_000, "The number of shards. Can't be changed later.");
     private readonly Option<string?> layout = Word(
         "--layout",
         ["fixed", "ranges", "listed"],
-        "fixed: equal ranges of the keys. ranges: the same, split and merged by load. listed: shards added and finished"
-            + " by name. Never changes.");
+        "fixed: equal key ranges. ranges: key ranges that split and merge by load. listed: shards added and finished"
+            + " by name. Can't be changed later.");
 
     private readonly Option<string?> mode = Word(
-        "--mode", modes.Keys, "exclusive: never two owners. affinity: availability first. Never changes.");
+        "--mode", modes.Keys, "exclusive: never two owners. affinity: availability first. Can't be changed later.");
     private readonly Option<string?> strategy = Word("--strategy", strategies.Keys, "How shards are placed.");
-    private readonly Option<int?> standbys = TypedOption.OptionalNumber("--standbys", 0, 2, "Warm standbys a shard.");
+    private readonly Option<int?> standbys = TypedOption.OptionalNumber("--standbys", 0, 2, "Warm standbys per shard.");
     private readonly Option<int?> readReplicas = TypedOption.OptionalNumber(
-        "--read-replicas", 0, 2, "Mode affinity: how many standbys answer reads of hot keys.");
+        "--read-replicas", 0, 2, "In affinity mode, how many standbys serve reads of hot keys.");
     private readonly Option<int?> maxMoves = TypedOption.OptionalNumber(
-        "--max-moves", 1, 100_000, "Planned moves under way at a time.");
+        "--max-moves", 1, 100_000, "The maximum number of planned moves in progress.");
     private readonly Option<Duration?> sessionTtl = TypedOption.OptionalDuration(
-        "--session-ttl", "How long an instance may be silent before its session ends.");
+        "--session-ttl", "How long a session lasts without a heartbeat from its instance.");
 
     private readonly Option<Duration?> activationTimeout = TypedOption.OptionalDuration(
-        "--activation-timeout", "How long a new owner may take until it serves before the shard goes back.");
+        "--activation-timeout", "How long a new owner may take to activate a shard before the shard moves back.");
 
     private readonly Option<int?> healthFailures = TypedOption.OptionalNumber(
-        "--health-failures", 1, 100_000, "On how many shards an instance may fail before it gets none for a while.");
+        "--health-failures", 1, 100_000, "How many shards an instance may fail on before it is suspended.");
 
     private readonly Option<Duration?> healthPause = TypedOption.OptionalDuration(
-        "--health-pause", "How long that is at first; it doubles.");
+        "--health-pause", "The length of the first suspension. Each further one doubles.");
 
     private readonly Option<Duration?> healthMaxPause = TypedOption.OptionalDuration(
-        "--health-max-pause", "How long it becomes at most.");
+        "--health-max-pause", "The maximum length of a suspension.");
 
     private readonly Option<int?> loadTolerance = TypedOption.OptionalNumber(
         "--load-tolerance", 1, 100, "How far above its share of the load an instance may be, in percent.");
 
     private readonly Option<int?> requestWeight = TypedOption.OptionalNumber(
-        "--request-weight", 0, 100, "How much requests count in a shard's load.");
+        "--request-weight", 0, 100, "The weight of the request rate in a shard's load.");
 
     private readonly Option<int?> busyWeight = TypedOption.OptionalNumber(
-        "--busy-weight", 0, 100, "How much the time that requests take counts.");
+        "--busy-weight", 0, 100, "The weight of request time in a shard's load.");
 
     private readonly Option<Duration?> moveCooldown = TypedOption.OptionalDuration(
-        "--move-cooldown", "How long a shard that has moved stays, whatever the balance.");
+        "--move-cooldown", "How long a shard is exempt from rebalancing after a move.");
 
     private readonly Option<int?> splitAt = TypedOption.OptionalNumber(
-        "--split-at", 0, 1_000, "Layout ranges: at how many times the mean load a shard is split; 0: never.");
+        "--split-at", 0, 1_000, "Ranges layout: split a shard at this multiple of the mean load; 0: never.");
 
     private readonly Option<Duration?> mergeAfter = TypedOption.OptionalDuration(
-        "--merge-after", "Layout ranges: how long neighbours are cold until they are merged.");
+        "--merge-after", "Ranges layout: how long adjacent shards must be cold before they merge.");
 
     /// <summary>Options of what may be set when a namespace comes to be.</summary>
     public IEnumerable<Option> ForCreation => [layout, shards, mode, .. ForChange];

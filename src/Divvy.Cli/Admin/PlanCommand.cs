@@ -21,7 +21,7 @@ internal static class PlanCommand
     {
         writer.WriteLine(
             $"{plan.Shards} shards, {plan.Strategy}: {plan.Assignments} assignments, {plan.Takeovers} takeovers, "
-            + $"{plan.Moves} moves now, {plan.DeferredMoves} later, {plan.MovesInFlight} under way, "
+            + $"{plan.Moves} moves now, {plan.DeferredMoves} later, {plan.MovesInFlight} in progress, "
             + $"at least {plan.MinimumMoves} needed");
         writer.WriteLine();
         new TextTable(

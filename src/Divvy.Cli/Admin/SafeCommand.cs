@@ -11,7 +11,7 @@ internal static class SafeCommand
     public static Command Create(AdminVerb verb)
     {
         var space = new Option<string?>("--namespace", "-n") { Description = "Only this namespace. Default: all." };
-        return verb.Global("safe", "Say whether it is safe to deploy; exit 1 if not.", [space], async (call, cancel) =>
+        return verb.Global("safe", "Check if it is safe to deploy; exit 1 if not.", [space], async (call, cancel) =>
         {
             var path = call.Parsed.GetValue(space) is { } name
                 ? (call with { Namespace = name }).Path("safety")

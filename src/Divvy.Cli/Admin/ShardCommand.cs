@@ -11,7 +11,7 @@ internal static class ShardCommand
 {
     public static Command Create(AdminVerb verb)
     {
-        const string Description = "Shards: who owns what, and why; adds and finishes those of listed namespaces.";
+        const string Description = "List and manage shards. Add and finish shards of listed namespaces.";
         var command = new Command("shards", Description)
         {
             List(verb), Show(verb), Add(verb), Finish(verb),
@@ -31,37 +31,37 @@ internal static class ShardCommand
         var at = TypedOption.Text(
             "--at", "HASH", "The first hash of the second half, 16 hex digits; default: the median of its load.");
         return Reshape(
-            verb, "split", "Split a shard of a namespace of layout ranges.", at,
+            verb, "split", "Split a shard of a namespace that has the ranges layout.", at,
             parsed => new SplitRequest(parsed.GetValue(at)));
     }
 
     public static Command Merge(AdminVerb verb)
     {
-        var with = TypedOption.Text("--with", "SHARD", "The neighbour; default: the one with the next higher keys.");
+        var with = TypedOption.Text("--with", "SHARD", "The adjacent shard. Default: the one with higher keys.");
         return Reshape(
-            verb, "merge", "Merge a shard with a neighbour at the same instance.", with,
+            verb, "merge", "Merge a shard with an adjacent shard on the same instance.", with,
             parsed => new MergeRequest(parsed.GetValue(with)));
     }
 
-    public static Command Unpin(AdminVerb verb) => Change(verb, "unpin", "Take back a pin.", [], _ => null);
+    public static Command Unpin(AdminVerb verb) => Change(verb, "unpin", "Remove a pin.", [], _ => null);
 
     private static Command List(AdminVerb verb)
     {
-        var instance = TypedOption.Text("--instance", "ID", "Only those of this one.");
-        return verb.InNamespace("list", "The shards of a namespace.", [instance], async (call, cancel) =>
+        var instance = TypedOption.Text("--instance", "ID", "Show only the shards of this instance.");
+        return verb.InNamespace("list", "List the shards of a namespace.", [instance], async (call, cancel) =>
         {
             var query = call.Parsed.GetValue(instance) is { } id ? $"?instance={Uri.EscapeDataString(id)}" : "";
             var shards = await call.Client.GetAsync<IReadOnlyList<ShardView>>(call.Path("shards") + query, cancel);
             call.Show(shards, Table, call.Parsed.GetValue(instance) is { } idle
                 ? $"{idle} has no shard. 'divvy instances -n {call.Namespace}' shows whether it runs and takes any."
-                : $"{call.Namespace} has no shard yet. If its layout is listed, 'divvy shards add' makes them.");
+                : $"{call.Namespace} has no shard yet. If its layout is listed, 'divvy shards add' creates them.");
         });
     }
 
     private static Command Show(AdminVerb verb)
     {
         var shard = Shard();
-        return verb.InNamespace("show", "One shard.", [shard], async (call, cancel) => Print(
+        return verb.InNamespace("show", "Show a shard.", [shard], async (call, cancel) => Print(
             call,
             await call.Client.GetAsync<ShardView>(call.Path("shards", call.Parsed.GetRequiredValue(shard)), cancel)));
     }
@@ -75,10 +75,10 @@ internal static class ShardCommand
         };
         var parents = new Option<string[]>("--parent")
         {
-            Description = "A finished shard they go on with; may be given again.",
+            Description = "A finished shard that they continue. Can be specified more than once.",
             HelpName = "SHARD",
         };
-        const string Description = "Add shards to a listed namespace; those that are there stay.";
+        const string Description = "Add shards to a listed namespace. Existing shards are unchanged.";
         return verb.InNamespace("add", Description, [shards, parents], async (call, cancel) =>
         {
             var named = call.Parsed.GetRequiredValue(shards);
@@ -95,7 +95,7 @@ internal static class ShardCommand
     private static Command Finish(AdminVerb verb) => Change(
         verb,
         "finish",
-        "Finish a shard of a listed namespace: its owner yields, then it goes for good.",
+        "Finish a shard of a listed namespace: its owner yields, then it is removed permanently.",
         [],
         _ => null);
 

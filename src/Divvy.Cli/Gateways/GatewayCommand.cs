@@ -29,30 +29,30 @@ internal sealed class GatewayCommand
     private readonly Option<ServerList?> servers = ServerListOption.Create();
     private readonly Option<string> space = NamespaceOption.Create();
     private readonly Option<ListenAddress> listen = TypedOption.Listen(
-        "--listen", ListenAddress.Loopback(8000), "Where callers come.");
+        "--listen", ListenAddress.Loopback(8000), "The address to accept requests on.");
     private readonly Option<ListenAddress> http = TypedOption.Listen(
         "--http",
         ListenAddress.Loopback(8001),
-        "Where /api/v1/gateway, /health, /ready and /metrics are, for operators.");
+        "The address of /api/v1/gateway, /health, /ready and /metrics, for operators.");
     private readonly Option<KeyPlace?> key = TypedOption.Of<KeyPlace>(
-        "--key", "PLACE", "Where requests have their key: /players/{player}, header:NAME or query:NAME.",
+        "--key", "PLACE", "Where to find the key of a request: /players/{player}, header:NAME or query:NAME.",
         KeyPlace.TryParse);
     private readonly Option<CacheMode> cache = new("--cache")
     {
-        Description = "Which reads are answered from memory: auto, those of hot keys; on, all; off, none.",
+        Description = "Which reads are cached: auto (hot keys), on (all) or off (none).",
         HelpName = "auto|on|off",
         DefaultValueFactory = _ => CacheMode.Auto,
     };
     private readonly Option<Duration> cacheTtl = TypedOption.Duration(
-        "--cache-ttl", Duration.Seconds(1), "How long an answer is served from memory, if it says nothing itself.");
+        "--cache-ttl", Duration.Seconds(1), "How long a response is cached, unless its headers specify otherwise.");
     private readonly Option<int> cacheEntries = TypedOption.Number(
-        "--cache-entries", 10_000, 1, 10_000_000, "The most answers kept.");
+        "--cache-entries", 10_000, 1, 10_000_000, "The maximum number of cached responses.");
     private readonly Option<long> cacheBytes = TypedOption.Bytes(
-        "--cache-bytes", 64L << 20, "The most memory they take.");
+        "--cache-bytes", 64L << 20, "The maximum size of the cache.");
     private readonly Option<Duration> deadline = TypedOption.Duration(
-        "--deadline", Duration.Seconds(10), "How long a request may take until its answer begins.");
+        "--deadline", Duration.Seconds(10), "How long a request may take until its response starts.");
     private readonly Option<int?> keyLimit = TypedOption.OptionalNumber(
-        "--key-limit", 1, int.MaxValue, "The most requests a second of one hot key that reach its owner.");
+        "--key-limit", 1, int.MaxValue, "The maximum requests per second for one hot key that reach its owner.");
     private readonly CredentialOptions credentials = new("--cert-key");
     private readonly AccessFlags access = new();
     private readonly TlsFlags httpTls = TlsFlags.OfHttp("--http");
@@ -67,7 +67,7 @@ internal sealed class GatewayCommand
     {
         var gateway = new GatewayCommand();
         gateway.key.Required = true;
-        var command = new Command("gateway", "Bring HTTP requests to the owners of their keys, and cool hot keys.")
+        var command = new Command("gateway", "Forward HTTP requests to the owners of their keys, and cool hot keys.")
         {
             gateway.key, gateway.space, gateway.servers, gateway.listen, gateway.http, gateway.cache, gateway.cacheTtl,
             gateway.cacheEntries, gateway.cacheBytes, gateway.deadline, gateway.keyLimit,
@@ -97,7 +97,7 @@ internal sealed class GatewayCommand
         callers.MapShardGateway(place.Pattern, place.Key);
         var path = place.Pattern.Replace($"/{KeyPlace.Rest}", "", StringComparison.Ordinal);
         callers.MapFallback(() => Results.Problem(
-            $"This gateway takes requests below {path}.", statusCode: StatusCodes.Status404NotFound));
+            $"This gateway serves only paths under {path}.", statusCode: StatusCodes.Status404NotFound));
         var tls = httpTls.Read(parsed)?.Load(callers.Logger).Certificates;
         await using var operators = OperatorPort.Build(
             Builder(parsed.GetValue(http), parsed.GetValue(logLevel), tls),

@@ -18,15 +18,15 @@ internal static class HotCommand
 
     public static Command Create(CommandConsole console)
     {
-        var gateway = TypedOption.Servers("--gateway", $"Where the gateway's view is; {Standard} if not said.");
-        var once = TypedOption.Flag("--once", "Look once and end.");
-        var cool = TypedOption.Text("--cool", "KEY", "Answer this key from memory again while it is hot.");
-        var leave = TypedOption.Text("--leave", "KEY", "Do nothing about this key, hot or not.");
-        var cache = TypedOption.Text("--cache", "auto|on|off", "Change which reads are answered from memory.");
+        var gateway = TypedOption.Servers("--gateway", $"The gateway's operator address. Default: {Standard}.");
+        var once = TypedOption.Flag("--once", "Print once and exit.");
+        var cool = TypedOption.Text("--cool", "KEY", "Resume caching this key while it is hot.");
+        var leave = TypedOption.Text("--leave", "KEY", "Never mitigate this key, even when it is hot.");
+        var cache = TypedOption.Text("--cache", "auto|on|off", "Change which reads are cached.");
         var credentials = new CredentialOptions();
         var format = OutputOption.Create();
         var command = new Command(
-            "hot", "Watch the hot keys and shards of a gateway, and switch what is done about them.")
+            "hot", "Watch the hot keys and shards of a gateway, and change their mitigation.")
         {
             gateway, once, cool, leave, cache, format, credentials.All,
         };
@@ -36,7 +36,7 @@ internal static class HotCommand
             var asked = parsed.GetValue(gateway)?.Servers ?? [new Uri(Standard)];
             using var client = new AdminClient(asked, credentials.Read(parsed, console, asked))
             {
-                Advice = "Start one with 'divvy gateway', or say where its view is with --gateway.",
+                Advice = "Start one with 'divvy gateway', or specify its operator address with --gateway.",
             };
             var call = new HotCall(console, parsed, parsed.GetValue(format));
             GatewayView? changed = null;
@@ -59,7 +59,7 @@ internal static class HotCommand
     private static string KeyPath(string key) => $"{Path}/keys/{Uri.EscapeDataString(key)}/cooling";
 
     private static Task WatchAsync(AdminClient client, CancellationToken stop) =>
-        AnsiConsole.Live(new Text("asking the gateway")).StartAsync(async live =>
+        AnsiConsole.Live(new Text("querying the gateway")).StartAsync(async live =>
         {
             try
             {
@@ -84,7 +84,7 @@ internal static class HotCommand
             return;
         }
         call.Note(HotView.Summary(view));
-        call.Show(view, HotView.Keys, "No key is asked for much more often than the others.");
+        call.Show(view, HotView.Keys, "No key is requested much more often than the others.");
         call.Note("");
         call.Show(view, HotView.Shards, "No request has come through this gateway lately.");
     }

@@ -17,7 +17,7 @@ internal static class HotView
 
     public static string Summary(GatewayView view) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{view.Namespace}: {view.HotKeys.Count} hot keys; cache {view.Cache.Mode}, {view.Cache.Answers} answers,"
+        $"{view.Namespace}: {view.HotKeys.Count} hot keys; cache {view.Cache.Mode}, {view.Cache.Answers} responses,"
             + $" {view.Cache.Bytes / 1024.0:0} KiB, {view.Cache.TtlSeconds:0.###} s each");
 
     public static TextTable Keys(GatewayView view) =>

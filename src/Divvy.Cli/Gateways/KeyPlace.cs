@@ -16,7 +16,7 @@ internal sealed record KeyPlace(string Pattern, ShardKey Key)
     public static bool TryParse(string text, [NotNullWhen(true)] out KeyPlace? place, out string error)
     {
         place = null;
-        error = $"'{text}' is no place for a key: write a path with one parameter, such as /players/{{player}},"
+        error = $"'{text}' is not a key location: use a path with one parameter, such as /players/{{player}},"
             + " or header:NAME, or query:NAME.";
         var name = text[(text.IndexOf(':', StringComparison.Ordinal) + 1)..].Trim();
         if (name.Length > 0 && text.StartsWith("header:", StringComparison.OrdinalIgnoreCase))

@@ -32,24 +32,24 @@ internal sealed class NodeCommand(CommandConsole console)
     };
 
     private readonly Option<string?> address = Variable(
-        "--node-address", "HOST:PORT", "Where it takes messages; localhost:11000 if not said.");
+        "--node-address", "HOST:PORT", "The address to accept messages on. Default: localhost:11000.");
 
     private readonly Option<string?> raft = Variable(
-        "--raft-address", "HOST:PORT", "Where the other nodes reach its store; 1000 ports higher if not said.");
+        "--raft-address", "HOST:PORT", "Where the other nodes reach its store. Default: 1000 ports higher.");
 
-    private readonly Option<string?> id = Variable("--raft-id", "NAME", "Names the node, and no other.");
-    private readonly Option<string?> folder = Variable("--raft-dir", "FOLDER", "Where it keeps its data.");
-    private readonly Option<string?> join = Variable("--join-address", "HOST:PORT", "A node whose cluster it joins.");
+    private readonly Option<string?> id = Variable("--raft-id", "NAME", "The unique name of the node.");
+    private readonly Option<string?> folder = Variable("--raft-dir", "DIR", "The data directory.");
+    private readonly Option<string?> join = Variable("--join-address", "HOST:PORT", "A node of the cluster to join.");
 
     private readonly Option<string?> peers = Variable(
         "--peer-addresses", "PEERS", "All nodes: HOST:PORT,..., file:PATH, dns:NAME, srv:NAME or kubernetes:SELECTOR.");
 
     // There is no flag for the secret itself: other users of a machine can read command lines.
     private readonly Option<string?> secretFile = Variable(
-        "--node-secret-file", "FILE", "The secret that all nodes share; NODE_SECRET holds the secret itself.");
+        "--node-secret-file", "FILE", "The file with the nodes' shared secret; NODE_SECRET holds the secret itself.");
 
     private readonly Option<int?> expect = TypedOption.OptionalNumber(
-        "--bootstrap-expect", 1, 15, "How many nodes it takes to found the cluster; most of the peers if not said.");
+        "--bootstrap-expect", 1, 15, "The nodes needed to bootstrap the cluster. Default: a majority of the peers.");
 
     private readonly Option<string?> admin = TypedOption.Text(
         "--admin", "ADDRESS", "Serve the admin API, /metrics and etcd's API here; a port alone is on loopback.");
@@ -63,7 +63,7 @@ internal sealed class NodeCommand(CommandConsole console)
     private readonly Option<Duration> dead = TypedOption.Duration(
         "--dead-after", new(defaults.DeadAfter), "How long a node may be silent before it is removed.");
 
-    private readonly Option<bool> leave = TypedOption.Flag("--leave-on-stop", "Leave for good when it is stopped.");
+    private readonly Option<bool> leave = TypedOption.Flag("--leave-on-stop", "Leave the cluster permanently on stop.");
     private readonly AccessFlags access = new();
     private readonly TlsFlags adminTls = TlsFlags.OfHttp("--admin");
     private readonly TlsFlags peerTls = new("peer", "--peer-ca", "--raft-address");
@@ -91,7 +91,7 @@ internal sealed class NodeCommand(CommandConsole console)
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         if (Read(parsed, join) is not null && Read(parsed, peers) is not null)
-            throw new CommandException(ExitCode.Usage, "JOIN_ADDRESS and PEER_ADDRESSES exclude each other: say one.");
+            throw new CommandException(ExitCode.Usage, "JOIN_ADDRESS and PEER_ADDRESSES exclude each other: set one.");
         var url = UrlOf(Read(parsed, address) ?? "localhost:11000");
         using var stop = new StopSignal(parsed.GetValue(supervised), cancellationToken);
         using var telemetry = TelemetryExport.Start();
@@ -116,7 +116,7 @@ internal sealed class NodeCommand(CommandConsole console)
                 ? url
                 : throw new CommandException(
                     ExitCode.Usage,
-                    $"'{text}' is not where others reach a node: write HOST:PORT (see --node-address or NODE_ADDRESS)");
+                    $"'{text}' is not a reachable node address: use HOST:PORT (see --node-address or NODE_ADDRESS)");
     }
 
     private void Configure(ShardNodeOptions node, Uri url, ParseResult parsed)

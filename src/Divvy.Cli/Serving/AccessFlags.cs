@@ -11,9 +11,9 @@ internal sealed class AccessFlags
     public const string AnonymousVariable = "DIVVY_ANONYMOUS";
 
     private readonly Option<string?> users = TypedOption.Text(
-        "--users", "FILE", $"Let in its users ('divvy users add'); without it, only loopback. Or {UsersVariable}.");
+        "--users", "FILE", $"The users file ('divvy users add'). Default: loopback access only. Or {UsersVariable}.");
     private readonly Option<string?> anonymous = TypedOption.Text(
-        "--anonymous", "ROLE[,ROLE]", $"Give everybody these roles, such as view,host:game. Or {AnonymousVariable}.");
+        "--anonymous", "ROLE[,ROLE]", $"Grant everyone these roles, such as view,host:game. Or {AnonymousVariable}.");
 
     public IEnumerable<Option> All => [users, anonymous];
 

@@ -20,21 +20,21 @@ internal sealed class ApiOptions
     private static readonly ServerStoreOptions standard = new();
 
     private readonly Option<int> operations = TypedOption.Number(
-        "--max-txn-ops", standard.MaxTxnOperations, 1, int.MaxValue, "Most operations of a client's transaction.");
+        "--max-txn-ops", standard.MaxTxnOperations, 1, int.MaxValue, "The maximum operations per transaction.");
     private readonly Option<int> bytes = TypedOption.Number(
         "--max-request-bytes", standard.MaxRequestBytes, 1, MemberOptions.LargestRequestBytes,
-        "Largest write of a client.");
+        "The maximum size of a client's write.");
     private readonly Option<TokenChoice?> tokens = TypedOption.Of<TokenChoice>(
         "--auth-token", "KIND",
-        "What a login gives: simple, or jwt,sign-method=RS256,priv-key=FILE[,pub-key=FILE][,ttl=5m].",
+        "The token type: simple, or jwt,sign-method=RS256,priv-key=FILE[,pub-key=FILE][,ttl=5m].",
         TokenChoice.TryParse);
     private readonly Option<Duration> tokenTtl = TypedOption.Duration(
-        "--auth-token-ttl", new Duration(standard.TokenTtl), "How long a simple token lives after its last use.");
+        "--auth-token-ttl", new Duration(standard.TokenTtl), "How long a simple token is valid after its last use.");
     private readonly Option<Duration> progress = TypedOption.Duration(
         "--watch-progress-notify-interval", new Duration(standard.WatchProgressInterval),
-        "How often an idle watch that asked for it hears the revision.");
+        "How often an idle watch gets a progress notification, if it requested them.");
     private readonly Option<string?> mode = TypedOption.Text(
-        "--auto-compaction-mode", $"periodic|{ByRevision}", "Whether the retention is a time (if not said) or a count.")
+        "--auto-compaction-mode", $"periodic|{ByRevision}", "Whether the retention is a time (default) or a count.")
         .AcceptOnlyFromAmong("periodic", ByRevision);
     private readonly Option<string> retention = TypedOption.Text(
         "--auto-compaction-retention", "0", "AMOUNT",

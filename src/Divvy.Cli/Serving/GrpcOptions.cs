@@ -11,12 +11,12 @@ internal sealed class GrpcOptions
 
     private readonly Option<Duration> interval = TypedOption.Duration(
         "--grpc-keepalive-interval", new Duration(standard.KeepAliveInterval),
-        "How long a connection may be silent before it is pinged; 0: no pings.");
+        "How long a connection may be idle before it is pinged; 0: no pings.");
     private readonly Option<Duration> timeout = TypedOption.Duration(
         "--grpc-keepalive-timeout", new Duration(standard.KeepAliveTimeout),
-        "How long the answer to a ping may take before the connection is closed; 0: no pings.");
+        "How long to wait for a ping response before closing the connection; 0: no pings.");
     private readonly Option<int> streams = TypedOption.Number(
-        "--max-concurrent-streams", standard.MaxStreams, 1, int.MaxValue, "Calls at the same time on one connection.");
+        "--max-concurrent-streams", standard.MaxStreams, 1, int.MaxValue, "Maximum concurrent calls per connection.");
 
     public IReadOnlyList<Option> All => [interval, timeout, streams];
 

@@ -20,11 +20,11 @@ internal sealed class ServerCommand
     private readonly Option<ListenAddress> listen = TypedOption.Listen(
         "--listen",
         ListenAddress.Loopback(DefaultListenPort),
-        "Where instances and routers connect and, on the embedded store, etcd clients.");
+        "The address for instances, routers and, on the embedded store, etcd clients.");
     private readonly Option<ListenAddress> http = TypedOption.Listen(
-        "--http", ListenAddress.Loopback(DefaultHttpPort), "Where the admin API, /health, /ready and /metrics are.");
+        "--http", ListenAddress.Loopback(DefaultHttpPort), "The address of the admin API, /health, /ready, /metrics.");
     private readonly Option<IReadOnlyList<ListenAddress>?> alsoListen = TypedOption.Of<IReadOnlyList<ListenAddress>>(
-        "--also-listen", "ADDR[,ADDR]", "More addresses that are served as --listen is.", ListenAddress.TryParseAll);
+        "--also-listen", "ADDR[,ADDR]", "More addresses that serve the same as --listen.", ListenAddress.TryParseAll);
     private readonly Option<bool> noHttp = TypedOption.Flag("--no-http", "Do not open the port of --http.");
     private readonly Option<ServerList?> etcd = TypedOption.Etcd(
         "--etcd", "Keep the state in this etcd instead of the embedded store.");
@@ -37,34 +37,34 @@ internal sealed class ServerCommand
     private readonly ApiOptions api = new();
     private readonly GrpcOptions grpc = new();
     private readonly Option<string?> certificate = TypedOption.Text(
-        "--cert", "FILE", "Serve --listen with TLS, showing this certificate (PEM); needs --key.");
+        "--cert", "FILE", "Serve --listen with TLS, using this certificate (PEM); needs --key.");
     private readonly Option<string?> key = TypedOption.Text("--key", "FILE", "Its private key (PEM).");
     private readonly Option<string?> authority = TypedOption.Text(
         "--client-ca", "FILE",
-        "Clients must show a certificate from this authority (PEM); its common name is their user when the store has "
+        "Require client certificates from this CA (PEM). The common name is the user name when the store has "
             + "authentication on.");
     private readonly Option<bool> namesUsers = new("--client-cert-auth")
     {
-        Description = "With =false, a certificate of --client-ca lets a client in and names no user.",
+        Description = "If false, a certificate from --client-ca grants access but identifies no user.",
         DefaultValueFactory = _ => true,
     };
     private readonly TlsFlags httpTls = TlsFlags.OfHttp("--http");
     private readonly AccessFlags access = new();
     private readonly Option<string?> etcdAuthority = TypedOption.Text(
-        "--etcd-cacert", "FILE", "Trust these authorities (PEM) for --etcd.");
+        "--etcd-cacert", "FILE", "Trust these CAs (PEM) for --etcd.");
     private readonly Option<string?> etcdCertificate = TypedOption.Text(
-        "--etcd-cert", "FILE", "Show this certificate (PEM) to --etcd.");
+        "--etcd-cert", "FILE", "The client certificate (PEM) for --etcd.");
     private readonly Option<string?> etcdKey = TypedOption.Text("--etcd-key", "FILE", "Its private key (PEM).");
     private readonly NamespaceOptions settings = new();
     private readonly Option<string> prefix = TypedOption.Text(
-        "--prefix", "", "PREFIX", "Put before every key in the store, to share an etcd; begins with '/'.");
+        "--prefix", "", "PREFIX", "The prefix of every key in the store, to share an etcd. Starts with '/'.");
     private readonly Option<Duration> sessionTtl = TypedOption.Duration(
         "--session-ttl", new Duration(Coordination.CoordinationOptions.DefaultSessionTtl),
-        "How long an instance may be silent, where its namespace says nothing.");
+        "The session TTL for namespaces that don't set their own.");
     private readonly Option<Duration> controllerTtl = TypedOption.Duration(
-        "--controller-ttl", Duration.Seconds(5), "How long a namespace is without a controller after its server died.");
+        "--controller-ttl", Duration.Seconds(5), "How long a namespace has no controller after its server fails.");
     private readonly Option<string?> id = TypedOption.Text(
-        "--id", "ID", "Names the server; the machine's name and the port if not said.");
+        "--id", "ID", "The server ID. Default: the machine name and the port.");
     private readonly Option<LogLevel> logLevel = LogLevelOption.Create();
     private readonly Option<bool> supervised = SupervisedOption.Create();
 
@@ -81,7 +81,7 @@ internal sealed class ServerCommand
         var server = new ServerCommand();
         var command = new Command(
             "server",
-            "Run a server: on the embedded store, or with --etcd on an etcd. Takes etcd's flags and ETCD_* too.")
+            "Run a server on the embedded store, or on etcd with --etcd. Also accepts etcd's flags and ETCD_*.")
         {
             server.listen, server.alsoListen, server.http, server.noHttp, server.certificate, server.key,
             server.authority, server.namesUsers, server.httpTls.All, server.access.All, server.etcd,
@@ -116,7 +116,7 @@ internal sealed class ServerCommand
         if (StoreOptions.Given(result, etcd))
         {
             foreach (var option in store.All.Concat(api.All).Where(option => StoreOptions.Given(result, option)))
-                result.AddError($"{option.Name} is about the embedded store; with --etcd there is none.");
+                result.AddError($"{option.Name} applies to the embedded store; with --etcd there is none.");
         }
 
         foreach (var complaint in store.Complaints(result))
@@ -124,9 +124,9 @@ internal sealed class ServerCommand
         if (StoreOptions.Given(result, certificate) != StoreOptions.Given(result, key))
             result.AddError("--cert and --key go together: one of them is missing.");
         if (StoreOptions.Given(result, authority) && !StoreOptions.Given(result, certificate))
-            result.AddError("--client-ca needs --cert and --key: without TLS clients show no certificates.");
+            result.AddError("--client-ca needs --cert and --key: without TLS clients present no certificates.");
         if (StoreOptions.Given(result, http) && result.GetValue(noHttp))
-            result.AddError("--http names a port and --no-http wants none: choose.");
+            result.AddError("--http and --no-http exclude each other: choose one.");
     }
 
     private ShardServerOptions Read(ParseResult parsed, Func<string, string?> variable) => new()

@@ -24,34 +24,34 @@ internal sealed class StoreOptions
     private static readonly EmbeddedStoreOptions standard = new();
 
     private readonly Option<string?> folder = TypedOption.Text(
-        "--data-dir", "DIR", "Where the embedded store keeps its state; in memory if not said.");
+        "--data-dir", "DIR", "The data directory of the embedded store. Default: in memory.");
     private readonly Option<string> name = TypedOption.Text(
         "--name", standard.Name, "NAME", "This member's name in its cluster.");
     private readonly Option<PeerList?> peers = TypedOption.Of<PeerList>(
-        "--peers", "NAME=URL,...", "All members of a new cluster, this one among them.", PeerList.TryParse);
+        "--peers", "NAME=URL,...", "All members of a new cluster, including this one.", PeerList.TryParse);
     private readonly Option<IReadOnlyList<PeerUrl>?> join = Urls(
         "--join", "Peer URLs of members of a running cluster that this one was added to ('divvy store members add').");
     private readonly Option<IReadOnlyList<PeerUrl>?> peerUrl = Urls(
-        "--peer-url", "Where the other members reach this one, when --peers does not say.");
+        "--peer-url", "Where the other members reach this one, if --peers is not set.");
     private readonly Option<IReadOnlyList<PeerUrl>?> peerListen = Urls(
-        "--peer-listen", "Where it listens to the other members, if that is not where they reach it.");
+        "--peer-listen", "The address to listen on for other members, if it differs from the peer URL.");
     private readonly Option<string> token = TypedOption.Text(
         "--cluster-token", standard.ClusterToken, "TEXT",
-        "Tells a new cluster apart from another one of the same addresses.");
+        "Distinguishes a new cluster from another one with the same addresses.");
     private readonly Option<string?> clientUrl = TypedOption.Text(
-        "--client-url", "URL[,URL]", "Where clients are told to connect, if that is not where --listen is.");
+        "--client-url", "URL[,URL]", "The URLs advertised to clients, if they differ from --listen.");
     private readonly Option<Duration> heartbeat = TypedOption.Duration(
-        "--heartbeat-interval", new Duration(standard.HeartbeatInterval), "How often a leader says that it is there.");
+        "--heartbeat-interval", new Duration(standard.HeartbeatInterval), "How often the leader sends a heartbeat.");
     private readonly Option<Duration> election = TypedOption.Duration(
         "--election-timeout",
         new Duration(standard.ElectionTimeout),
-        "How long a member hears nothing from a leader before it looks for another; at least three heartbeats.");
+        "How long a member waits for the leader before it starts an election; at least three heartbeats.");
     private readonly Option<long> quota = TypedOption.Bytes(
-        "--quota-bytes", standard.QuotaBytes, "Puts are refused above this.");
+        "--quota-bytes", standard.QuotaBytes, "Puts are rejected above this size.");
     private readonly Option<long> snapshot = TypedOption.Bytes(
-        "--snapshot-bytes", standard.SnapshotBytes, "Bytes of log after which a snapshot replaces it.");
+        "--snapshot-bytes", standard.SnapshotBytes, "The log size at which a snapshot replaces the log.");
     private readonly Option<string?> metrics = TypedOption.Text(
-        "--metrics", $"basic|{Extensive}", "extensive: with the time that each method takes.")
+        "--metrics", $"basic|{Extensive}", "extensive: also report the latency of each method.")
         .AcceptOnlyFromAmong("basic", Extensive);
     private readonly Option<IReadOnlyList<ListenAddress>?> metricsListen =
         TypedOption.Of<IReadOnlyList<ListenAddress>>(
@@ -61,7 +61,7 @@ internal sealed class StoreOptions
         "--peer-cert", "FILE", "This member's certificate (PEM).");
     private readonly Option<string?> peerKey = TypedOption.Text("--peer-key", "FILE", "Its private key (PEM).");
     private readonly Option<string?> peerAuthority = TypedOption.Text(
-        "--peer-ca", "FILE", "The authority that the members' certificates come from (PEM).");
+        "--peer-ca", "FILE", "The CA that issues the members' certificates (PEM).");
     private readonly Option<ListenAddress?> failpoints = TypedOption.Of<ListenAddress?>(
         "--failpoints",
         "ADDR",
@@ -79,7 +79,7 @@ internal sealed class StoreOptions
         {
             if (!result.Errors.Any() && result.GetValueOrDefault<ListenAddress?>() is { } address
                 && !IPAddress.IsLoopback(address.Address))
-                result.AddError("--failpoints listens on loopback only: who reaches it can end the process.");
+                result.AddError("--failpoints listens on loopback only: any caller can stop the process.");
         });
     }
 
@@ -100,14 +100,14 @@ internal sealed class StoreOptions
         }
 
         if (Given(result, peers) && Given(result, join))
-            yield return "--peers makes a new cluster and --join enters a running one: choose.";
+            yield return "--peers creates a new cluster and --join joins a running one: choose one.";
         if (Given(result, peers) && Given(result, peerUrl))
-            yield return "--peers already says where the others reach this member; --peer-url goes with --join.";
+            yield return "--peers already specifies where the others reach this member; --peer-url goes with --join.";
         if (Given(result, join) && !Given(result, peerUrl))
             yield return "--join needs --peer-url: the URL that this member was added with.";
         var own = ValueOf(result, name, standard.Name);
         if (ValueOf(result, peers, null) is { } list && !list.Members.Any(one => one.Name == own))
-            yield return $"--peers {list} does not name '{own}': say with --name which is this one.";
+            yield return $"--peers {list} does not name '{own}': identify this member with --name.";
         if (Given(result, peerListen) && !Given(result, peers) && !Given(result, peerUrl))
             yield return "--peer-listen needs --peer-url: the others have to be told where this member is.";
         var beat = ValueOf(result, heartbeat, new Duration(standard.HeartbeatInterval)).Value;

@@ -9,10 +9,10 @@ namespace Divvy.Cli.Serving;
 internal sealed class TlsFlags(string prefix, string authorityFlag, string port)
 {
     private readonly Option<string?> certificate = TypedOption.Text(
-        $"--{prefix}-cert", "FILE", $"Serve {port} with TLS, showing this certificate (PEM).");
+        $"--{prefix}-cert", "FILE", $"Serve {port} with TLS, using this certificate (PEM).");
     private readonly Option<string?> key = TypedOption.Text($"--{prefix}-key", "FILE", "Its private key (PEM).");
     private readonly Option<string?> authority = TypedOption.Text(
-        authorityFlag, "FILE", $"Whoever connects to {port} must show a certificate of this authority (PEM).");
+        authorityFlag, "FILE", $"Clients of {port} must present a certificate from this CA (PEM).");
 
     public IEnumerable<Option> All => [certificate, key, authority];
 

@@ -8,13 +8,13 @@ namespace Divvy.Cli.StoreAdmin;
 /// <summary><c>divvy store alarms</c>.</summary>
 internal static class AlarmCommand
 {
-    public static Command Create(StoreVerb verb) => new("alarms", "What keeps the store from working as usual.")
+    public static Command Create(StoreVerb verb) => new("alarms", "List and clear the store's alarms.")
     {
-        Of(verb, "list", "All alarms.", AlarmRequest.Types.AlarmAction.Get),
+        Of(verb, "list", "List all alarms.", AlarmRequest.Types.AlarmAction.Get),
         Of(
             verb,
             "disarm",
-            "End all alarms, once what raised them is mended.",
+            "Clear all alarms. Fix their cause first.",
             AlarmRequest.Types.AlarmAction.Deactivate),
     };
 

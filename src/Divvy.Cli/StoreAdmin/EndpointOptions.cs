@@ -16,7 +16,7 @@ internal sealed class EndpointOptions
     private static readonly Uri standard = new("http://127.0.0.1:2379");
 
     private readonly Option<ServerList?> endpoints = TypedOption.Etcd(
-        "--endpoints", "Where the members listen to clients. Default 127.0.0.1:2379.");
+        "--endpoints", "The client addresses of the members. Default: 127.0.0.1:2379.");
     private readonly Option<string?> user = TypedOption.Text("--user", "NAME:PASSWORD", "Log in as this user.");
     private readonly CredentialOptions credentials = new();
 
@@ -27,7 +27,7 @@ internal sealed class EndpointOptions
     {
         var login = parsed.GetValue(user);
         if (login is not null && !login.Contains(':', StringComparison.Ordinal))
-            throw new CommandException(ExitCode.Usage, "--user wants NAME:PASSWORD; there is no prompt.");
+            throw new CommandException(ExitCode.Usage, "--user needs NAME:PASSWORD; there is no prompt.");
         var members = parsed.GetValue(endpoints)?.Servers ?? [standard];
         var shown = credentials.Read(parsed, console, members);
         var http = new HttpChannelOptions { Credentials = shown with { Token = null, TokenFile = null } };

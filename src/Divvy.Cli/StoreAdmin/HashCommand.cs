@@ -10,7 +10,7 @@ internal static class HashCommand
 {
     public static Command Create(StoreVerb verb) => verb.Running(
         "hash",
-        "A hash of each endpoint's keys at one revision. Exit code 1 if two differ.",
+        "Hash each endpoint's keys at one revision. Exit code 1 if two differ.",
         [],
         async (call, cancel) =>
         {

@@ -11,7 +11,7 @@ namespace Divvy.Cli.StoreAdmin;
 /// <summary><c>divvy store members</c>.</summary>
 internal static class MemberCommand
 {
-    public static Command Create(StoreVerb verb) => new("members", "Who belongs to the cluster.")
+    public static Command Create(StoreVerb verb) => new("members", "List and change the cluster's members.")
     {
         List(verb), Add(verb), Remove(verb), Promote(verb), Update(verb),
     };
@@ -33,7 +33,7 @@ internal static class MemberCommand
                     + string.Join(", ", all.Select(member => $"{StoreCall.Id(member.ID)} ({member.Name})")));
     }
 
-    private static Command List(StoreVerb verb) => verb.Running("list", "All members.", [], async (call, cancel) =>
+    private static Command List(StoreVerb verb) => verb.Running("list", "List all members.", [], async (call, cancel) =>
     {
         var answer = await call.Client.AnyAsync(EtcdMethods.MemberList, new MemberListRequest(), cancel);
         Show(call, answer.Members);
@@ -44,9 +44,9 @@ internal static class MemberCommand
     {
         var urls = UrlArgument();
         var learner = TypedOption.Flag(
-            "--learner", "Without a vote, until it is promoted: the cluster does not wait for it to catch up.");
+            "--learner", "Add it as a non-voter until promoted, so the cluster does not wait for it to catch up.");
         return verb.Running(
-            "add", "Make room for a new member. Start it afterwards, with --join.", [urls, learner],
+            "add", "Add a member. Then start it with --join.", [urls, learner],
             async (call, cancel) =>
             {
                 var request = new MemberAddRequest { IsLearner = call.Parsed.GetValue(learner) };
@@ -65,15 +65,15 @@ internal static class MemberCommand
     private static Command Remove(StoreVerb verb)
     {
         var member = MemberArgument();
-        return verb.Running("remove", "Take a member out of the cluster, for good.", [member], async (call, cancel) =>
+        return verb.Running("remove", "Remove a member from the cluster permanently.", [member], async (call, cancel) =>
         {
             var found = await FindAsync(call, call.Parsed.GetRequiredValue(member), cancel);
             var request = new MemberRemoveRequest { ID = found.ID };
             await call.Client.AnyAsync(EtcdMethods.MemberRemove, request, cancel);
             call.Say(
                 MemberRow.Of(found),
-                $"Removed {StoreCall.Id(found.ID)} ({found.Name}). To come back it has to be added again, and to begin"
-                    + " with an empty folder.");
+                $"Removed {StoreCall.Id(found.ID)} ({found.Name}). To rejoin, it must be added again and start"
+                    + " with an empty data directory.");
             return ExitCode.Ok;
         });
     }
@@ -81,7 +81,7 @@ internal static class MemberCommand
     private static Command Promote(StoreVerb verb)
     {
         var member = MemberArgument();
-        return verb.Running("promote", "Give a learner that has caught up a vote.", [member], async (call, cancel) =>
+        return verb.Running("promote", "Make a learner that has caught up a voter.", [member], async (call, cancel) =>
         {
             var found = await FindAsync(call, call.Parsed.GetRequiredValue(member), cancel);
             var request = new MemberPromoteRequest { ID = found.ID };
@@ -96,7 +96,7 @@ internal static class MemberCommand
         var member = MemberArgument();
         var urls = UrlArgument();
         return verb.Running(
-            "update", "Tell the others new peer URLs of a member.", [member, urls], async (call, cancel) =>
+            "update", "Update the peer URLs of a member.", [member, urls], async (call, cancel) =>
             {
                 var found = await FindAsync(call, call.Parsed.GetRequiredValue(member), cancel);
                 var request = new MemberUpdateRequest { ID = found.ID };
@@ -113,7 +113,7 @@ internal static class MemberCommand
     private static IEnumerable<string> Texts(StoreCall call, Argument<IReadOnlyList<PeerUrl>?> urls) =>
         call.Parsed.GetRequiredValue(urls)!.Select(url => url.Text);
 
-    private static Argument<string> MemberArgument() => new("MEMBER") { Description = "Its id or its name." };
+    private static Argument<string> MemberArgument() => new("MEMBER") { Description = "The member's ID or name." };
 
     private static Argument<IReadOnlyList<PeerUrl>?> UrlArgument() => new("URL[,URL]")
     {

@@ -16,20 +16,20 @@ internal static class RecoveryCommand
     public static Command Restore(StoreVerb verb)
     {
         var file = FileArgument();
-        var folder = Folder("The folder to make; must be empty or missing.");
+        var folder = Folder("The data directory to create. Must be empty or not exist.");
         var name = TypedOption.Text("--name", standard.Name, "NAME", "This member's name in the new cluster.");
         var peers = TypedOption.Of<PeerList>(
             "--peers",
             "NAME=URL,...",
-            "All members of the new cluster; this one alone if not said.",
+            "All members of the new cluster. Default: only this member.",
             PeerList.TryParse);
         var token = TypedOption.Text(
             "--cluster-token", standard.ClusterToken, "TEXT",
-            "Tells the new cluster apart from another one made of the same snapshot and members.");
+            "Distinguishes the new cluster from another one with the same snapshot and members.");
         var bump = new RevisionBumpOptions();
         return verb.Offline(
             "restore",
-            "Make the data folder of a member of a new cluster from a snapshot. Each member restores the same file with"
+            "Create a new cluster member's data directory from a snapshot. Each member restores the same file with"
                 + " the same --peers.",
             [file, folder, name, peers, token, .. bump.All],
             parsed =>
@@ -51,14 +51,14 @@ internal static class RecoveryCommand
 
     public static Command Recover(StoreVerb verb)
     {
-        var folder = Folder("The folder of the member that is left; no server may run on it.");
+        var folder = Folder("The data directory of the surviving member. No server may be running on it.");
         var force = TypedOption.Flag(
             "--force-new-cluster",
-            "Yes: the other members are gone for good, and writes that only they had with them.");
+            "Confirm that the other members are permanently lost, with any writes that only they had.");
         var bump = new RevisionBumpOptions();
         var command = verb.Offline(
             "recover",
-            "Make one member a cluster of its own, after most of its cluster was lost for good.",
+            "Turn one member into a single-member cluster after the majority is permanently lost.",
             [folder, force, .. bump.All],
             parsed => StoreRecovery.ForceNewCluster(
                 standard with { DataDirectory = Existing(parsed.GetRequiredValue(folder)) }, bump.Read(parsed)),
@@ -66,7 +66,7 @@ internal static class RecoveryCommand
         command.Validators.Add(result =>
         {
             if (!result.GetValue(force))
-                result.AddError("--force-new-cluster is missing: say that the other members are gone for good.");
+                result.AddError("--force-new-cluster is missing: confirm that the other members are permanently lost.");
         });
         return command;
     }
@@ -89,7 +89,7 @@ internal static class RecoveryCommand
     {
         var removed = done.RemovedMembers.Count == 0 ? "nobody" : string.Join(", ", done.RemovedMembers);
         return $"Member {StoreCall.Id(done.MemberId)} is now alone in cluster {StoreCall.Id(done.ClusterId)}, at"
-            + $" revision {done.Revision}. Removed: {removed}; delete their folders, they must never start again."
+            + $" revision {done.Revision}. Removed: {removed}; delete their data; they must never start again."
             + $" Entries kept that were not known to be committed: {done.UnconfirmedEntries}. Start it, then add new"
             + " members one by one.";
     }

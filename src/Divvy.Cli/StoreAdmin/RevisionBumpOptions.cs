@@ -11,7 +11,7 @@ internal sealed class RevisionBumpOptions
     private readonly Option<long> amount = new("--bump-revision")
     {
         Description = "Raise the revision by this much and mark all history as compacted, so that running clients never"
-            + " see a revision twice. 1000000000 covers a week at 1,500 writes a second.",
+            + " see a revision twice. 1000000000 covers a week at 1,500 writes per second.",
         HelpName = "N",
     };
 

@@ -12,9 +12,9 @@ internal static class SnapshotCommand
 
     private static Command Save(StoreVerb verb)
     {
-        var file = new Argument<string>("FILE") { Description = "Where to; must not exist." };
+        var file = new Argument<string>("FILE") { Description = "The file to write. Must not exist." };
         return verb.Running(
-            "save", "Have the first endpoint send a snapshot, and check that it came whole.", [file],
+            "save", "Download a snapshot from the first endpoint and verify it.", [file],
             async (call, cancel) =>
             {
                 var path = call.Parsed.GetRequiredValue(file);
@@ -29,7 +29,7 @@ internal static class SnapshotCommand
         var file = RecoveryCommand.FileArgument();
         return verb.Offline(
             "status",
-            "Read and check a snapshot of the embedded store, and say what it holds.",
+            "Verify a snapshot of the embedded store and show what it contains.",
             [file],
             parsed => StoreRecovery.Inspect(RecoveryCommand.Existing(parsed.GetRequiredValue(file))),
             Describe);

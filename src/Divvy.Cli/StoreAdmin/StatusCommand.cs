@@ -16,7 +16,7 @@ internal static class StatusCommand
 
     public static Command Create(StoreVerb verb) => verb.Running(
         "status",
-        "Each endpoint: its role, revision, size and how far it is. Exit code 1 if one of them cannot be reached.",
+        "Show each endpoint's role, revision, size and progress. Exit code 1 if one cannot be reached.",
         [],
         async (call, cancel) =>
         {

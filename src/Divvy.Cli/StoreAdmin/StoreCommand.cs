@@ -9,7 +9,7 @@ internal static class StoreCommand
     public static Command Create(CommandConsole console)
     {
         var verb = new StoreVerb(console);
-        return new Command("store", "Look after a store: its members, its alarms, its size, its backups.")
+        return new Command("store", "Manage a store: members, alarms, size and backups.")
         {
             StatusCommand.Create(verb),
             MemberCommand.Create(verb),

@@ -13,11 +13,11 @@ internal static class UpkeepCommand
     {
         var revision = new Argument<long?>("REVISION")
         {
-            Description = "Forget what was superseded before it; the current one if not said.",
+            Description = "Discard what was superseded before this revision. Default: the current revision.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var physical = TypedOption.Flag("--physical", "Wait until the space is free.");
-        return verb.Running("compact", "Forget history.", [revision, physical], async (call, cancel) =>
+        return verb.Running("compact", "Discard history.", [revision, physical], async (call, cancel) =>
         {
             var upTo = call.Parsed.GetValue(revision)
                 ?? (await call.Client.AnyAsync(EtcdMethods.Status, new StatusRequest(), cancel)).Header.Revision;
@@ -30,7 +30,7 @@ internal static class UpkeepCommand
 
     public static Command Defrag(StoreVerb verb) => verb.Running(
         "defrag",
-        "Have each endpoint write its state anew and let go of its log. The embedded store serves meanwhile.",
+        "Have each endpoint rewrite its state and discard its log. The embedded store keeps serving.",
         [],
         async (call, cancel) =>
         {
@@ -45,8 +45,8 @@ internal static class UpkeepCommand
 
     public static Command MoveLeader(StoreVerb verb)
     {
-        var member = new Argument<string>("MEMBER") { Description = "Who is to lead: its id or its name." };
-        return verb.Running("move-leader", "Have another member lead.", [member], async (call, cancel) =>
+        var member = new Argument<string>("MEMBER") { Description = "The ID or name of the new leader." };
+        return verb.Running("move-leader", "Transfer leadership to another member.", [member], async (call, cancel) =>
         {
             var target = await MemberCommand.FindAsync(call, call.Parsed.GetRequiredValue(member), cancel);
             var leader = await LeaderAsync(call, cancel);
@@ -66,6 +66,6 @@ internal static class UpkeepCommand
         return url is not null
             ? new Uri(url)
             : throw new CommandException(
-                ExitCode.Unreachable, "no leader is known: most members have to run ('divvy store status')");
+                ExitCode.Unreachable, "no leader is known: a majority must be running ('divvy store status')");
     }
 }

@@ -13,8 +13,8 @@ internal static class LifecycleCommand
 
     public static Command Create(StreamVerb verb)
     {
-        var shards = TypedOption.Number("--shards", 20, 1, MaxShards, "How many shards.");
-        return verb.Create("create", "Create a stream and wait until it serves.", [shards], async (call, cancel) =>
+        var shards = TypedOption.Number("--shards", 20, 1, MaxShards, "The number of shards.");
+        return verb.Create("create", "Create a stream and wait until it is active.", [shards], async (call, cancel) =>
         {
             await call.Client.CreateStreamAsync(call.Stream, call.Parsed.GetValue(shards), cancel);
             var summary = await call.WaitUntilActiveAsync(cancel);
@@ -30,7 +30,7 @@ internal static class LifecycleCommand
             await call.UntilAsync(
                 token => IsGoneAsync(call, token),
                 StreamCall.Probe,
-                $"stream '{call.Stream}' is still there after {call.Timeout.TotalSeconds:0.###} s: look again later",
+                $"stream '{call.Stream}' is still there after {call.Timeout.TotalSeconds:0.###} s: check again later",
                 cancel);
             call.Say(new { call.Stream }, $"Deleted stream {call.Stream}");
             return ExitCode.Ok;

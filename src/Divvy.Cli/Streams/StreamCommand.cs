@@ -16,7 +16,7 @@ internal static class StreamCommand
     {
         var verb = new StreamVerb(console);
         var leases = new LeaseVerb(verb);
-        return new Command("stream", "Kinesis streams: make, fill, reshard and read them.")
+        return new Command("stream", "Create, fill, reshard and read Kinesis streams.")
         {
             EmulatorCommand.Create(console),
             LifecycleCommand.Create(verb),

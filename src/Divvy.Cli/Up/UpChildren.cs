@@ -46,9 +46,9 @@ internal sealed class UpChildren(Action<string> report, string consequence) : IA
     {
         var code = await child.Exited;
         if (!stopping)
-            report($"{child.Name} has ended with {code}; {consequence}");
+            report($"{child.Name} exited with {code}; {consequence}");
         ready.TrySetException(new CommandException(
-            ExitCode.Failed, $"{child.Name} ended with {code} before it was ready. Its last lines:\n  {child.Tail}"));
+            ExitCode.Failed, $"{child.Name} exited with {code} before it was ready. Its last lines:\n  {child.Tail}"));
         _ = ready.Task.Exception;
     }
 }

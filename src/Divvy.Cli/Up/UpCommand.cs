@@ -16,17 +16,17 @@ internal static class UpCommand
         var instances = TypedOption.Number("--instances", 3, 0, 100, "Instances, one child process each.");
         var etcd = TypedOption.Etcd("--etcd", "Keep the state in this etcd instead of the embedded store.");
         var nodes = TypedOption.Number(
-            "--nodes", 1, 1, 5, "Servers; 3 keep the embedded store together, and one of them may die.");
+            "--nodes", 1, 1, 5, "The number of servers. 3 replicate the embedded store and tolerate one failure.");
         nodes.Validators.Add(result =>
         {
             if (!result.Errors.Any() && result.GetValueOrDefault<int>() > 1
                 && result.GetResult(etcd) is { Implicit: false })
-                result.AddError("--nodes is about the embedded store; with --etcd there is none.");
+                result.AddError("--nodes applies to the embedded store; with --etcd there is none.");
         });
         var folder = TypedOption.Text(
             "--data-dir", "DIR",
-            "Where the embedded store keeps its state, and where journals and logs go. If not said, a "
-                + "temporary folder, and one node keeps its state in memory.");
+            "The directory for the embedded store's state, journals and logs. Default: a "
+                + "temporary directory, and a single node keeps its state in memory.");
         var listen = TypedOption.Listen(
             "--listen", ListenAddress.Loopback(ServerCommand.DefaultListenPort), "etcd v3 API and Divvy's gRPC.");
         var http = TypedOption.Listen(
@@ -37,7 +37,7 @@ internal static class UpCommand
             address.Validators.Add(result =>
             {
                 if (!result.Errors.Any() && result.GetValueOrDefault<ListenAddress>() is { Port: 0 })
-                    result.AddError($"{address.Name} needs a fixed port here: 0 is none to tell the instances.");
+                    result.AddError($"{address.Name} needs a fixed port here: instances cannot connect to port 0.");
             });
         }
         var supervised = SupervisedOption.Create();

@@ -11,7 +11,7 @@ internal sealed class UpInstances(UpSettings settings, string servers, Action<st
     private const int PreferredPort = 9001;
 
     private readonly UpChildren children = new(
-        report, "its shards move to the others when its session has ended");
+        report, "its shards move to the others when its session expires");
 
     /// <summary>Where the first instance answers /echo.</summary>
     public int FirstPort { get; private set; }

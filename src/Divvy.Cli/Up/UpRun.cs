@@ -50,7 +50,7 @@ internal sealed class UpRun(UpSettings settings, CommandConsole console)
         foreach (var hint in hints)
             await lines.WriteLineAsync($"  {hint}");
         await Task.WhenAny(stop.WaitAsync(), servers.Failed);
-        await lines.WriteLineAsync("Stopping: the instances drain, then the server ends.");
+        await lines.WriteLineAsync("Stopping: the instances drain, then the server stops.");
     }
 
     private async Task ShowAsync(UpServers servers, IReadOnlyList<string> hints, StopSignal stop)
@@ -65,7 +65,7 @@ internal sealed class UpRun(UpSettings settings, CommandConsole console)
                 await Task.Delay(Refresh, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         });
-        await console.Output.WriteLineAsync("Stopping: the instances drain, then the server ends.");
+        await console.Output.WriteLineAsync("Stopping: the instances drain, then the server stops.");
     }
 
     /// <summary>What there is to see now; what cannot be seen (the namespace was deleted, the server is busy) is said

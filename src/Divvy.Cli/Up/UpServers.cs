@@ -28,7 +28,7 @@ internal sealed class UpServers : IAsyncDisposable
     private ILoggerFactory? loggers;
 
     private UpServers(Action<string> report) => children = new(
-        report, "the others go on as long as most of them are there");
+        report, "the others keep serving as long as a majority is running");
 
     /// <summary>Where instances, routers and etcd clients connect.</summary>
     public IReadOnlyList<ListenAddress> Listen { get; private set; } = [];

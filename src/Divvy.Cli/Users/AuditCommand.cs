@@ -11,15 +11,15 @@ internal static class AuditCommand
 {
     public static Command Create(AdminVerb verb)
     {
-        var space = new Option<string?>("--namespace", "-n") { Description = "Only this one.", HelpName = "NAME" };
-        var limit = TypedOption.Number("--limit", 100, 1, 10_000, "At most so many.");
-        return verb.Global("audit", "Who did what, the newest first.", [space, limit], async (call, cancel) =>
+        var space = new Option<string?>("--namespace", "-n") { Description = "One namespace.", HelpName = "NAME" };
+        var limit = TypedOption.Number("--limit", 100, 1, 10_000, "Show at most this many entries.");
+        return verb.Global("audit", "Show who did what, newest first.", [space, limit], async (call, cancel) =>
         {
             var only = call.Parsed.GetValue(space) is { } name ? $"&namespace={Uri.EscapeDataString(name)}" : "";
             call.Show(
                 await call.Client.GetAsync<AuditEntry[]>($"audit?limit={call.Parsed.GetValue(limit)}{only}", cancel),
                 Table,
-                "Nobody has changed anything, as far as you may see. 'divvy events' has the planner's own moves.");
+                "No changes that you may view have been made. 'divvy events' has the planner's own moves.");
         });
     }
 

@@ -16,7 +16,7 @@ internal static class LoginCommand
     {
         var (server, options) = (ServerListOption.Create(), new CredentialOptions());
         var command = new Command(
-            "login", "Check a token, asked for or on the standard input, and keep it for these servers.")
+            "login", "Verify a token from a prompt or standard input, and save it for these servers.")
         {
             server, options.All,
         };
@@ -49,7 +49,7 @@ internal static class LoginCommand
     public static Command Logout(CommandConsole console)
     {
         var server = ServerListOption.Create();
-        var command = new Command("logout", "Forget what 'divvy login' has kept for these servers.") { server };
+        var command = new Command("logout", "Delete the login saved for these servers.") { server };
         command.SetAction(parsed =>
         {
             var servers = ServerListOption.Read(parsed.GetValue(server), console);
@@ -60,7 +60,7 @@ internal static class LoginCommand
     }
 
     public static Command WhoAmI(AdminVerb verb) =>
-        verb.Global("whoami", "Who the server takes you for, and your roles.", [], async (call, cancel) =>
+        verb.Global("whoami", "Show your identity and roles on the server.", [], async (call, cancel) =>
         {
             var caller = await call.Client.GetAsync<CallerView>("me", cancel);
             call.Say(caller, Describe(caller));

@@ -10,12 +10,12 @@ namespace Divvy.Cli.Users;
 /// <summary><c>divvy users</c>: edits a users file. Servers see the change by themselves.</summary>
 internal static class UsersCommand
 {
-    public static Command Create(CommandConsole console) => new("users", "The file of who may do what.")
+    public static Command Create(CommandConsole console) => new("users", "Manage the users file and its roles.")
     {
         List(console), Add(console), Remove(console),
     };
 
-    private static Command List(CommandConsole console) => Verb(console, "list", "The users.", [], call => call.Show(
+    private static Command List(CommandConsole console) => Verb(console, "list", "List users.", [], call => call.Show(
         call.Read().Users.Select(user => new { user.Name, user.Roles, Tokens = user.Tokens.Count, user.Certificate }),
         users => new TextTable("USER", "ROLES", "TOKENS", "CERTIFICATE")
             .AddAll(users, user => [user.Name, string.Join(',', user.Roles), user.Tokens, user.Certificate]),
@@ -26,12 +26,13 @@ internal static class UsersCommand
         var name = Name();
         var roles = new Option<string[]>("--role", "--roles")
         {
-            Description = "view, operate, host or admin; in one namespace as in operate:game. Replaces former roles.",
+            Description = "view, operate, host or admin; for one namespace, operate:game. Replaces existing roles.",
             HelpName = "ROLE[,ROLE]",
         };
-        var certificate = TypedOption.Text("--certificate", "NAME", "Make no token; take certificates of this name.");
-        var only = TypedOption.Flag("--only", "End the user's other tokens.");
-        const string Description = "Add a user, or one more token of a user, and print the token.";
+        var certificate = TypedOption.Text(
+            "--certificate", "NAME", "Accept certificates with this name; create no token.");
+        var only = TypedOption.Flag("--only", "Revoke the user's other tokens.");
+        const string Description = "Add a user, or another token for a user, and print the token.";
         return Verb(console, "add", Description, [name, roles, certificate, only], call =>
         {
             var (parsed, file) = (call.Parsed, Path.Exists(call.Path) ? call.Read() : new UsersFile());
@@ -55,7 +56,7 @@ internal static class UsersCommand
     private static Command Remove(CommandConsole console)
     {
         var name = Name();
-        return Verb(console, "remove", "Remove a user with all tokens.", [name], call =>
+        return Verb(console, "remove", "Remove a user and all their tokens.", [name], call =>
         {
             var (file, gone) = (call.Read(), call.Parsed.GetRequiredValue(name));
             if (file.Users.All(user => user.Name != gone))
@@ -72,7 +73,7 @@ internal static class UsersCommand
     {
         var file = new Option<string?>("--file", "--users")
         {
-            Description = $"The users file; {AccessFlags.UsersVariable}, or users.json, if not said.",
+            Description = $"The users file. Default: {AccessFlags.UsersVariable}, or users.json.",
             HelpName = "FILE",
         };
         var format = OutputOption.Create();

@@ -46,7 +46,7 @@ internal sealed class AdminClient : IDisposable
 
     /// <summary>What to do when nobody answers.</summary>
     public string Advice { get; init; } =
-        "Start a server with 'divvy up', or say where it is with --server or DIVVY_SERVER.";
+        "Start a server with 'divvy up', or specify its address with --server or DIVVY_SERVER.";
 
     public Task<T> GetAsync<T>(string path, CancellationToken cancellationToken) =>
         SendAsync<T>(HttpMethod.Get, path, body: null, cancellationToken);
@@ -69,13 +69,13 @@ internal sealed class AdminClient : IDisposable
         try
         {
             return await response.Content.ReadFromJsonAsync<T>(Json, cancellationToken)
-                ?? throw new CommandException(ExitCode.Failed, $"{server} answered {method} {path} with nothing");
+                ?? throw new CommandException(ExitCode.Failed, $"{server} returned no content for {method} {path}");
         }
         catch (JsonException failure)
         {
             throw new CommandException(
                 ExitCode.Failed,
-                $"{server} answered {method} {path} with something else than a Divvy server would: {failure.Message}",
+                $"{server} did not respond to {method} {path} like a Divvy server: {failure.Message}",
                 failure);
         }
     }
@@ -113,13 +113,13 @@ internal sealed class AdminClient : IDisposable
             {
                 var hint = candidate.Scheme == Uri.UriSchemeHttp ? "if it has TLS, write https://"
                     : failure.HttpRequestError == HttpRequestError.SecureConnectionError
-                        ? "give its authority with --cacert; if it has no TLS, write http://"
-                        : "if it wants a certificate, give --cert and --key";
-                throw Unreachable($"{candidate} broke off: {failure.GetBaseException().Message} ({hint})", failure);
+                        ? "specify its CA with --cacert; if it has no TLS, write http://"
+                        : "if it requires a certificate, specify --cert and --key";
+                throw Unreachable($"{candidate} disconnected: {failure.GetBaseException().Message} ({hint})", failure);
             }
             catch (TaskCanceledException failure) when (!cancellationToken.IsCancellationRequested)
             {
-                throw Unreachable($"{candidate} did not answer within {Timeout.TotalSeconds:0} s", failure);
+                throw Unreachable($"{candidate} did not respond within {Timeout.TotalSeconds:0} s", failure);
             }
         }
         throw Unreachable($"cannot reach {string.Join(", ", failures)}", null);
@@ -133,7 +133,7 @@ internal sealed class AdminClient : IDisposable
     {
         var status = response.StatusCode;
         var sentence = await ProblemAsync(response, cancellationToken)
-            ?? $"{server} answered {(int)status} {response.ReasonPhrase} to {path}";
+            ?? $"{server} returned {(int)status} {response.ReasonPhrase} for {path}";
         return new CommandException(CodeOf(status), SafeText.Visible(sentence));
     }
 

@@ -14,9 +14,9 @@ internal sealed class CredentialOptions(string keyFlag = "--key")
     private readonly Option<string?> tokenFile = TypedOption.Text(
         "--token-file", "FILE", "A file with the token. Or DIVVY_TOKEN_FILE.");
     private readonly Option<string?> authorities = TypedOption.Text(
-        "--cacert", "FILE", "Trust server certificates of these authorities (PEM). Or DIVVY_CACERT.");
+        "--cacert", "FILE", "Trust server certificates from these CAs (PEM). Or DIVVY_CACERT.");
     private readonly Option<string?> certificate = TypedOption.Text(
-        "--cert", "FILE", $"Show this client certificate (PEM); needs {keyFlag}. Or DIVVY_CERT.");
+        "--cert", "FILE", $"The client certificate (PEM); needs {keyFlag}. Or DIVVY_CERT.");
     private readonly Option<string?> key = TypedOption.Text(keyFlag, "FILE", "Its private key (PEM). Or DIVVY_KEY.");
 
     public IEnumerable<Option> All => [token, tokenFile, authorities, certificate, key];

@@ -35,7 +35,7 @@ internal sealed class Logins(CommandConsole console)
                 all[name] = credentials;
         }
         SettingsFile.Write(
-            Path ?? throw new CommandException(ExitCode.Usage, "there is no place for logins: set HOME"),
+            Path ?? throw new CommandException(ExitCode.Usage, "there is no directory to save logins in: set HOME"),
             JsonSerializer.Serialize(all, AdminClient.Json),
             isSecret: true);
     }

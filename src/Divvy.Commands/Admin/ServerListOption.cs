@@ -12,7 +12,7 @@ internal static class ServerListOption
     public const string Default = "http://127.0.0.1:8080";
 
     public static Option<ServerList?> Create() => TypedOption.Servers(
-        "--server", $"The servers, any of which will do; {Variable}, or {Default}, if not said.");
+        "--server", $"The servers; any of them can be used. Default: {Variable}, or {Default}.");
 
     public static IReadOnlyList<Uri> Read(ServerList? given, CommandConsole console)
     {

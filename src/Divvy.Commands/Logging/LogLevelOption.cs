@@ -9,7 +9,7 @@ internal static class LogLevelOption
 {
     public static Option<LogLevel> Create(LogLevel standard = LogLevel.Information) => new("--log-level")
     {
-        Description = "The least important log lines to print: trace, debug, information, warning or error.",
+        Description = "The minimum log level: trace, debug, information, warning or error.",
         HelpName = "LEVEL",
         DefaultValueFactory = _ => standard,
         CustomParser = Read,
@@ -29,7 +29,7 @@ internal static class LogLevelOption
             var other => other,
         };
         if (!Enum.TryParse<LogLevel>(name, ignoreCase: true, out var level) || !Enum.IsDefined(level))
-            result.AddError($"--log-level '{typed}' is no level: write trace, debug, info, warn or error.");
+            result.AddError($"--log-level '{typed}' is not a log level: use trace, debug, info, warn or error.");
         return level;
     }
 }

@@ -46,7 +46,7 @@ internal sealed record NodePlan(string Name, string Folder, int PeerPort, string
             ? ports
             : throw new CommandException(
                 ExitCode.Conflict,
-                $"{folder} holds the {ports.Count} members of a store, not {count}: say --nodes {ports.Count}, or"
-                    + " choose another folder");
+                $"{folder} holds the {ports.Count} members of a store, not {count}: use --nodes {ports.Count}, or"
+                    + " choose another directory");
     }
 }

@@ -9,7 +9,7 @@ internal static class SupervisedOption
 
     public static Option<bool> Create() => new(Name)
     {
-        Description = "End when the standard input ends, and leave Ctrl-C to whoever holds its other end.",
+        Description = "Exit when standard input closes, and leave Ctrl-C to the parent process.",
         Hidden = true,
     };
 }

@@ -20,7 +20,7 @@ internal sealed class AccessOptions
         "--dial-timeout", Duration.Seconds(5), "How long one attempt to connect may take; 0: no limit.");
     private readonly CredentialOptions credentials = new();
     private readonly Option<bool> insecure = TypedOption.Flag(
-        "--insecure-skip-tls-verify", "Take any server certificate.");
+        "--insecure-skip-tls-verify", "Accept any server certificate.");
 
     public IReadOnlyList<Option> All => [user, dialTimeout, .. credentials.All, insecure];
 
@@ -36,7 +36,7 @@ internal sealed class AccessOptions
     public BenchSettings Read(ParseResult parsed, CommandConsole console, IReadOnlyList<Uri> endpoints)
     {
         if (parsed.GetValue(user) is { } login && !login.Contains(':', StringComparison.Ordinal))
-            throw new CommandException(ExitCode.Usage, "--user wants NAME:PASSWORD; there is no prompt.");
+            throw new CommandException(ExitCode.Usage, "--user needs NAME:PASSWORD; there is no prompt.");
         var patience = parsed.GetValue(dialTimeout).Value;
         var shown = credentials.Read(parsed, console, endpoints);
         return new BenchSettings

@@ -13,7 +13,7 @@ namespace Divvy.Lab.Benchmarking;
 internal sealed class BenchOptions
 {
     private readonly Option<ServerList?> endpoints = TypedOption.Etcd(
-        "--endpoints", "Where the servers listen; connection i leads to endpoint i mod n. Default 127.0.0.1:2379.");
+        "--endpoints", "The server addresses; connection i uses endpoint i mod n. Default: 127.0.0.1:2379.");
     private readonly Option<int> conns = TypedOption.Number("--conns", 1, 1, 10_000, "Connections.");
     private readonly Option<int> clients = TypedOption.Number(
         "--clients", 1, 1, 100_000, "Clients, each with one request at a time; client j uses connection j mod conns.");
@@ -22,7 +22,7 @@ internal sealed class BenchOptions
         "--sample", "Also print latency and throughput second by second.");
     private readonly Option<bool> targetLeader = TypedOption.Flag("--target-leader", "Connect to the leader only.");
     private readonly Option<Duration> autoSync = GoDuration.Option(
-        "--auto-sync-interval", default, "Ask for the members this often; a lost connection then tries them in turn.");
+        "--auto-sync-interval", default, "Refresh the member list this often; reconnects then try each member.");
     private readonly Option<bool> perfdash = TypedOption.Flag(
         "--report-perfdash", "Also write the percentiles for perfdash, into $ARTIFACTS or _artifacts.");
     private readonly AccessOptions access = new();
@@ -52,7 +52,7 @@ internal sealed class BenchOptions
     {
         LoadOptions.RefuseIf(
             parsed.GetValue(targetLeader) && parsed.GetValue(autoSync) != default,
-            "--target-leader keeps to one member and --auto-sync-interval goes to any: choose.");
+            "--target-leader and --auto-sync-interval exclude each other: choose one.");
         var members = parsed.GetValue(endpoints)?.Servers ?? [new Uri("http://127.0.0.1:2379")];
         return access.Read(parsed, console, members) with
         {

@@ -26,7 +26,7 @@ internal sealed class BenchRunner(CommandConsole console, BenchOptions options)
             using var stop = new StopSignal(isSupervised: false, cancellationToken);
             await using var session = await BenchSession.OpenAsync(settings, stop.Token);
             await using var syncing = new Chore(
-                settings.SyncInterval, session.SyncMembersAsync, Warning("asking for the members"));
+                settings.SyncInterval, session.SyncMembersAsync, Warning("refreshing the member list"));
             try
             {
                 return (int)Print(command.Name, settings, await run(session, stop.Token));

@@ -14,7 +14,7 @@ internal static class CompareCommand
     {
         var options = new CompareOptions();
         var command = new Command(
-            "compare", "Measure the embedded store against etcd: both started here, in turns, as a table.");
+            "compare", "Measure the embedded store against etcd. Starts both, alternates runs, and prints a table.");
         foreach (var option in options.All)
             command.Options.Add(option);
         command.SetAction((parsed, cancellationToken) =>
@@ -22,7 +22,7 @@ internal static class CompareCommand
             if (others.Given(parsed).FirstOrDefault() is { } stray)
             {
                 throw new CommandException(
-                    ExitCode.Usage, $"{stray} is not for compare, which starts its own servers and loads.");
+                    ExitCode.Usage, $"{stray} does not apply to compare, which starts its own servers and loads.");
             }
 
             return RunAsync(console, options.Read(parsed), parsed.GetValue(options.Json), cancellationToken);

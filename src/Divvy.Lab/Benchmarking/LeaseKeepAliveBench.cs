@@ -18,7 +18,7 @@ internal static class LeaseKeepAliveBench
     {
         var total = LoadOptions.Total("Renewals.");
         var command = new Command(
-            "lease-keepalive", $"Renew leases of {TtlSeconds} s, one a client; they are revoked afterwards.") { total };
+            "lease-keepalive", $"Renew leases of {TtlSeconds} s, one per client, then revoke them.") { total };
         runner.Attach(command, parsed => async (session, stop) =>
         {
             await using var leases = await ClientLeases.GrantAsync(session, TtlSeconds, stop);

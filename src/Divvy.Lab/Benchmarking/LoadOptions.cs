@@ -15,29 +15,29 @@ internal static class LoadOptions
     private const int LargestKey = 64 * 1024;
 
     public static Option<int> KeySize(int standard) => TypedOption.Number(
-        "--key-size", standard, 1, LargestKey, "Octets of each key: a number as a varint, then zeros.");
+        "--key-size", standard, 1, LargestKey, "Bytes per key: a number as a varint, then zeros.");
 
     public static Option<int> ValueSize(int standard) => TypedOption.Number(
-        "--val-size", standard, 0, LargestValue, "Octets of each value, random, the same in all requests.");
+        "--val-size", standard, 0, LargestValue, "Bytes per value, random, the same in all requests.");
 
     public static Option<int> KeySpaceSize() => TypedOption.Number(
-        "--key-space-size", 1, 1, int.MaxValue, "Different keys.");
+        "--key-space-size", 1, 1, int.MaxValue, "The number of distinct keys.");
 
     public static Option<bool> SequentialKeys() =>
-        new("--sequential-keys") { Description = "Take the keys one after the other, not at random." };
+        new("--sequential-keys") { Description = "Use the keys in order, not at random." };
 
     public static Option<int> Total(string description = "Requests.") =>
         TypedOption.Number("--total", 10_000, 1, int.MaxValue, description);
 
     public static Option<int> Rate() => TypedOption.Number(
-        "--rate", 0, 0, 10_000_000, "Requests a second at most, of all clients together; 0: as fast as they come.");
+        "--rate", 0, 0, 10_000_000, "The maximum requests per second of all clients together; 0: no limit.");
 
     public static Option<string> Consistency() => TypedOption.Text(
-        "--consistency", "l", "l|s", "l: linearizable. s: serializable, what the asked member has.")
+        "--consistency", "l", "l|s", "l: linearizable. s: serializable, the member's local state.")
         .AcceptOnlyFromAmong("l", Serializable);
 
     public static Option<int> Limit(int standard) =>
-        TypedOption.Number("--limit", standard, 0, int.MaxValue, "Keys at most in an answer; 0: all.");
+        TypedOption.Number("--limit", standard, 0, int.MaxValue, "The maximum keys per response; 0: all.");
 
     public static void RefuseIf(bool isWrong, string why)
     {

@@ -14,15 +14,15 @@ namespace Divvy.Lab.Benchmarking;
 internal static class MvccBench
 {
     private const string NoBatches = "this store has no backend file that it commits to in batches";
-    private const string NoProfiles = "it asks for a profile of Go; run the command under dotnet-trace";
+    private const string NoProfiles = "it requests a Go profile; run the command under dotnet-trace";
 
     private static readonly string[] aboutTheReport = ["--precise", "--sample", "--output", "--report-perfdash"];
 
     public static Command Create(BenchRunner runner, BenchOptions others)
     {
         var total = TypedOption.Number("--total", 100, 1, int.MaxValue, "Puts, or transactions.");
-        var keySize = TypedOption.Number("--key-size", 64, 1, 64 << 10, "Octets of each key, random.");
-        var valueSize = TypedOption.Number("--value-size", 64, 0, 64 << 20, "Octets of each value, random.");
+        var keySize = TypedOption.Number("--key-size", 64, 1, 64 << 10, "Bytes per key, random.");
+        var valueSize = TypedOption.Number("--value-size", 64, 0, 64 << 20, "Bytes per value, random.");
         var inTransactions = TypedOption.Flag("--txn", "Put in transactions.");
         var operations = TypedOption.Number("--txn-ops", 1, 1, 100_000, "Puts in a transaction.");
         var put = new Command("put", "Put random keys.")
@@ -34,7 +34,7 @@ internal static class MvccBench
         put.SetAction((parsed, cancellationToken) =>
         {
             var stray = others.Given(parsed).Except(aboutTheReport).FirstOrDefault();
-            LoadOptions.RefuseIf(stray is not null, $"{stray} is not for mvcc, which runs without a server.");
+            LoadOptions.RefuseIf(stray is not null, $"{stray} does not apply to mvcc, which runs without a server.");
             var (isTransaction, puts) = (parsed.GetValue(inTransactions), parsed.GetValue(operations));
             LoadOptions.RefuseIf(puts > 1 && !isTransaction, "--txn-ops needs --txn.");
             var settings = others.Read(parsed, runner.Console);
@@ -77,8 +77,8 @@ internal static class MvccBench
     /// <summary>A flag of etcd's tool that can mean nothing here.</summary>
     private static Option<string?> Refused(string name, string why)
     {
-        var option = new Option<string?>(name) { Description = $"Refused: {why}.", Hidden = true };
-        option.Validators.Add(result => result.AddError($"{name} cannot be taken: {why}."));
+        var option = new Option<string?>(name) { Description = $"Not supported: {why}.", Hidden = true };
+        option.Validators.Add(result => result.AddError($"{name} is not supported: {why}."));
         return option;
     }
 }

@@ -20,9 +20,9 @@ internal static class PutBench
         var total = LoadOptions.Total();
         var keySpace = LoadOptions.KeySpaceSize();
         var sequential = LoadOptions.SequentialKeys();
-        var prefix = TypedOption.Text("--prefix", "TEXT", "Before every key.");
+        var prefix = TypedOption.Text("--prefix", "TEXT", "The prefix of every key.");
         var compactEvery = GoDuration.Option(
-            "--compact-interval", default, "Compact this often; without it, never.");
+            "--compact-interval", default, "Compact this often. Default: never.");
         var delta = TypedOption.Number(
             "--compact-index-delta", 1000, 0, int.MaxValue, "Revisions to keep when compacting.");
         var check = TypedOption.Flag(

@@ -19,7 +19,7 @@ internal static class RangeBench
     public static Command Create(BenchRunner runner)
     {
         var key = Optional("KEY", "The key, or where the range begins.");
-        var end = Optional("END", "Where the range ends, itself not included; without it one key is read.");
+        var end = Optional("END", "The exclusive end of the range. Without it, one key is read.");
         var rate = LoadOptions.Rate();
         var total = LoadOptions.Total();
         var consistency = LoadOptions.Consistency();
@@ -38,7 +38,7 @@ internal static class RangeBench
             var (from, to) = (parsed.GetValue(key), parsed.GetValue(end));
             var (isPrefix, isPaged) = (parsed.GetValue(prefix), parsed.GetValue(paginate));
             LoadOptions.RefuseIf(from is null && !isPrefix, "range needs a KEY, or --prefix for all keys.");
-            LoadOptions.RefuseIf(to is not null && isPrefix, "END and --prefix both say where the range ends: choose.");
+            LoadOptions.RefuseIf(to is not null && isPrefix, "END and --prefix both set the range end: choose one.");
             LoadOptions.RefuseIf(
                 isPaged && (parsed.GetValue(limit) > 0 || parsed.GetValue(stream)),
                 "--paginate reads the whole range call by call: it takes neither --limit nor --stream.");

@@ -30,14 +30,15 @@ internal static class StmBench
         var isolation = TypedOption.Text(
             "--isolation", "r", "c|r|s|ss", "c: read committed. r: repeatable reads. s: serializable. ss: snapshot.")
             .AcceptOnlyFromAmong([.. isolations.Keys]);
-        var keys = TypedOption.Number("--keys", 1, 1, int.MaxValue, "Different keys.");
+        var keys = TypedOption.Number("--keys", 1, 1, int.MaxValue, "The number of distinct keys.");
         var perTransaction = TypedOption.Number("--keys-per-txn", 1, 0, 100_000, "Keys that a transaction reads.");
-        var percent = TypedOption.Number("--txn-wr-percent", 50, 0, 100, "Those of them it writes, rounded down.");
+        var percent = TypedOption.Number(
+            "--txn-wr-percent", 50, 0, 100, "The percentage of them it writes, rounded down.");
         var locker = TypedOption.Text(
             "--stm-locker", NoLock, "stm|lock-client|lock-rpc", "No lock, or one that clients or the server wait for.")
             .AcceptOnlyFromAmong(NoLock, "lock-client", ServerLock);
         var (valueSize, rate, total) = (LoadOptions.ValueSize(8), LoadOptions.Rate(), LoadOptions.Total("Commits."));
-        var command = new Command("stm", "Optimistic transactions: read keys, write some, begin again on a conflict.")
+        var command = new Command("stm", "Optimistic transactions: read keys, write some, retry on a conflict.")
         {
             isolation, keys, perTransaction, percent, locker, valueSize, rate, total,
         };
@@ -78,6 +79,6 @@ internal static class StmBench
         var limit = session.Slots.Min(slot => slot.Channel.MaxStreams);
         LoadOptions.RefuseIf(
             session.Settings.Clients > limit * session.Slots.Count,
-            $"the server takes {limit} streams on a connection, and each client waits on one: raise --conns");
+            $"the server allows {limit} streams on a connection, and each client waits on one: raise --conns");
     }
 }

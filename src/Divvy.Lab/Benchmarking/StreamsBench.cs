@@ -17,11 +17,11 @@ internal sealed class StreamsBench
         "--records", 300_000, 1, 100_000_000, "Records of the stream.");
     private readonly Option<int> size = TypedOption.Number("--size", 100, 0, 1 << 20, "Bytes of a record.");
     private readonly Option<int> repetitions = TypedOption.Number(
-        "--repetitions", 5, 1, 100, "Runs of each, in turns; one before them does not count.");
+        "--repetitions", 5, 1, 100, "Runs of each, alternating, after one warm-up run.");
     private readonly Option<Duration> stalled = TypedOption.Duration(
         "--stalled",
         Duration.Seconds(60),
-        "Then watch the memory of a worker process whose processor stalls for so long; 0s does not.");
+        "Then watch the memory of a worker process whose processor stalls this long; 0s: skip.");
     private readonly Option<string?> json = TypedOption.Text("--json", "FILE", "Also write every run here.");
 
     private StreamsBench()
@@ -36,7 +36,7 @@ internal sealed class StreamsBench
         var command = new Command(
             "streams",
             "Measure the stream worker against a bare HTTP loop, and its memory with a stalled processor, on emulators "
-                + "started here; exit code 1 if a bar is missed.")
+                + "started here; exit code 1 if a target is missed.")
         {
             bench.shards, bench.records, bench.size, bench.repetitions, bench.stalled, bench.json,
         };
@@ -45,7 +45,7 @@ internal sealed class StreamsBench
             if (others.Given(parsed).FirstOrDefault() is { } stray)
             {
                 throw new CommandException(
-                    ExitCode.Usage, $"{stray} is not for streams, which starts its own emulators.");
+                    ExitCode.Usage, $"{stray} does not apply to streams, which starts its own emulators.");
             }
             if (!OperatingSystem.IsLinux())
                 throw new CommandException(ExitCode.Usage, "streams reads memory from /proc: it needs Linux.");

@@ -16,10 +16,10 @@ internal static class TxnMixedBench
     {
         var key = new Argument<string?>("KEY")
         {
-            Description = "Where reads begin; without it at the first key.",
+            Description = "Where reads start. Default: the first key.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var end = TypedOption.Text("--end-key", "KEY", "Where reads end; without it at the last key.");
+        var end = TypedOption.Text("--end-key", "KEY", "Where reads end. Default: the last key.");
         var keySize = LoadOptions.KeySize(8);
         var valueSize = LoadOptions.ValueSize(8);
         var rate = LoadOptions.Rate();

@@ -58,11 +58,11 @@ internal static class WatchBench
         var valueSize = LoadOptions.ValueSize(32);
         var streams = TypedOption.Number("--streams", 1, 1, MostStreams, "Watch streams.");
         var perStream = TypedOption.Number("--watchers-per-stream", 1, 1, MostWatchers, "Watchers on each stream.");
-        var previous = TypedOption.Flag("--prevkv", "Ask for the value from before as well.");
+        var previous = TypedOption.Flag("--prevkv", "Also request the previous value.");
         var command = new Command(
             "watch-latency",
             "How long a change takes to reach a watcher. The clock starts when the put is sent, so an event that "
-                + "overtakes the put's own answer is not counted as instant (the clock of etcd 3.4's tool starts when "
+                + "overtakes the put's response is not counted as instant (the clock of etcd 3.4's tool starts when "
                 + "the put has returned: its numbers are smaller and cannot be compared with these).")
         {
             total, putRate, keySize, valueSize, streams, perStream, previous,
@@ -86,7 +86,7 @@ internal static class WatchBench
     }
 
     private static Option<int> PutRate(int standard) => TypedOption.Number(
-        "--put-rate", standard, 0, 10_000_000, "Puts a second at most; 0: as fast as they go.");
+        "--put-rate", standard, 0, 10_000_000, "The maximum puts per second; 0: no limit.");
 
     private static List<byte[]> Keys(KeySpace space, int count, bool isSequential) =>
         [.. isSequential ? Enumerable.Range(0, count).Select(number => space.Key(number)) : space.Draw(count)];

@@ -12,7 +12,7 @@ internal readonly partial record struct Bandwidth(long BytesPerSecond)
     public static bool TryParse(string text, out Bandwidth bandwidth, out string error)
     {
         bandwidth = default;
-        error = $"'{text}' is not a bandwidth: write bits or bytes a second, such as 10Mbit, 1.5MB or 64KiB, from 1B to"
+        error = $"'{text}' is not a bandwidth: use bits or bytes per second, like 10Mbit, 1.5MB or 64KiB, from 1B to"
             + " 1000GB; 0 is no limit.";
         if (Form().Match(text) is not { Success: true, Groups: var parts })
             return text == "0";

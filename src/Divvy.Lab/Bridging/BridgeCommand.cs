@@ -22,7 +22,7 @@ internal static class BridgeCommand
             ListenAddress.TryParse);
         var supervised = SupervisedOption.Create();
         var command = new Command(
-            "bridge", "A TCP proxy that is a bad network: latency, bandwidth, partitions, the faults of etcd's bridge.")
+            "bridge", "A TCP proxy that simulates a bad network: latency, bandwidth, partitions, etcd's bridge faults.")
         {
             control, supervised,
         };
@@ -32,7 +32,7 @@ internal static class BridgeCommand
             var settings = options.Read(parsed);
             var address = parsed.GetValue(control);
             if (address != default && !IPAddress.IsLoopback(address.Address))
-                throw new CommandException(ExitCode.Usage, "--control listens on loopback only: it asks for no login.");
+                throw new CommandException(ExitCode.Usage, "--control listens on loopback only: it requires no login.");
             using var stop = new StopSignal(parsed.GetValue(supervised), cancellationToken);
             var log = TextWriter.Synchronized(console.Error);
             await using var bridge = new Bridge(settings, TimeProvider.System, log.WriteLine);

@@ -20,7 +20,7 @@ internal sealed class BridgeOptions
     private readonly ShapeOptions rx = new("--rx-", "to the client");
     private readonly FaultOptions faults = new();
     private readonly Option<int?> seed = TypedOption.OptionalNumber(
-        "--seed", 0, int.MaxValue, "Draw the faults as the run that printed this seed did.");
+        "--seed", 0, int.MaxValue, "Repeat the faults of the run that printed this seed.");
 
     /// <summary>Each option is taken with one dash as well, as Go's programs take them.</summary>
     public void AddTo(Command command)
@@ -60,7 +60,7 @@ internal sealed class BridgeOptions
         return bare.Split(':') is [var host, var digits] && Uri.CheckHostName(host) == UriHostNameType.Dns
             && ushort.TryParse(digits, out var port)
             ? new DnsEndPoint(host, port)
-            : throw new CommandException(ExitCode.Usage, $"{argument.Name} '{text}' is no address: write HOST:PORT.");
+            : throw new CommandException(ExitCode.Usage, $"{argument.Name} '{text}' is not an address: use HOST:PORT.");
     }
 
     private static IPAddress Resolve(string host)

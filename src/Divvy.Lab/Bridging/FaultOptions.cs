@@ -10,8 +10,8 @@ internal sealed class FaultOptions
 {
     private readonly (AcceptFault Fault, Option<bool> Flag)[] ofAccepts =
     [
-        Flag(AcceptFault.Delay, "--delay-accept", "Now and then accept nothing for 3 s."),
-        Flag(AcceptFault.ResetListen, "--reset-listen", "Now and then close the port and open it again."),
+        Flag(AcceptFault.Delay, "--delay-accept", "Occasionally accept nothing for 3 s."),
+        Flag(AcceptFault.ResetListen, "--reset-listen", "Occasionally close the port and open it again."),
     ];
     private readonly (ConnectionFault Fault, Option<bool> Flag)[] ofConnections =
     [
@@ -20,16 +20,16 @@ internal sealed class FaultOptions
         Flag(ConnectionFault.TimeClose, "--time-close", "Fault: closed after 1 to 5 s."),
         Flag(ConnectionFault.WriteRemoteOnly, "--write-remote-only", "Fault: no byte reaches the client."),
         Flag(ConnectionFault.ReadRemoteOnly, "--read-remote-only", "Fault: no byte reaches the server."),
-        Flag(ConnectionFault.RandomBlackhole, "--random-blackhole", "Fault: each way dies after some ten reads."),
+        Flag(ConnectionFault.RandomBlackhole, "--random-blackhole", "Fault: each direction stops after ~10 reads."),
         Flag(ConnectionFault.CorruptSend, "--corrupt-send", "Fault: a byte in 16 KiB to the server is wrong."),
         Flag(ConnectionFault.CorruptReceive, "--corrupt-receive", "Fault: a byte in 16 KiB to the client is wrong."),
     ];
     private readonly Option<Duration> txDelay = GoDuration.Option(
-        "--tx-delay", default, "Fault: a pause after each read of up to 4 KiB from the client.");
+        "--tx-delay", default, "Fault: a delay after each read of up to 4 KiB from the client.");
     private readonly Option<Duration> rxDelay = GoDuration.Option(
         "--rx-delay", default, "Fault: the same from the server.");
     private readonly Option<double> rate = RealOption.Create(
-        "--conn-fault-rate", 0, 1, "The share of connections that draw among the given faults and none.");
+        "--conn-fault-rate", 0, 1, "The share of connections that randomly get one of the given faults, or none.");
     private readonly Option<bool> reorder = TypedOption.Flag(
         "--reorder", "Send every 100 ms, in packets of 32 bytes, the connections in any order.");
 
@@ -45,7 +45,7 @@ internal sealed class FaultOptions
         if (parsed.GetValue(txDelay) != default || parsed.GetValue(rxDelay) != default)
             faults.Add(ConnectionFault.Delay);
         if (faults.Count > 0 && parsed.GetValue(rate) == 0)
-            throw new CommandException(ExitCode.Usage, "no connection would get a fault: say --conn-fault-rate too.");
+            throw new CommandException(ExitCode.Usage, "no connection would get a fault: set --conn-fault-rate too.");
         return new FaultPlan
         {
             OfAccepts = Chosen(parsed, ofAccepts),

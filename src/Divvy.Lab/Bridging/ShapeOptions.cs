@@ -10,7 +10,7 @@ namespace Divvy.Lab.Bridging;
 internal sealed class ShapeOptions(string prefix, string way)
 {
     private readonly Option<Duration> latency = TypedOption.Of<Duration>(
-        $"{prefix}latency", "DURATION", $"Every byte arrives so much later, {way}.", GoDuration.TryParse);
+        $"{prefix}latency", "DURATION", $"Delay every byte by this much, {way}.", GoDuration.TryParse);
     private readonly Option<Bandwidth> bandwidth = TypedOption.Of<Bandwidth>(
         $"{prefix}bandwidth", "RATE", $"For all connections together, {way}: 10Mbit, 1.5MB.", Bandwidth.TryParse);
     private readonly Option<bool> partition = TypedOption.Flag($"{prefix}partition", $"Hold back all bytes, {way}.");

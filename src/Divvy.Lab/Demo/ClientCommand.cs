@@ -16,17 +16,17 @@ internal sealed class ClientCommand
     private readonly CredentialOptions credentials = new();
     private readonly Option<string> space = NamespaceOption.Create();
     private readonly Option<string> id = TypedOption.Text(
-        "--id", "instance", "ID", "Names the instances: ID-1 up, or ID alone if there is one.");
-    private readonly Option<int> clients = TypedOption.Number("--clients", 3, 1, 1_000, "How many instances.");
+        "--id", "instance", "ID", "The instance IDs: ID-1 and up, or just ID for a single instance.");
+    private readonly Option<int> clients = TypedOption.Number("--clients", 3, 1, 1_000, "The number of instances.");
     private readonly Option<double> capacity = new("--capacity")
     {
-        Description = "How much each can carry, relative to other instances.",
+        Description = "The capacity of each instance, relative to other instances.",
         HelpName = "N",
         DefaultValueFactory = _ => 1,
     };
     private readonly Option<string> zone = TypedOption.Text("--zone", "", "Z", "The failure domain.");
     private readonly Option<Duration> duration = TypedOption.Duration(
-        "--duration", Duration.Seconds(60), "Then they drain and leave; 0s: when told to.");
+        "--duration", Duration.Seconds(60), "How long to run before draining; 0s: until stopped.");
     private readonly Option<bool> failover = TypedOption.Flag("--failover", "Kill one of them halfway, abruptly.");
     private readonly Option<int?> port = new("--http")
     {
@@ -36,9 +36,9 @@ internal sealed class ClientCommand
     private readonly Option<string?> journal = TypedOption.Text(
         "--journal", "FILE", "Append every ownership event to this file, one JSON line each.");
     private readonly Option<Duration> prepareDelay = TypedOption.Duration(
-        "--prepare-delay", default, "Pretend that loading a shard takes so long.");
+        "--prepare-delay", default, "Simulate taking this long to load a shard.");
     private readonly Option<Duration> yieldDelay = TypedOption.Duration(
-        "--yield-delay", default, "Pretend that letting go of a shard takes so long.");
+        "--yield-delay", default, "Simulate taking this long to release a shard.");
     private readonly Option<Duration> registerTimeout = TypedOption.Duration(
         "--register-timeout", Duration.Seconds(30), "How long to try to get a session.");
     private readonly Option<Duration> drainTimeout = TypedOption.Duration(
@@ -70,7 +70,7 @@ internal sealed class ClientCommand
         client.failover.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<bool>() && result.GetValue(client.duration).Value == TimeSpan.Zero)
-                result.AddError("--failover kills halfway: say a --duration.");
+                result.AddError("--failover kills halfway: set a --duration.");
         });
         var command = new Command("client", "Run demo instances in this process.")
         {

@@ -14,7 +14,7 @@ internal static partial class DemoLog
     [LoggerMessage(Level = LogLevel.Information, Message = "Registering {Count} instances in namespace {Namespace}")]
     public static partial void Registering(this ILogger logger, int count, string @namespace);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "{Instance} answers http://127.0.0.1:{Port}/echo/KEY")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "{Instance} serves http://127.0.0.1:{Port}/echo/KEY")]
     public static partial void Serves(this ILogger logger, string instance, int port);
 
     [LoggerMessage(

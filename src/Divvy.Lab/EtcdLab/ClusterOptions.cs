@@ -9,13 +9,13 @@ internal sealed class ClusterOptions(long quota, string aboutQuota)
 {
     public Option<string?> Etcd { get; } = new("--etcd")
     {
-        Description = "The members are this etcd and not the embedded store: 'etcd' for the one on the PATH.",
+        Description = "Use this etcd program instead of the embedded store: 'etcd' for the one on the PATH.",
         HelpName = "PROGRAM",
     };
 
     public Option<long> Quota { get; } = TypedOption.Bytes("--quota-bytes", quota, aboutQuota);
 
-    public Option<bool> NoPrometheus { get; } = TypedOption.Flag("--no-prometheus", "Start none, though installed.");
+    public Option<bool> NoPrometheus { get; } = TypedOption.Flag("--no-prometheus", "Don't start Prometheus.");
 
     public ClusterSettings Read(ParseResult parsed) => new(parsed.GetValue(Etcd), parsed.GetValue(Quota));
 

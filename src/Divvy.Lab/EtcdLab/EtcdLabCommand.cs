@@ -7,7 +7,7 @@ namespace Divvy.Lab.EtcdLab;
 internal static class EtcdLabCommand
 {
     public static Command Create(CommandConsole console) =>
-        new("etcd", "Load a store, slow it, fill it, shrink it, and see that in its metrics: the embedded one or etcd.")
+        new("etcd", "Load, slow down, fill and shrink the embedded store or etcd, and watch its metrics.")
         {
             UpEtcdCommand.Create(console), RunEtcdCommand.Create(console),
         };

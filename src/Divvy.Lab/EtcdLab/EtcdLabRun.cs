@@ -94,7 +94,7 @@ internal sealed class EtcdLabRun(RunSettings settings, TextWriter progress, Acti
         {
             await scenario.RunAsync(stage, report, stop);
             if (target.UsesStrace && stage.Faults.HasSlept)
-                report.Fact("this etcd has no failpoints: strace held up its system calls, and slowed all others");
+                report.Fact("this etcd has no failpoints: strace delayed its system calls, and slowed all others");
             leftOut.AddRange(stage.Omissions);
             await DrawAsync(scenario, stage, prometheus, report, stop);
         }

@@ -23,7 +23,7 @@ internal static class GivenCluster
             throw new CommandException(
                 ExitCode.Conflict,
                 $"the cluster holds keys that are not the lab's ({foreign}). The lab slows it, fills it to its quota"
-                    + " and compacts all its history: say --force if nobody needs it.");
+                    + " and compacts all its history: use --force if nobody needs it.");
         }
     }
 

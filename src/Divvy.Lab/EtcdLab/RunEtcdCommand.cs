@@ -16,7 +16,7 @@ internal static class RunEtcdCommand
             "--report", "DIR", "Write report.html, report.md with pictures, and report.json there.");
         var format = OutputOption.Create();
         var command = CommandSymbols.Create(
-            "run", "The scenarios as asserting runs; exit code 1 if a bar is missed.",
+            "run", "Run the scenarios as a test; exit code 1 if a target is missed.",
             [.. options.All, report, format]);
         command.SetAction(async (parsed, cancellationToken) =>
         {

@@ -17,7 +17,7 @@ internal sealed class RunOptions
 
     private readonly Argument<string[]> scenarios = new("SCENARIO")
     {
-        Description = $"By name or number; without any, all: {names}.",
+        Description = $"By name or number. Default: all of: {names}.",
         Arity = ArgumentArity.ZeroOrMore,
     };
     private readonly ClusterOptions cluster = new(64 << 20, "The members' quota in size-limit.");
@@ -27,14 +27,14 @@ internal sealed class RunOptions
         "--clients", 1000, 1, 10_000, "Clients of the heavy loads, a connection each; the others have a tenth.");
     private readonly Option<int> rate = LoadOptions.Rate();
     private readonly Option<ServerList?> endpoints = TypedOption.Etcd(
-        "--endpoints", "Run on this cluster, and start none: every member once.");
+        "--endpoints", "Use this existing cluster; list every member once.");
     private readonly Option<ServerList?> failpoints = TypedOption.Servers(
         "--failpoints", "Its members' GOFAIL_HTTP, in the order of --endpoints.");
     private readonly Option<ServerList?> bridges = TypedOption.Servers(
         "--bridges", "The --control of each 'divvy bridge' between its members.");
     private readonly AccessOptions access = new();
 
-    public Option<bool> Force { get; } = TypedOption.Flag("--force", "Run on it although it holds others' keys.");
+    public Option<bool> Force { get; } = TypedOption.Flag("--force", "Run even if the cluster holds other keys.");
 
     public IEnumerable<Symbol> All =>
         [scenarios, duration, clients, rate, cluster.NoPrometheus, .. OfOwn, endpoints, .. OfGiven];

@@ -15,12 +15,12 @@ internal static class UpEtcdCommand
 
     public static Command Create(CommandConsole console)
     {
-        var options = new ClusterOptions(ClusterSettings.StandardQuota, "Puts are refused above this.");
+        var options = new ClusterOptions(ClusterSettings.StandardQuota, "Puts are rejected above this size.");
         var bridge = TypedOption.Flag("--bridge", "The members reach each other through a 'divvy bridge' each.");
         var flags = TypedOption.Text("--bridge-flags", "'FLAG ...'", "The same, with these flags for the bridges.");
         var free = TypedOption.Flag("--free-ports", "Take any free ports, not 2379, 22379, 32379 and so on.");
         var supervised = SupervisedOption.Create();
-        var command = new Command("up", "Three members with failpoints, and Prometheus. Their data goes with them.")
+        var command = new Command("up", "Start three members with failpoints, and Prometheus. Data is deleted on exit.")
         {
             options.Etcd, options.Quota, bridge, flags, free, options.NoPrometheus, supervised,
         };
@@ -58,7 +58,7 @@ internal static class UpEtcdCommand
         var prometheus = withoutPrometheus is null
             ? $"{await LabPrometheus.StartAsync(target, port, processes, stop)}"
             : $"none: {withoutPrometheus}";
-        var standIn = target.UsesStrace ? " (this etcd has none: strace stands in for three)" : "";
+        var standIn = target.UsesStrace ? " (this etcd has none: strace emulates three)" : "";
         await output.WriteLineAsync($"""
             endpoints   {List(target.Access.Endpoints)}
             failpoints  {List(target.Failpoints)}{standIn}

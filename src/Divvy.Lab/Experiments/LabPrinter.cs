@@ -24,7 +24,7 @@ internal static class LabPrinter
         writer.WriteLine();
         writer.WriteLine(
             $"{(passed ? "PASS" : "FAIL")}: {scenarios.Count(scenario => scenario.Passed)} of"
-            + $" {scenarios.Count} scenarios, {bars.Count(bar => bar.Passed)} of {bars.Count} bars");
+            + $" {scenarios.Count} scenarios, {bars.Count(bar => bar.Passed)} of {bars.Count} targets");
         if (folder is not null)
             writer.WriteLine($"report: {Path.Combine(folder, "report.html")}");
     }

@@ -43,7 +43,7 @@ internal sealed class LabProcesses(string folder) : IAsyncDisposable
         cancellationToken.ThrowIfCancellationRequested();
         throw new CommandException(
             ExitCode.Failed,
-            $"{name} {(child.HasExited ? $"ended with {await child.Exited}" : "did not become ready")}."
+            $"{name} {(child.HasExited ? $"exited with {await child.Exited}" : "did not become ready")}."
                 + $" Its last lines:\n  {child.Tail}");
 
         void Take(string line)

@@ -53,7 +53,7 @@ internal sealed class ReportPages(
         {
             text.AppendLine($"## {scenario.Name}: {Verdict(scenario.Passed)}").AppendLine();
             if (scenario.Bars.Count > 0)
-                text.AppendLine("| | measured | bar | |").AppendLine("|---|---|---|---|");
+                text.AppendLine("| | measured | target | |").AppendLine("|---|---|---|---|");
             foreach (var bar in scenario.Bars)
                 text.AppendLine($"| {bar.Name} | {Measured(bar)} | {Limit(bar)} | {Verdict(bar.Passed)} |");
             text.AppendLine().AppendLine("```").AppendJoin('\n', Notes(scenario)).AppendLine();
@@ -74,7 +74,7 @@ internal sealed class ReportPages(
         foreach (var scenario in scenarios)
         {
             text.Append($"<h2>{Escape(scenario.Name)}: {Marked(scenario.Passed)}</h2>\n<table>");
-            text.Append("<tr><th></th><th>measured</th><th>bar</th><th></th></tr>");
+            text.Append("<tr><th></th><th>measured</th><th>target</th><th></th></tr>");
             foreach (var bar in scenario.Bars)
             {
                 text.Append($"<tr><td>{Escape(bar.Name)}</td><td>{Escape(Measured(bar))}</td>");

@@ -16,7 +16,7 @@ internal static class FailoverCommand
         var standard = new LabSettings { Folder = "" };
         var etcd = TypedOption.Text(
             "--etcd", "ENDPOINTS|start",
-            "Run on this etcd, or with 'start' on the etcd on the PATH; else on the embedded store.");
+            "Run on this etcd, or with 'start' on the etcd on the PATH; by default, on the embedded store.");
         etcd.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<string?>() is { } text and not "start"
@@ -26,22 +26,22 @@ internal static class FailoverCommand
         var nodes = Nodes();
         var rounds = TypedOption.Number("--rounds", standard.Rounds, 0, 10_000, "Random rounds at the end.");
         var seed = TypedOption.Number(
-            "--seed", standard.Seed, int.MinValue, int.MaxValue, "Chooses the random rounds.");
+            "--seed", standard.Seed, int.MinValue, int.MaxValue, "The seed for the random rounds.");
         var instances = TypedOption.Number("--instances", standard.Instances, 2, 100, "Instances, one process each.");
         var shards = TypedOption.Number("--shards", standard.Shards, 1, 100_000, "Shards of the namespace.");
         var rps = TypedOption.Number(
             "--rps", standard.RequestsPerSecond, 1, 100_000, "Requests per second while shards are moved on purpose.");
         var only = OnlyOption.Create("Only these scenarios", FailoverLab.Names);
-        var keep = TypedOption.Flag("--keep", "Keep logs and journals, and say where.");
+        var keep = TypedOption.Flag("--keep", "Keep logs and journals, and print their location.");
         var format = OutputOption.Create();
-        var command = new Command("failover", "The runbook as one asserting run; exit code 1 if a bar is missed.")
+        var command = new Command("failover", "Run the runbook as a test; exit code 1 if a target is missed.")
         {
             etcd, nodes, rounds, seed, instances, shards, rps, only, keep, format,
         };
         command.Validators.Add(result =>
         {
             if (result.GetResult(etcd) is { Implicit: false } && result.GetResult(nodes) is { Implicit: false })
-                result.AddError("--nodes is about the embedded store; with --etcd there is none.");
+                result.AddError("--nodes applies to the embedded store; with --etcd there is none.");
         });
         command.SetAction((parsed, cancellationToken) => RunAsync(
             console,
@@ -68,7 +68,7 @@ internal static class FailoverCommand
         var nodes = new Option<int>("--nodes")
         {
             Description = "Run on this many durable members of the embedded store, so that a server that is killed "
-                + "takes its part of the store with it; without it the store is one, in memory.",
+                + "takes its part of the store with it; by default the store is one in-memory member.",
             HelpName = "1|3",
         };
         nodes.Validators.Add(result =>
@@ -99,7 +99,7 @@ internal static class FailoverCommand
         }
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
-            throw new CommandException(ExitCode.Failed, "the lab was stopped before its end");
+            throw new CommandException(ExitCode.Failed, "the lab was stopped before it finished");
         }
         finally
         {
@@ -122,7 +122,7 @@ internal static class FailoverCommand
         writer.WriteLine(
             $"{(report.Passed ? "PASS" : "FAIL")}: "
             + $"{report.Scenarios.Count - failed} of {report.Scenarios.Count} scenarios, "
-            + $"{bars.Count(bar => bar.Passed)} of {bars.Count} bars; store: {report.Store}, seed {report.Seed}");
+            + $"{bars.Count(bar => bar.Passed)} of {bars.Count} targets; store: {report.Store}, seed {report.Seed}");
         if (report.Folder is not null)
             writer.WriteLine($"logs and journals: {report.Folder}");
     }

@@ -79,7 +79,7 @@ internal sealed class FailoverLab(LabSettings settings, TextWriter progress, Act
         }
         catch (CommandException failure)
         {
-            failed = $"the stage could not be set: {failure.Message}";
+            failed = $"the stage could not be set up: {failure.Message}";
         }
         foreach (var scenario in scenarios)
         {

@@ -9,7 +9,7 @@ namespace Divvy.Lab.HotPartition;
 internal static class HotPartitionCommand
 {
     public static Command Create(CommandConsole console) =>
-        new("hot-partition", "One key that everybody wants: how it hurts a shard, and how a gateway cools it.")
+        new("hot-partition", "See how one hot key overloads a shard, and how a gateway cools it.")
         {
             LabGatewayCommand.Create(console),
             DataShardCommand.Create(console),

@@ -24,7 +24,7 @@ internal static class RunHotPartitionCommand
         var report = TypedOption.Text(
             "--report", "DIR", "Write report.html, report.md with pictures, and report.json there.");
         var format = OutputOption.Create();
-        var command = new Command("run", "The runbook as one asserting run; exit code 1 if a bar is missed.")
+        var command = new Command("run", "Run the runbook as a test; exit code 1 if a target is missed.")
         {
             duration, only, report, format,
         };
@@ -55,7 +55,7 @@ internal static class RunHotPartitionCommand
             }
             catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
             {
-                throw new CommandException(ExitCode.Failed, "the lab was stopped before its end");
+                throw new CommandException(ExitCode.Failed, "the lab was stopped before it finished");
             }
             finally
             {

@@ -16,7 +16,7 @@ internal static class UpHotPartitionCommand
     {
         var options = new HotOptions(usesKnownPorts: true);
         var cache = TypedOption.Text(
-            "--cache", "off", "auto|on|off", "What the gateway answers from memory: hot keys, everything or nothing.");
+            "--cache", "off", "auto|on|off", "What the gateway caches: hot keys, everything or nothing.");
         cache.AcceptOnlyFromAmong(StringComparer.OrdinalIgnoreCase, "auto", "on", "off");
         var supervised = SupervisedOption.Create();
         var command = new Command("up", "The whole lab: server, four data shards, gateway, Prometheus, traces.")
@@ -43,7 +43,7 @@ internal static class UpHotPartitionCommand
                 {
                     var part = await failed;
                     throw new CommandException(
-                        ExitCode.Failed, $"{part.Name} ended by itself. Its last lines:\n  {part.Tail}");
+                        ExitCode.Failed, $"{part.Name} exited unexpectedly. Its last lines:\n  {part.Tail}");
                 }
             }
             catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
@@ -65,7 +65,7 @@ internal static class UpHotPartitionCommand
         yield return $"  server       {divvy} shards list -n {HotSettings.Namespace} --server {settings.Admin}";
         yield return stack.HasPrometheus
             ? $"  Prometheus   {HotSettings.At(settings.PrometheusPort)}"
-            : "  Prometheus   not started; where it is installed (Debian: prometheus) it is";
+            : "  Prometheus   not started; it starts if installed (Debian: prometheus)";
         yield return stack.HasViewer
             ? $"  traces       {HotSettings.At(settings.TracePort)}"
             : "  traces       no viewer started; eng/trace-viewer.sh installs one";

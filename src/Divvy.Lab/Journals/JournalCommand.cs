@@ -26,7 +26,7 @@ internal static class JournalCommand
         };
         var killed = new Option<Death[]>("--killed")
         {
-            Description = "An instance that was killed at that time: what it held ended then. Repeatable.",
+            Description = "An instance killed at that time, which ended its ownership. Can be given more than once.",
             HelpName = "INSTANCE@UNIX_NS",
             CustomParser = ReadDeaths,
         };

@@ -45,7 +45,7 @@ internal static class JournalFormat
         try
         {
             return JsonSerializer.Deserialize<JournalEntry>(line, options)
-                ?? throw new FormatException($"{source}:{number}: null is no journal entry");
+                ?? throw new FormatException($"{source}:{number}: null is not a journal entry");
         }
         catch (JsonException failure)
         {

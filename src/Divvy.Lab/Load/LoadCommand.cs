@@ -23,21 +23,21 @@ internal static class LoadCommand
         var (servers, credentials) = (ServerListOption.Create(), new CredentialOptions());
         var space = NamespaceOption.Create();
         var rps = TypedOption.Number(
-            "--rps", 100, 1, 100_000, "Requests per second; with --target, the profile's own if not said.");
+            "--rps", 100, 1, 100_000, "Requests per second. With --target, the default is the profile's rate.");
         rps.Aliases.Add("--rate");
         var duration = TypedOption.Duration(
-            "--duration", Duration.Seconds(10), "For how long; with --target, 2m if not said.");
+            "--duration", Duration.Seconds(10), "How long to run. With --target, the default is 2m.");
         var warmUp = TypedOption.Duration(
-            "--warm-up", default, "How long at the start latencies and gaps do not count; failures always do.");
-        var keys = TypedOption.Number("--keys", 10_000, 1, int.MaxValue, "How many different keys.");
+            "--warm-up", default, "The initial period in which latencies and gaps are ignored; failures always count.");
+        var keys = TypedOption.Number("--keys", 10_000, 1, int.MaxValue, "The number of distinct keys.");
         var timeout = TypedOption.Duration(
-            "--timeout", Duration.Seconds(10), "A request without an answer by then, retries included, has failed.");
+            "--timeout", Duration.Seconds(10), "A request fails if it has no response by then, retries included.");
         var profile = TypedOption.Text(
             "--profile", LoadProfile.Uniform, string.Join('|', LoadProfile.Names),
-            "How often each key is asked for. All but uniform go to --target.");
+            "The key distribution. All but uniform go to --target.");
         profile.AcceptOnlyFromAmong(StringComparer.OrdinalIgnoreCase, LoadProfile.Names);
         var target = TypedOption.Servers(
-            "--target", $"Ask the gateway of the hot-partition lab here; {ProfileLoad.DefaultTarget} if not said.");
+            "--target", $"The gateway of the hot-partition lab. Default: {ProfileLoad.DefaultTarget}.");
         var format = OutputOption.Create();
         var supervised = SupervisedOption.Create();
         var command = new Command("load", "Send requests through the router; exit code 1 if one failed.")
@@ -89,7 +89,7 @@ internal static class LoadCommand
         if (!IsForGateway(result.GetResult(target), result.GetValue(profile)))
             return;
         foreach (var option in ofTheRouter.Where(option => result.GetResult(option) is { Implicit: false }))
-            result.AddError($"{option.Name} is about the SDK's router; this load goes to --target, a gateway.");
+            result.AddError($"{option.Name} applies to the SDK's router; this load goes to --target, a gateway.");
     };
 
     private static bool IsForGateway(OptionResult? target, string? profile) =>
@@ -167,7 +167,7 @@ internal static class LoadCommand
                 throw new CommandException(
                     ExitCode.Unreachable,
                     $"no routing table of {router.Namespace} came from {string.Join(", ", servers)} within "
-                        + $"{TableTimeout.TotalSeconds:0} s: {failure?.Detail ?? "no server has answered"}",
+                        + $"{TableTimeout.TotalSeconds:0} s: {failure?.Detail ?? "no server has responded"}",
                     failure);
             }
         }

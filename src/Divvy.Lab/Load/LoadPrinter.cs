@@ -9,7 +9,7 @@ internal static class LoadPrinter
     public static void Print(TextWriter writer, LoadReport report)
     {
         writer.WriteLine(
-            $"{report.Sent} requests in {report.ElapsedSeconds:0.0} s ({report.RequestsPerSecond:0} a second): "
+            $"{report.Sent} requests in {report.ElapsedSeconds:0.0} s ({report.RequestsPerSecond:0} per second): "
             + $"{report.Ok} ok, {report.Failed} failed");
         foreach (var (kind, count) in report.Failures)
         {

@@ -77,7 +77,7 @@ internal sealed class LoadRunner(
         }
         catch (OperationCanceledException)
         {
-            return Failed("timeout", $"no answer within {settings.Timeout.TotalSeconds} s");
+            return Failed("timeout", $"no response within {settings.Timeout.TotalSeconds} s");
         }
         catch (HttpRequestException failure)
         {
@@ -99,7 +99,7 @@ internal sealed class LoadRunner(
 
     private static string Kind(HttpRequestException failure) =>
         failure.HttpRequestError == HttpRequestError.Unknown
-            ? "no answer in time"
+            ? "no response in time"
             : $"connection: {failure.HttpRequestError}";
 
     private static long Generation(HttpResponseMessage response) =>

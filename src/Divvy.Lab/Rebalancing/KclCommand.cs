@@ -22,23 +22,23 @@ internal static class KclCommand
             $"{LeaseOptions.Table}: the lease table on an emulator; {LeaseOptions.Distributor}: a server.");
         store.AcceptOnlyFromAmong(LeaseOptions.Table, LeaseOptions.Distributor);
         var rate = TypedOption.Number(
-            "--rps", standard.RecordsPerSecond, 1, 100_000, "Records written a second from phase 2 on.");
+            "--rps", standard.RecordsPerSecond, 1, 100_000, "Records written per second from phase 2 on.");
         var lease = TypedOption.Duration(
-            "--lease-duration", new Duration(standard.LeaseDuration), "After how long a silent worker's leases go.");
+            "--lease-duration", new Duration(standard.LeaseDuration), "When a silent worker's leases expire.");
         lease.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<Duration>() is var given && given.Value < shortestLease)
                 result.AddError($"--lease-duration {given} is out of range: at least {new Duration(shortestLease)}.");
         });
-        var only = OnlyOption.Create("Up to and with these scenarios", KclLab.Names);
+        var only = OnlyOption.Create("Run up to and including these scenarios", KclLab.Names);
         var report = TypedOption.Text(
             "--report", "DIR",
-            "Where report.md, report.json, pictures and logs go; a new folder in the temporary one, if "
-                + "not said.");
+            "Where report.md, report.json, pictures and logs go. Default: a new temporary "
+                + "directory.");
         var format = OutputOption.Create();
         var supervised = SupervisedOption.Create();
         var command = new Command(
-            "kcl", "The Kinesis rebalancing experiment as one asserting run; exit code 1 if a bar is missed.")
+            "kcl", "Run the Kinesis rebalancing experiment as a test; exit code 1 if a target is missed.")
         {
             store, rate, lease, only, report, format, supervised,
         };
@@ -71,7 +71,7 @@ internal static class KclCommand
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            throw new CommandException(ExitCode.Failed, "the lab was stopped before its end");
+            throw new CommandException(ExitCode.Failed, "the lab was stopped before it finished");
         }
         if (format == OutputFormat.Json)
             console.WriteJson(report);

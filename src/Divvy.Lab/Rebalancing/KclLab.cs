@@ -126,10 +126,10 @@ internal sealed class KclLab(
         report.Add(Bar.None("records out of their key's order", stage.Audit.OrderBreaks));
         report.Fact(string.Create(
             CultureInfo.InvariantCulture,
-            $"{produced.Records} records over {settings.Keys} keys at {produced.PerSecond:0} a second; "
-                + $"{stage.Audit.Duplicates} came again after the kill and the pause"));
+            $"{produced.Records} records over {settings.Keys} keys at {produced.PerSecond:0} per second; "
+                + $"{stage.Audit.Duplicates} were redelivered after the kill and the pause"));
         var gaps = stage.History.HandoffGaps(0).ToList();
-        report.Fact($"planned handovers of all scenarios: {gaps.Count}, {Quantile.Describe(gaps)}");
+        report.Fact($"planned handoffs of all scenarios: {gaps.Count}, {Quantile.Describe(gaps)}");
         runner.Add(report);
     }
 

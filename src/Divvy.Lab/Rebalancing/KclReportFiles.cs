@@ -28,7 +28,7 @@ internal static class KclReportFiles
         {
             text.AppendLine().AppendLine($"## {scenario.Name}: {(scenario.Passed ? "PASS" : "FAIL")}").AppendLine();
             if (scenario.Bars.Count > 0)
-                text.AppendLine("| bar | measured | at most | |").AppendLine("|---|---|---|---|");
+                text.AppendLine("| target | measured | at most | |").AppendLine("|---|---|---|---|");
             foreach (var bar in scenario.Bars)
             {
                 var verdict = bar.Passed ? "pass" : "FAIL";

@@ -21,11 +21,11 @@ internal sealed class KinesisOptions
 
     private readonly Option<string?> endpoint = TypedOption.Text(
         "--endpoint", $"URL|{Service}",
-        $"Where Kinesis is: an address, or '{Service}' for the region's service; {EndpointVariable}, or "
-            + $"{DefaultEndpoint} (the emulator's), if not said.");
+        $"The Kinesis address, or '{Service}' for the region's service. Default: {EndpointVariable}, or "
+            + $"{DefaultEndpoint} (the emulator's).");
 
     private readonly Option<string?> region = TypedOption.Text(
-        RegionOption, "REGION", "The region of AWS; AWS_REGION or the profile's, if not said.");
+        RegionOption, "REGION", "The AWS region. Default: AWS_REGION, or the profile's region.");
 
     private readonly Option<string> stream = new("--stream", "-s")
     {
@@ -35,7 +35,7 @@ internal sealed class KinesisOptions
     };
 
     private readonly Option<Duration> timeout = TypedOption.Duration(
-        "--timeout", Duration.Seconds(60), "How long waiting for the stream to change may take.");
+        "--timeout", Duration.Seconds(60), "How long to wait for the stream to change.");
 
     public IReadOnlyList<Option> All => [stream, endpoint, region, timeout];
 

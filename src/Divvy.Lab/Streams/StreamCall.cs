@@ -25,7 +25,7 @@ internal sealed record StreamCall(
         await UntilAsync(
             async token => (summary = await Client.DescribeStreamAsync(Stream, token)).Status == StreamStatus.Active,
             Probe,
-            $"stream '{Stream}' was not ACTIVE within {Timeout.TotalSeconds:0.###} s: wait longer by --timeout",
+            $"stream '{Stream}' was not ACTIVE within {Timeout.TotalSeconds:0.###} s: increase --timeout",
             cancellationToken);
         return summary!;
     }

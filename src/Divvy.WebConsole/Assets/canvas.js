@@ -161,7 +161,7 @@ customElements.define('divvy-map', class extends Drawing {
     constructor() {
         super();
         Object.assign(this.frame, {
-            tabIndex: 0, role: 'application', ariaLabel: 'Shards. Arrow keys go from one to the next, Enter chooses it.',
+            tabIndex: 0, role: 'application', ariaLabel: 'Shards. Arrow keys move between shards, Enter selects one.',
             onscroll: this.redraw, onkeydown: event => this.press(event),
         });
         this.canvas.onmousemove = event => this.point(this.under(event));

@@ -14,8 +14,8 @@ internal static class Failures
         AdminException refusal => (refusal.Status, refusal.Message),
         AccessDeniedException => (403, failure.Message),
         RpcException refusal => (409, refusal.Detail),
-        EtcdException => (503, $"the store does not answer: {failure.Message}"),
-        OperationCanceledException => (503, "the store does not answer in time"),
+        EtcdException => (503, $"the store does not respond: {failure.Message}"),
+        OperationCanceledException => (503, "the store does not respond in time"),
         _ => null,
     };
 }

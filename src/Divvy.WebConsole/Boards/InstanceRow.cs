@@ -5,13 +5,13 @@ using Divvy.Core.Planning;
 
 namespace Divvy.WebConsole.Boards;
 
-/// <summary>An instance with the sums of its shards.</summary>
-/// <param name="Id">Its id.</param>
-/// <param name="Live">Null: only an operator's word on it is left.</param>
+/// <summary>An instance with totals for its shards.</summary>
+/// <param name="Id">The instance ID.</param>
+/// <param name="Live">The live instance, or null if only a status set by an operator remains.</param>
 /// <param name="Status"><c>active</c>, <c>cordoned</c> or <c>draining</c>.</param>
-/// <param name="Health">How its handlers are.</param>
-/// <param name="Shards">How many it owns.</param>
-/// <param name="Demand">What they are asked for.</param>
+/// <param name="Health">The health of its handlers.</param>
+/// <param name="Shards">The number of shards it owns.</param>
+/// <param name="Demand">The total demand on its shards.</param>
 public sealed record InstanceRow(
     string Id, MirroredInstance? Live, string Status, InstanceHealth Health, int Shards, ShardDemand Demand)
 {

@@ -25,5 +25,5 @@ internal sealed record MoveFilter(
         : long.TryParse(moment, CultureInfo.InvariantCulture, out var sequence) ? step => step.Sequence <= sequence
         : DateTimeOffset.TryParse(moment, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
             ? step => step.Time.ToUnixTimeMilliseconds() <= time.ToUnixTimeMilliseconds()
-            : throw AdminException.BadRequest($"'{moment}' is no moment: write a time such as 2026-01-31 03:12:00");
+            : throw AdminException.BadRequest($"'{moment}' is not a time: use a value such as 2026-01-31 03:12:00");
 }

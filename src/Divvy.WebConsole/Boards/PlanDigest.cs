@@ -35,5 +35,5 @@ internal sealed record PlanDigest(
         Approved.Any(move => move.Shard == change.Shard && move.To == change.To) ? "approved"
         : change.Kind == "move" && Space.Config!.NeedsApproval
             && Approvals.IsHeld(PlanningShard.Of(Space.Shards[new(change.Shard)].Record, []), Space) ? "needs approval"
-        : "by itself";
+        : "automatic";
 }

@@ -21,7 +21,7 @@ internal sealed class ReportDigest
         ];
         Traffic = (before?.Traffic ?? Trend.Empty).Add(now, Gateways.Count == 0 ? [] :
         [
-            ("asked for", Gateways.Sum(report => report.Demand)),
+            ("requested", Gateways.Sum(report => report.Demand)),
             ("reached an owner", Gateways.Sum(report => report.Load)),
         ]);
         var workers = Instances.Where(one => one.Value.Leases.Count > 0).ToList();

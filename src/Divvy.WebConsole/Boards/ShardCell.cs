@@ -7,9 +7,9 @@ namespace Divvy.WebConsole.Boards;
 
 /// <summary>A shard on the map.</summary>
 /// <param name="Record">Its record.</param>
-/// <param name="Owner">Its owner's place among the instances, from 1; 0: none lives.</param>
-/// <param name="Phase">A place in <see cref="Phases"/>.</param>
-/// <param name="Demand">What it is asked for.</param>
+/// <param name="Owner">The 1-based index of its owner among the instances, or 0 if it has no live owner.</param>
+/// <param name="Phase">An index into <see cref="Phases"/>.</param>
+/// <param name="Demand">The demand on the shard.</param>
 public readonly record struct ShardCell(ShardRecord Record, int Owner, byte Phase, ShardDemand Demand)
 {
     /// <summary>Those of <see cref="ShardPhase"/>, and one for a shard that nobody can serve.</summary>

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Divvy.WebConsole.Boards;
 
-/// <summary>Some named values over the last five minutes in which somebody looked. Immutable.</summary>
+/// <summary>Named values sampled over the last five minutes while the console was open. Immutable.</summary>
 public sealed class Trend
 {
     /// <summary>As many as there are colours; the highest are shown.</summary>

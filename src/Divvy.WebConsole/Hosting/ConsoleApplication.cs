@@ -47,7 +47,7 @@ internal sealed class ConsoleApplication(WebApplication application, HandedServe
         var application = builder.Build();
         var login = new LoginEndpoints(door);
         var data = new DataEndpoints(application.Services.GetRequiredService<ClusterBoard>());
-        application.UseStatusCodePages("text/plain", $"{{0}}. The console begins at {Links.Root}/");
+        application.UseStatusCodePages("text/plain", $"{{0}}. The console is at {Links.Root}/");
         application.MapGet("/login", login.ShowAsync);
         application.MapPost("/login", login.LogInAsync);
         application.MapPost("/logout", login.LogOutAsync);

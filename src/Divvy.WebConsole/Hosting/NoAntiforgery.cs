@@ -14,7 +14,7 @@ internal sealed class NoAntiforgery : IAntiforgery
     public Task<bool> IsRequestValidAsync(HttpContext httpContext) => Task.FromResult(false);
 
     public Task ValidateRequestAsync(HttpContext httpContext) =>
-        Task.FromException(new AntiforgeryValidationException("the console gives out no tokens"));
+        Task.FromException(new AntiforgeryValidationException("the console issues no tokens"));
 
     public void SetCookieTokenAndHeader(HttpContext httpContext)
     {

@@ -47,14 +47,14 @@ internal sealed class MemberScraper(MemberSource source) : IDisposable
         if (source.Own is { } own && own.Id == member.Id)
             return (own.Render(), null);
         if (AddressOf(member) is not { } address)
-            return (null, "it has no address for clients, as a node without Admin");
+            return (null, "it has no client address, like a node without Admin");
         try
         {
             var text = await client.GetStringAsync(address);
             // A loopback address of another machine leads to the member of this one.
             return text.Contains($"server_id=\"{member.Id:x}\"", StringComparison.Ordinal)
                 ? (text, null)
-                : (null, $"{address} does not lead to it from here");
+                : (null, $"{address} does not reach it from here");
         }
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
         {

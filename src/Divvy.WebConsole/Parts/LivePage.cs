@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Components;
 
 namespace Divvy.WebConsole.Parts;
 
-/// <summary>A screen that follows the cluster. It reads when its address changes and at each tick of the shell, and
-/// each time as its caller: a role that is taken away ends what it shows.</summary>
+/// <summary>A page that shows live cluster state. It reloads when its URL changes and on each shell tick, always
+/// as the caller, so revoking a role also hides the data.</summary>
 public abstract class LivePage : ComponentBase, IDisposable
 {
     /// <summary>The first paint waits no longer for a large plan or a slow store.</summary>

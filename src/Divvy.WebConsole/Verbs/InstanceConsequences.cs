@@ -9,7 +9,7 @@ namespace Divvy.WebConsole.Verbs;
 /// <summary>What follows from an operator's word on an instance, by the planner itself. Pure.</summary>
 internal static class InstanceConsequences
 {
-    private const string Lasts = "This holds until it is uncordoned, even after a restart.";
+    private const string Lasts = "This applies until it is uncordoned, even after a restart.";
 
     public static Outlook Cordon(Scene scene) => new(
         $"{scene.Order.Target} keeps its {Show.Count(scene.ShardsOf(scene.Order.Target), "shard")} and gets no more.",
@@ -28,7 +28,7 @@ internal static class InstanceConsequences
         {
             Warning = !stuck.IsEmpty ? $"{Show.Count(stuck.Length, "shard")} cannot be placed: {stuck[0].Reason}."
                 : HasOtherTaker(scene) ? null
-                : "No healthy instance is there to take its shards.",
+                : "No healthy instance is available to take its shards.",
         };
     }
 
@@ -36,12 +36,12 @@ internal static class InstanceConsequences
     {
         var id = new InstanceId(scene.Order.Target);
         if (scene.Find(id.Value) is not { } instance)
-            return new Outlook($"{id} is away. It takes shards when it is back.");
+            return new Outlook($"{id} is offline. It takes shards when it is back.");
         var plan = scene.Plan(scene.Space with { Statuses = scene.Space.Statuses.Remove(id) });
         return new Outlook([$"{id} may be given shards again.", .. Scene.Describe(plan)])
         {
             Warning = instance.Record.Status == ServiceStatus.Draining
-                ? $"{id} is shutting down, and goes on draining by itself."
+                ? $"{id} is shutting down, and continues to drain."
                 : SicknessOf(scene, instance),
         };
     }

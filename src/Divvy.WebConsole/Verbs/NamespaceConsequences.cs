@@ -14,7 +14,7 @@ internal static class NamespaceConsequences
             return Outlook.Blocked("name the namespace");
         var config = NamespaceSettings.Create(SettingFields.Read(scene.Order, AdminJson.Default.NamespaceCreate));
         return new Outlook(
-            $"{name} begins with {Show.Count(config.Shards, "shard")}. Instances can register at once.",
+            $"{name} starts with {Show.Count(config.Shards, "shard")}. Instances can register at once.",
             $"Its layout ({NamespaceSettings.ToWord(config.Layout)}) and mode ({NamespaceSettings.ToWord(config.Mode)})"
                 + $" never change{(config.Layout == NamespaceLayout.Fixed ? ", nor does the number of shards" : "")}.");
     }
@@ -47,15 +47,15 @@ internal static class NamespaceConsequences
         $"{Show.Count(scene.Space.Shards.Count, "shard")} at {Show.Count(scene.Space.Instances.Count, "instance")}"
             + " will close. Requests for them fail from then on.")
     {
-        Warning = "Its values, checkpoints and events are deleted for good.",
-        Obstacle = scene.Order["name"] == scene.Space.Name ? null : $"Type {scene.Space.Name} to go on.",
+        Warning = "Its values, checkpoints and events are deleted permanently.",
+        Obstacle = scene.Order["name"] == scene.Space.Name ? null : $"Type {scene.Space.Name} to continue.",
     };
 
     public static Outlook Approve(Scene scene)
     {
         var moves = scene.Order.Moves;
         if (!moves.All(move => Approvals.IsCurrent(move, scene.Space)))
-            return Outlook.Blocked("shards or instances have changed since this plan was made: look at it again");
+            return Outlook.Blocked("shards or instances have changed since this plan was made: review it again");
         var ways = moves.CountBy(move => (move.From, move.To)).OrderByDescending(way => way.Value);
         return new Outlook(
         [
@@ -67,13 +67,13 @@ internal static class NamespaceConsequences
 
     public static Outlook Withdraw(Scene scene) => new(
         $"{Show.Count(Approvals.Unspent(scene.Space).Count(), "approved move")} will not begin."
-            + " Those under way go on.");
+            + " Moves in progress continue.");
 
     public static Outlook Cache(Scene scene) => scene.Order["cache"] switch
     {
-        "auto" => new("All gateways answer reads of hot keys from memory."),
-        "on" => new("All gateways answer reads of every key from memory where they can."),
-        "off" => new("All gateways forget what they keep.") { Warning = "Instances get every read of hot keys." },
+        "auto" => new("All gateways cache reads of hot keys."),
+        "on" => new("All gateways cache reads of every key where they can."),
+        "off" => new("All gateways clear their caches.") { Warning = "Instances get every read of hot keys." },
         "own" => new("Each gateway goes back to the mode that it was started with."),
         _ => Outlook.Blocked("choose a mode"),
     };
@@ -85,7 +85,7 @@ internal static class NamespaceConsequences
         var name = owner?.Instance.Value ?? "its owner";
         if (scene.Order["cool"] == "true")
             return new($"While the key is hot, gateways take its reads off {name} again.");
-        return new("Gateways no longer spread this key's reads, and cache them only in the mode on.")
+        return new("Gateways no longer spread this key's reads, and cache them only in cache mode 'on'.")
         {
             Warning = $"Every request for it may then reach {name}.",
         };

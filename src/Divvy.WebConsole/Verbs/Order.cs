@@ -3,7 +3,7 @@ using Divvy.Coordination.Layout;
 
 namespace Divvy.WebConsole.Verbs;
 
-/// <summary>A verb with what it is to be done to, as far as its form is filled in.</summary>
+/// <summary>A console command with its target and the form values entered so far.</summary>
 public sealed record Order
 {
     internal Order(Verb verb, string? space, string target = "") => (Verb, Namespace, Target) = (verb, space, target);

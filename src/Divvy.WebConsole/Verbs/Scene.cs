@@ -40,6 +40,6 @@ internal sealed record Scene(Order Order, NamespaceSnapshot Space, FleetHealth H
         foreach (var one in changed.Take(MaxNamed))
             yield return $"{one.Session.Instance}: {Show.Number(one.Before)} → {Show.Count(one.Target, "shard")}";
         if (changed.Count > MaxNamed)
-            yield return $"And so for {Show.Count(changed.Count - MaxNamed, "more instance")}.";
+            yield return $"Likewise for {Show.Count(changed.Count - MaxNamed, "more instance")}.";
     }
 }

@@ -36,7 +36,7 @@ internal static class ShardConsequences
             return Outlook.Blocked("choose an instance");
         var (to, isThere) = (target.Ref.Instance, scene.Shard.Owner == target.Ref);
         var journey = isThere || !scene.Takes(target) ? [] : Journey(scene, target);
-        return new Outlook([.. journey, $"Once at {to}, it stays unless that instance drains or goes."])
+        return new Outlook([.. journey, $"Once at {to}, it stays unless that instance drains or leaves."])
         {
             Warning = isThere || scene.Takes(target)
                 ? InstanceConsequences.SicknessOf(scene, target)
@@ -69,9 +69,9 @@ internal static class ShardConsequences
     }
 
     public static Outlook Finish(Scene scene) =>
-        new($"{OwnerOf(scene.Shard)} ends its work on shard {scene.Shard.Shard}, and nobody takes it up.")
+        new($"{OwnerOf(scene.Shard)} stops working on shard {scene.Shard.Shard}, and no instance takes over.")
         {
-            Warning = "This cannot be undone. What a stream's shard still holds is never read.",
+            Warning = "This cannot be undone. Records left in a stream's shard are never read.",
         };
 
     public static Outlook Add(Scene scene)
@@ -81,7 +81,7 @@ internal static class ShardConsequences
             return Outlook.Blocked("name the shards, in letters, digits, '-', '_', '.', ':'");
         var fresh = names.Count(name => !scene.Space.Shards.ContainsKey(new ShardId(name)));
         return new Outlook(
-            $"{Show.Count(fresh, "new shard")} will be shared out among"
+            $"{Show.Count(fresh, "new shard")} will be distributed among"
                 + $" {Show.Count(scene.Space.Instances.Values.Count(scene.Takes), "instance")}.",
             "Names that exist or are finished stay as they are.");
     }
@@ -97,7 +97,7 @@ internal static class ShardConsequences
         var (rate, held) = (FleetLoad.Of(scene.Space).Of(shard.Shard).Requests, scene.ShardsOf(to));
         return
         [
-            $"Shard {shard.Shard} moves from {OwnerOf(shard)} to {to}, with {Show.Number(rate)} requests a second.",
+            $"Shard {shard.Shard} moves from {OwnerOf(shard)} to {to}, with {Show.Number(rate)} requests per second.",
             $"{to}: {Show.Number(held)} → {Show.Count(held + 1, "shard")}",
         ];
     }

@@ -60,7 +60,7 @@ internal sealed record Verb(
         "Add shards", AdminRules.AddShards, ShardConsequences.Add,
         (admin, order, cancel) => new ListedShardAdmin(admin).AddAsync(order.Namespace!, Additions(order), cancel))
     {
-        Form = (_, _) => [new("shards", "Names", "with spaces between"), new("parents", "Parents", "none")],
+        Form = (_, _) => [new("shards", "Names", "separated by spaces"), new("parents", "Parents", "none")],
     };
 
     public static readonly Verb Create = new(
@@ -81,7 +81,7 @@ internal sealed record Verb(
 
     public static readonly Verb Hold = Change with { Title = "Require approval", Form = (_, _) => [] };
 
-    public static readonly Verb Release = Hold with { Title = "Do without approval" };
+    public static readonly Verb Release = Hold with { Title = "Stop requiring approval" };
 
     public static readonly Verb Delete = new(
         "Delete namespace", AdminRules.DeleteNamespace, NamespaceConsequences.Delete,
@@ -117,7 +117,7 @@ internal sealed record Verb(
         (admin, order, cancel) => new InstanceAdmin(admin).SayAsync(order.Namespace!, order.Target, status, cancel);
 
     private static Field Instances(string name, Scene scene) =>
-        new(name, "To the instance", Choices: [.. scene.Space.Instances.Keys.Select(id => id.Value)]);
+        new(name, "Target instance", Choices: [.. scene.Space.Instances.Keys.Select(id => id.Value)]);
 
     private static Field Neighbours(Scene scene)
     {

@@ -5,14 +5,14 @@ using Divvy.Client.Storage;
 using Divvy.Node;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-// All files under the content root are watched, so it is not the working directory, where the node's data goes.
+// All files under the content root are watched, so keep it out of the working directory, which holds the node's data.
 var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
 builder.AddShardNode("game");
 builder.Services.AddHealthChecks().AddShardHost(failureStatus: HealthStatus.Unhealthy);
 
 var app = builder.Build();
 
-// These run at the owner of the player's shard, whichever replica is called.
+// These run on the owner of the player's shard, whichever replica is called.
 var players = app.MapGroup("/players/{player}").RequireShard("player");
 players.MapPut("/badges/{badge}", (string player, string badge, ShardStore store) =>
     store.SetAsync(new StateKey(player, badge), true));

@@ -6,8 +6,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 var builder = WebApplication.CreateBuilder(args);
 
-// The first launch profile has this section: the application brings its own server. In production servers run by themselves
-// ('divvy server'), and "Divvy:Servers" names them.
+// The first launch profile sets this section, so the application hosts its own server. In production, servers run separately
+// ('divvy server'), and "Divvy:Servers" lists them.
 if (builder.Configuration.GetSection("Divvy:Server").Exists())
     builder.Services.AddDivvyServer();
 builder.Services.AddShardHost<CounterShards>("counters");
@@ -15,7 +15,7 @@ builder.Services.AddHealthChecks().AddShardHost(failureStatus: HealthStatus.Unhe
 
 var app = builder.Build();
 
-// Runs at the owner of the counter's shard, whichever instance is called.
+// Runs on the owner of the counter's shard, whichever instance is called.
 app.MapPost("/counters/{counter}", (string counter, Shard shard, CounterShards shards) =>
     shards.Increment(shard.Id, counter)).RequireShard("counter");
 app.MapHealthChecks("/health", new() { Predicate = _ => false });

@@ -3,7 +3,7 @@ using Divvy.Streams.Consuming;
 
 namespace DivvyStreams;
 
-/// <summary>Processes the records of one shard, one batch after the other.</summary>
+/// <summary>Processes the records of one shard, one batch at a time.</summary>
 public sealed class RecordPrinter(ILogger<RecordPrinter> logger) : IRecordProcessor
 {
     public Task InitializeAsync(ShardStart start, CancellationToken cancellationToken) => Task.CompletedTask;

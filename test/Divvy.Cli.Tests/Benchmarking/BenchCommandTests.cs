@@ -28,10 +28,10 @@ public sealed class BenchCommandTests
     [InlineData("choose", "bench put --target-leader --auto-sync-interval 1s")]
     [InlineData("no backend file", "bench mvcc --batch-limit 5 put")]
     [InlineData("needs --txn", "bench mvcc put --txn-ops 2")]
-    [InlineData("--conns is not for mvcc", "bench mvcc put --conns 2")]
+    [InlineData("--conns does not apply to mvcc", "bench mvcc put --conns 2")]
     [InlineData("nothing", "bench compare --cells nothing")]
-    [InlineData("--clients is not for compare", "bench compare --clients 5")]
-    [InlineData("--clients is not for streams", "bench streams --clients 5")]
+    [InlineData("--clients does not apply to compare", "bench compare --clients 5")]
+    [InlineData("--clients does not apply to streams", "bench streams --clients 5")]
     [InlineData("--records: at least one", "bench streams --shards 30 --records 29")]
     public async Task WrongUsage_SaysWhatIsWrong(string expected, string line)
     {

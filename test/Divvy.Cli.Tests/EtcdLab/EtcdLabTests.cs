@@ -80,7 +80,7 @@ public sealed class EtcdLabTests
     [InlineData("run --endpoints OWN --failpoints OWN,OWN", 2, "one for each member")]
     [InlineData("run --endpoints OWN", 3, "cannot connect")]
     [InlineData("up --free-ports --etcd /no/such/etcd", 4, "/no/such/etcd")]
-    [InlineData("up --free-ports --etcd false", 1, "ended by itself")]
+    [InlineData("up --free-ports --etcd false", 1, "exited unexpectedly")]
     public async Task Command_ThatCannotBeDone_SaysWhy(string line, int code, string why)
     {
         await using var noEtcd = await FakeServer.StartAsync(404, "");

@@ -26,7 +26,7 @@ public sealed class HotPartitionTests
         stored.Body.GetProperty("status").GetString().ShouldBe("stored");
         var wrong = await PostAsync($"http://127.0.0.1:{shards}/data/a", """{"key":"b","value":1}""");
         wrong.Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
-        wrong.Body.GetProperty("detail").GetString().ShouldStartWith("The path says 'a' and the body 'b'.");
+        wrong.Body.GetProperty("detail").GetString().ShouldStartWith("The path has 'a' and the body 'b'.");
 
         // What the lab that this one follows forgets: a reset is about the counts.
         for (var shard = 0; shard < 4; shard++)

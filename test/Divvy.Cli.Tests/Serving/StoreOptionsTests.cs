@@ -23,7 +23,7 @@ public sealed class StoreOptionsTests
     [InlineData("--client-ca needs --cert", "--client-ca", "c")]
     [InlineData("--quota-bytes must be at least 1", "--quota-bytes", "0")]
     [InlineData("loopback only", "--failpoints", "0.0.0.0:1234")]
-    [InlineData("--data-dir is about the embedded store", "--etcd", "127.0.0.1:1", "--data-dir", "d")]
+    [InlineData("--data-dir applies to the embedded store", "--etcd", "127.0.0.1:1", "--data-dir", "d")]
     public async Task Server_OptionsThatCannotBe_AreRefusedByName(string said, params string[] arguments)
     {
         var console = new CapturedConsole();

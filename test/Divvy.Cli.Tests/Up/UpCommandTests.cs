@@ -39,7 +39,7 @@ public sealed class UpCommandTests
 
         await ChildProcess.RunAsync("pkill", ["-9", "-P", $"{up.Id}"]);
 
-        await up.WaitForLineAsync(line => line.Contains("instance-1 has ended with 137"), "the end of the instance");
+        await up.WaitForLineAsync(line => line.Contains("instance-1 exited with 137"), "the end of the instance");
         up.Terminate();
         (await up.WaitForExitAsync()).ShouldBe(0, up.Tail());
     }

@@ -14,7 +14,7 @@ internal static class Pictures
         ("moves", "moves?ns=game", "Timeline", true),
         ("instances", "instances?ns=game", "slowest", false),
         ("instance", "instance?ns=carts&id=carts-3", "PrepareAdd", true),
-        ("hot-keys", "hot?ns=game", "Remedy", false),
+        ("hot-keys", "hot?ns=game", "Mitigation", false),
         ("streams", "streams?ns=billing", "lineage", false),
         ("store", "store?ns=game", "RPC Rate", true),
         ("plan", "plan?ns=game", "Differences", false),
@@ -32,7 +32,7 @@ internal static class Pictures
             await TakeAsync(name);
         }
         await tab.SetSchemeAsync(ColorScheme.Light);
-        await tab.GoAsync("instance?ns=game&id=game-3", "Well");
+        await tab.GoAsync("instance?ns=game&id=game-3", "Healthy");
         await tab.Button("Drain").ClickAsync();
         await tab.SeeAsync("What will happen");
         await TakeAsync("drain");

@@ -19,7 +19,7 @@ public sealed class VerbTests(Chromium chromium)
         await using var cluster = await TestCluster.StartAsync();
         await using var tab = await chromium.OpenAsync(cluster);
         await tab.SeeAsync("There is none yet");
-        await tab.DoAsync("Create namespace", @"game begins with 4 shards.*\(ranges\)", ("Name", "game"), ("Layout", "ranges"), ("Shards", "4"));
+        await tab.DoAsync("Create namespace", @"game starts with 4 shards.*\(ranges\)", ("Name", "game"), ("Layout", "ranges"), ("Shards", "4"));
         await cluster.AddInstanceAsync("game", "a");
         await cluster.SettleAsync("game", "a=4");
 
@@ -46,7 +46,7 @@ public sealed class VerbTests(Chromium chromium)
         await tab.CheckAccessibilityAsync();
         await tab.Button("Cancel").ClickAsync();
         await tab.DoAsync(
-            "Change settings", @"Split at \(× mean load\) becomes 0", ("Time to prepare", "600_000"), ("Merge when", "3600000"), ("Split at", "0"));
+            "Change settings", @"Split at \(× mean load\) becomes 0", ("Prepare timeout", "600_000"), ("Merge when", "3600000"), ("Split at", "0"));
         (await cluster.GetAsync<NamespaceView>("namespaces/game")).PrepareTimeoutMs.ShouldBe(600_000);
     }
 
@@ -59,21 +59,21 @@ public sealed class VerbTests(Chromium chromium)
         var loading = new TaskCompletionSource();
         cluster.Loading = loading.Task;
         await tab.DoAsync("Approve", "a → b: 2 shards");
-        await tab.SeeAsync("Approved and yet to begin: 1");
+        await tab.SeeAsync("Approved but not started: 1");
         await tab.DoAsync("Withdraw approval", "1 approved move will not begin");
         (await cluster.GetAsync<AuditEntry[]>("audit"))[0].Detail.ShouldContain("withdrawn");
         loading.SetResult();
         await cluster.SettleAsync("game", "a=3 b=1");
-        await tab.SeeAsync("Under way: 0. Waiting for your approval: 1");
+        await tab.SeeAsync("In progress: 0. Waiting for your approval: 1");
     }
 
     private static async Task MoveAsync(TestCluster cluster, Tab tab)
     {
         var shard = (await cluster.ShardsAsync("game")).Single(one => one.Owner == "b").Id;
         await tab.GoAsync($"map?ns=game&shard={shard}", "move a b approved: b joined");
-        await tab.DoAsync("Move", "from b to a.*a: 3 → 4 shards", ("To the instance", "a"));
+        await tab.DoAsync("Move", "from b to a.*a: 3 → 4 shards", ("Target instance", "a"));
         await cluster.SettleAsync("game", "a=4");
-        await tab.DoAsync("Pin", "from a to b", ("To the instance", "b"));
+        await tab.DoAsync("Pin", "from a to b", ("Target instance", "b"));
         await cluster.SettleAsync("game", "a=3 b=1");
         await tab.DoAsync("Unpin", "no longer kept at b");
         (await cluster.ShardsAsync("game")).ShouldAllBe(one => one.Pin == null);
@@ -99,7 +99,7 @@ public sealed class VerbTests(Chromium chromium)
         await cluster.SettleAsync("game", "b=4");
 
         await tab.GoAsync("plan?ns=game", "Waiting for your approval");
-        await tab.DoAsync("Do without approval", "2 shards will move");
+        await tab.DoAsync("Stop requiring approval", "2 shards will move");
         await cluster.SettleAsync("game", "a=2 b=2");
     }
 

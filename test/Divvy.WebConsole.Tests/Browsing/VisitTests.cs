@@ -69,7 +69,7 @@ public sealed class VisitTests(Chromium chromium) : IAsyncLifetime
         // Cut first: the browser hears no goodbye.
         tunnel.Break();
         await cluster.StopServerAsync(0);
-        await tab.Page.GetByText("The server does not answer.").WaitForAsync();
+        await tab.Page.GetByText("The server does not respond.").WaitForAsync();
         (await tab.Dialog.CountAsync()).ShouldBe(0);
         await cluster.StartServerAsync(0);
         tunnel.Restore();
@@ -91,7 +91,7 @@ public sealed class VisitTests(Chromium chromium) : IAsyncLifetime
         await tab.SeeAsync("What will happen");
 
         cluster.WriteUsers((TestCluster.Admin, "host"));
-        await tab.SeeAsync("Show on the map Well");
+        await tab.SeeAsync("Show on the map Healthy");
         await tab.Button("Confirm").ClickAsync();
         await tab.SeeAsync("Not done: this needs the role operate:game");
         cluster.WriteUsers((TestCluster.Admin, "admin:carts"));

@@ -45,7 +45,7 @@ public sealed class ConsequenceTests
     {
         Foresee(even, new Order(Verb.Delete, "game").With("name", "gam")).Obstacle.ShouldNotBeNull();
         Foresee(even, new Order(Verb.Merge, "game", "1").With("with", "2")).Obstacle.ShouldEndWith("move one first.");
-        Foresee(even, new(Verb.Approve, "game") { Moves = [new("0", 1, "a", "b", "")] }).Obstacle.ShouldEndWith("look at it again.");
+        Foresee(even, new(Verb.Approve, "game") { Moves = [new("0", 1, "a", "b", "")] }).Obstacle.ShouldEndWith("review it again.");
     }
 
     [Fact]

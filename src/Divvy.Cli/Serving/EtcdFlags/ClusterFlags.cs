@@ -23,7 +23,7 @@ internal static class ClusterFlags
         if (settings.TryGetValue("peers", out var peers))
             AmongPeers(line, peers, name, joining is not null);
         else if (joining is not null)
-            line.Errors.Add($"{joining.Source}=existing needs --initial-cluster: the members to ask.");
+            line.Errors.Add($"{joining.Source}=existing needs --initial-cluster: the members to contact.");
         else if (settings.GetValueOrDefault("peer-listen") is { IsEtcds: true } listen)
             settings.TryAdd("peer-url", listen with { Value = DefaultPeerUrl });
     }

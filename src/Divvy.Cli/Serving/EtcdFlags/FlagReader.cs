@@ -82,7 +82,7 @@ internal sealed class FlagReader
     {
         var isEtcds = source != $"--{flag.Option}";
         if (Settings.TryGetValue(flag.Option, out var earlier) && earlier.Source != source)
-            Errors.Add($"{earlier.Source} and {source} say the same thing: give one of them.");
+            Errors.Add($"{earlier.Source} and {source} set the same option: specify only one.");
         else if (isEtcds && value.Length == 0)
             Settings.Remove(flag.Option);
         else

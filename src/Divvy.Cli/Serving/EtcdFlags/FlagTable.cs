@@ -7,8 +7,8 @@ internal static class FlagTable
     private const string OneLog = "the log goes to the console, as text";
     private const string NoDiscovery = "name the members with --initial-cluster";
     private const string NoV2 = "there is no v2 API and no proxy for it";
-    private const string OwnCertificates = "the server makes no certificates: name their files";
-    private const string AuthorityOnly = "every certificate of the authority is let in";
+    private const string OwnCertificates = "the server does not generate certificates: specify their files";
+    private const string AuthorityOnly = "every certificate from the CA is accepted";
     private const string ByHand = "'divvy store hash' compares the members";
     private const string Always = "it is always on";
 
@@ -47,7 +47,7 @@ internal static class FlagTable
         new TakenFlag("peer-cert-file", "peer-cert"),
         new TakenFlag("peer-key-file", "peer-key"),
         new TakenFlag("peer-trusted-ca-file", "peer-ca"),
-        .. Idle("one snapshot is kept, as --snapshot-bytes says", "snapshot-count", "max-snapshots", "max-wals"),
+        .. Idle("one snapshot is kept, controlled by --snapshot-bytes", "snapshot-count", "max-snapshots", "max-wals"),
         .. Idle(NoBackend, "backend-batch-interval", "backend-batch-limit", "experimental-compaction-batch-limit"),
         .. Idle(NoBackend, "experimental-backend-bbolt-freelist-type"),
         .. Idle(OneLog, "logger", "log-output", "log-outputs", "log-package-levels"),
@@ -62,19 +62,19 @@ internal static class FlagTable
         .. Switches(Idle(Always, "pre-vote", "strict-reconfig-check", "experimental-enable-lease-checkpoint")),
         .. Switches(Idle(ByHand, "experimental-initial-corrupt-check")),
         .. Switches(Idle("the first election is like any other", "initial-election-tick-advance")),
-        .. Switches(Idle("members with TLS always show certificates", "peer-client-cert-auth")),
+        .. Switches(Idle("members with TLS always present certificates", "peer-client-cert-auth")),
         .. Switches(Idle(AuthorityOnly, "experimental-peer-skip-client-san-verification")),
         .. Switches(Idle("profile with dotnet-trace", "enable-pprof")),
         .. Switches(Idle("use --log-level debug", "debug")),
-        .. Switches(Idle("every write is synchronised", "unsafe-no-fsync")),
-        .. Refused("give its settings as flags or ETCD_* variables", "", "config-file"),
+        .. Switches(Idle("every write is flushed to disk", "unsafe-no-fsync")),
+        .. Refused("pass its settings as flags or ETCD_* variables", "", "config-file"),
         .. Refused("mount the log's disk at member/wal in --data-dir", "", "wal-dir"),
         .. Refused(NoDiscovery, "", "discovery", "discovery-srv"),
         .. Refused(NoV2, "", "experimental-enable-v2v3"),
         .. Refused(NoV2, "off", "proxy"),
         .. Refused(AuthorityOnly, "", "client-crl-file", "client-cert-allowed-hostname"),
         .. Refused(AuthorityOnly, "", "peer-crl-file", "peer-cert-allowed-cn", "peer-cert-allowed-hostname"),
-        .. Refused("the system's settings of TLS choose them", "", "cipher-suites"),
+        .. Refused("the system's TLS settings choose them", "", "cipher-suites"),
         .. Refused("programs are served under every host name, and web pages under none", "*", "host-whitelist"),
         .. Switches(Refused(NoV2, "false", "enable-v2")),
         .. Switches(Refused(OwnCertificates, "false", "auto-tls", "peer-auto-tls")),

@@ -36,7 +36,7 @@ internal static class ListenFlags
         if (authority is { IsEtcds: true })
             settings.TryAdd("client-cert-auth", authority with { Value = "false" });
         else if (authority is null && settings.GetValueOrDefault("client-cert-auth") is { Value: "true" } demanded)
-            line.Errors.Add($"{demanded.Source} needs --trusted-ca-file: the authority of the clients' certificates.");
+            line.Errors.Add($"{demanded.Source} needs --trusted-ca-file: the CA of the client certificates.");
     }
 
     private static List<string> Addresses(FlagReader line, Setting urls, string scheme, string why)

@@ -33,8 +33,8 @@ internal static class LookCommands
 
     public static Command Analyze(LeaseVerb verb) => verb.Create(
         "analyze",
-        "Judge how evenly the unfinished leases are held; exit code 1 if one of them is held by nobody, or an open "
-            + "shard is read by nobody.",
+        "Check how evenly the unfinished leases are distributed; exit code 1 if one has no owner, or an open "
+            + "shard has no reader.",
         [],
         async (call, read, stop) =>
         {
@@ -70,7 +70,7 @@ internal static class LookCommands
 
     public static Command Export(LeaseVerb verb)
     {
-        var folder = TypedOption.Text("--directory", ".", "DIR", "Where the file goes.");
+        var folder = TypedOption.Text("--directory", ".", "DIR", "The directory to write the file to.");
         return verb.Create(
             "export",
             "Write every lease to lease-data-<timestamp>.json.",

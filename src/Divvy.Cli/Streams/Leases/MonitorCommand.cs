@@ -14,7 +14,7 @@ internal static class MonitorCommand
 
     public static Command Create(LeaseVerb verb)
     {
-        var once = TypedOption.Flag("--once", "Look once and end.");
+        var once = TypedOption.Flag("--once", "Print once and exit.");
         return verb.Create(
             "monitor",
             "Watch who holds the leases, every second, until Ctrl-C.",

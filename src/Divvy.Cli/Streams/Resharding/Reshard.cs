@@ -40,7 +40,7 @@ internal static class Reshard
                 token => TryAsync(call, shard, ask, token),
                 pause,
                 $"shard {shard} of stream '{call.Stream}' could not be changed within "
-                    + $"{call.Timeout.TotalSeconds:0.###} s, since other changes went on: wait longer by --timeout",
+                    + $"{call.Timeout.TotalSeconds:0.###} s, because of other changes: increase --timeout",
                 cancel);
             call.Note(done);
             await Task.Delay(pause, cancel);

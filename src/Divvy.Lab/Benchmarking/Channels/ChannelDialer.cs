@@ -53,7 +53,7 @@ internal sealed class ChannelDialer(ChannelOptions options) : IDisposable
     private IOException Named(Uri endpoint, Exception failure) => failure switch
     {
         OperationCanceledException => new IOException(
-            $"{endpoint.Authority}: no answer within {Options.DialTimeout.TotalSeconds:0.#} s", failure),
+            $"{endpoint.Authority}: no response within {Options.DialTimeout.TotalSeconds:0.#} s", failure),
         SocketException refused => new IOException(
             $"{endpoint.Authority}: {new SocketException((int)refused.SocketErrorCode).Message}", failure),
         IOException known when known.Message.Contains(endpoint.Authority, StringComparison.Ordinal) => known,

@@ -24,25 +24,25 @@ internal sealed class CompareOptions
         "--repetitions", 5, 1, 100, "Runs of each cell against each server.");
 
     private readonly Option<bool> quick = TypedOption.Flag(
-        "--quick", $"{QuickRepetitions} short runs of each cell: to see that it works, not to be quoted.");
+        "--quick", $"{QuickRepetitions} short runs of each cell, as a smoke test; do not quote the results.");
 
     private readonly Option<string?> folder = TypedOption.Text(
         "--folder", "DIR",
-        "Where the servers keep their data while it runs: a folder on the disk to be measured. "
-            + "Default: the system's folder for temporary files.");
+        "The servers' data directory during the run, on the disk to be measured. "
+            + "Default: the system's temporary directory.");
 
     private readonly Option<string> etcd = TypedOption.Text("--etcd", "etcd", "PROGRAM", "The etcd to compare with.");
 
     private readonly Option<int> idleRate = TypedOption.Number(
         "--idle-rate", StandardIdleRate, 0, int.MaxValue,
-        "Puts a second that etcd does at 100 clients and 10 connections on this machine when nothing else runs; "
-            + "there is a warning when it was far from that.");
+        "The puts per second of etcd at 100 clients and 10 connections when this machine is idle; "
+            + "a warning is printed if a run is far from that.");
 
     private readonly Option<bool> calibrate = TypedOption.Flag(
-        "--calibrate", "Compare etcd with itself: how far the ratios are from 1 is what this machine cannot tell.");
+        "--calibrate", "Compare etcd with itself: the ratios' distance from 1 is this machine's noise.");
 
     private readonly Option<string?> before = TypedOption.Text(
-        "--before", "PROGRAM", "Compare with another build of divvy, and not with etcd: what did a change cost?");
+        "--before", "PROGRAM", "Compare with another build of divvy instead of etcd.");
 
     public CompareOptions() => cells.Validators.Add(result =>
     {

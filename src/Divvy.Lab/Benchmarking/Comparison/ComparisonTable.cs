@@ -16,7 +16,7 @@ internal static class ComparisonTable
             writer.WriteLine(Line(cell));
         writer.WriteLine();
         writer.WriteLine(
-            $"Medians of {report.Repetitions}, the two in turns, on {report.Processors} processors that servers and "
+            $"Medians of {report.Repetitions}, alternating, on {report.Processors} processors that servers and "
                 + "load share. Cell: workload / nodes / clients x connections.");
         foreach (var warning in report.Warnings)
             writer.WriteLine($"Warning: {warning}");

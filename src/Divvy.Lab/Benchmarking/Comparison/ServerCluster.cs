@@ -86,7 +86,7 @@ internal sealed class ServerCluster : IAsyncDisposable
             if (processes.FirstOrDefault(process => process.HasExited) is { } ended)
             {
                 throw new CommandException(
-                    ExitCode.Failed, $"{ended.Name} ended at its start. Its last lines:\n  {ended.Tail}");
+                    ExitCode.Failed, $"{ended.Name} exited at startup. Its last lines:\n  {ended.Tail}");
             }
 
             try
@@ -106,6 +106,6 @@ internal sealed class ServerCluster : IAsyncDisposable
 
         cancellationToken.ThrowIfCancellationRequested();
         throw new CommandException(
-            ExitCode.Failed, $"{Contender.Name} at {endpoint.Authority} takes no writes: {last}");
+            ExitCode.Failed, $"{Contender.Name} at {endpoint.Authority} accepts no writes: {last}");
     }
 }

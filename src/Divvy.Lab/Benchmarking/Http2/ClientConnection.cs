@@ -159,7 +159,7 @@ internal sealed class ClientConnection
         {
             var frame = FrameHeader.Read(input[consumed..]);
             if (!IsReady && frame.Type != FrameType.Settings)
-                throw new Http2Exception("the server's first octets are no HTTP/2: is this a gRPC port?");
+                throw new Http2Exception("the server's first bytes are not HTTP/2: is this a gRPC port?");
             if (frame.Length > FrameHeader.DefaultMaxLength)
                 throw new Http2Exception($"the server sent a frame of {frame.Length} octets, which was not agreed on");
             if (input.Length - consumed - FrameHeader.Size < frame.Length)

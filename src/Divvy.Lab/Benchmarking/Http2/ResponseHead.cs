@@ -44,6 +44,6 @@ internal sealed class ResponseHead
             return new CallStatus((RpcStatusCode)code, Uri.UnescapeDataString(grpcMessage ?? ""));
         return httpStatus is null or "200"
             ? new CallStatus(RpcStatusCode.Internal, "the server ended the call without a status")
-            : new CallStatus(RpcStatusCode.Unavailable, $"the server answered with HTTP status {httpStatus}");
+            : new CallStatus(RpcStatusCode.Unavailable, $"the server returned HTTP status {httpStatus}");
     }
 }

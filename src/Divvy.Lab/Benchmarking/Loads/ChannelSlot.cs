@@ -61,7 +61,7 @@ internal sealed class ChannelSlot : IAsyncDisposable
         }
 
         if (isHopeless)
-            client.GiveUp(CallStatus.Unavailable($"{endpoint.Authority}: the connection is lost for good"));
+            client.GiveUp(CallStatus.Unavailable($"{endpoint.Authority}: the connection is permanently lost"));
     }
 
     public async ValueTask DisposeAsync()

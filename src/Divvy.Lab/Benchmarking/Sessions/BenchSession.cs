@@ -179,7 +179,7 @@ internal sealed class BenchSession : IAsyncDisposable
         var status = await UnaryCall.MakeAsync(channel, EtcdMethods.Status, new(), cancellationToken);
         var leader = members.Members.FirstOrDefault(member => member.ID == status.Leader)
             ?? throw new CommandException(
-                ExitCode.Unreachable, $"{channel.Target} knows no leader; without --target-leader any member will do");
+                ExitCode.Unreachable, $"{channel.Target} knows no leader; omit --target-leader to use any member");
         return [.. leader.ClientURLs.Select(url => new Uri(url))];
     }
 }

@@ -65,7 +65,7 @@ internal sealed class BareLoop(Uri endpoint) : IDisposable
     {
         var from = json.IndexOf(name);
         if (from < 0)
-            throw new JsonException($"the emulator's answer has no {Encoding.UTF8.GetString(name)}");
+            throw new JsonException($"the emulator's response has no {Encoding.UTF8.GetString(name)}");
         var rest = json[(from + name.Length)..];
         return Encoding.UTF8.GetString(rest[..rest.IndexOf((byte)'"')]);
     }

@@ -14,7 +14,7 @@ internal static class StalledWorker
     private const double KilobytesPerMegabyte = 1024;
     private static readonly TimeSpan probe = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The runtime's settings for a worker with little memory, as docs/guides/streams.md recommends them: methods are
+    /// <summary>The runtime's settings for a worker with little memory, as in docs/guides/streams.md: methods are
     /// compiled once, the heap has a limit, and the collector does not wait until what was allocated fills the
     /// processor's cache. The compiler gives back what it has worked in.</summary>
     private static readonly Dictionary<string, string> smallSettings = new()
@@ -51,13 +51,13 @@ internal static class StalledWorker
             environment: isSmall ? smallSettings : null);
         await Task.WhenAny(ready.Task, worker.Exited).WaitAsync(patience, cancellationToken);
         if (!ready.Task.IsCompleted)
-            throw new CommandException(ExitCode.Failed, $"the stalled worker ended at once: {worker.Tail}");
+            throw new CommandException(ExitCode.Failed, $"the stalled worker exited at startup: {worker.Tail}");
         var idle = Megabytes(worker.Id, "VmRSS");
         for (var passed = TimeSpan.Zero; passed < watched; passed += probe)
         {
             await Task.Delay(probe, cancellationToken);
             if (worker.HasExited)
-                throw new CommandException(ExitCode.Failed, $"the stalled worker ended: {worker.Tail}");
+                throw new CommandException(ExitCode.Failed, $"the stalled worker exited: {worker.Tail}");
         }
         return new(
             idle,

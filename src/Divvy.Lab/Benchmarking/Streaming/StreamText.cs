@@ -22,9 +22,9 @@ internal static class StreamText
                 + $"{report.Settings.Shards} shards, medians of {report.Settings.Repetitions}, in turns, "
                 + $"{Environment.ProcessorCount} processors shared with the emulator"));
         if (report.Memory is { } memory)
-            WriteMemory(writer, "the runtime as it is", memory, "no bar");
+            WriteMemory(writer, "default runtime settings", memory, "no target");
         if (report.SmallMemory is { } small)
-            WriteMemory(writer, "settings for little memory", small, $"at most {StreamSettings.MemoryBar:0}");
+            WriteMemory(writer, "low-memory settings", small, $"at most {StreamSettings.MemoryBar:0}");
         writer.WriteLine(report.Passed ? "PASS" : "FAIL");
     }
 

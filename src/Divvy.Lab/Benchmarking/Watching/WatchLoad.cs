@@ -78,7 +78,7 @@ internal static class WatchLoad
         {
             throw new CommandException(
                 ExitCode.Usage,
-                $"the server takes {limit} streams on a connection; {settings.Streams} watch streams and "
+                $"the server allows {limit} streams on a connection; {settings.Streams} watch streams and "
                     + $"{session.Settings.Clients} clients on {session.Slots.Count} connections are too many: "
                     + "raise --conns");
         }
@@ -98,7 +98,7 @@ internal static class WatchLoad
 
     private static void CountMissing(WatchCounts counts, long expected)
     {
-        var status = new CallStatus(RpcStatusCode.DeadlineExceeded, "the event did not come");
+        var status = new CallStatus(RpcStatusCode.DeadlineExceeded, "the event did not arrive");
         for (var missing = expected - counts.Received; missing > 0; missing--)
             counts.Events.Record(0, 0, status);
     }

@@ -20,7 +20,7 @@ internal static class LabPrometheus
         LabTarget target, int port, LabProcesses processes, CancellationToken cancellationToken)
     {
         if (!FreePort.CanListen(port))
-            throw new CommandException(ExitCode.Conflict, $"port {port} is taken: say --no-prometheus or --free-ports");
+            throw new CommandException(ExitCode.Conflict, $"port {port} is taken: use --no-prometheus or --free-ports");
         var configuration = Path.Combine(processes.Folder, "prometheus.yml");
         await File.WriteAllTextAsync(configuration, Configuration(target), cancellationToken);
         processes.StartOther(Name, Name, [

@@ -22,7 +22,7 @@ internal sealed class OwnCluster(ClusterSettings settings, LabProcesses processe
             ? LabMember.From(FreePort.Find(LabMember.Count * LabMember.PortsEach))
             : LabMember.Known;
         if (members.SelectMany(one => one.Ports).FirstOrDefault(port => !FreePort.CanListen(port)) is > 0 and var taken)
-            throw new CommandException(ExitCode.Conflict, $"port {taken} is taken: free it, or say --free-ports");
+            throw new CommandException(ExitCode.Conflict, $"port {taken} is taken: free it, or use --free-ports");
         await StartBridgesAsync(members, cancellationToken);
         var children = members.Select(member => Start(member, members)).ToList();
         using var http = new LabHttp();

@@ -30,9 +30,9 @@ internal static class Readiness
             }
             await Task.Delay(pause, cancellationToken);
         }
-        throw new CommandException(ExitCode.Failed, $"waited in vain until {what}{last}");
+        throw new CommandException(ExitCode.Failed, $"timed out waiting until {what}{last}");
     }
 
     public static CommandException Ended(ChildProcess child) =>
-        new(ExitCode.Failed, $"{child.Name} ended by itself. Its last lines:\n  {child.Tail}");
+        new(ExitCode.Failed, $"{child.Name} exited unexpectedly. Its last lines:\n  {child.Tail}");
 }

@@ -58,7 +58,7 @@ internal sealed partial class StraceFailpoints(string strace, int processId, str
     private async Task<IResult> ChangeAsync(string name, string? terms)
     {
         if (!places.ContainsKey(name) || (terms is not null && SleepOf(terms) is null))
-            return ControlPort.Refuse($"strace stands in only for sleep(MS) at {string.Join(", ", places.Keys)}");
+            return ControlPort.Refuse($"strace emulates only sleep(MS) at {string.Join(", ", places.Keys)}");
         await turn.WaitAsync();
         try
         {
@@ -97,7 +97,7 @@ internal sealed partial class StraceFailpoints(string strace, int processId, str
         }
         await tracer.DisposeAsync();
         return ControlPort.Refuse(
-            $"strace could not attach to etcd, which takes the right to trace it: {tracer.Tail}",
+            $"strace could not attach to etcd, which requires permission to trace it: {tracer.Tail}",
             StatusCodes.Status500InternalServerError);
     }
 

@@ -6,7 +6,7 @@ namespace Divvy.Lab.EtcdLab.Scenarios;
 
 /// <summary>The same puts without and with compaction; then a member that cannot keep up.</summary>
 internal sealed class Compaction()
-    : EtcdScenario("compaction", "history grows until it is compacted; a member too far behind refuses", "compaction")
+    : EtcdScenario("compaction", "history grows until it is compacted; a lagging member rejects puts", "compaction")
 {
     private const int Puts = 20_000;
     private const int Keys = 1000;
@@ -37,7 +37,7 @@ internal sealed class Compaction()
         var removed = Growth(grown, last, page => page["etcd_debugging_mvcc_db_compaction_keys_total"]).Min();
         report.Add(Bar.AtMost("growth of what is in use", Growth(grown, last, InUse).Max() / Megabyte, 0, "MB"));
         report.Add(Bar.AtLeast("records that each member removed", removed, Puts));
-        report.Add(Bar.IsTrue("an old revision is refused", await stage.Members.IsCompactedAsync(revision)));
+        report.Add(Bar.IsTrue("an old revision is rejected", await stage.Members.IsCompactedAsync(revision)));
         report.Add(Bar.AtLeast("keys left", await stage.Members.CountAsync(LoadPlan.Prefix), Keys));
 
         if (stage.CanHoldUpAMember($"'{TooMany}'"))
@@ -68,8 +68,8 @@ internal sealed class Compaction()
             refused = Refused(await stage.RunAsync(flood with { Clients = Backlog, Connections = 100 }), TooMany);
             await stage.Faults.HealAsync();
         }
-        report.Add(Bar.AtLeast($"puts refused with '{TooMany}'", refused, 1));
-        stage.Step("the delay is taken back");
+        report.Add(Bar.AtLeast($"puts rejected with '{TooMany}'", refused, 1));
+        stage.Step("the delay is removed");
         await stage.Members.SettleAsync();
         report.Add(AllServed("puts afterwards", await stage.RunAsync(few with { Name = "puts", Member = null })));
     }

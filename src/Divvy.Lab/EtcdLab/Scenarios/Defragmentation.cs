@@ -30,7 +30,7 @@ internal sealed class Defragmentation()
         await members.DefragmentAsync(follower);
         var left = before.Zip(await members.StatusAsync(), (was, now) => 100.0 * now.DbSize / was.DbSize).ToList();
         stage.Note($"it had {before[follower].DbSize / Megabyte:0.0} MB");
-        report.Add(Bar.AtMost("its size, of that before", left[follower], 50, "%"));
+        report.Add(Bar.AtMost("its size, relative to before", left[follower], 50, "%"));
         report.Add(Bar.AtMost("members that shrank", left.Count(percent => percent < 90), 1));
         await stage.RunAsync(small);
 
@@ -42,7 +42,7 @@ internal sealed class Defragmentation()
         var revision = await members.SettleAsync();
         var hashes = await Task.WhenAll(members.All.Select(member =>
             members.CallAsync(member, EtcdMethods.HashKV, new() { Revision = revision })));
-        report.Add(Bar.IsTrue("all members hold the same", hashes.DistinctBy(answer => answer.Hash).Count() == 1));
+        report.Add(Bar.IsTrue("all members hold the same data", hashes.DistinctBy(answer => answer.Hash).Count() == 1));
         report.Add(Bar.AtLeast("keys left", await members.CountAsync(LoadPlan.Prefix), Keys));
     }
 

@@ -32,7 +32,7 @@ internal sealed class FsyncDelay()
         report.Add(AllServed("serializable ranges", loads[1]));
         report.Add(Bar.AtMost("their mean", loads[1].Average * 1000, large.TotalMilliseconds / 4, "ms"));
 
-        stage.Step("the delay is taken back");
+        stage.Step("the delay is removed");
         await stage.Faults.HealAsync();
         await stage.Members.SettleAsync();
         report.Add(Undelayed("fastest put afterwards", await stage.RunAsync(puts with { Clients = few }), small));

@@ -36,7 +36,7 @@ internal sealed class NetworkDelay()
         report.Add(Bar.AtLeast("round trip as the members report it", await reported, noticedMs, "ms"));
         stage.Note($"{LeaderChanges(before, await stage.Members.MetricsAsync())} changes of leader");
 
-        stage.Step("the delay is taken back");
+        stage.Step("the delay is removed");
         await stage.Faults.HealAsync();
         report.Add(Undelayed("fastest put afterwards", await stage.RunAsync(puts with { Clients = few }), roundTrip));
     }

@@ -25,8 +25,8 @@ internal sealed class PutsAndRanges()
         report.Add(AllServed("puts", alone, both[0]));
         report.Add(AllServed("ranges", both[1]));
         report.Add(Bar.AtLeast("puts applied by the member with the fewest", applied.Min(), written));
-        report.Add(Bar.AtLeast("puts counted as answered", Handled("Put"), written));
-        report.Add(Bar.AtLeast("ranges counted as answered", Handled("Range"), read));
+        report.Add(Bar.AtLeast("puts counted as handled", Handled("Put"), written));
+        report.Add(Bar.AtLeast("ranges counted as handled", Handled("Range"), read));
         report.Add(Bar.AtMost("members that read for one range", ranges.Sum() / Math.Max(1, Handled("Range")), 1.5));
         var syncs = Growth(before, after, page => page["etcd_disk_wal_fsync_duration_seconds_count"]);
         report.Fact($"one fsync carried {applied.Sum() / Math.Max(1, syncs.Sum()):0.0} puts");

@@ -55,7 +55,7 @@ internal sealed class MemberCalls(LabTarget target, BenchSession session, LabHtt
         var leader = Array.FindIndex(await StatusAsync(), status => status.Leader == status.Header.MemberId);
         return leader >= 0
             ? (leader, (leader + 1) % All.Count)
-            : throw new CommandException(ExitCode.Failed, "none of the endpoints leads");
+            : throw new CommandException(ExitCode.Failed, "none of the endpoints is the leader");
     }
 
     public async Task<long> CountAsync(string prefix)

@@ -8,7 +8,7 @@ namespace Divvy.Lab.Failover.Scenarios;
 /// <summary>kill -9 of an instance whose shards have warm standbys: from the takeover in the store to the standby
 /// serving it takes no preparation.</summary>
 internal sealed class FastActivation()
-    : Scenario<LabStage>("fast", "fast activation: kill -9 with one standby a shard")
+    : Scenario<LabStage>("fast", "fast activation: kill -9 with one standby per shard")
 {
     private const double LongestActivationMs = 100;
 

@@ -31,7 +31,7 @@ internal sealed class FirstAssignment()
         report.Mark(disturbance.Since(first.Min()), "first shard active");
         report.Mark(allActive, $"all {stage.Shards} active");
         report.Add(Bar.AtMost("all active after", allActive.TotalMilliseconds, LongestMs, "ms"));
-        report.Add(Bar.IsTrue("shared out evenly (most minus least at most 1)", stage.IsBalanced));
+        report.Add(Bar.IsTrue("distributed evenly (most minus least at most 1)", stage.IsBalanced));
         var again = disturbance.Changes(stage.Entries).Count - stage.Shards;
         report.Fact($"{again} shards moved again until all had their share");
         report.RequireNoOverlap(stage, disturbance);

@@ -19,12 +19,12 @@ internal sealed class GracefulShutdown()
         report.Mark(TimeSpan.Zero, $"SIGTERM to {leaving.Id}, which holds {had.Count} shards");
 
         var code = await stage.DrainAsync(leaving);
-        report.Mark(disturbance.Since(LabStage.NowNs), $"{leaving.Id} has ended with {code}");
+        report.Mark(disturbance.Since(LabStage.NowNs), $"{leaving.Id} exited with {code}");
         await stage.SettleAsync(cancellationToken);
         var seen = await load.StopAsync(cancellationToken);
 
         var changes = disturbance.Changes(stage.Entries);
-        report.Add(Bar.IsTrue("the process ended with 0", code == 0));
+        report.Add(Bar.IsTrue("the process exited with 0", code == 0));
         report.Add(Bar.AtMost(
             "all active elsewhere after",
             disturbance.Since(changes[^1].ActivatedNs).TotalMilliseconds,

@@ -23,7 +23,7 @@ internal sealed class ScaleUp() : Scenario<LabStage>("scale", "scale-up: two ins
         var changes = disturbance.Changes(stage.Entries);
         var minimum = MoveMinimum.Count(disturbance.Counts, [.. stage.InstanceIds]);
         report.Add(Bar.AtMost("moves", changes.Count, minimum));
-        report.Add(Bar.IsTrue("shared out evenly (most minus least at most 1)", stage.IsBalanced));
+        report.Add(Bar.IsTrue("distributed evenly (most minus least at most 1)", stage.IsBalanced));
         report.RequireNoFailure(seen, LongestGapMs);
         report.RequireNoOverlap(stage, disturbance);
         report.DescribeChanges(stage, disturbance, changes);

@@ -34,7 +34,7 @@ internal static class FailoverBars
     public static void Describe(this ScenarioReport report, LoadReport load)
     {
         report.Fact(
-            $"load: {load.Sent} sent at {load.RequestsPerSecond:0} a second, {load.Failed} failed, "
+            $"load: {load.Sent} sent at {load.RequestsPerSecond:0} per second, {load.Failed} failed, "
             + $"latency p50 {load.P50Ms:0.0} ms, p99 {load.P99Ms:0.0} ms, max {load.MaxMs:0.0} ms");
         report.Fact($"longest gaps: moved {load.Moved}; all {load.Shards}");
         foreach (var (kind, count) in load.Failures)

@@ -61,7 +61,7 @@ internal sealed class LabLoad
         catch (JsonException failure)
         {
             throw new CommandException(
-                ExitCode.Failed, $"load ended with {code} and without a report:\n  {process.Tail}", failure);
+                ExitCode.Failed, $"load exited with {code} and without a report:\n  {process.Tail}", failure);
         }
     }
 

@@ -125,7 +125,7 @@ internal sealed class LabStage
             if (NowNs > deadline)
             {
                 throw new CommandException(
-                    ExitCode.Failed, $"after {Patience.TotalSeconds:0} s still not: {what}. {Describe()}");
+                    ExitCode.Failed, $"timed out after {Patience.TotalSeconds:0} s waiting for: {what}. {Describe()}");
             }
             await Task.Delay(Poll, cancellationToken);
         }
@@ -138,7 +138,7 @@ internal sealed class LabStage
         var lastChange = NowNs;
         var known = entries.Count;
         await WaitAsync(
-            "every shard is held and shared out evenly",
+            "every shard is held and distributed evenly",
             () =>
             {
                 if (entries.Count != known)

@@ -27,12 +27,12 @@ internal static class LabGatewayCommand
         var port = TypedOption.Number("--port", DefaultPort, 1, ushort.MaxValue, "Its port on loopback.");
         var cache = new Option<CacheMode>("--cache")
         {
-            Description = "Which reads are answered from memory: auto, those of hot keys; on, all; off, none.",
+            Description = "Which reads are cached: auto (hot keys), on (all) or off (none).",
             HelpName = "auto|on|off",
             DefaultValueFactory = _ => CacheMode.Auto,
         };
         var ttl = TypedOption.Duration(
-            "--cache-ttl", Duration.Seconds(60), "How long an answer is served from memory.");
+            "--cache-ttl", Duration.Seconds(60), "How long a response is cached.");
         var supervised = SupervisedOption.Create();
         var command = new Command("gateway", "The lab's gateway: /data, /stats, /admin, /health, /metrics.")
         {

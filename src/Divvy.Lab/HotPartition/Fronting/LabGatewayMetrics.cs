@@ -26,17 +26,17 @@ internal sealed class LabGatewayMetrics : IDisposable
     {
         requests = meter.CreateCounter<long>("gateway_requests", description: "Requests by shard and cache hit.");
         duration = meter.CreateHistogram(
-            "gateway_request_duration", "s", "How long requests took.", null, Seconds);
+            "gateway_request_duration", "s", "Request duration.", null, Seconds);
         distribution = meter.CreateCounter<long>(
-            "gateway_shard_distribution", description: "What is asked of each shard.");
-        hits = meter.CreateCounter<long>("gateway_cache_hits", description: "Reads answered from memory.");
+            "gateway_shard_distribution", description: "Requests for each shard.");
+        hits = meter.CreateCounter<long>("gateway_cache_hits", description: "Reads served from the cache.");
         misses = meter.CreateCounter<long>("gateway_cache_misses", description: "Reads that reached a shard.");
-        meter.CreateObservableGauge("gateway_cache_size", cacheSize, description: "Answers kept.");
+        meter.CreateObservableGauge("gateway_cache_size", cacheSize, description: "Cached responses.");
         meter.CreateObservableGauge(
             "gateway_key_access",
             () => demand().Top.Take(Ranks).Select((key, place) =>
                 new Measurement<long>(key.Count, new KeyValuePair<string, object?>("rank", place + 1))),
-            description: "Accesses to the most wanted keys; /stats has their names.");
+            description: "Accesses to the most requested keys; /stats has their names.");
     }
 
     public void Answered(string operation, int shard, bool isHit, TimeSpan elapsed)

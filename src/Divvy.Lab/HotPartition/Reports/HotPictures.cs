@@ -16,7 +16,7 @@ internal static class HotPictures
         IReadOnlyList<(double Seconds, string What)> marks)
     {
         var pictures = new List<ReportPicture>();
-        Add("load", "Requests a second that reach each shard", title => LineChart.Draw(
+        Add("load", "Requests per second that reach each shard", title => LineChart.Draw(
             title,
             [
                 .. Enumerable.Range(0, HotSettings.Shards).Select(shard => new ChartLine(
@@ -35,12 +35,12 @@ internal static class HotPictures
                         ($"{run.Name}, p95", run.Load.Overall.P95Ms, group),
                     }),
                 ]));
-            Add("hits", "Answers from the gateway's memory, in percent", title => LineChart.Draw(
+            Add("hits", "Cache hits at the gateway, in percent", title => LineChart.Draw(
                 title, [.. celebrity.Select(run => new ChartLine(run.Name, Hits(run.Load.Seconds)))], [], limit: 100));
         }
         if (runs.Count > 0)
         {
-            Add("keys", "The most wanted keys, in percent of all requests", title => BarChart.Draw(
+            Add("keys", "The most requested keys, in percent of all requests", title => BarChart.Draw(
                 title, "%",
                 [
                     // The celebrity's loads all ask for the same.

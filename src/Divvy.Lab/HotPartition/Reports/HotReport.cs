@@ -12,7 +12,7 @@ internal sealed record HotReport(IReadOnlyList<ScenarioReport> Scenarios, string
 
     public ReportPages Pages(IReadOnlyList<ReportPicture> pictures) => new(
         "Hot partitions",
-        $"Four data shards behind a gateway. Each bears {Capacity}; beyond a full queue it refuses.",
+        $"Four data shards behind a gateway. Each handles {Capacity} and rejects requests when its queue is full.",
         Scenarios,
         pictures);
 }

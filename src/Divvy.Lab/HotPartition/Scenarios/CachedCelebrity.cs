@@ -13,8 +13,8 @@ internal sealed class CachedCelebrity()
         var run = await stage.LoadAsync("with cache", "with-caching", null, cancellationToken);
         report.Add(run.Load);
         // Each key is read from its shard once; how many that are depends on how long the load runs.
-        report.Add(Bar.AtLeast("answers from memory", 100 * run.Load.CacheHitRate, 75, "%"));
-        report.Add(Bar.AtMost("part of the busiest shard", run.HottestShare, 40, "%"));
+        report.Add(Bar.AtLeast("cache hits", 100 * run.Load.CacheHitRate, 75, "%"));
+        report.Add(Bar.AtMost("share of the busiest shard", run.HottestShare, 40, "%"));
         report.Add(run.Shards);
     }
 }

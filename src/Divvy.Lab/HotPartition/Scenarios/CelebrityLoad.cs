@@ -7,7 +7,7 @@ namespace Divvy.Lab.HotPartition.Scenarios;
 /// <summary>Part 6 of the runbook: one key that everybody wants. It hurts all who have keys on the same
 /// shard.</summary>
 internal sealed class CelebrityLoad()
-    : Scenario<HotStage>("celebrity", "one key that everybody wants: its shard suffers")
+    : Scenario<HotStage>("celebrity", "one very hot key overloads its shard")
 {
     private const double SeenWithinMs = 1_000;
 
@@ -23,7 +23,7 @@ internal sealed class CelebrityLoad()
         report.Add(Bar.AtMost("time until the gateway calls the key hot", seen.TotalMilliseconds, SeenWithinMs, "ms"));
         // Who is refused and asks again at once makes an overloaded shard's trouble worse.
         report.Add(Bar.None("requests that reached a shard twice", run.Accesses - run.Load.Overall.Count));
-        report.Add(Bar.AtLeast("part of the busiest shard", run.HottestShare, 70, "%"));
+        report.Add(Bar.AtLeast("share of the busiest shard", run.HottestShare, 70, "%"));
         report.Add(Bar.IsTrue(
             "that shard names the key", run.Hottest.HotKeys.Any(key => key.Key == LoadProfile.Celebrity)));
         report.Add(Bar.AtLeast("p95 latency, which shows that it hurts", run.Load.Overall.P95Ms, 100, "ms"));

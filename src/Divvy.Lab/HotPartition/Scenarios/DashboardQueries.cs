@@ -29,9 +29,9 @@ internal sealed class DashboardQueries()
                 silent.Add(query);
         }
         report.Add(Bar.IsTrue("the dashboard has queries", queries.Count > 0));
-        report.Add(Bar.None("of them without an answer", silent.Count));
+        report.Add(Bar.None("of them without data", silent.Count));
         foreach (var query in silent)
-            report.Fact($"no answer: {query}");
+            report.Fact($"no data: {query}");
     }
 
     /// <summary>The queries of the dashboard in deploy/grafana.</summary>

@@ -18,7 +18,7 @@ internal static class HeatSight
         while (await CountAsync() > 0)
         {
             if (Stopwatch.GetElapsedTime(start) > 3 * Patience)
-                throw new CommandException(ExitCode.Failed, "a key stays hot although nobody asks for it");
+                throw new CommandException(ExitCode.Failed, "a key stays hot although it gets no requests");
             await Task.Delay(Pause, cancellationToken);
         }
 

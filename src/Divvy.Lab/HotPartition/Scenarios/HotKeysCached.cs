@@ -20,8 +20,8 @@ internal sealed class HotKeysCached()
         var run = await stage.LoadAsync("hot keys only", "celebrity", null, cancellationToken);
         var kept = (await stage.Client.GetAsync("/stats", cancellationToken)).GetProperty("cache_size").GetInt32();
         report.Add(run.Load);
-        report.Add(Bar.AtLeast("answers from memory", 100 * run.Load.CacheHitRate, 60, "%"));
-        report.Add(Bar.AtMost("answers kept", kept, MostKept));
+        report.Add(Bar.AtLeast("cache hits", 100 * run.Load.CacheHitRate, 60, "%"));
+        report.Add(Bar.AtMost("cached responses", kept, MostKept));
         report.Add(Bar.AtMost(
             "p95 latency of the celebrity", run.Load.Streams[LoadProfile.CelebrityTraffic].P95Ms, 100, "ms"));
         report.Add(run.Shards);

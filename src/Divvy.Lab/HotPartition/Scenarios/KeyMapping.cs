@@ -5,7 +5,7 @@ using Divvy.Lab.Load.Profiles;
 namespace Divvy.Lab.HotPartition.Scenarios;
 
 /// <summary>Part 3 of the runbook: which shard a key belongs to, and that its answers come from there.</summary>
-internal sealed class KeyMapping() : Scenario<HotStage>("mapping", "each key is answered by its shard")
+internal sealed class KeyMapping() : Scenario<HotStage>("mapping", "each key is served by its shard")
 {
     private static readonly string[] keys =
         ["user-0", "user-1", "user-2", "user-3", "user-100", LoadProfile.Celebrity, "test-key"];
@@ -22,6 +22,6 @@ internal sealed class KeyMapping() : Scenario<HotStage>("mapping", "each key is 
             wrong += mapped == answer.GetProperty("shard_id").GetInt32() ? 0 : 1;
             report.Fact($"{key} -> shard {mapped}");
         }
-        report.Add(Bar.None("keys answered by another shard than theirs", wrong));
+        report.Add(Bar.None("keys served by the wrong shard", wrong));
     }
 }

@@ -4,13 +4,13 @@ using Divvy.Lab.HotPartition.Stages;
 namespace Divvy.Lab.HotPartition.Scenarios;
 
 /// <summary>Part 4 of the runbook: everybody wants something else.</summary>
-internal sealed class UniformLoad() : Scenario<HotStage>("uniform", "a thousand keys alike: the shards share the load")
+internal sealed class UniformLoad() : Scenario<HotStage>("uniform", "1,000 uniform keys: the shards share the load")
 {
     public override async Task RunAsync(HotStage stage, ScenarioReport report, CancellationToken cancellationToken)
     {
         var run = await stage.LoadAsync("uniform", "uniform", null, cancellationToken);
         report.Add(run.Load);
-        report.Add(Bar.AtMost("part of the busiest shard", run.HottestShare, 35, "%"));
+        report.Add(Bar.AtMost("share of the busiest shard", run.HottestShare, 35, "%"));
         report.Add(Bar.None("hot keys", run.Shards.Sum(shard => shard.HotKeys.Count)));
         report.Add(run.Shards);
     }

@@ -14,7 +14,7 @@ internal sealed class ZipfianLoad() : Scenario<HotStage>("zipfian", "few keys ge
         report.Add(run.Load);
         report.Add(Bar.IsTrue(
             $"{First} is named as hot", run.Shards.Any(shard => shard.HotKeys.Any(key => key.Key == First))));
-        report.Add(Bar.AtLeast("part of the busiest shard", run.HottestShare, 35, "%"));
+        report.Add(Bar.AtLeast("share of the busiest shard", run.HottestShare, 35, "%"));
         report.Add(run.Shards);
     }
 }

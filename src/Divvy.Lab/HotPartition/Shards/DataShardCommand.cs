@@ -31,7 +31,7 @@ internal static class DataShardCommand
         var id = TypedOption.Number("--id", 0, 0, 99, "Which shard it is.");
         var port = TypedOption.OptionalNumber(
             "--port", 1, ushort.MaxValue,
-            $"Its port on loopback; {DataShardSettings.DefaultFirstPort} + ID if not said.");
+            $"Its port on loopback. Default: {DataShardSettings.DefaultFirstPort} + ID.");
         var serviceTime = ServiceTime();
         var slots = Slots();
         var queue = Queue();
@@ -78,7 +78,7 @@ internal static class DataShardCommand
 
     public static Option<int> Queue() => TypedOption.Number(
         "--queue", DataShardSettings.DefaultPlaces, 0, 100_000,
-        "How many may wait for that; the next is refused with 503.");
+        "How many requests may queue; further ones are rejected with 503.");
 
     private static async Task RunAsync(DataShardSettings settings, CommandConsole console, StopSignal stop)
     {

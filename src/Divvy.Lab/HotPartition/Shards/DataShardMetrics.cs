@@ -25,15 +25,15 @@ internal sealed class DataShardMetrics : IDisposable
         id = new("shard_id", shard);
         requests = meter.CreateCounter<long>("shard_requests", description: "Requests that reached this shard.");
         duration = meter.CreateHistogram(
-            "shard_request_duration", "s", "How long they took, waiting included.", null, Seconds);
+            "shard_request_duration", "s", "Request duration, including time in the queue.", null, Seconds);
         meter.CreateObservableGauge(
             "shard_active_requests",
             () => new Measurement<int>(line.Present, id),
-            description: "Requests that are worked on or wait.");
+            description: "Requests in progress or queued.");
         meter.CreateObservableGauge(
             "shard_key_access",
             () => accesses.RecentCounts(Ranks).Select((count, place) => new Measurement<long>(count, id, Rank(place))),
-            description: "Accesses to the most wanted keys in the last 10 s; /stats has their names.");
+            description: "Accesses to the most requested keys in the last 10 s; /stats has their names.");
         meter.CreateObservableGauge(
             "shard_hot_key_detected",
             () => HotSlots(accesses),

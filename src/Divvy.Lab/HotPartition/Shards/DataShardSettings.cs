@@ -37,5 +37,5 @@ internal sealed record DataShardSettings
 
     /// <summary>For people: what it bears.</summary>
     public string Capacity =>
-        $"{Slots / ServiceTime.TotalSeconds:0} requests a second ({Slots} at a time, {new Duration(ServiceTime)} each)";
+        $"{Slots / ServiceTime.TotalSeconds:0} requests/s ({Slots} at a time, {new Duration(ServiceTime)} each)";
 }

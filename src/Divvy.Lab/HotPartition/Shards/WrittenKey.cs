@@ -30,7 +30,7 @@ internal static class WrittenKey
         if (string.IsNullOrEmpty(named) && string.IsNullOrEmpty(request.Key))
             return await RefuseAsync(context, "The key is missing.");
         if (!string.IsNullOrEmpty(named) && !string.IsNullOrEmpty(request.Key) && !IsSame(named, request.Key))
-            return await RefuseAsync(context, $"The path says '{named}' and the body '{request.Key}'.");
+            return await RefuseAsync(context, $"The path has '{named}' and the body '{request.Key}'.");
         context.Items[item] = request;
         return true;
     }
@@ -50,7 +50,7 @@ internal static class WrittenKey
         }
         catch (JsonException failure)
         {
-            return (null, $"This is no JSON that can be stored: {failure.Message}");
+            return (null, $"The body is not JSON that can be stored: {failure.Message}");
         }
     }
 

@@ -56,7 +56,7 @@ internal sealed class HotClient(HotSettings settings, Uri? gateway = null) : IDi
         {
             using var answer = await http.SendAsync(request, cancellationToken);
             if (!answer.IsSuccessStatusCode)
-                throw new CommandException(ExitCode.Failed, $"{method} {target} was answered {(int)answer.StatusCode}");
+                throw new CommandException(ExitCode.Failed, $"{method} {target} returned {(int)answer.StatusCode}");
             return (await answer.Content.ReadFromJsonAsync<T>(DataShardJson.Default.Options, cancellationToken))!;
         }
         catch (Exception failure) when (failure is HttpRequestException or JsonException)

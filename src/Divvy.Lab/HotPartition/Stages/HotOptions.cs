@@ -69,7 +69,7 @@ internal sealed class HotOptions(bool usesKnownPorts)
             {
                 throw new CommandException(
                     ExitCode.Conflict,
-                    $"port {one} is taken: end what listens there, or choose another with {option.Name}");
+                    $"port {one} is taken: stop what listens there, or choose another with {option.Name}");
             }
             return first;
         }
@@ -79,6 +79,6 @@ internal sealed class HotOptions(bool usesKnownPorts)
     {
         var instead = usesKnownPorts ? $"{standard}" : "a free one";
         return TypedOption.OptionalNumber(
-            name, least, ushort.MaxValue - HotSettings.Shards, $"{description} {instead} if not said.");
+            name, least, ushort.MaxValue - HotSettings.Shards, $"{description} Default: {instead}.");
     }
 }

@@ -11,8 +11,8 @@ internal static class ProfilePrinter
         var (profile, all) = (report.Profile, report.Overall);
         writer.WriteLine(
             $"{profile.Name}: {all.Count} requests in {report.Elapsed.TotalSeconds:0.0} s"
-            + $" ({all.Count / report.Elapsed.TotalSeconds:0} a second), {report.ErrorRate:P1} failed,"
-            + $" {report.CacheHitRate:P1} from the gateway's memory");
+            + $" ({all.Count / report.Elapsed.TotalSeconds:0} per second), {report.ErrorRate:P1} failed,"
+            + $" {report.CacheHitRate:P1} from the gateway's cache");
         foreach (var (cause, count) in report.Causes)
             writer.WriteLine($"  failed, {SafeText.Visible(cause)}: {count}");
         var table = new TextTable("REQUESTS", "COUNT", "AVG MS", "P50 MS", "P95 MS", "P99 MS");

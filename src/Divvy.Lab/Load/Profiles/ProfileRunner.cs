@@ -30,14 +30,14 @@ internal sealed class ProfileRunner(
             if (!answer.IsSuccessStatusCode)
                 throw new CommandException(
                     ExitCode.Failed,
-                    $"{client.BaseAddress} answered {(int)answer.StatusCode} when told to turn its cache on");
+                    $"{client.BaseAddress} returned {(int)answer.StatusCode} when told to turn its cache on");
         }
         catch (HttpRequestException failure)
         {
             throw new CommandException(
                 ExitCode.Unreachable,
-                $"nobody answers at {client.BaseAddress}: {failure.Message}. Start the lab with"
-                    + " 'divvy lab hot-partition up', or say where its gateway is with --target.",
+                $"no response from {client.BaseAddress}: {failure.Message}. Start the lab with"
+                    + " 'divvy lab hot-partition up', or specify its gateway with --target.",
                 failure);
         }
     }
@@ -99,8 +99,8 @@ internal sealed class ProfileRunner(
         {
             return Failed(failure switch
             {
-                OperationCanceledException => $"no answer within {client.Timeout.TotalSeconds} s",
-                JsonException => "an answer that is not JSON",
+                OperationCanceledException => $"no response within {client.Timeout.TotalSeconds} s",
+                JsonException => "a response that is not JSON",
                 _ => failure.GetBaseException().Message,
             });
         }

@@ -6,7 +6,7 @@ namespace Divvy.Lab.Rebalancing.Scenarios;
 
 /// <summary>A worker is told to stop: it hands its leases over to workers that have done this before. What is measured
 /// is how long a handover takes, not how long a new process takes to compile the code of its first one.</summary>
-internal sealed class LeaveInOrder() : Scenario<KclStage>("leave", "a worker leaves in good order and comes back")
+internal sealed class LeaveInOrder() : Scenario<KclStage>("leave", "a worker leaves gracefully and comes back")
 {
     private const double GapLimitMs = 250;
 
@@ -19,8 +19,8 @@ internal sealed class LeaveInOrder() : Scenario<KclStage>("leave", "a worker lea
         await stage.StopAsync(stage.Workers[^1]);
         await stage.WaitUntilSettledAsync(unfinished, cancellationToken);
         var gaps = stage.History.HandoffGaps(before).Order().ToList();
-        report.Add(Bar.AtMost("longest handover", gaps.Count == 0 ? double.NaN : gaps[^1], GapLimitMs, "ms"));
-        report.Fact($"handovers: {gaps.Count}, {Quantile.Describe(gaps)}");
+        report.Add(Bar.AtMost("longest handoff", gaps.Count == 0 ? double.NaN : gaps[^1], GapLimitMs, "ms"));
+        report.Fact($"handoffs: {gaps.Count}, {Quantile.Describe(gaps)}");
         report.Add(Bar.None("records processed twice", stage.Audit.Duplicates - duplicates));
         await stage.StartWorkerAsync(InitialSetup.Workers + 3, [], cancellationToken);
         await stage.WaitUntilSettledAsync(unfinished, cancellationToken);

@@ -29,7 +29,7 @@ internal sealed class ManyLeases() : Scenario<KclStage>("many", "500 leases, ten
         await stage.WaitUntilSettledAsync(shards, cancellationToken);
         report.Add(Bar.None("leases seen without owner", stage.Watch(looks).Abandoned));
         var gaps = stage.History.HandoffGaps(began).ToList();
-        report.Fact($"handovers to processes that have just started: {gaps.Count}, {Quantile.Describe(gaps)}");
+        report.Fact($"handoffs to processes that have just started: {gaps.Count}, {Quantile.Describe(gaps)}");
         report.Fact($"a quiet shard is read at least every {stage.Settings.ManyMaxIdle.TotalSeconds:0} s here");
     }
 }

@@ -43,9 +43,9 @@ internal sealed class PauseWorker() : Scenario<KclStage>("pause", "a slow worker
         await stage.WaitUntilSettledAsync(unfinished, cancellationToken);
         var refused = stage.Refusals.Count(refusal => refusal.Worker == sleeper.Id && refusal.AtMs >= woken);
         report.Add(Bar.IsTrue(
-            $"late checkpoints are refused ({refused} were, of {begun} batches under way)", refused > 0));
+            $"late checkpoints are rejected ({refused} were, of {begun} batches in flight)", refused > 0));
         report.Add(Bar.None("checkpoints that went back", Backwards(stage)));
-        report.Add(Bar.IsTrue($"records of refused batches ({batches.Unkept} there were)", batches.Unkept > 0));
+        report.Add(Bar.IsTrue($"records of rejected batches ({batches.Unkept} there were)", batches.Unkept > 0));
         report.Add(Bar.None("of these not processed by others", batches.Missing));
     }
 

@@ -42,7 +42,7 @@ internal sealed class ScaleUpWorkers() : Scenario<KclStage>("phase-3", "two more
             $"{Moves} leases moved, or {MovesOneByOne} if not seen together (it is {moves}; {apart:0} ms apart)",
             isFewest));
         var gaps = stage.History.HandoffGaps(before).Order().ToList();
-        report.Fact($"handovers to processes that have just started: {Quantile.Describe(gaps)}");
+        report.Fact($"handoffs to processes that have just started: {Quantile.Describe(gaps)}");
         report.Add(Bar.None("records processed twice", stage.Audit.Duplicates - duplicates));
         foreach (var line in LeaseText.Analyze(look.Leases))
             report.Fact(line);

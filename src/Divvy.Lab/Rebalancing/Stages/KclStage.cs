@@ -159,7 +159,7 @@ internal sealed class KclStage(
             {
                 throw new CommandException(
                     ExitCode.Failed,
-                    $"after {Patience.TotalSeconds:0} s still not: {what}. Leases: {look.Counts}, "
+                    $"timed out after {Patience.TotalSeconds:0} s waiting for: {what}. Leases: {look.Counts}, "
                         + $"{look.Leases.Unassigned.Count()} without owner");
             }
             await Task.Delay(LookPause, cancellationToken);
@@ -167,13 +167,13 @@ internal sealed class KclStage(
     }
 
     public Task<LeaseLook> WaitForBalanceAsync(int unfinished, CancellationToken cancellationToken) => WaitAsync(
-        $"{unfinished} leases shared out evenly over {workers.Count} workers",
+        $"{unfinished} leases distributed evenly over {workers.Count} workers",
         look => look.Leases.Unfinished.Count == unfinished && look.IsOwnedBy(workers.Count),
         cancellationToken);
 
     /// <summary>The same, and every lease is processed by who holds it: nothing is on its way any more.</summary>
     public Task<LeaseLook> WaitUntilSettledAsync(int unfinished, CancellationToken cancellationToken) => WaitAsync(
-        $"{unfinished} leases shared out evenly over {workers.Count} workers, each processed by its owner",
+        $"{unfinished} leases distributed evenly over {workers.Count} workers, each processed by its owner",
         look => look.Leases.Unfinished.Count == unfinished
             && look.IsOwnedBy(workers.Count)
             && look.Leases.Unfinished.All(lease => History.IsHeld(lease.Holder!, lease.Key)),

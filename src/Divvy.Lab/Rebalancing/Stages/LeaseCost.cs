@@ -36,8 +36,8 @@ internal sealed record LeaseCost(int Leases, double Seconds, long Writes, long C
     public override string ToString()
     {
         var beats = Beats is { } count
-            ? string.Create(CultureInfo.InvariantCulture, $"{PerLeaseDay(count):0} beats of workers")
-            : "no beats: a worker keeps its session alive, which writes no row";
+            ? string.Create(CultureInfo.InvariantCulture, $"{PerLeaseDay(count):0} worker heartbeats")
+            : "no heartbeats: a worker keeps its session alive, which writes no row";
         return string.Create(
             CultureInfo.InvariantCulture,
             $"{Leases} leases for {Seconds:0.0} s, for each lease and day: {RenewalsPerLeaseDay:0} renewals, "

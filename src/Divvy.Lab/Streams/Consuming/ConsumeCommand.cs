@@ -23,36 +23,36 @@ internal sealed class ConsumeCommand
     private readonly LeaseOptions leases = new();
     private readonly Option<string> worker = new("--worker", "-w")
     {
-        Description = "Names the worker; only one at a time can have a name.",
+        Description = "The worker's name, unique among running workers.",
         HelpName = "ID",
         DefaultValueFactory = _ => string.Create(
             CultureInfo.InvariantCulture, $"{Environment.MachineName.ToLowerInvariant()}-{Environment.ProcessId}"),
     };
     private readonly Option<bool> parentsFirst = new("--process-parents-first")
     {
-        Description = "Let a shard wait until those it came from are processed; false begins at once and can break the "
+        Description = "Make a shard wait until its parents are processed; false starts at once and can break the "
             + "order of a key's records.",
         HelpName = "true|false",
         DefaultValueFactory = _ => true,
     };
     private readonly Option<string> recreated = TypedOption.Text(
         "--recreated-stream", BeginAnew, $"{BeginAnew}|{Refuse}",
-        "When the stream was deleted and made again under its name: read the new one from its oldest "
-            + "record, or refuse to start.");
+        "If the stream was deleted and re-created with the same name: read the new one from its oldest "
+            + "record, or fail to start.");
     private readonly Option<Duration> leaseDuration = TypedOption.Duration(
-        "--lease-duration", Duration.Seconds(10), "After how long without a sign a worker's leases are taken.");
+        "--lease-duration", Duration.Seconds(10), "How long until a silent worker's leases are taken over.");
     private readonly Option<Duration> checkpoint = TypedOption.Duration(
         "--checkpoint-each", Duration.Seconds(1), "How often each shard is checkpointed.");
     private readonly Option<Duration> idle = TypedOption.Duration(
-        "--idle", new Duration(TimeSpan.FromMilliseconds(250)), "The pause after a read that found nothing.");
+        "--idle", new Duration(TimeSpan.FromMilliseconds(250)), "The delay after an empty read.");
     private readonly Option<Duration> maxIdle = TypedOption.Duration(
-        "--max-idle", Duration.Seconds(1), "The longest pause between reads of a shard that stays quiet.");
+        "--max-idle", Duration.Seconds(1), "The maximum delay between reads of an idle shard.");
     private readonly Option<Duration> batchTime = TypedOption.Duration(
-        "--batch-time", new Duration(TimeSpan.Zero), "What processing a batch takes: to try out slow processors.");
+        "--batch-time", new Duration(TimeSpan.Zero), "Simulated processing time per batch.");
     private readonly Option<string?> fanOut = TypedOption.Text(
         "--fan-out", "NAME",
         "Let the service push records to the consumer of this name (enhanced fan-out), which is "
-            + "registered if it is not there; emulators lack that, then records are asked for.");
+            + "registered if it does not exist; emulators lack this feature, so records are polled there.");
     private readonly Option<string?> journal = TypedOption.Text(
         "--journal", "FILE", "Append every record and every change of a shard to this file, one line each.");
     private readonly Option<LogLevel> logLevel = LogLevelOption.Create();
@@ -64,7 +64,7 @@ internal sealed class ConsumeCommand
         var consume = new ConsumeCommand();
         return verb.Create(
             "consume",
-            "Be a worker: take leases, process records, hand over when told to stop.",
+            "Run a worker: take leases, process records, and hand off on shutdown.",
             [
                 consume.worker, .. consume.leases.All, consume.parentsFirst, consume.recreated, consume.leaseDuration,
                 consume.checkpoint, consume.idle, consume.maxIdle, consume.fanOut, consume.batchTime, consume.journal,

@@ -19,8 +19,8 @@ internal static class EmulatorCommand
             "--shard-limit", 10_000, 1, MaxShardLimit, "Open shards of all streams together.");
         var directory = TypedOption.Text(
             "--directory", "DIR",
-            "Where the emulators are installed at the first start; divvy/emulators in the user's data "
-                + "folder, if not said.");
+            "Where the emulators are installed at the first start. Default: divvy/emulators in the user's data "
+                + "directory.");
         var supervised = SupervisedOption.Create();
         var command = new Command(
             "emulator", "Run emulators of Kinesis and DynamoDB on loopback, in memory, until Ctrl-C (needs Node.js).")
@@ -45,12 +45,12 @@ internal static class EmulatorCommand
         var (process, ports) = await EmulatorProcess.StartAsync(settings, console, stop.Token);
         await using var emulator = process;
         await console.Output.WriteLineAsync(
-            $"ready: Kinesis at {ports.KinesisAddress}, DynamoDB at {ports.DynamoDbAddress} (Ctrl-C ends them)");
+            $"ready: Kinesis at {ports.KinesisAddress}, DynamoDB at {ports.DynamoDbAddress} (Ctrl-C stops them)");
         await console.Output.FlushAsync(CancellationToken.None);
         if (await Task.WhenAny(emulator.Exited, stop.WaitAsync()) != emulator.Exited)
             return ExitCode.Ok;
         await console.Error.WriteLineAsync(
-            $"divvy: the emulators ended with exit code {await emulator.Exited}: {emulator.Tail}");
+            $"divvy: the emulators exited with code {await emulator.Exited}: {emulator.Tail}");
         return ExitCode.Failed;
     }
 }

@@ -34,7 +34,7 @@ internal static class EmulatorFiles
         {
             throw new CommandException(
                 ExitCode.Failed,
-                $"cannot write the emulators to {directory}: {failure.Message}; choose another by --directory",
+                $"cannot write the emulators to {directory}: {failure.Message}; choose another with --directory",
                 failure);
         }
         await progress.WriteLineAsync($"installing kinesalite and dynalite into {directory} (npm ci)");

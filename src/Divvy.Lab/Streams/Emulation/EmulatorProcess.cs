@@ -87,9 +87,9 @@ internal sealed class EmulatorProcess : IAsyncDisposable
         throw await process.Exited == PortTaken
             ? new CommandException(
                 ExitCode.Conflict,
-                $"port {settings.KinesisPort} or {settings.DynamoDbPort} is in use: choose others by --kinesis-port "
+                $"port {settings.KinesisPort} or {settings.DynamoDbPort} is in use: choose others with --kinesis-port "
                 + "and --dynamodb-port (0: free ones)")
-            : new CommandException(ExitCode.Failed, $"the emulators ended at once: {Tail}");
+            : new CommandException(ExitCode.Failed, $"the emulators exited at startup: {Tail}");
     }
 
     private static string? Find(string program, CommandConsole console) =>

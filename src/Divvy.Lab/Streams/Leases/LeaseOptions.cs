@@ -31,8 +31,8 @@ internal sealed class LeaseOptions
 
     private readonly Option<string?> endpoint = TypedOption.Text(
         "--dynamodb", $"URL|{KinesisOptions.Service}",
-        $"Where DynamoDB is: an address, or '{KinesisOptions.Service}' for the region's service; "
-            + $"{EndpointVariable}, or {DefaultEndpoint} (the emulator's), if not said.");
+        $"The DynamoDB address, or '{KinesisOptions.Service}' for the region's service. Default: "
+            + $"{EndpointVariable}, or {DefaultEndpoint} (the emulator's).");
 
     private readonly Option<ServerList?> servers = ServerListOption.Create();
     private readonly CredentialOptions credentials = new();

@@ -16,16 +16,16 @@ internal static class ProduceCommand
     {
         var keys = TypedOption.Number("--keys", 200, 1, 10_000_000, "Partition keys: shard-key-0 to shard-key-<N-1>.");
         var batch = TypedOption.Number(
-            "--batch", 50, 1, MaxBatch, "Records a call, at most; never more than there are keys.");
+            "--batch", 50, 1, MaxBatch, "The maximum records per call; never more than the number of keys.");
         var pause = TypedOption.Duration(
-            "--pause", new Duration(TimeSpan.FromMilliseconds(100)), "From one call to the next; --rate goes before.");
-        var rate = TypedOption.OptionalNumber("--rate", 1, MaxRate, "Records a second.");
-        var count = TypedOption.OptionalNumber("--count", 1, int.MaxValue, "End after so many records.");
-        var duration = TypedOption.OptionalDuration("--duration", "End after so long.");
-        var seed = new Option<int?>("--seed") { Description = "Makes the same events again.", HelpName = "N" };
+            "--pause", new Duration(TimeSpan.FromMilliseconds(100)), "The time between calls. --rate overrides it.");
+        var rate = TypedOption.OptionalNumber("--rate", 1, MaxRate, "Records per second.");
+        var count = TypedOption.OptionalNumber("--count", 1, int.MaxValue, "Stop after this many records.");
+        var duration = TypedOption.OptionalDuration("--duration", "Stop after this long.");
+        var seed = new Option<int?>("--seed") { Description = "Reproduces the same events.", HelpName = "N" };
         return verb.Create(
             "produce",
-            "Write JSON events, numbered within each partition key, until Ctrl-C or enough. A batch whose answer was "
+            "Write JSON events, numbered per partition key, until Ctrl-C or a limit. A batch whose response was "
                 + "lost is written again: its records are then in the stream twice.",
             [rate, keys, count, duration, batch, pause, seed],
             async (call, stop) =>

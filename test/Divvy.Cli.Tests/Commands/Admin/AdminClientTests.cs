@@ -82,7 +82,7 @@ public sealed class AdminClientTests
         var failure = await Should.ThrowAsync<CommandException>(
             () => client.GetAsync<JsonElement>("x", CancellationToken.None));
 
-        failure.Message.ShouldContain("something else than a Divvy server");
+        failure.Message.ShouldContain("like a Divvy server");
     }
 
     [Fact]

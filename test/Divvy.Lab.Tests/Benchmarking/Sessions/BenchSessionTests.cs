@@ -93,7 +93,7 @@ public sealed class BenchSessionTests
         var failure = await Should.ThrowAsync<IOException>(
             dialer.DialAsync(new Uri($"http://{listener.LocalEndpoint}"), CancellationToken.None));
 
-        failure.Message.ShouldContain("no answer within");
+        failure.Message.ShouldContain("no response within");
     }
 
     private static Task<BenchSession> OpenAsync(string endpoint) => BenchSession.OpenAsync(

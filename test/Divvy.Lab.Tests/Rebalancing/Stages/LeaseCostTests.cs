@@ -27,7 +27,7 @@ public sealed class LeaseCostTests
     [Fact]
     public void ToString_OfOneDay_SaysWritesForEachLease() =>
         LeaseCost.Of(Look(0, Lease("a", 0)), Look(86_400_000, Lease("a", 30)), 10, 7).ToString().ShouldBe(
-            "1 leases for 86400.0 s, for each lease and day: 20 renewals, 10 checkpoints, 7 beats of workers");
+            "1 leases for 86400.0 s, for each lease and day: 20 renewals, 10 checkpoints, 7 worker heartbeats");
 
     private static StreamLease Lease(string key, long counter) => new(key) { Owner = "w", Counter = counter };
 

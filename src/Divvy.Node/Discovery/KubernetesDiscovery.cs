@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Headers;
-using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
+using Divvy.Rpc.Tls;
 using k8s;
 
 namespace Divvy.Node.Discovery;
@@ -50,16 +50,7 @@ internal sealed class KubernetesDiscovery(string selector, KubernetesClientConfi
     private static HttpClient ClientOf(KubernetesClientConfiguration configuration)
     {
         var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
-        if (configuration.SslCaCerts is { } authorities)
-        {
-            var policy = handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-            };
-            policy.CustomTrustStore.AddRange(authorities);
-        }
-
+        handler.SslOptions.CertificateChainPolicy = Certificates.PolicyOf(configuration.SslCaCerts);
         return new HttpClient(handler) { BaseAddress = new Uri(configuration.Host) };
     }
 

@@ -1,4 +1,3 @@
-using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Divvy.Rpc.Tls;
@@ -35,12 +34,11 @@ internal static class NodeSecret
         {
             using var certificate = CertificateOf(secret);
             keys.Add(certificate.GetPublicKeyString());
-            // TLS on Windows cannot use a key that exists only in this process.
-            own ??= X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null);
+            own ??= Certificates.WithUsableKey(certificate);
         }
 
         // The empty list of authorities makes a server require a client certificate, and no chain is trusted.
-        return new TlsMaterial(SslStreamCertificateContext.Create(own!, null, offline: true), []) { PinnedKeys = keys };
+        return new TlsMaterial(Certificates.ContextOf(own), []) { PinnedKeys = keys };
     }
 
     private static X509Certificate2 CertificateOf(string secret)

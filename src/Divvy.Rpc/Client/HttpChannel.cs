@@ -1,6 +1,5 @@
-using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using Divvy.Rpc.Protocol;
+using Divvy.Rpc.Tls;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -105,7 +104,7 @@ public sealed class HttpChannel : IRpcChannel
 
     private static SocketsHttpHandler CreateHandler(HttpChannelOptions options)
     {
-        var handler = new SocketsHttpHandler
+        return new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
             UseCookies = false,
@@ -116,21 +115,12 @@ public sealed class HttpChannel : IRpcChannel
             KeepAlivePingDelay = options.KeepAlivePingDelay,
             KeepAlivePingTimeout = options.KeepAlivePingTimeout,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
-        };
-        if (options.TrustedAuthorities is { } authorities)
-        {
-            var policy = new X509ChainPolicy
+            SslOptions =
             {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-            };
-            policy.CustomTrustStore.AddRange(authorities);
-            handler.SslOptions.CertificateChainPolicy = policy;
-        }
-
-        if (options.ClientCertificate is { } certificate)
-            handler.SslOptions.ClientCertificateContext = SslStreamCertificateContext.Create(certificate, null, true);
-        return handler;
+                CertificateChainPolicy = Certificates.PolicyOf(options.TrustedAuthorities),
+                ClientCertificateContext = Certificates.ContextOf(options.ClientCertificate),
+            },
+        };
     }
 
     /// <summary>Sends another name than the address has; the server's certificate is checked against it.</summary>

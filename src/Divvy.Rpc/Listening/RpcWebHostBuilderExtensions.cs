@@ -79,7 +79,6 @@ public static class RpcWebHostBuilderExtensions
             listen.Protocols = HttpProtocols.Http1AndHttp2;
             listen.Use(OrderlyConnection.Around);
             listen.UseTls(options.Certificates ?? new([], () => new TlsMaterial(
-                SslStreamCertificateContext.Create(options.ServerCertificate!, null, offline: true),
-                options.ClientAuthorities)));
+                Certificates.ContextOf(options.ServerCertificate), options.ClientAuthorities)));
         });
 }

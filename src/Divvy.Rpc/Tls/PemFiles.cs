@@ -37,9 +37,8 @@ public static class PemFiles
             var certificate = X509Certificate2.CreateFromPemFile(certificatePath, keyPath);
             if (!OperatingSystem.IsWindows())
                 return certificate;
-            // TLS on Windows cannot use a key that exists only in this process, as one read from PEM does.
             using (certificate)
-                return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null);
+                return Certificates.WithUsableKey(certificate);
         }
         catch (Exception exception) when (IsUnreadable(exception))
         {

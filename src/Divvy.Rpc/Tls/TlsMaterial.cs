@@ -47,23 +47,14 @@ public sealed record TlsMaterial(SslStreamCertificateContext? Certificate, X509C
 
     private X509ChainPolicy? Policy()
     {
-        if (Authorities is null)
-            return null;
-        var policy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-        };
-        policy.CustomTrustStore.AddRange(Authorities);
+        var policy = Certificates.PolicyOf(Authorities);
+        policy?.DisableCertificateDownloads = true;
         return policy;
     }
 
     private static SslStreamCertificateContext Load(string certificatePath, string keyPath)
     {
         using var pem = PemFiles.LoadCertificate(certificatePath, keyPath);
-        // Some platforms cannot use a key that exists in memory only.
-        var certificate = X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), null);
-        return SslStreamCertificateContext.Create(certificate, PemFiles.LoadAuthorities(certificatePath), true);
+        return Certificates.ContextOf(Certificates.WithUsableKey(pem), PemFiles.LoadAuthorities(certificatePath));
     }
 }

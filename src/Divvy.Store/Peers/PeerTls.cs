@@ -84,10 +84,7 @@ internal sealed class PeerTls(PeerTlsOptions options, Action<string>? failed = n
             return "it showed no certificate";
         if (files.Current is { PinnedKeys: not null } secret)
             return secret.IsPinned(certificate) ? null : "it has a different secret";
-        using var chain = new X509Chain();
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        chain.ChainPolicy.CustomTrustStore.AddRange(files.Current.Authorities!);
+        using var chain = new X509Chain { ChainPolicy = Certificates.PolicyOf(files.Current.Authorities ?? []) };
         chain.ChainPolicy.ExtraStore.AddRange(sent?.ChainPolicy.ExtraStore ?? []);
         chain.ChainPolicy.ApplicationPolicy.Add(new(use));
         if (!chain.Build(certificate))

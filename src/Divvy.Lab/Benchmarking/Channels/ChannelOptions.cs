@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Divvy.Lab.Benchmarking.Http2;
+using Divvy.Rpc.Tls;
 
 namespace Divvy.Lab.Benchmarking.Channels;
 
@@ -21,23 +22,10 @@ internal sealed record ChannelOptions
 
     public bool TrustsAnyServer { get; init; }
 
-    public SslClientAuthenticationOptions Tls()
+    public SslClientAuthenticationOptions Tls() => new()
     {
-        var settings = new SslClientAuthenticationOptions();
-        if (TrustsAnyServer)
-            settings.RemoteCertificateValidationCallback = (_, _, _, _) => true;
-        if (Certificate is { } certificate)
-            settings.ClientCertificateContext = SslStreamCertificateContext.Create(certificate, null, offline: true);
-        if (Authorities is { } authorities)
-        {
-            settings.CertificateChainPolicy = new X509ChainPolicy
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-            };
-            settings.CertificateChainPolicy.CustomTrustStore.AddRange(authorities);
-        }
-
-        return settings;
-    }
+        RemoteCertificateValidationCallback = TrustsAnyServer ? (_, _, _, _) => true : null,
+        ClientCertificateContext = Certificates.ContextOf(Certificate),
+        CertificateChainPolicy = Certificates.PolicyOf(Authorities),
+    };
 }

@@ -72,8 +72,7 @@ public sealed class CoordinationServer : IAsyncDisposable
     public CoordinationServer(
         CoordinationOptions options, IEtcdClient store, TimeProvider? time = null, ILoggerFactory? loggers = null)
     {
-        if (options.Validate() is { Count: > 0 } errors)
-            throw new ArgumentException($"The coordination options are invalid: {string.Join(" ", errors)}");
+        OptionErrors.ThrowIfAny(options.Validate());
         (this.options, this.time) = (options, time ??= TimeProvider.System);
         loggers ??= NullLoggerFactory.Instance;
         logger = loggers.CreateLogger<CoordinationServer>();

@@ -44,19 +44,13 @@ public sealed record EtcdClientOptions
     /// <summary>Throws an <see cref="ArgumentException"/> that lists everything that is wrong.</summary>
     internal void Validate()
     {
-        List<string> errors = [];
-        if (Endpoints.Count == 0)
-            errors.Add($"{nameof(Endpoints)} is empty");
-        if (Timeout <= TimeSpan.Zero)
-            errors.Add($"{nameof(Timeout)} is {Timeout}, it has to be positive");
-        if (BackoffBase <= TimeSpan.Zero || BackoffMax < BackoffBase)
-            errors.Add($"{nameof(BackoffBase)} {BackoffBase} has to be positive and at most {nameof(BackoffMax)}"
-                + $" {BackoffMax}");
-        if (WatchIdleTimeout <= TimeSpan.Zero)
-            errors.Add($"{nameof(WatchIdleTimeout)} is {WatchIdleTimeout}, it has to be positive");
-        if (Password is not null && User is null)
-            errors.Add($"a {nameof(Password)} is given without a {nameof(User)}");
-        if (errors.Count > 0)
-            throw new ArgumentException($"the etcd client's options are invalid: {string.Join("; ", errors)}");
+        var errors = new OptionErrors();
+        errors.Require(Endpoints.Count > 0, nameof(Endpoints), "is empty");
+        errors.Positive(Timeout);
+        errors.Positive(BackoffBase);
+        errors.NotBelow(BackoffMax, BackoffBase);
+        errors.Positive(WatchIdleTimeout);
+        errors.Require(Password is null || User is not null, nameof(Password), $"requires a {nameof(User)}");
+        OptionErrors.ThrowIfAny(errors);
     }
 }

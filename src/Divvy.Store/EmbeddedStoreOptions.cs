@@ -88,44 +88,44 @@ public sealed record EmbeddedStoreOptions : MemberOptions
     /// <exception cref="ArgumentException">Names every bad setting.</exception></summary>
     internal void Validate()
     {
-        var errors = new List<string>();
-        if (Name.Length == 0)
-            errors.Add($"{nameof(Name)} is empty");
-        if (MinLeaseTtl < TimeSpan.FromSeconds(1) || MinLeaseTtl?.Ticks % TimeSpan.TicksPerSecond > 0)
-            errors.Add($"{nameof(MinLeaseTtl)} is {MinLeaseTtl}: it must be whole seconds, at least one");
-        if (PollInterval < TimeSpan.FromMilliseconds(1))
-            errors.Add($"{nameof(PollInterval)} is {PollInterval}: it must be at least 1 ms");
-        if (HeartbeatInterval < TimeSpan.FromMilliseconds(1))
-            errors.Add($"{nameof(HeartbeatInterval)} is {HeartbeatInterval}: it must be at least 1 ms");
-        else if (ElectionTimeout < 3 * HeartbeatInterval)
-            errors.Add($"{nameof(ElectionTimeout)} is {ElectionTimeout}: it must be at least three heartbeats");
-        if (InitialCluster.Count > 0 && InitialCluster.Count(member => member.Name == Name) != 1)
-            errors.Add($"{nameof(InitialCluster)} must name this member, '{Name}', once");
-        if (InitialCluster.Count > 0 && DataDirectory is null)
-            errors.Add($"{nameof(InitialCluster)} needs {nameof(DataDirectory)}: members in memory would forget votes");
-        if (InitialCluster.Count > 1 && Peers is null)
-            errors.Add($"{nameof(InitialCluster)} has {InitialCluster.Count} members: {nameof(Peers)} must be set");
-        if (Join is not null && (DataDirectory is null || Peers is null))
-            errors.Add($"{nameof(Join)} needs {nameof(DataDirectory)} and {nameof(Peers)}");
-        if (Join is not null && InitialCluster.Count > 0)
-            errors.Add($"{nameof(Join)} and {nameof(InitialCluster)} exclude each other");
-        if (SnapshotBytes < 4096)
-            errors.Add($"{nameof(SnapshotBytes)} is {SnapshotBytes}: it must be at least 4,096");
-        if (MaxRequestBytes is < 1 or > LargestRequestBytes)
-            errors.Add($"{nameof(MaxRequestBytes)} is {MaxRequestBytes}: it must be 1 to {LargestRequestBytes}");
-        if (TokenTtl <= TimeSpan.Zero)
-            errors.Add($"{nameof(TokenTtl)} is {TokenTtl}: it must be positive");
-        if (WatchLimits.ProgressInterval <= TimeSpan.Zero)
-            errors.Add($"{nameof(WatchLimits.ProgressInterval)} must be positive");
-        if (Math.Min(RetainedTime.Ticks, RetainedRevisions) != 0)
-            errors.Add($"of {nameof(RetainedTime)} and {nameof(RetainedRevisions)} one may be positive, none negative");
-        if (MaxTxnOperations < 1)
-            errors.Add($"{nameof(MaxTxnOperations)} is {MaxTxnOperations}: it must be positive");
-        if (QuotaBytes < 1)
-            errors.Add($"{nameof(QuotaBytes)} is {QuotaBytes}: it must be positive");
-        if (PasswordIterations < 1000)
-            errors.Add($"{nameof(PasswordIterations)} is {PasswordIterations}: it must be at least 1,000");
-        if (errors.Count > 0)
-            throw new ArgumentException($"The store's options are invalid: {string.Join("; ", errors)}");
+        var errors = new OptionErrors();
+        errors.Require(Name.Length > 0, nameof(Name), "is empty");
+        errors.Check(
+            MinLeaseTtl,
+            MinLeaseTtl is null or { TotalSeconds: >= 1, Milliseconds: 0, Microseconds: 0, Nanoseconds: 0 },
+            "whole seconds, at least one");
+        errors.AtLeast(PollInterval, TimeSpan.FromMilliseconds(1));
+        errors.AtLeast(HeartbeatInterval, TimeSpan.FromMilliseconds(1));
+        errors.Check(ElectionTimeout, ElectionTimeout >= 3 * HeartbeatInterval, "at least three heartbeats");
+        if (InitialCluster.Count > 0)
+        {
+            var named = InitialCluster.Count(member => member.Name == Name);
+            errors.Require(named == 1, nameof(InitialCluster), $"must name this member, '{Name}', once");
+            errors.Require(
+                DataDirectory is not null,
+                nameof(InitialCluster),
+                $"needs {nameof(DataDirectory)}: members in memory would forget votes");
+            errors.Require(
+                InitialCluster.Count == 1 || Peers is not null,
+                nameof(Peers),
+                $"must be set, because {nameof(InitialCluster)} has {InitialCluster.Count} members");
+            errors.Require(Join is null, nameof(Join), $"cannot be combined with {nameof(InitialCluster)}");
+        }
+        errors.Require(
+            Join is null || (DataDirectory is not null && Peers is not null),
+            nameof(Join),
+            $"needs {nameof(DataDirectory)} and {nameof(Peers)}");
+        errors.AtLeast(SnapshotBytes, 4096);
+        errors.InRange(MaxRequestBytes, 1, LargestRequestBytes);
+        errors.Positive(TokenTtl);
+        errors.Positive(WatchLimits.ProgressInterval);
+        errors.Require(
+            Math.Min(RetainedTime.Ticks, RetainedRevisions) == 0,
+            $"{nameof(RetainedTime)}, {nameof(RetainedRevisions)}",
+            "only one may be positive, and neither negative");
+        errors.Positive(MaxTxnOperations);
+        errors.Positive(QuotaBytes);
+        errors.AtLeast(PasswordIterations, 1000);
+        OptionErrors.ThrowIfAny(errors);
     }
 }

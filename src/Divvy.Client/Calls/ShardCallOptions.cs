@@ -59,23 +59,19 @@ public sealed class ShardCallOptions
     /// <summary>What is wrong, in sentences; empty when all is well.</summary>
     internal IEnumerable<string> Errors()
     {
-        if (Deadline <= TimeSpan.Zero || Deadline.TotalMilliseconds > uint.MaxValue)
-            yield return $"Deadline: {Deadline} is not above 0 and below 49 days.";
-        if (ConnectTimeout <= TimeSpan.Zero)
-            yield return $"ConnectTimeout: {ConnectTimeout} is not above 0.";
-        if (RetryMin <= TimeSpan.Zero)
-            yield return $"RetryMin: {RetryMin} is not above 0.";
-        if (RetryMax < RetryMin)
-            yield return $"RetryMax: {RetryMax} is below RetryMin ({RetryMin}).";
-        if (MaxMessageBytes < 1_024)
-            yield return $"MaxMessageBytes: {MaxMessageBytes} is below 1,024.";
-        if (AttemptShare is not (> 0 and <= 1))
-            yield return $"AttemptShare: {AttemptShare} is not above 0 and at most 1.";
-        if (MaxCallsTaken < 1)
-            yield return $"MaxCallsTaken: {MaxCallsTaken} is below 1.";
-        if (MaxConnections < 1)
-            yield return $"MaxConnections: {MaxConnections} is below 1.";
-        if (MaxCallsUnderWay < 1)
-            yield return $"MaxCallsUnderWay: {MaxCallsUnderWay} is below 1.";
+        var errors = new OptionErrors();
+        errors.Check(
+            Deadline,
+            Deadline > TimeSpan.Zero && Deadline.TotalMilliseconds <= uint.MaxValue,
+            "above 0 and below 49 days");
+        errors.Positive(ConnectTimeout);
+        errors.Positive(RetryMin);
+        errors.NotBelow(RetryMax, RetryMin);
+        errors.AtLeast(MaxMessageBytes, 1_024);
+        errors.Check(AttemptShare, AttemptShare is > 0 and <= 1, "above 0 and at most 1");
+        errors.Positive(MaxCallsTaken);
+        errors.Positive(MaxConnections);
+        errors.Positive(MaxCallsUnderWay);
+        return errors;
     }
 }

@@ -23,68 +23,55 @@ public sealed class ShardHostOptionsValidator : IValidateOptions<ShardHostOption
     }
 
     /// <summary>The same for a host that is given its channels and looks at no address of a server.</summary>
-    internal static IEnumerable<string> ErrorsButServers(ShardHostOptions options) =>
-        [.. IdentityErrors(options), .. LimitErrors(options), .. TimeErrors(options)];
-
-    private static IEnumerable<string> IdentityErrors(ShardHostOptions options)
+    internal static IEnumerable<string> ErrorsButServers(ShardHostOptions options)
     {
-        if (!Names.IsName(options.Namespace))
-            yield return $"Namespace: '{options.Namespace}' is not {Names.Rule}.";
-        if (!Names.IsName(options.InstanceId))
-            yield return $"InstanceId: '{options.InstanceId}' is not {Names.Rule}.";
-        if (options.Address is { } address
-            && (!address.IsAbsoluteUri || address.Scheme is not ("http" or "https") || address.Port == 0))
-            yield return $"Address: '{address}' is not an http or https address with a port that others can reach.";
-        if (!(options.Capacity > 0 && double.IsFinite(options.Capacity)))
-            yield return $"Capacity: {options.Capacity} is not above 0.";
-        if (options.Labels.Count > MaxLabels)
-            yield return $"Labels: there are {options.Labels.Count}; at most {MaxLabels} are allowed.";
+        var errors = new OptionErrors();
+        errors.Check(options.Namespace, Names.IsName(options.Namespace), Names.Rule);
+        errors.Check(options.InstanceId, Names.IsName(options.InstanceId), Names.Rule);
+        errors.Require(
+            options.Address is null or { IsAbsoluteUri: true, Scheme: "http" or "https", Port: not 0 },
+            nameof(options.Address),
+            $"'{options.Address}' is not an http or https address with a port that others can reach");
+        errors.Check(options.Capacity, options.Capacity > 0 && double.IsFinite(options.Capacity), "above 0");
+        errors.Require(
+            options.Labels.Count <= MaxLabels,
+            nameof(options.Labels),
+            $"there are {options.Labels.Count}; at most {MaxLabels} are allowed");
+        errors.Positive(options.MaxConcurrentHandlers);
+        errors.Check(options.QueueLimit, options.QueueLimit >= 0, "0 or more; 0 disables queuing");
+        errors.NotBelow(options.TotalQueueLimit, options.QueueLimit);
+        errors.Check(options.MaxHandOverBytes, options.MaxHandOverBytes >= 0, "0 or more; 0 disables state transfer");
+        errors.NotBelow(options.MaxHandOverBytesHeld, options.MaxHandOverBytes);
+        errors.InRange(options.MaxRepeatedBytes, 0, MostRepeatedBytes);
+        errors.Positive(options.MaxPendingMessages);
+        CheckTimes(options, errors);
+        return errors;
     }
 
-    private static IEnumerable<string> LimitErrors(ShardHostOptions options)
+    private static void CheckTimes(ShardHostOptions options, OptionErrors errors)
     {
-        if (options.MaxConcurrentHandlers < 1)
-            yield return $"MaxConcurrentHandlers: {options.MaxConcurrentHandlers} is below 1.";
-        if (options.QueueLimit < 0)
-            yield return $"QueueLimit: {options.QueueLimit} is negative; 0 disables queuing.";
-        if (options.TotalQueueLimit < options.QueueLimit)
-            yield return $"TotalQueueLimit: {options.TotalQueueLimit} is below QueueLimit ({options.QueueLimit}).";
-        if (options.MaxHandOverBytes < 0)
-            yield return $"MaxHandOverBytes: {options.MaxHandOverBytes} is negative; 0 disables state transfer.";
-        if (options.MaxHandOverBytesHeld < options.MaxHandOverBytes)
-            yield return $"MaxHandOverBytesHeld: {options.MaxHandOverBytesHeld} is below MaxHandOverBytes"
-                + $" ({options.MaxHandOverBytes}).";
-        if (options.MaxRepeatedBytes is < 0 or > MostRepeatedBytes)
-            yield return $"MaxRepeatedBytes: {options.MaxRepeatedBytes} is not from 0 to {MostRepeatedBytes}.";
-        if (options.MaxPendingMessages < 1)
-            yield return $"MaxPendingMessages: {options.MaxPendingMessages} is below 1.";
-    }
-
-    private static IEnumerable<string> TimeErrors(ShardHostOptions options)
-    {
-        (string Name, TimeSpan Value)[] positive =
-        [
-            (nameof(options.HandlerTimeout), options.HandlerTimeout),
-            (nameof(options.MaxQueueTime), options.MaxQueueTime),
-            (nameof(options.DrainTimeout), options.DrainTimeout),
-            (nameof(options.RegisterTimeout), options.RegisterTimeout),
-            (nameof(options.ServerTimeout), options.ServerTimeout),
-            (nameof(options.ReconnectMin), options.ReconnectMin),
-            (nameof(options.HandOverTimeout), options.HandOverTimeout),
-            (nameof(options.ForwardTimeout), options.ForwardTimeout),
-            (nameof(options.AnswerTimeout), options.AnswerTimeout),
-        ];
-        foreach (var (name, value) in positive.Where(time => time.Value <= TimeSpan.Zero))
-            yield return $"{name}: {value} is not above 0.";
-        if (options.WarmUpTimeout < TimeSpan.Zero || options.WarmUpTimeout > TimeSpan.FromDays(1))
-            yield return $"WarmUpTimeout: {options.WarmUpTimeout} is not from 0 to a day; 0 disables warm-up.";
-        if (options.MoveGracePeriod <= TimeSpan.Zero || options.MoveGracePeriod > TimeSpan.FromDays(1))
-            yield return $"MoveGracePeriod: {options.MoveGracePeriod} is not above 0 and at most a day.";
-        if (options.ForwardFor < TimeSpan.Zero)
-            yield return $"ForwardFor: {options.ForwardFor} is negative; 0 disables forwarding.";
-        if (options.DrainLinger < TimeSpan.Zero || options.DrainLinger > options.DrainTimeout)
-            yield return $"DrainLinger: {options.DrainLinger} is not from 0 to DrainTimeout ({options.DrainTimeout}).";
-        if (options.ReconnectMax < options.ReconnectMin)
-            yield return $"ReconnectMax: {options.ReconnectMax} is below ReconnectMin ({options.ReconnectMin}).";
+        errors.Positive(options.HandlerTimeout);
+        errors.Positive(options.MaxQueueTime);
+        errors.Positive(options.DrainTimeout);
+        errors.Positive(options.RegisterTimeout);
+        errors.Positive(options.ServerTimeout);
+        errors.Positive(options.ReconnectMin);
+        errors.Positive(options.HandOverTimeout);
+        errors.Positive(options.ForwardTimeout);
+        errors.Positive(options.AnswerTimeout);
+        errors.Check(
+            options.WarmUpTimeout,
+            options.WarmUpTimeout >= TimeSpan.Zero && options.WarmUpTimeout <= TimeSpan.FromDays(1),
+            "from 0 to a day; 0 disables warm-up");
+        errors.Check(
+            options.MoveGracePeriod,
+            options.MoveGracePeriod > TimeSpan.Zero && options.MoveGracePeriod <= TimeSpan.FromDays(1),
+            "above 0 and at most a day");
+        errors.Check(options.ForwardFor, options.ForwardFor >= TimeSpan.Zero, "0 or more; 0 disables forwarding");
+        errors.Check(
+            options.DrainLinger,
+            options.DrainLinger >= TimeSpan.Zero && options.DrainLinger <= options.DrainTimeout,
+            $"from 0 to DrainTimeout ({options.DrainTimeout})");
+        errors.NotBelow(options.ReconnectMax, options.ReconnectMin);
     }
 }

@@ -27,8 +27,7 @@ public sealed class KeyMeter
     public KeyMeter(KeyMeterOptions options, TimeProvider? time = null)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var errors = options.Validate();
-        if (errors.Count > 0) throw new ArgumentException(string.Join(' ', errors), nameof(options));
+        OptionErrors.ThrowIfAny(options.Validate());
         (window, top) = (options.Window, options.Top);
         this.time = time == TimeProvider.System ? null : time;
         var windows = options.ForWindow(RandomSeed());

@@ -27,13 +27,9 @@ public sealed class KeyMeterOptions
     /// <summary>Returns the validation errors, or an empty list if the options are valid.</summary>
     public IReadOnlyList<string> Validate()
     {
-        var errors = new List<string>();
-        if (Window < TimeSpan.FromMilliseconds(100) || Window > TimeSpan.FromMinutes(10))
-        {
-            errors.Add($"{nameof(Window)} is {Window}; it must be 100 ms to 10 min.");
-        }
-
-        if (Top is < 1 or > 10_000) errors.Add($"{nameof(Top)} is {Top}; it must be 1 to 10000.");
+        var errors = new OptionErrors();
+        errors.Check(Window, Window.TotalMilliseconds is >= 100 and <= 600_000, "100 ms to 10 min");
+        errors.InRange(Top, 1, 10_000);
         errors.AddRange(new KeyWindowOptions { Keys = Keys }.Validate());
         return errors;
     }

@@ -20,14 +20,11 @@ public sealed record ListedShardClientOptions
     /// <summary>Throws an <see cref="ArgumentException"/> that lists everything that is wrong.</summary>
     internal void Validate()
     {
-        List<string> errors = [];
-        if (Timeout <= TimeSpan.Zero)
-            errors.Add($"{nameof(Timeout)} is {Timeout}, it has to be above 0");
-        if (ServerTimeout <= TimeSpan.Zero)
-            errors.Add($"{nameof(ServerTimeout)} is {ServerTimeout}, it has to be above 0");
-        if (RetryMin <= TimeSpan.Zero || RetryMax < RetryMin)
-            errors.Add($"{nameof(RetryMin)} {RetryMin} has to be above 0 and at most {nameof(RetryMax)} {RetryMax}");
-        if (errors.Count > 0)
-            throw new ArgumentException(string.Join("; ", errors));
+        var errors = new OptionErrors();
+        errors.Positive(Timeout);
+        errors.Positive(ServerTimeout);
+        errors.Positive(RetryMin);
+        errors.NotBelow(RetryMax, RetryMin);
+        OptionErrors.ThrowIfAny(errors);
     }
 }

@@ -16,18 +16,11 @@ public sealed class ShardRouterOptionsValidator : IValidateOptions<ShardRouterOp
     public static IEnumerable<string> Errors(ShardRouterOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return All(options);
-    }
-
-    private static IEnumerable<string> All(ShardRouterOptions options)
-    {
-        if (!Names.IsName(options.Namespace))
-            yield return $"Namespace: '{options.Namespace}' is not {Names.Rule}.";
-        foreach (var error in ServerList.Errors(options.Servers, options.Credentials))
-            yield return error;
-        if (options.ReconnectMin <= TimeSpan.Zero)
-            yield return $"ReconnectMin: {options.ReconnectMin} is not above 0.";
-        if (options.ReconnectMax < options.ReconnectMin)
-            yield return $"ReconnectMax: {options.ReconnectMax} is below ReconnectMin ({options.ReconnectMin}).";
+        var errors = new OptionErrors();
+        errors.Check(options.Namespace, Names.IsName(options.Namespace), Names.Rule);
+        errors.AddRange(ServerList.Errors(options.Servers, options.Credentials));
+        errors.Positive(options.ReconnectMin);
+        errors.NotBelow(options.ReconnectMax, options.ReconnectMin);
+        return errors;
     }
 }

@@ -44,11 +44,13 @@ public sealed class ShardStoreOptions
 
     internal IEnumerable<string> Errors()
     {
-        if (MaxValueBytes is < 1 or > 1_000_000)
-            yield return $"{nameof(MaxValueBytes)} is {MaxValueBytes}; it must be 1 to 1000000.";
-        if (MaxBytes < ValueMethods.MaxBytes)
-            yield return $"{nameof(MaxBytes)} is {MaxBytes}; it must be at least {ValueMethods.MaxBytes}.";
-        if (WriteTimeout <= TimeSpan.Zero || WriteTimeout > TimeSpan.FromHours(1))
-            yield return $"{nameof(WriteTimeout)} is {WriteTimeout}; it must be up to an hour, such as 00:00:10.";
+        var errors = new OptionErrors();
+        errors.InRange(MaxValueBytes, 1, 1_000_000);
+        errors.AtLeast(MaxBytes, ValueMethods.MaxBytes);
+        errors.Check(
+            WriteTimeout,
+            WriteTimeout > TimeSpan.Zero && WriteTimeout <= TimeSpan.FromHours(1),
+            "above 0 and at most an hour, such as 00:00:10");
+        return errors;
     }
 }

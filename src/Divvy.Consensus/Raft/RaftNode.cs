@@ -41,9 +41,7 @@ public sealed partial class RaftNode
     /// <exception cref="ArgumentException">The settings are unsound; all complaints are named.</exception></summary>
     public RaftNode(RaftOptions options, HardState hardState, Snapshot snapshot, IEnumerable<Entry> entries)
     {
-        var errors = options.Validate();
-        if (errors.Count > 0)
-            throw new ArgumentException(string.Join("; ", errors), nameof(options));
+        OptionErrors.ThrowIfAny(options.Validate());
         this.options = options;
         random = new SplitMix64(options.Seed);
         log = new RaftLog(snapshot, entries);

@@ -51,21 +51,14 @@ public sealed record RaftOptions
     /// <summary>Returns one message for each invalid option, or an empty list.</summary>
     public IReadOnlyList<string> Validate()
     {
-        var errors = new List<string>();
-        if (Id.IsNone)
-            errors.Add($"{nameof(Id)} must not be 0");
-        if (HeartbeatTicks < 1)
-            errors.Add($"{nameof(HeartbeatTicks)} must be at least 1, is {HeartbeatTicks}");
-        if (ElectionTicks < 3 * HeartbeatTicks)
-            errors.Add($"{nameof(ElectionTicks)} must be at least 3 heartbeats, is {ElectionTicks}");
-        if (LeaseReads && !CheckQuorum)
-            errors.Add($"{nameof(LeaseReads)} needs {nameof(CheckQuorum)}");
-        if (MaxInflightMessages < 1)
-            errors.Add($"{nameof(MaxInflightMessages)} must be at least 1, is {MaxInflightMessages}");
-        if (MaxInflightBytes < MaxMessageBytes)
-            errors.Add($"{nameof(MaxInflightBytes)} must hold one message ({MaxMessageBytes}), is {MaxInflightBytes}");
-        if (MaxPendingRequests < 1)
-            errors.Add($"{nameof(MaxPendingRequests)} must be at least 1, is {MaxPendingRequests}");
+        var errors = new OptionErrors();
+        errors.Require(!Id.IsNone, nameof(Id), "must not be 0");
+        errors.Positive(HeartbeatTicks);
+        errors.Check(ElectionTicks, ElectionTicks >= 3 * HeartbeatTicks, "at least 3 heartbeats");
+        errors.Require(!LeaseReads || CheckQuorum, nameof(LeaseReads), $"requires {nameof(CheckQuorum)}");
+        errors.Positive(MaxInflightMessages);
+        errors.NotBelow(MaxInflightBytes, MaxMessageBytes);
+        errors.Positive(MaxPendingRequests);
         return errors;
     }
 }

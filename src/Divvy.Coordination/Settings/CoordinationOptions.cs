@@ -89,29 +89,25 @@ public sealed record CoordinationOptions
     /// <summary>Returns one sentence for each invalid option, or an empty list.</summary>
     public IReadOnlyList<string> Validate()
     {
-        var errors = new List<string>();
-        if (!StoreLayout.IsName(ServerId))
-            errors.Add(
-                $"ServerId '{ServerId}' is not 1 to {StoreLayout.MaxNameLength} letters, digits, '-', '_', '.', ':'.");
-        if (Prefix.Length > 0 && !Prefix.StartsWith('/'))
-            errors.Add($"Prefix '{Prefix}' does not start with '/': it is put before keys like /shards/.");
-        Check(errors, nameof(SessionTtl), SessionTtl, ShortestTtl, LongestTtl);
-        Check(errors, nameof(ControllerTtl), ControllerTtl, ShortestTtl, LongestTtl);
-        Check(errors, nameof(SettleDelay), SettleDelay, TimeSpan.Zero, TimeSpan.FromMinutes(1));
-        Check(errors, nameof(PlanDelay), PlanDelay, TimeSpan.Zero, TimeSpan.FromSeconds(1));
-        Check(errors, nameof(SendTimeout), SendTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(1));
-        Check(errors, nameof(OpenTimeout), OpenTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(1));
-        Check(errors, nameof(MaxTransactionsInFlight), MaxTransactionsInFlight, 1, 64);
-        Check(errors, nameof(MaxTransactionOperations), MaxTransactionOperations, 8, 1024);
-        Check(errors, nameof(MaxStreams), MaxStreams, 1, 1_000_000);
-        Check(errors, nameof(MaxEvents), MaxEvents, 10, 100_000);
+        var errors = new OptionErrors();
+        errors.Check(
+            ServerId,
+            StoreLayout.IsName(ServerId),
+            $"1 to {StoreLayout.MaxNameLength} letters, digits, '-', '_', '.', ':'");
+        errors.Require(
+            Prefix.Length == 0 || Prefix.StartsWith('/'),
+            nameof(Prefix),
+            $"'{Prefix}' does not start with '/': it is put before keys like /shards/");
+        errors.InRange(SessionTtl, ShortestTtl, LongestTtl);
+        errors.InRange(ControllerTtl, ShortestTtl, LongestTtl);
+        errors.InRange(SettleDelay, TimeSpan.Zero, TimeSpan.FromMinutes(1));
+        errors.InRange(PlanDelay, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+        errors.InRange(SendTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(1));
+        errors.InRange(OpenTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(1));
+        errors.InRange(MaxTransactionsInFlight, 1, 64);
+        errors.InRange(MaxTransactionOperations, 8, 1024);
+        errors.InRange(MaxStreams, 1, 1_000_000);
+        errors.InRange(MaxEvents, 10, 100_000);
         return errors;
-    }
-
-    private static void Check<T>(List<string> errors, string name, T value, T least, T most)
-        where T : IComparable<T>
-    {
-        if (value.CompareTo(least) < 0 || value.CompareTo(most) > 0)
-            errors.Add($"{name} is {value}; it must be {least} to {most}.");
     }
 }

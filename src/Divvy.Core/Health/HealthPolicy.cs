@@ -22,22 +22,11 @@ public sealed record HealthPolicy
     /// <summary>Returns the validation errors. Empty if all values are valid.</summary>
     public IReadOnlyList<string> Validate()
     {
-        var errors = new List<string>();
-        if (Failures < 1)
-        {
-            errors.Add($"{nameof(Failures)} is {Failures}; it must be at least 1.");
-        }
-
-        if (PauseMs < 1 || PenaltyMs < 1)
-        {
-            errors.Add($"{nameof(PauseMs)} and {nameof(PenaltyMs)} must be above 0.");
-        }
-
-        if (MaxPauseMs < PauseMs)
-        {
-            errors.Add($"{nameof(MaxPauseMs)} is {MaxPauseMs}, which is below {nameof(PauseMs)}, {PauseMs}.");
-        }
-
+        var errors = new OptionErrors();
+        errors.Positive(Failures);
+        errors.Positive(PauseMs);
+        errors.Positive(PenaltyMs);
+        errors.NotBelow(MaxPauseMs, PauseMs);
         return errors;
     }
 

@@ -55,11 +55,7 @@ public sealed class HostMachine
     public HostMachine(HostMachineOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        if (options.Validate() is { Count: > 0 } errors)
-        {
-            throw new ArgumentException(string.Join(' ', errors), nameof(options));
-        }
-
+        OptionErrors.ThrowIfAny(options.Validate());
         clock = new SessionClock(options);
         driver = new ShardDriver(options, clock, effects, dues);
         desk = new RequestDesk(options, clock, effects, dues, driver);

@@ -75,39 +75,26 @@ public sealed record HostMachineOptions
     /// <summary>Returns the validation errors. Empty if all values are valid.</summary>
     public IReadOnlyList<string> Validate()
     {
-        var errors = new List<string>();
-        Positive(MaxConcurrentHandlers, nameof(MaxConcurrentHandlers), errors);
-        Positive(HandlerTimeoutMs, nameof(HandlerTimeoutMs), errors);
-        Positive(ActivationTimeoutMs, nameof(ActivationTimeoutMs), errors);
-        Positive(YieldAttempts, nameof(YieldAttempts), errors);
-        Positive(RetryFirstMs, nameof(RetryFirstMs), errors);
-        Positive(AckRepeatMs, nameof(AckRepeatMs), errors);
-        Positive(MaxWaitMs, nameof(MaxWaitMs), errors);
-        Positive(MaxOutstandingHeartbeats, nameof(MaxOutstandingHeartbeats), errors);
-        if (RetryMaxMs < RetryFirstMs)
-        {
-            errors.Add($"{nameof(RetryMaxMs)} must be at least {nameof(RetryFirstMs)}.");
-        }
-
-        if (MarginFraction < DriftRateSum || MarginFraction >= 1)
-        {
-            errors.Add($"{nameof(MarginFraction)} must be at least {nameof(DriftRateSum)} and below 1.");
-        }
-
-        if (MaxWaiting < 0 || MaxWaitingPerShard < 0 || ForwardForMs < 0 || DropGraceMs < 0 || MinMarginMs < 0
-            || AbandonAfterMs < 0)
-        {
-            errors.Add("Limits and times must not be negative.");
-        }
-
+        var errors = new OptionErrors();
+        errors.Positive(MaxConcurrentHandlers);
+        errors.Positive(HandlerTimeoutMs);
+        errors.Positive(ActivationTimeoutMs);
+        errors.Positive(YieldAttempts);
+        errors.Positive(RetryFirstMs);
+        errors.Positive(AckRepeatMs);
+        errors.Positive(MaxWaitMs);
+        errors.Positive(MaxOutstandingHeartbeats);
+        errors.NotBelow(RetryMaxMs, RetryFirstMs);
+        errors.Check(
+            MarginFraction,
+            !(MarginFraction < DriftRateSum || MarginFraction >= 1),
+            $"at least {nameof(DriftRateSum)} and below 1");
+        errors.NotNegative(MaxWaiting);
+        errors.NotNegative(MaxWaitingPerShard);
+        errors.NotNegative(ForwardForMs);
+        errors.NotNegative(DropGraceMs);
+        errors.NotNegative(MinMarginMs);
+        errors.NotNegative(AbandonAfterMs);
         return errors;
-    }
-
-    private static void Positive(long value, string name, List<string> errors)
-    {
-        if (value <= 0)
-        {
-            errors.Add($"{name} must be above 0.");
-        }
     }
 }

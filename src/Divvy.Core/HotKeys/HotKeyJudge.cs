@@ -30,7 +30,7 @@ public sealed class HotKeyJudge
     public HotKeyJudge(HotKeyPolicy policy)
     {
         ArgumentNullException.ThrowIfNull(policy);
-        if (policy.Validate() is [_, ..] errors) throw new ArgumentException(string.Join(' ', errors), nameof(policy));
+        OptionErrors.ThrowIfAny(policy.Validate(), nameof(policy));
         this.policy = policy;
     }
 

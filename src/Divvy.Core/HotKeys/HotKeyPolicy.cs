@@ -37,20 +37,15 @@ public sealed record HotKeyPolicy
     /// <summary>Returns the validation errors. Empty if all values are valid.</summary>
     public IReadOnlyList<string> Validate()
     {
-        var errors = new List<string>();
-        Check(Share is > 0 and < 1, nameof(Share), Share, "above 0 and below 1");
-        Check(CapacityShare is > 0 and <= 1, nameof(CapacityShare), CapacityShare, "above 0 and at most 1");
-        Check(double.IsFinite(PerSecond) && PerSecond > 0, nameof(PerSecond), PerSecond, "above 0");
-        Check(double.IsFinite(Imbalance) && Imbalance >= 1, nameof(Imbalance), Imbalance, "at least 1");
-        Check(BusyCapacityShare is > 0 and <= 1, nameof(BusyCapacityShare), BusyCapacityShare, "above 0 and at most 1");
-        Check(StepsToEnter is >= 1 and <= 100, nameof(StepsToEnter), StepsToEnter, "1 to 100");
-        Check(HoldMs is >= 0 and <= 3_600_000, nameof(HoldMs), HoldMs, "0 to 3600000");
-        Check(MaxKeys is >= 1 and <= 10_000, nameof(MaxKeys), MaxKeys, "1 to 10000");
+        var errors = new OptionErrors();
+        errors.Check(Share, Share is > 0 and < 1, "above 0 and below 1");
+        errors.Check(CapacityShare, CapacityShare is > 0 and <= 1, "above 0 and at most 1");
+        errors.Check(PerSecond, double.IsFinite(PerSecond) && PerSecond > 0, "above 0");
+        errors.Check(Imbalance, double.IsFinite(Imbalance) && Imbalance >= 1, "at least 1");
+        errors.Check(BusyCapacityShare, BusyCapacityShare is > 0 and <= 1, "above 0 and at most 1");
+        errors.InRange(StepsToEnter, 1, 100);
+        errors.InRange(HoldMs, 0, 3_600_000);
+        errors.InRange(MaxKeys, 1, 10_000);
         return errors;
-
-        void Check(bool isRight, string name, double value, string range)
-        {
-            if (!isRight) errors.Add(FormattableString.Invariant($"{name} is {value}; it must be {range}."));
-        }
     }
 }

@@ -30,8 +30,7 @@ public sealed class KeyWindow
     public KeyWindow(KeyWindowOptions options, ulong seed, long nowMs)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var errors = options.Validate();
-        if (errors.Count > 0) throw new ArgumentException(string.Join(' ', errors), nameof(options));
+        OptionErrors.ThrowIfAny(options.Validate());
         this.options = options;
         epochs = new KeyEpoch[options.Epochs];
         for (var i = 0; i < epochs.Length; i++) epochs[i] = new KeyEpoch(options.Keys / KeyTable.Ways);

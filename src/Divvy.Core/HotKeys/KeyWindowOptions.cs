@@ -26,14 +26,10 @@ public sealed record KeyWindowOptions
     /// <summary>Returns the validation errors. Empty if all values are valid.</summary>
     public IReadOnlyList<string> Validate()
     {
-        var errors = new List<string>();
-        if (Epochs is < 1 or > 60) errors.Add($"{nameof(Epochs)} is {Epochs}; it must be 1 to 60.");
-        if (EpochMs is < 10 or > 60_000) errors.Add($"{nameof(EpochMs)} is {EpochMs}; it must be 10 to 60000.");
-        if (Keys is < 8 or > 65_536 || (Keys & (Keys - 1)) != 0)
-        {
-            errors.Add($"{nameof(Keys)} is {Keys}; it must be a power of two from 8 to 65536.");
-        }
-
+        var errors = new OptionErrors();
+        errors.InRange(Epochs, 1, 60);
+        errors.InRange(EpochMs, 10, 60_000);
+        errors.Check(Keys, Keys is >= 8 and <= 65_536 && int.IsPow2(Keys), "a power of two from 8 to 65536");
         return errors;
     }
 }

@@ -51,25 +51,16 @@ public sealed record PlannerPolicy
     /// <exception cref="ArgumentOutOfRangeException">A value is outside its range.</exception>
     public void Validate()
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(Standbys);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(Standbys, MaxStandbys);
-        ArgumentOutOfRangeException.ThrowIfLessThan(MaxMovesInFlight, 1);
-        ArgumentOutOfRangeException.ThrowIfLessThan(MaxMovesPerInstance, 1);
-        ArgumentOutOfRangeException.ThrowIfLessThan(VirtualNodes, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(VirtualNodes, 1000);
-        if (!(LoadTolerance is >= 0.01 and <= 1))
-        {
-            throw new ArgumentOutOfRangeException(nameof(LoadTolerance), "The tolerance must be 0.01 to 1.");
-        }
-
-        if (!(RequestWeight >= 0 && BusyWeight >= 0 && double.IsFinite(RequestWeight + BusyWeight)))
-        {
-            throw new ArgumentOutOfRangeException(nameof(RequestWeight), "The weights must be 0 or more.");
-        }
-
-        if (!(LoadBoundEpsilon > 0) || double.IsInfinity(LoadBoundEpsilon))
-        {
-            throw new ArgumentOutOfRangeException(nameof(LoadBoundEpsilon), "The epsilon must be above 0.");
-        }
+        var errors = new OptionErrors();
+        errors.InRange(Standbys, 0, MaxStandbys);
+        errors.Positive(MaxMovesInFlight);
+        errors.Positive(MaxMovesPerInstance);
+        errors.InRange(VirtualNodes, 1, 1000);
+        errors.InRange(LoadTolerance, 0.01, 1);
+        errors.Check(RequestWeight, RequestWeight >= 0 && double.IsFinite(RequestWeight), "0 or more");
+        errors.Check(BusyWeight, BusyWeight >= 0 && double.IsFinite(RequestWeight + BusyWeight), "0 or more");
+        errors.Check(LoadBoundEpsilon, LoadBoundEpsilon > 0 && double.IsFinite(LoadBoundEpsilon), "above 0");
+        if (errors.Count > 0)
+            throw new ArgumentOutOfRangeException(errors[0].Split(':')[0], string.Join(' ', errors));
     }
 }

@@ -22,98 +22,79 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
     public static IEnumerable<string> Errors(StreamConsumerOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return
-        [
-            .. NameErrors(options), .. StoreErrors(options), .. LimitErrors(options), .. TimeErrors(options),
-            .. PoisonErrors(options),
-        ];
+        var errors = new OptionErrors();
+        CheckNames(options, errors);
+        CheckStore(options, errors);
+        CheckReading(options, errors);
+        errors.Positive(options.Poison.MaxAttempts);
+        errors.Positive(options.Poison.FirstBackoff);
+        errors.NotBelow(options.Poison.MaxBackoff, options.Poison.FirstBackoff);
+        errors.Defined(options.Poison.Action);
+        errors.Require(
+            options.Poison.OnSkip is null || options.Poison.Action == PoisonAction.Skip,
+            "Poison.OnSkip",
+            "is never called unless Poison.Action is Skip");
+        return errors;
     }
 
-    private static IEnumerable<string> NameErrors(StreamConsumerOptions options)
+    private static void CheckNames(StreamConsumerOptions options, OptionErrors errors)
     {
-        if (!IsName(options.ApplicationName))
-            yield return $"ApplicationName: '{options.ApplicationName}' is not {NameRule}.";
-        if (string.IsNullOrWhiteSpace(options.WorkerId) || options.WorkerId.Length > LongestName)
-            yield return $"WorkerId: '{options.WorkerId}' is not 1 to {LongestName} characters.";
-        if (options.Streams.Count == 0)
-            yield return "Streams: specify at least one stream.";
-        foreach (var stream in options.Streams.Where(stream => !IsName(stream)))
-            yield return $"Streams: '{stream}' is not {NameRule}.";
-        if (options.Streams.Distinct(StringComparer.Ordinal).Count() != options.Streams.Count)
-            yield return "Streams: a stream is named twice.";
-        if (options.OriginalStream is { } original && !options.Streams.Contains(original))
-            yield return $"OriginalStream: '{original}' is not one of Streams.";
-        if (options.FanOutConsumer is { } consumer && !IsName(consumer))
-            yield return $"FanOutConsumer: '{consumer}' is not {NameRule}.";
-        if (options.InitialPosition == StreamStart.AtTimestamp && options.InitialTimestamp is null)
-            yield return "InitialTimestamp: AtTimestamp requires a start time.";
+        errors.Check(options.ApplicationName, IsName(options.ApplicationName), NameRule);
+        errors.Check(
+            options.WorkerId,
+            !string.IsNullOrWhiteSpace(options.WorkerId) && options.WorkerId.Length <= LongestName,
+            $"1 to {LongestName} characters");
+        errors.Require(options.Streams.Count > 0, "Streams", "specify at least one stream");
+        foreach (var stream in options.Streams)
+            errors.Check(stream, IsName(stream), NameRule, "Streams");
+        errors.Require(
+            options.Streams.Distinct().Count() == options.Streams.Count, "Streams", "a stream is named twice");
+        if (options.OriginalStream is not null)
+            errors.Check(options.OriginalStream, options.Streams.Contains(options.OriginalStream), "one of Streams");
+        if (options.FanOutConsumer is not null)
+            errors.Check(options.FanOutConsumer, IsName(options.FanOutConsumer), NameRule);
+        errors.Require(
+            options.InitialPosition != StreamStart.AtTimestamp || options.InitialTimestamp is not null,
+            "InitialTimestamp",
+            "AtTimestamp requires a start time");
     }
 
-    private static IEnumerable<string> StoreErrors(StreamConsumerOptions options)
+    private static void CheckStore(StreamConsumerOptions options, OptionErrors errors)
     {
-        if (!Enum.IsDefined(options.LeaseStore))
-            yield return $"LeaseStore: {options.LeaseStore} is not a known store.";
-        if (!Enum.IsDefined(options.RecreatedStream))
-            yield return $"RecreatedStream: {options.RecreatedStream} is not a known action.";
-        if (options.LeaseStore == LeaseStoreKind.Distributor && options.Distributor.Servers.Count == 0)
-            yield return "Distributor.Servers: specify at least one server.";
-        if (!Enum.IsDefined(options.Table.LeaseKeyFormat))
-            yield return $"Table.LeaseKeyFormat: {options.Table.LeaseKeyFormat} is not a known format.";
-        if (options.Table.LeaseKeyFormat == LeaseKeyFormat.SingleStream && options.Streams.Count > 1)
-            yield return "Table.LeaseKeyFormat: SingleStream is for one stream; omit it, or set MultiStream.";
-        if (options.Table.LeaseDuration < TimeSpan.FromSeconds(1))
-            yield return $"Table.LeaseDuration: {options.Table.LeaseDuration} is below 1 s.";
-        if (options.Table.PollInterval <= TimeSpan.Zero
-            || options.Table.PollInterval > options.Table.LeaseDuration / 4)
-            yield return "Table.PollInterval: must be above zero and at most a quarter of Table.LeaseDuration.";
-        if (options.Table.MaxLeasesPerWorker < 1 || options.Table.MaxLeasesToStealAtOnce < 1)
-            yield return "Table.MaxLeasesPerWorker, Table.MaxLeasesToStealAtOnce: must be at least 1.";
+        errors.Defined(options.LeaseStore);
+        errors.Defined(options.RecreatedStream);
+        if (options.LeaseStore == LeaseStoreKind.Distributor)
+            errors.Require(options.Distributor.Servers.Count > 0, "Distributor.Servers", "specify at least one server");
+        errors.Defined(options.Table.LeaseKeyFormat);
+        errors.Require(
+            options.Table.LeaseKeyFormat != LeaseKeyFormat.SingleStream || options.Streams.Count <= 1,
+            "Table.LeaseKeyFormat",
+            "SingleStream is for one stream; omit it, or set MultiStream");
+        errors.AtLeast(options.Table.LeaseDuration, TimeSpan.FromSeconds(1));
+        errors.Check(
+            options.Table.PollInterval,
+            options.Table.PollInterval > TimeSpan.Zero && options.Table.PollInterval <= options.Table.LeaseDuration / 4,
+            "above 0 and at most a quarter of Table.LeaseDuration");
+        errors.Positive(options.Table.MaxLeasesPerWorker);
+        errors.Positive(options.Table.MaxLeasesToStealAtOnce);
     }
 
-    private static IEnumerable<string> LimitErrors(StreamConsumerOptions options)
+    private static void CheckReading(StreamConsumerOptions options, OptionErrors errors)
     {
-        if (options.MaxBufferedBytes < ReadBudget.SmallestLimit)
-        {
-            yield return $"MaxBufferedBytes: {options.MaxBufferedBytes} is below {ReadBudget.SmallestLimit}, the least"
-                + " that is worth dividing between shards.";
-        }
-        if (options.GetRecordsLimit is < 1 or > MostRecords)
-            yield return $"GetRecordsLimit: {options.GetRecordsLimit} is not between 1 and {MostRecords}.";
-        if (options.MaxReadsAtOnce < 1)
-            yield return $"MaxReadsAtOnce: {options.MaxReadsAtOnce} is below 1: nothing would be read.";
-    }
-
-    private static IEnumerable<string> TimeErrors(StreamConsumerOptions options)
-    {
-        if (options.IdleTime <= TimeSpan.Zero)
-            yield return $"IdleTime: {options.IdleTime} is not above zero.";
-        if (options.MaxIdleTime < TimeSpan.Zero)
-            yield return $"MaxIdleTime: {options.MaxIdleTime} is negative.";
-        if (options.ReadInterval < TimeSpan.Zero)
-            yield return $"ReadInterval: {options.ReadInterval} is negative.";
-        if (options.FirstReadBackoff <= TimeSpan.Zero || options.MaxReadBackoff < options.FirstReadBackoff)
-            yield return "FirstReadBackoff: must be above zero and at most MaxReadBackoff.";
-        if (options.AutoCheckpoint < TimeSpan.Zero)
-            yield return $"AutoCheckpoint: {options.AutoCheckpoint} is negative.";
-        if (options.ProcessorLimit <= TimeSpan.Zero)
-            yield return $"ProcessorLimit: {options.ProcessorLimit} is not above zero.";
-        if (options.CancellationGrace <= TimeSpan.Zero)
-            yield return $"CancellationGrace: {options.CancellationGrace} is not above zero.";
-        if (options.StopTimeout <= TimeSpan.Zero)
-            yield return $"StopTimeout: {options.StopTimeout} is not above zero.";
-    }
-
-    private static IEnumerable<string> PoisonErrors(StreamConsumerOptions options)
-    {
-        var poison = options.Poison;
-        if (poison.MaxAttempts < 1)
-            yield return $"Poison.MaxAttempts: {poison.MaxAttempts} is not at least 1.";
-        if (poison.FirstBackoff <= TimeSpan.Zero || poison.MaxBackoff < poison.FirstBackoff)
-            yield return "Poison.FirstBackoff: must be above zero and at most Poison.MaxBackoff.";
-        if (!Enum.IsDefined(poison.Action))
-            yield return $"Poison.Action: {poison.Action} is not a known action.";
-        if (poison.OnSkip is not null && poison.Action != PoisonAction.Skip)
-            yield return "Poison.OnSkip: is never called unless Poison.Action is Skip.";
+        errors.AtLeast(options.MaxBufferedBytes, ReadBudget.SmallestLimit);
+        errors.InRange(options.GetRecordsLimit, 1, MostRecords);
+        errors.Positive(options.MaxReadsAtOnce);
+        errors.Positive(options.IdleTime);
+        errors.NotNegative(options.MaxIdleTime);
+        errors.NotNegative(options.ReadInterval);
+        errors.Check(
+            options.FirstReadBackoff,
+            options.FirstReadBackoff > TimeSpan.Zero && options.FirstReadBackoff <= options.MaxReadBackoff,
+            "above 0 and at most MaxReadBackoff");
+        errors.Check(options.AutoCheckpoint, !(options.AutoCheckpoint < TimeSpan.Zero), "0 or more");
+        errors.Positive(options.ProcessorLimit);
+        errors.Positive(options.CancellationGrace);
+        errors.Positive(options.StopTimeout);
     }
 
     private const string NameRule = "1 to 128 letters, digits, '-', '_' or '.'";

@@ -43,9 +43,7 @@ public sealed class StreamWorker : ILeaseHolder, IAsyncDisposable
         ILogger<StreamWorker> logger)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var errors = StreamConsumerOptionsValidator.Errors(options).ToList();
-        if (errors.Count > 0)
-            throw new ArgumentException(string.Join(' ', errors), nameof(options));
+        OptionErrors.ThrowIfAny(StreamConsumerOptionsValidator.Errors(options));
         (this.options, this.leases, this.kinesis) = (options, leases, kinesis);
         (this.processors, this.time, this.logger) = (processors, time, logger);
         gate = new(options.MaxBufferedBytes, options.GetRecordsLimit, options.MaxReadsAtOnce);

@@ -52,17 +52,18 @@ public sealed class KinesisClientOptions
     /// <exception cref="ArgumentException">Says every value that is out of range.</exception>
     internal void Validate()
     {
-        var wrong = new List<string>();
-        if (Endpoint is { } uri && (!uri.IsAbsoluteUri || uri.Scheme is not ("http" or "https")))
-            wrong.Add($"{nameof(Endpoint)} '{uri}' must be an absolute http or https address");
-        if (Timeout <= TimeSpan.Zero)
-            wrong.Add($"{nameof(Timeout)} must be positive");
-        if (SubscriptionIdleTimeout <= TimeSpan.Zero)
-            wrong.Add($"{nameof(SubscriptionIdleTimeout)} must be positive");
-        if (MaxConnections < 1)
-            wrong.Add($"{nameof(MaxConnections)} must be at least 1");
-        wrong.AddRange(Retry.Faults());
-        if (wrong.Count > 0)
-            throw new ArgumentException($"the Kinesis client options are invalid: {string.Join("; ", wrong)}");
+        var errors = new OptionErrors();
+        errors.Require(
+            Endpoint is null or { IsAbsoluteUri: true, Scheme: "http" or "https" },
+            nameof(Endpoint),
+            $"'{Endpoint}' is not an absolute http or https address");
+        errors.Positive(Timeout);
+        errors.Positive(SubscriptionIdleTimeout);
+        errors.Positive(MaxConnections);
+        errors.Positive(Retry.MaxAttempts);
+        errors.NotNegative(Retry.BaseDelay);
+        errors.NotBelow(Retry.MaxDelay, Retry.BaseDelay);
+        errors.Positive(Retry.GiveUpAfter);
+        OptionErrors.ThrowIfAny(errors);
     }
 }

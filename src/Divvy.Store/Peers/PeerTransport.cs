@@ -46,8 +46,7 @@ public sealed class PeerTransport : IPeerTransport
         TimeProvider? time = null,
         IPeerObserver? observer = null)
     {
-        if (options.Validate() is { Count: > 0 } errors)
-            throw new ArgumentException(string.Join("; ", errors), nameof(options));
+        OptionErrors.ThrowIfAny(options.Validate());
         this.options = options;
         this.logger = logger ?? NullLogger<PeerTransport>.Instance;
         this.time = time ?? TimeProvider.System;

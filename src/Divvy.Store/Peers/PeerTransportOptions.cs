@@ -60,27 +60,21 @@ public sealed record PeerTransportOptions
     /// <summary>Returns one message for each invalid option, or an empty list.</summary>
     public IReadOnlyList<string> Validate()
     {
-        var errors = new List<string>();
-        if (Self.IsNone)
-            errors.Add($"{nameof(Self)} must not be 0");
-        if (ListenUrls.Count == 0)
-            errors.Add($"{nameof(ListenUrls)} must name at least one URL");
-        if (AdvertiseUrls.Count > Hello.MaxUrls || ListenUrls.Count > Hello.MaxUrls)
-            errors.Add($"a member has at most {Hello.MaxUrls} peer URLs");
-        errors.AddRange(ListenUrls.Concat(AdvertiseUrls).Select(PeerUrls.Complaint).OfType<string>());
-        if (Tls is null)
-        {
-            errors.AddRange(ListenUrls.Where(PeerUrls.IsTls)
-                .Select(url => $"{url} needs a certificate, its key and a trusted authority ({nameof(Tls)})"));
-        }
-
-        if (Name.Length > Hello.MaxText)
-            errors.Add($"{nameof(Name)} must be shorter than {Hello.MaxText}");
-        if (PingInterval <= TimeSpan.Zero || DeadAfter < 2 * PingInterval)
-            errors.Add($"{nameof(DeadAfter)} ({DeadAfter}) must be at least twice {nameof(PingInterval)}"
-                + $" ({PingInterval})");
-        if (Limits.FrameBytes < 2 * PeerLimits.ChunkBytes)
-            errors.Add($"{nameof(PeerLimits.FrameBytes)} must be at least {2 * PeerLimits.ChunkBytes}");
+        var errors = new OptionErrors();
+        errors.Require(!Self.IsNone, nameof(Self), "must not be 0");
+        errors.Require(ListenUrls.Count > 0, nameof(ListenUrls), "must name at least one URL");
+        errors.InRange(ListenUrls.Count, 0, Hello.MaxUrls);
+        errors.InRange(AdvertiseUrls.Count, 0, Hello.MaxUrls);
+        errors.AddRange(ListenUrls.Select(PeerUrls.Complaint).OfType<string>()
+            .Select(complaint => $"{nameof(ListenUrls)}: {complaint}."));
+        errors.AddRange(AdvertiseUrls.Select(PeerUrls.Complaint).OfType<string>()
+            .Select(complaint => $"{nameof(AdvertiseUrls)}: {complaint}."));
+        foreach (var url in ListenUrls.Where(PeerUrls.IsTls))
+            errors.Require(Tls is not null, nameof(Tls), $"{url} needs a certificate, its key and a trusted authority");
+        errors.InRange(Name.Length, 0, Hello.MaxText);
+        errors.Positive(PingInterval);
+        errors.Check(DeadAfter, DeadAfter >= 2 * PingInterval, $"at least twice PingInterval ({PingInterval})");
+        errors.AtLeast(Limits.FrameBytes, 2 * PeerLimits.ChunkBytes);
         return errors;
     }
 }

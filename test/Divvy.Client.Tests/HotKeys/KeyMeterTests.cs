@@ -64,8 +64,8 @@ public sealed class KeyMeterTests
     {
         var options = new KeyMeterOptions { Window = TimeSpan.Zero, Keys = 7, Top = 0 };
         var message = Should.Throw<ArgumentException>(() => new KeyMeter(options)).Message;
-        message.ShouldContain("Window is 00:00:00; it must be 100 ms to 10 min.");
-        message.ShouldContain("Keys is 7");
-        message.ShouldContain("Top is 0");
+        message.ShouldContain("Window: 00:00:00 is not 100 ms to 10 min.");
+        message.ShouldContain("Keys: 7");
+        message.ShouldContain("Top: 0");
     }
 }

@@ -128,7 +128,7 @@ public sealed class HealthBookTests
     public void Validate_ContradictorySettings_AreNamed()
     {
         policy.Validate().ShouldBeEmpty();
-        (policy with { MaxPauseMs = 500 }).Validate().ShouldHaveSingleItem().ShouldContain("below PauseMs, 1000");
+        (policy with { MaxPauseMs = 500 }).Validate().ShouldHaveSingleItem().ShouldContain("below PauseMs (1000)");
         (policy with { Failures = 0, PauseMs = 0 }).Validate().Count.ShouldBe(2);
     }
 

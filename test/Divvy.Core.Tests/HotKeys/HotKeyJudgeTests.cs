@@ -82,9 +82,9 @@ public sealed class HotKeyJudgeTests
     {
         var policy = new HotKeyPolicy { Share = 30, PerSecond = double.NaN, StepsToEnter = 0 };
         var message = Should.Throw<ArgumentException>(() => new HotKeyJudge(policy)).Message;
-        message.ShouldContain("Share is 30; it must be above 0 and below 1.");
-        message.ShouldContain("PerSecond is NaN");
-        message.ShouldContain("StepsToEnter is 0");
+        message.ShouldContain("Share: 30 is not above 0 and below 1.");
+        message.ShouldContain("PerSecond: NaN");
+        message.ShouldContain("StepsToEnter: 0");
     }
 
     private IReadOnlyList<HotKeyVerdict> Step(double perSecond, double[] shards) =>

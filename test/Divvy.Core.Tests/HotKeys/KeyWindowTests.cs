@@ -142,9 +142,9 @@ public sealed class KeyWindowTests
     {
         var options = new KeyWindowOptions { Epochs = 0, EpochMs = 1, Keys = 100 };
         var message = Should.Throw<ArgumentException>(() => new KeyWindow(options, 1, 0)).Message;
-        message.ShouldContain("Epochs is 0");
-        message.ShouldContain("EpochMs is 1");
-        message.ShouldContain("Keys is 100");
+        message.ShouldContain("Epochs: 0");
+        message.ShouldContain("EpochMs: 1");
+        message.ShouldContain("Keys: 100");
     }
 
     private static KeyWindow NewWindow(ulong seed) => new(new KeyWindowOptions { Secret = seed }, seed, nowMs: 0);

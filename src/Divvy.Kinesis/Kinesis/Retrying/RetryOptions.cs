@@ -16,16 +16,4 @@ public sealed class RetryOptions
 
     /// <summary>The time since the first attempt after which no retry starts. Default: 30 seconds.</summary>
     public TimeSpan GiveUpAfter { get; set; } = TimeSpan.FromSeconds(30);
-
-    internal IEnumerable<string> Faults()
-    {
-        if (MaxAttempts < 1)
-            yield return $"{nameof(MaxAttempts)} must be at least 1";
-        if (BaseDelay < TimeSpan.Zero)
-            yield return $"{nameof(BaseDelay)} must not be negative";
-        if (MaxDelay < BaseDelay)
-            yield return $"{nameof(MaxDelay)} must be at least {nameof(BaseDelay)}";
-        if (GiveUpAfter <= TimeSpan.Zero)
-            yield return $"{nameof(GiveUpAfter)} must be positive";
-    }
 }

@@ -112,29 +112,22 @@ public sealed class TableLeaseStoreOptions
     /// <exception cref="ArgumentException">Lists everything that is wrong.</exception></summary>
     internal void Validate()
     {
-        var wrong = new List<string>();
-        Require(!string.IsNullOrWhiteSpace(ApplicationName), $"{nameof(ApplicationName)} is empty");
-        Require(!string.IsNullOrWhiteSpace(WorkerId), $"{nameof(WorkerId)} is empty");
-        Require(Streams.Count > 0, $"{nameof(Streams)} is empty");
-        Require(
+        var errors = new OptionErrors();
+        errors.Require(!string.IsNullOrWhiteSpace(ApplicationName), nameof(ApplicationName), "is empty");
+        errors.Require(!string.IsNullOrWhiteSpace(WorkerId), nameof(WorkerId), "is empty");
+        errors.Require(Streams.Count > 0, nameof(Streams), "is empty");
+        errors.Require(
             LeaseKeyFormat != LeaseKeyFormat.SingleStream || Streams.Count <= 1,
-            $"{nameof(LeaseKeyFormat)} {LeaseKeyFormat} is for one stream");
-        Require(LeaseDuration >= TimeSpan.FromSeconds(1), $"{nameof(LeaseDuration)} {LeaseDuration} is below 1 s");
-        Require(PollInterval > TimeSpan.Zero, $"{nameof(PollInterval)} {PollInterval} is not above zero");
-        Require(
-            PollInterval <= LeaseDuration / 4,
-            $"{nameof(PollInterval)} {PollInterval} is above a quarter of {nameof(LeaseDuration)} {LeaseDuration}");
-        Require(MaxLeasesPerWorker > 0, $"{nameof(MaxLeasesPerWorker)} {MaxLeasesPerWorker} is below 1");
-        Require(MaxLeasesToStealAtOnce > 0, $"{nameof(MaxLeasesToStealAtOnce)} {MaxLeasesToStealAtOnce} is below 1");
-        Require(MaxWritesAtOnce > 0, $"{nameof(MaxWritesAtOnce)} {MaxWritesAtOnce} is below 1");
-        Require(!InitialPosition.IsRecord && !InitialPosition.IsShardEnd, $"{nameof(InitialPosition)} names a record");
-        if (wrong.Count > 0)
-            throw new ArgumentException($"{nameof(TableLeaseStoreOptions)}: {string.Join("; ", wrong)}");
-
-        void Require(bool holds, string otherwise)
-        {
-            if (!holds)
-                wrong.Add(otherwise);
-        }
+            nameof(LeaseKeyFormat),
+            $"{LeaseKeyFormat} is for one stream");
+        errors.AtLeast(LeaseDuration, TimeSpan.FromSeconds(1));
+        errors.Positive(PollInterval);
+        errors.Check(PollInterval, PollInterval <= LeaseDuration / 4, $"at most a quarter of {nameof(LeaseDuration)}");
+        errors.Positive(MaxLeasesPerWorker);
+        errors.Positive(MaxLeasesToStealAtOnce);
+        errors.Positive(MaxWritesAtOnce);
+        errors.Require(
+            !InitialPosition.IsRecord && !InitialPosition.IsShardEnd, nameof(InitialPosition), "names a record");
+        OptionErrors.ThrowIfAny(errors);
     }
 }

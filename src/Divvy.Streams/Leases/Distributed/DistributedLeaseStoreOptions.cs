@@ -104,23 +104,15 @@ public sealed class DistributedLeaseStoreOptions
     /// <exception cref="ArgumentException">Lists everything that is wrong.</exception></summary>
     internal void Validate()
     {
-        var wrong = ShardHostOptionsValidator.Errors(ToHostOptions()).ToList();
-        Require(Streams.Count > 0, $"{nameof(Streams)} is empty.");
-        Require(
-            LeaseDuration is not { } duration
-                || (duration >= TimeSpan.FromSeconds(1) && duration <= TimeSpan.FromHours(1)),
-            $"{nameof(LeaseDuration)} {LeaseDuration} is not 1 s to 1 h.");
-        Require(
-            ShardSyncInterval > TimeSpan.Zero, $"{nameof(ShardSyncInterval)} {ShardSyncInterval} is not above zero.");
-        Require(CleanupInterval > TimeSpan.Zero, $"{nameof(CleanupInterval)} {CleanupInterval} is not above zero.");
-        Require(!InitialPosition.IsRecord && !InitialPosition.IsShardEnd, $"{nameof(InitialPosition)} names a record.");
-        if (wrong.Count > 0)
-            throw new ArgumentException($"{nameof(DistributedLeaseStoreOptions)}: {string.Join(" ", wrong)}");
-
-        void Require(bool holds, string otherwise)
-        {
-            if (!holds)
-                wrong.Add(otherwise);
-        }
+        var errors = new OptionErrors();
+        errors.AddRange(ShardHostOptionsValidator.Errors(ToHostOptions()));
+        errors.Require(Streams.Count > 0, nameof(Streams), "is empty");
+        if (LeaseDuration is { } duration)
+            errors.InRange(duration, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), nameof(LeaseDuration));
+        errors.Positive(ShardSyncInterval);
+        errors.Positive(CleanupInterval);
+        errors.Require(
+            !InitialPosition.IsRecord && !InitialPosition.IsShardEnd, nameof(InitialPosition), "names a record");
+        OptionErrors.ThrowIfAny(errors);
     }
 }

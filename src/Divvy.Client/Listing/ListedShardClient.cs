@@ -1,7 +1,6 @@
 using Divvy.Client.Servers;
 using Divvy.Core.Identity;
 using Divvy.Rpc;
-using Divvy.Rpc.Client;
 using Divvy.Rpc.Sharding;
 using Google.Protobuf;
 
@@ -17,8 +16,7 @@ public sealed class ListedShardClient
     private readonly ServerChannels servers;
     private readonly ListedShardClientOptions options;
     private readonly TimeProvider time;
-    private readonly Random dice;
-    private int preferred;
+    private readonly ServerRotation rotation;
 
     /// <param name="space">The namespace.</param>
     /// <param name="servers">The server channels. The client does not dispose them.</param>
@@ -42,7 +40,7 @@ public sealed class ListedShardClient
         this.options = options ?? new ListedShardClientOptions();
         this.options.Validate();
         this.time = time ?? TimeProvider.System;
-        this.dice = dice ?? Random.Shared;
+        rotation = new(servers, this.options.RetryMin, this.options.RetryMax, dice ?? Random.Shared, first: 0);
     }
 
     /// <summary>Adds shards. Existing and finished shards are unchanged: a name cannot be reused until it is
@@ -197,18 +195,16 @@ public sealed class ListedShardClient
         using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         var call = new RpcCallOptions { Timeout = options.ServerTimeout };
         RpcException? last = null;
-        for (var failures = 0; ; failures++)
+        for (var attempt = 1; ; attempt++)
         {
-            var chosen = Volatile.Read(ref preferred);
+            var chosen = rotation.Position;
             try
             {
-                return await servers[chosen % servers.Count].UnaryAsync(method, request, call, both.Token)
-                    .ConfigureAwait(false);
+                return await servers[chosen].UnaryAsync(method, request, call, both.Token).ConfigureAwait(false);
             }
             catch (RpcException failure) when (MayBeTriedAgain(failure.Code))
             {
                 last = failure;
-                Interlocked.CompareExchange(ref preferred, (chosen + 1) % servers.Count, chosen);
             }
             catch (RpcException refusal)
             {
@@ -218,21 +214,12 @@ public sealed class ListedShardClient
             {
                 throw Unanswered(what, last);
             }
-            await PauseAsync(failures, both.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(rotation.MoveOn(chosen, attempt), time, both.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
             if (late.IsCancellationRequested)
                 throw Unanswered(what, last);
         }
-    }
-
-    private Task PauseAsync(int failures, CancellationToken cancellationToken)
-    {
-        // Another server may be well: there is no pause before each was tried.
-        var round = (failures + 1) / servers.Count;
-        var pause = (failures + 1) % servers.Count != 0
-            ? TimeSpan.Zero
-            : RetryBackoff.Pause(round, options.RetryMin, options.RetryMax, dice.NextDouble());
-        return Task.Delay(pause, time, cancellationToken);
     }
 
     private ListedShardException Unanswered(string what, RpcException? last) => new(

@@ -3,47 +3,50 @@ using Divvy.Rpc.Client;
 
 namespace Divvy.Client.Servers;
 
-/// <summary>Which server one stream uses, and how long it waits before the next try. Streams begin at different
-/// servers, so that a cluster shares them out; after a failure the next server is tried, at once as long as there is
-/// one that was not tried in this round. Used by one loop.</summary>
-internal sealed class ServerRotation
+/// <summary>Which server to use, and how long to wait before the next attempt. After a failure the next server is
+/// tried, immediately as long as there is one that was not tried in this round.</summary>
+/// <remarks>A loop that has the rotation to itself lets it count the failures. Concurrent calls count their own, and
+/// use only <see cref="Position"/> and <see cref="MoveOn(int, int)"/>, which are thread-safe.</remarks>
+/// <param name="servers">The servers.</param>
+/// <param name="backoff">The delay after this many failed rounds, from 1.</param>
+/// <param name="first">The position of the first server to try.</param>
+internal sealed class ServerRotation(ServerChannels servers, Func<int, TimeSpan> backoff, int first = 0)
 {
-    private readonly ServerChannels servers;
-    private readonly TimeSpan lowestPause;
-    private readonly TimeSpan highestPause;
-    private readonly Random dice;
-    private int position;
-    private int failures;
+    private int position = first;
+    private int loopFailures;
 
-    public ServerRotation(ServerChannels servers, TimeSpan lowestPause, TimeSpan highestPause, Random dice)
+    /// <summary>With exponential backoff. By default it begins at a random server, so that a cluster shares the
+    /// streams of its clients.</summary>
+    public ServerRotation(ServerChannels servers, TimeSpan minDelay, TimeSpan maxDelay, Random dice, int? first = null)
+        : this(
+            servers, round => RetryBackoff.Pause(round, minDelay, maxDelay, dice.NextDouble()),
+            first ?? dice.Next(servers.Count))
     {
-        this.servers = servers;
-        this.lowestPause = lowestPause;
-        this.highestPause = highestPause;
-        this.dice = dice;
-        position = dice.Next(servers.Count);
     }
 
-    public IRpcChannel Current => servers[position];
+    public int Position => Volatile.Read(ref position);
 
-    public void Succeeded() => failures = 0;
+    public IRpcChannel Current => servers[Position];
 
-    /// <summary>Goes on to the next server and says how long to wait before using it.</summary>
-    public TimeSpan MoveOn()
+    public void Succeeded() => loopFailures = 0;
+
+    /// <summary>Moves to the next server and returns how long to wait before using it.</summary>
+    public TimeSpan MoveOn() => MoveOn(Position, ++loopFailures);
+
+    /// <summary>The same for one of several calls. Calls that fail on the same server move on only once.</summary>
+    /// <param name="failed">The position of the server that has failed.</param>
+    /// <param name="failures">How many attempts of this call have failed, from 1.</param>
+    public TimeSpan MoveOn(int failed, int failures)
     {
-        position = (position + 1) % servers.Count;
-        failures++;
-        var round = failures / servers.Count;
-        return failures % servers.Count != 0
-            ? TimeSpan.Zero
-            : RetryBackoff.Pause(round, lowestPause, highestPause, dice.NextDouble());
+        Interlocked.CompareExchange(ref position, (failed + 1) % servers.Count, failed);
+        return failures % servers.Count == 0 ? backoff(failures / servers.Count) : TimeSpan.Zero;
     }
 
-    /// <summary>As <see cref="MoveOn"/>, when the answer came from the store, so that every server would give it: as if
-    /// all had been asked.</summary>
+    /// <summary>As <see cref="MoveOn()"/>, when the response came from the store, so that every server would give it:
+    /// as if all had been asked.</summary>
     public TimeSpan MoveOnFromAll()
     {
-        failures += servers.Count - 1 - (failures % servers.Count);
+        loopFailures += servers.Count - 1 - (loopFailures % servers.Count);
         return MoveOn();
     }
 }

@@ -12,8 +12,8 @@ internal sealed class ValueClient(ServerChannels servers, TimeProvider time)
     private static readonly RpcCallOptions attempt = new() { Timeout = TimeSpan.FromSeconds(3) };
     private static readonly TimeSpan pause = TimeSpan.FromMilliseconds(50);
 
+    private readonly ServerRotation rotation = new(servers, _ => pause);
     private long sequence;
-    private int position;
 
     /// <summary>Reads what is stored of a shard.</summary>
     public async Task LoadAsync(ShardContext shard, ShardValues into, CancellationToken cancellationToken)
@@ -87,7 +87,7 @@ internal sealed class ValueClient(ServerChannels servers, TimeProvider time)
         {
             // After the sequence was drawn: a stay that has ended sends nothing above the first write of the next.
             cancellationToken.ThrowIfCancellationRequested();
-            var at = Volatile.Read(ref position);
+            var at = rotation.Position;
             try
             {
                 var call = servers[at].UnaryAsync(method, request, attempt, cancellationToken);
@@ -101,9 +101,7 @@ internal sealed class ValueClient(ServerChannels servers, TimeProvider time)
                 isInDoubt |= changes && refusal is null && !failure.NeverSent;
             }
 
-            Interlocked.CompareExchange(ref position, (at + 1) % servers.Count, at);
-            if (tries % servers.Count == 0)
-                await Task.Delay(pause, time, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(rotation.MoveOn(at, tries), time, cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -7,14 +7,10 @@ internal sealed class Backoff(TimeProvider time)
     public static readonly TimeSpan First = TimeSpan.FromMilliseconds(50);
     public static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
 
-    private TimeSpan next = First;
+    private int failures;
 
-    public void Reset() => next = First;
+    public void Reset() => failures = 0;
 
-    public async Task WaitAsync(CancellationToken cancellationToken)
-    {
-        var wait = next;
-        next = next * 2 < Longest ? next * 2 : Longest;
-        await Task.Delay(wait, time, cancellationToken).ConfigureAwait(false);
-    }
+    public Task WaitAsync(CancellationToken cancellationToken) =>
+        Task.Delay(ExponentialBackoff.Delay(++failures, First, Longest), time, cancellationToken);
 }

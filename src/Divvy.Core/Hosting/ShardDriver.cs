@@ -544,8 +544,7 @@ internal sealed class ShardDriver
             return;
         }
 
-        var wait = options.RetryFirstMs << Math.Min(shard.Failures - 1, 20);
-        shard.RetryAtMs = nowMs + Math.Min(wait, options.RetryMaxMs);
+        shard.RetryAtMs = nowMs + ExponentialBackoff.Delay(shard.Failures, options.RetryFirstMs, options.RetryMaxMs);
         dues.Add(shard.RetryAtMs, DueKind.Shard, shard.Id, 0);
     }
 

@@ -1,3 +1,4 @@
+using Divvy.Client.Servers;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 using Microsoft.Extensions.Hosting;
@@ -22,18 +23,18 @@ internal sealed class GatewayReporter(ShardGateway gateway) : BackgroundService
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var servers = gateway.Router.Servers;
-        var position = Random.Shared.Next(servers.Count);
+        var rotation = new ServerRotation(servers, _ => TimeSpan.Zero, Random.Shared.Next(servers.Count));
         while (!stoppingToken.IsCancellationRequested)
         {
             try
             {
-                var asked = servers[position].UnaryAsync(ShardingMethods.ReportGateway, Report(), Call, stoppingToken);
+                var asked = rotation.Current.UnaryAsync(ShardingMethods.ReportGateway, Report(), Call, stoppingToken);
                 Obey(await asked.ConfigureAwait(false));
             }
             catch (Exception failure) when (failure is not OutOfMemoryException)
             {
                 // A server is away, which the router logs, or too old to know the method. No report stops the host.
-                position = (position + 1) % servers.Count;
+                rotation.MoveOn();
             }
             await Task.Delay(Interval, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

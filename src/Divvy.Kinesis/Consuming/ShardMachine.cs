@@ -21,9 +21,6 @@ namespace Divvy.Streams.Consuming;
 /// </remarks>
 internal sealed class ShardMachine(PoisonOptions policy)
 {
-    /// <summary>Beyond this many doublings the longest pause is reached whatever the first is.</summary>
-    private const int MaxDoublings = 30;
-
     private IReadOnlyList<StreamRecord> batch = [];
     private int first;
     private int failures;
@@ -230,7 +227,7 @@ internal sealed class ShardMachine(PoisonOptions policy)
                 (stopped, paused) = (true, false);
                 break;
             case PoisonAction.Retry:
-                Wait(MaxDoublings);
+                Wait(int.MaxValue);
                 break;
             default:
                 throw new UnreachableException($"no rule for {policy.Action}");
@@ -240,8 +237,7 @@ internal sealed class ShardMachine(PoisonOptions policy)
 
     private void Wait(int round)
     {
-        var doubled = policy.FirstBackoff * Math.Pow(2, Math.Clamp(round - 1, 0, MaxDoublings));
-        Backoff = doubled < policy.MaxBackoff ? doubled : policy.MaxBackoff;
+        Backoff = ExponentialBackoff.Delay(round, policy.FirstBackoff, policy.MaxBackoff);
         paused = true;
     }
 

@@ -233,8 +233,7 @@ internal sealed class ShardReader
             if (failure is not ThroughputExceededException)
                 await feed.ResetAsync().ConfigureAwait(false);
         }
-        var doubled = options.FirstReadBackoff * Math.Pow(2, Math.Min(failures - 1, 30));
-        return doubled < options.MaxReadBackoff ? doubled : options.MaxReadBackoff;
+        return ExponentialBackoff.Delay(failures, options.FirstReadBackoff, options.MaxReadBackoff);
     }
 
     private void Count(long bytes)

@@ -4,16 +4,10 @@ namespace Divvy.Rpc.Client;
 /// that failed together do not return together.</summary>
 public static class RetryBackoff
 {
-    /// <summary>Beyond this many doublings the maximum is reached whatever the base.</summary>
-    private const int MaxDoublings = 30;
-
     /// <param name="round">How many rounds over all endpoints failed, from 1.</param>
     /// <param name="lowest">The delay after the first round.</param>
     /// <param name="highest">The maximum delay.</param>
     /// <param name="dice">Uniform in [0, 1).</param>
-    public static TimeSpan Pause(int round, TimeSpan lowest, TimeSpan highest, double dice)
-    {
-        var doubled = lowest * Math.Pow(2, Math.Clamp(round - 1, 0, MaxDoublings));
-        return (doubled < highest ? doubled : highest) * (0.5 + (dice / 2));
-    }
+    public static TimeSpan Pause(int round, TimeSpan lowest, TimeSpan highest, double dice) =>
+        ExponentialBackoff.Delay(round, lowest, highest) * (0.5 + (dice / 2));
 }

@@ -41,10 +41,6 @@ internal sealed record PeerLinkContext
 
     /// <summary>Doubled with each round that failed, up to a limit, and spread by chance over half to once and a half,
     /// so that members that lost each other at one moment do not meet at one moment.</summary>
-    public TimeSpan Backoff(int rounds)
-    {
-        var doubled = FirstBackoff * Math.Pow(2, Math.Min(rounds, 30));
-        var limited = doubled < lastBackoff ? doubled : lastBackoff;
-        return limited * (0.5 + Random.Shared.NextDouble());
-    }
+    public TimeSpan Backoff(int rounds) =>
+        ExponentialBackoff.Delay(rounds + 1, FirstBackoff, lastBackoff) * (0.5 + Random.Shared.NextDouble());
 }

@@ -15,6 +15,7 @@ public sealed class RetryBackoffTests
     [InlineData(2, 100)]
     [InlineData(5, 800)]
     [InlineData(6, 1000)]
+    [InlineData(63, 1000)]
     [InlineData(1_000_000, 1000)]
     public void Pause_HighestDice_DoublesUpToTheLimit(int round, int expected) =>
         RetryBackoff.Pause(round, lowest, highest, dice: 1).TotalMilliseconds.ShouldBe(expected, 0.001);

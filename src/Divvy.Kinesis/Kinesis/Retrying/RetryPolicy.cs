@@ -58,9 +58,6 @@ internal sealed class RetryPolicy(RetryOptions options, Random random)
         return elapsed + delay > options.GiveUpAfter ? null : delay;
     }
 
-    private TimeSpan Longest(int attempt, double factor)
-    {
-        var milliseconds = options.BaseDelay.TotalMilliseconds * Math.Pow(2, attempt - 1) * factor;
-        return TimeSpan.FromMilliseconds(Math.Min(milliseconds, options.MaxDelay.TotalMilliseconds));
-    }
+    private TimeSpan Longest(int attempt, double factor) =>
+        ExponentialBackoff.Delay(attempt, options.BaseDelay * factor, options.MaxDelay);
 }

@@ -18,11 +18,11 @@ internal sealed class CallBook(Weather weather, RunReport report)
         return calms.Count - 1;
     }
 
-    public void Runs(long number, bool isRepeatable)
+    public void Runs(long number, bool isIdempotent)
     {
         report.Count("calls run");
         var isCalm = calms[(int)number] is { } calm && calm == weather.Calm;
-        if (!settled.Add(number) && (isCalm || !isRepeatable))
+        if (!settled.Add(number) && (isCalm || !isIdempotent))
             report.Violated(Promise, $"call {number} runs again, or after its caller was told that it had not run");
     }
 

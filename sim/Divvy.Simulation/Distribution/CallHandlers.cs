@@ -50,10 +50,10 @@ internal sealed class CallHandlers(
     }
 
     public ValueTask<Done> HandleAsync(Shard shard, Change request, CancellationToken cancellationToken) =>
-        WorkAsync(shard, request.Number, isRepeatable: false);
+        WorkAsync(shard, request.Number, isIdempotent: false);
 
     public ValueTask<Done> HandleAsync(Shard shard, Look request, CancellationToken cancellationToken) =>
-        WorkAsync(shard, request.Number, isRepeatable: true);
+        WorkAsync(shard, request.Number, isIdempotent: true);
 
     /// <summary>As before a database: first come, first served, and what has begun is finished.</summary>
     public async ValueTask<Done> HandleAsync(Shard shard, Toil request, CancellationToken cancellationToken)
@@ -64,10 +64,10 @@ internal sealed class CallHandlers(
         return DoneIn(shard);
     }
 
-    private async ValueTask<Done> WorkAsync(Shard shard, long number, bool isRepeatable)
+    private async ValueTask<Done> WorkAsync(Shard shard, long number, bool isIdempotent)
     {
         owners.Serves(instance, shard.Id, shard.Generation);
-        calls.Runs(number, isRepeatable);
+        calls.Runs(number, isIdempotent);
         if (instance.Graphs is { } graphs)
             await graphs.RunAsync(CallGraphs.Depth, CancellationToken.None).ConfigureAwait(false);
         var most = random.Chance(settings.Slow) ? longWork : settings.Work;

@@ -8,7 +8,7 @@ internal static class CallMessages
     /// <summary>Must not run twice.</summary>
     public sealed record Change(long Number);
 
-    [ShardCall("look", IsRepeatable = true)]
+    [ShardCall("look", IsIdempotent = true)]
     public sealed record Look(long Number);
 
     /// <summary>A part of one of the <see cref="CallGraphs"/>.</summary>

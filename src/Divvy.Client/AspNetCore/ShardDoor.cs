@@ -231,26 +231,27 @@ internal sealed class ShardDoor(ShardHost host, ShardRouter? router = null)
         // A next owner that lags behind would send the caller back here (C12).
         var result = await Forwarder.SendAsync(
             context, target, host.Options.ForwardTimeout,
-            response => !HostAnswer.IsMisdirected(response) || HostAnswer.RevisionOf(response) >= admission.Revision)
+            response => !HostAnswer.IsMisdirected(response)
+                || HttpAttempt.RevisionOf(response) >= admission.Revision.Value)
             .ConfigureAwait(false);
-        if (result.Outcome == ForwardOutcome.Answered)
+        if (result.Outcome == AttemptOutcome.Completed)
             return;
-        if (result.MayRepeat && host.TryEnter(admission.Shard) is { } own)
+        if (result.MayRetry && host.TryEnter(admission.Shard) is { } own)
         {
             // The move was given up, or the shard has come back, while the other instance let the request wait.
             await ServeAsync(context, headers, own, key, next).ConfigureAwait(false);
             return;
         }
-        if (result.Outcome == ForwardOutcome.Refused)
+        if (result.Outcome == AttemptOutcome.Misdirected)
         {
             await ShardProblems.MisdirectedAsync(context, host, admission).ConfigureAwait(false);
             return;
         }
-        if (result.Outcome == ForwardOutcome.NotSent)
+        if (result.Outcome == AttemptOutcome.NotSent)
             host.ForwardingFailed(admission.Shard);
         await ShardProblems.UnavailableAsync(
             context, host, $"Shard {admission.Shard} is moving to another instance, but {result.Reason}.",
-            wasExecuted: result.Outcome != ForwardOutcome.NotSent).ConfigureAwait(false);
+            wasExecuted: result.Outcome != AttemptOutcome.NotSent).ConfigureAwait(false);
     }
 
     private async Task WithholdAsync(HttpContext context, ShardAdmission admission, bool wasExecuted)

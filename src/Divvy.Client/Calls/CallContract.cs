@@ -11,7 +11,7 @@ internal static class CallContract<TRequest>
 
     public static readonly string Name = CallContract.Checked(Attribute?.Name ?? CallContract.NameOf(typeof(TRequest)));
     public static readonly byte[] NameBytes = Encoding.UTF8.GetBytes(Name);
-    public static readonly bool IsRepeatable = Attribute?.IsRepeatable ?? false;
+    public static readonly bool IsIdempotent = Attribute?.IsIdempotent ?? false;
 
     public static readonly ShardCallErrorAttribute[] Errors =
         [.. typeof(TRequest).GetCustomAttributes<ShardCallErrorAttribute>()];

@@ -19,7 +19,7 @@ internal sealed class FanOut<TReply>(
 
     public required string Name { get; init; }
 
-    public required bool IsRepeatable { get; init; }
+    public required bool IsIdempotent { get; init; }
 
     public async Task<IReadOnlyList<ShardResult<TReply>>> RunAsync(CancellationToken cancellationToken)
     {
@@ -104,7 +104,7 @@ internal sealed class FanOut<TReply>(
                 range = new HashRange(replaced[0].Range.Start, replaced[^1].Range.End);
             }
 
-            if (!IsRepeatable && replaced.Exists(one => one.Failure is not { MayHaveRun: false }))
+            if (!IsIdempotent && replaced.Exists(one => one.Failure is not { MayHaveRun: false }))
                 continue;
             results.RemoveAll(replaced.Contains);
             next.AddRange(successors);

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Divvy.Client.Calls;
 
 /// <summary>Sets the call name and retry behavior of a request type. By default, the call is named after the type, and
@@ -9,5 +11,9 @@ public sealed class ShardCallAttribute(string? name = null) : Attribute
     public string? Name => name;
 
     /// <summary>Whether the call is idempotent. An idempotent call is retried if its connection fails.</summary>
-    public bool IsRepeatable { get; set; }
+    public bool IsIdempotent { get; set; }
+
+    /// <summary>The former name of <see cref="IsIdempotent"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public bool IsRepeatable { get => IsIdempotent; set => IsIdempotent = value; }
 }

@@ -86,7 +86,7 @@ public sealed class ShardCaller : IDisposable
         return new FanOut<TReply>(router, CallOneAsync, options.Deadline, maxConcurrency)
         {
             Name = CallContract<TRequest>.Name,
-            IsRepeatable = CallContract<TRequest>.IsRepeatable,
+            IsIdempotent = CallContract<TRequest>.IsIdempotent,
         }.RunAsync(cancellationToken);
 
         ValueTask<TReply> CallOneAsync(ShardId shard)
@@ -106,7 +106,7 @@ public sealed class ShardCaller : IDisposable
         var dueMs = router.Time.NowMs() + deadlineMs;
         var startedAt = CallTelemetry.CallerDuration.Enabled ? Stopwatch.GetTimestamp() : 0;
         var activity = CallTelemetry.StartCaller(CallContract<TRequest>.Name, key);
-        CallJourney? journey = null;
+        RoutedCall? routed = null;
         var outcome = "failed";
         try
         {
@@ -116,19 +116,19 @@ public sealed class ShardCaller : IDisposable
                 var entry = shard is { } named ? ShardScope.Find(table, router.Namespace, named) : table.Find(key);
                 if (entry?.Address is not { } address)
                 {
-                    journey ??= Begin<TRequest>(shard, key, dueMs);
+                    routed ??= Begin<TRequest>(shard, key, dueMs);
                     if (isFanOut && entry is null)
-                        throw journey.Gone();
-                    await journey.WaitForOwnerAsync(table, cancellationToken).ConfigureAwait(false);
+                        throw routed.Gone();
+                    await routed.WaitForOwnerAsync(table, cancellationToken).ConfigureAwait(false);
                     continue;
                 }
                 var lane = router.LanesTo(address).Calls;
-                var turn = await EnterAsync(lane, dueMs, journey, cancellationToken).ConfigureAwait(false);
+                var turn = await EnterAsync(lane, dueMs, routed, cancellationToken).ConfigureAwait(false);
                 if (turn.Verdict == LaneVerdict.Refused)
-                    throw (journey ?? Begin<TRequest>(shard, key, dueMs)).Overloaded(address, turn.UnderWay);
+                    throw (routed ?? Begin<TRequest>(shard, key, dueMs)).Overloaded(address, turn.UnderWay);
                 if (!router.IsStillTheWay(table, entry, lane, turn))
                     continue;
-                var call = Rent<TReply>(dueMs, CallContract<TRequest>.IsRepeatable ? lane : null);
+                var call = Rent<TReply>(dueMs, CallContract<TRequest>.IsIdempotent ? lane : null);
                 var status = CallStatus.NotSent;
                 try
                 {
@@ -148,8 +148,8 @@ public sealed class ShardCaller : IDisposable
                 var (refusal, failure) = (call.Refusal, call.Failure);
                 Return(call);
                 cancellationToken.ThrowIfCancellationRequested();
-                journey ??= Begin<TRequest>(shard, key, dueMs);
-                await journey.GoOnAsync(status, refusal, failure, table, entry, cancellationToken)
+                routed ??= Begin<TRequest>(shard, key, dueMs);
+                await routed.GoOnAsync(status, refusal, failure, table, entry, cancellationToken)
                     .ConfigureAwait(false);
             }
         }
@@ -162,10 +162,10 @@ public sealed class ShardCaller : IDisposable
     }
 
     private ValueTask<LaneTurn> EnterAsync(
-        RequestLane lane, long dueMs, CallJourney? journey, CancellationToken cancellationToken) => lane.EnterAsync(
+        RequestLane lane, long dueMs, RoutedCall? routed, CancellationToken cancellationToken) => lane.EnterAsync(
             new LaneRequest(
                 options.MaxCallsUnderWay, deadlineMs, dueMs - router.Time.NowMs(),
-                options.AdaptsLimit && !ShardScope.IsInHandler, journey is { HasFailed: true }),
+                options.AdaptsLimit && !ShardScope.IsInHandler, routed is { Attempts: > 0 }),
             cancellationToken);
 
     private ValueTask<CallStatus> AttemptAsync<TRequest, TReply>(
@@ -176,7 +176,7 @@ public sealed class ShardCaller : IDisposable
             && here.Find(CallContract<TRequest>.Name) is CallMethod<TRequest, TReply> method
             && !(key?.Length > CallHead.MaxKeyBytes / 3))
             return LocalCall.RunAsync(here, method, entry, key, request, call, LeftOf(call), cancellationToken);
-        return lines.Find(entry.Address!) is { } line && (CallContract<TRequest>.IsRepeatable || !line.IsDoubtful)
+        return lines.Find(entry.Address!) is { } line && (CallContract<TRequest>.IsIdempotent || !line.IsDoubtful)
             ? SendAsync(line, call, entry, key, request, cancellationToken)
             : ConnectAndSendAsync(call, entry, key, request, cancellationToken);
     }
@@ -203,13 +203,13 @@ public sealed class ShardCaller : IDisposable
     private TimeSpan LeftOf(PendingCall call) =>
         TimeSpan.FromMilliseconds(Math.Max(1, call.DueMs - router.Time.NowMs()));
 
-    private TypedCall<TReply> Rent<TReply>(long dueMs, RequestLane? repeatableIn)
+    private TypedCall<TReply> Rent<TReply>(long dueMs, RequestLane? idempotentIn)
     {
         var call = TypedCall<TReply>.Rent(options.Serializer);
         call.DueMs = dueMs;
-        if (repeatableIn is not null)
+        if (idempotentIn is not null)
         {
-            call.Abandoned = repeatableIn.Abandoned;
+            call.Abandoned = idempotentIn.Abandoned;
             call.AbandonAtMs = router.Time.NowMs() + (long)(options.AttemptShare * deadlineMs);
         }
         return call;
@@ -221,8 +221,8 @@ public sealed class ShardCaller : IDisposable
         call.Return();
     }
 
-    private CallJourney Begin<TRequest>(ShardId? shard, string? key, long dueMs) =>
-        new(router, options, CallContract<TRequest>.Name, CallContract<TRequest>.IsRepeatable, shard, key, dueMs)
+    private RoutedCall Begin<TRequest>(ShardId? shard, string? key, long dueMs) =>
+        new(router, options, CallContract<TRequest>.Name, CallContract<TRequest>.IsIdempotent, shard, key, dueMs)
         {
             Errors = CallContract<TRequest>.Errors,
         };

@@ -50,7 +50,7 @@ internal sealed class HandOverSender(
             response.Dispose();
         }
         catch (HttpRequestException failure)
-            when (!RetryRules.WasNotSent(failure) && request.RequestUri!.Scheme == Uri.UriSchemeHttp)
+            when (!HttpAttempt.WasNotSent(failure) && request.RequestUri!.Scheme == Uri.UriSchemeHttp)
         {
             // Sending it twice does no harm.
         }

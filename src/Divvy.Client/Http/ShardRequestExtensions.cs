@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Divvy.Core.Identity;
 
 namespace Divvy.Client.Http;
@@ -7,7 +8,7 @@ public static class ShardRequestExtensions
 {
     private static readonly HttpRequestOptionsKey<string> KeyOption = new("Divvy.Key");
     private static readonly HttpRequestOptionsKey<ShardId> ShardOption = new("Divvy.Shard");
-    private static readonly HttpRequestOptionsKey<bool> RetryableOption = new("Divvy.Retryable");
+    private static readonly HttpRequestOptionsKey<bool> IdempotentOption = new("Divvy.Retryable");
     private static readonly HttpRequestOptionsKey<TimeSpan> DeadlineOption = new("Divvy.Deadline");
     private static readonly HttpRequestOptionsKey<object> OriginOption = new("Divvy.Origin");
 
@@ -31,12 +32,16 @@ public static class ShardRequestExtensions
 
     /// <summary>Marks the request as idempotent, so that it can be retried even if it may have been executed. GET,
     /// HEAD, PUT, DELETE, OPTIONS and TRACE requests are always treated as idempotent.</summary>
-    public static HttpRequestMessage MarkRetryable(this HttpRequestMessage request)
+    public static HttpRequestMessage MarkIdempotent(this HttpRequestMessage request)
     {
         ArgumentNullException.ThrowIfNull(request);
-        request.Options.Set(RetryableOption, true);
+        request.Options.Set(IdempotentOption, true);
         return request;
     }
+
+    /// <summary>The former name of <see cref="MarkIdempotent"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static HttpRequestMessage MarkRetryable(this HttpRequestMessage request) => request.MarkIdempotent();
 
     /// <summary>Sets the time limit for all attempts, overriding <see cref="ShardRoutingOptions.Deadline"/>.</summary>
     public static HttpRequestMessage SetShardDeadline(this HttpRequestMessage request, TimeSpan deadline)
@@ -61,8 +66,8 @@ public static class ShardRequestExtensions
     internal static ShardId? Shard(this HttpRequestMessage request) =>
         request.Options.TryGetValue(ShardOption, out var shard) ? shard : null;
 
-    internal static bool IsMarkedRetryable(this HttpRequestMessage request) =>
-        request.Options.TryGetValue(RetryableOption, out var retryable) && retryable;
+    internal static bool IsMarkedIdempotent(this HttpRequestMessage request) =>
+        request.Options.TryGetValue(IdempotentOption, out var isMarked) && isMarked;
 
     internal static TimeSpan? ShardDeadline(this HttpRequestMessage request) =>
         request.Options.TryGetValue(DeadlineOption, out var deadline) ? deadline : null;

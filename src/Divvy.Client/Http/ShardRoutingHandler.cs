@@ -1,4 +1,3 @@
-using System.Net;
 using Divvy.Client.Overload;
 using Divvy.Client.Routing;
 using Divvy.Core.Routing;
@@ -41,8 +40,8 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         HttpRequestMessage request, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(request);
-        if (RequestJourney.Begin(router, request) is { } journey)
-            return SendAsync(journey, request.ShardDeadline() ?? options.Deadline, cancellationToken);
+        if (RoutedRequest.Begin(router, request) is { } routed)
+            return SendAsync(routed, request.ShardDeadline() ?? options.Deadline, cancellationToken);
         return request.RequestUri?.Host != options.Host
             ? base.SendAsync(request, cancellationToken)
             : Task.FromException<HttpResponseMessage>(new InvalidOperationException(
@@ -51,10 +50,10 @@ public sealed class ShardRoutingHandler : DelegatingHandler
     }
 
     private async Task<HttpResponseMessage> SendAsync(
-        RequestJourney journey, TimeSpan deadline, CancellationToken cancellationToken)
+        RoutedRequest routed, TimeSpan deadline, CancellationToken cancellationToken)
     {
-        if (journey.Request.Content is { } content)
-            journey.IsResendable = await TryBufferAsync(content, cancellationToken).ConfigureAwait(false);
+        if (routed.Request.Content is { } content)
+            routed.IsResendable = await TryBufferAsync(content, cancellationToken).ConfigureAwait(false);
         var deadlineMs = (long)deadline.TotalMilliseconds;
         var dueMs = time.NowMs() + deadlineMs;
         using var late = new CancellationTokenSource(deadline, time);
@@ -64,43 +63,42 @@ public sealed class ShardRoutingHandler : DelegatingHandler
             while (true)
             {
                 var table = router.Table;
-                if (journey.Find(table) is not { Address: { } address } entry)
+                if (routed.Find(table) is not { Address: { } address } entry)
                 {
-                    journey.LastReason = "it has no owner";
+                    routed.LastReason = "it has no owner";
                     await router.WaitForChangeAsync(table, late.Token).ConfigureAwait(false);
                     continue;
                 }
                 var instance = router.LanesTo(address);
                 var asked = new LaneRequest(
                     options.MaxRequestsPerInstance, deadlineMs, dueMs - time.NowMs(),
-                    options.AdaptsLimit && !ShardScope.IsInHandler, journey.Attempts > 0);
+                    options.AdaptsLimit && !ShardScope.IsInHandler, routed.Attempts > 0);
                 var turn = await instance.Requests.EnterAsync(asked, cancellationToken).ConfigureAwait(false);
                 if (turn.Verdict == LaneVerdict.Refused)
-                    throw Overloaded(journey, turn, address, deadline);
+                    throw Overloaded(routed, turn, address, deadline);
                 if (!router.IsStillTheWay(table, entry, instance.Requests, turn))
                     continue;
-                if (await AttemptAsync(journey, entry, instance, turn, late.Token).ConfigureAwait(false) is { } answer)
+                if (await AttemptAsync(routed, entry, instance, turn, late.Token).ConfigureAwait(false) is { } answer)
                     return answer;
-                await new RoutePause(router, options.RetryMin, options.RetryMax, time, dice)
-                    .WaitAsync(table, entry.Shard, instance.Requests, journey.Attempts, late.Token)
-                    .ConfigureAwait(false);
+                await new RetryDelay(router, options.RetryMin, options.RetryMax, time, dice)
+                    .WaitAsync(routed, table, entry.Shard, instance.Requests, late.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
             when (late.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
-            throw journey.Late("got no response", deadline);
+            throw routed.Late("got no response", deadline);
         }
     }
 
     /// <summary>Null: another attempt should be made.</summary>
     private async Task<HttpResponseMessage?> AttemptAsync(
-        RequestJourney journey, RouteEntry entry, InstanceLanes instance, LaneTurn turn, CancellationToken late)
+        RoutedRequest routed, RouteEntry entry, InstanceLanes instance, LaneTurn turn, CancellationToken late)
     {
-        var request = journey.Request;
+        var request = routed.Request;
         var version = (request.Version, request.VersionPolicy);
-        var isLast = journey.Attempts + 1 >= options.MaxAttempts;
-        using var enough = isLast || !journey.IsResendable || !RetryRules.MayRunTwice(request) ? null
+        var isLast = routed.Attempts + 1 >= options.MaxAttempts;
+        using var enough = isLast || !routed.MayRetry(AttemptOutcome.Abandoned) ? null
             : options.AttemptShare >= 1 ? new CancellationTokenSource()
             : new(TimeSpan.FromMilliseconds(options.AttemptShare * turn.Request.DeadlineMs), time);
         using var whenLate = enough is null ? default : late.UnsafeRegister(Cancel, enough);
@@ -108,25 +106,31 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         var isAnswered = false;
         try
         {
-            journey.Direct(entry, instance);
+            routed.Direct(entry, instance);
             var response = await base.SendAsync(request, enough?.Token ?? late).ConfigureAwait(false);
-            if (!isLast && RetryRules.MayRetry(request, response, journey.IsResendable))
-                return TakeRefusal(journey, entry, response);
+            if (!isLast && HttpAttempt.OutcomeOf(response) is var outcome && routed.MayRetry(outcome))
+            {
+                using var rejection = response;
+                routed.Failed(outcome, $"{entry.Address} returned {(int)rejection.StatusCode}");
+                router.TryLearn(HttpAttempt.NewerRoute(rejection, entry));
+                return null;
+            }
             isAnswered = true;
             if (entry.Owner is { } owner && response.Headers.NonValidated.Contains(ShardHeaders.Http2))
                 instance.Http2Session = owner.Session;
             return response;
         }
-        catch (HttpRequestException failure)
-            when (!isLast && RetryRules.MayRetry(request, failure, journey.IsResendable))
+        catch (HttpRequestException failure) when (!isLast && routed.MayRetry(HttpAttempt.OutcomeOf(failure)))
         {
-            (journey.LastFailure, journey.LastReason) = (failure, failure.Message);
-            return Again("connection");
+            routed.Failed(HttpAttempt.OutcomeOf(failure), failure.Message);
+            routed.LastFailure = failure;
+            return null;
         }
         catch (OperationCanceledException)
             when (enough is { IsCancellationRequested: true } && !late.IsCancellationRequested)
         {
-            return Again("abandoned");
+            routed.Failed(AttemptOutcome.Abandoned, routed.LastReason);
+            return null;
         }
         finally
         {
@@ -135,28 +139,11 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         }
     }
 
-    private HttpResponseMessage? TakeRefusal(RequestJourney journey, RouteEntry entry, HttpResponseMessage response)
-    {
-        using (response)
-        {
-            journey.LastReason = $"{entry.Address} returned {(int)response.StatusCode}";
-            if (MisdirectedHint.Read(response, entry) is { } hint)
-                router.Learn(hint);
-            return Again(response.StatusCode == HttpStatusCode.MisdirectedRequest ? "misdirected" : "unavailable");
-        }
-    }
-
-    private HttpResponseMessage? Again(string reason)
-    {
-        ClientMetrics.Retries.Add(1, new("namespace", router.Namespace), new("reason", reason));
-        return null;
-    }
-
-    private ShardDeadlineException Overloaded(RequestJourney journey, LaneTurn turn, string address, TimeSpan deadline)
+    private ShardDeadlineException Overloaded(RoutedRequest routed, LaneTurn turn, string address, TimeSpan deadline)
     {
         ClientMetrics.Refused(router.Namespace, "queue");
-        journey.LastReason = $"{address} is overloaded: {turn.UnderWay} requests are in flight there";
-        return journey.Late("cannot complete", deadline);
+        routed.LastReason = $"{address} is overloaded: {turn.UnderWay} requests are in flight there";
+        return routed.Late("cannot complete", deadline);
     }
 
     private static void Cancel(object? source) => ((CancellationTokenSource)source!).Cancel();

@@ -123,6 +123,14 @@ public sealed class ShardRouter : IAsyncDisposable
     /// <summary>Applies the route from a 421 response if it is newer than the known route.</summary>
     public void Learn(RouteEntry hint) => Update(current => current.WithNewer(hint));
 
+    /// <summary>The same for a result of <see cref="RetryPolicy"/>. False: there is no newer route.</summary>
+    internal bool TryLearn(RouteEntry? hint)
+    {
+        if (hint is not null)
+            Learn(hint);
+        return hint is not null;
+    }
+
     /// <summary>The requests of this process to an instance. Lanes that nobody uses go when instances have come and
     /// gone many times.</summary>
     internal InstanceLanes LanesTo(string address)

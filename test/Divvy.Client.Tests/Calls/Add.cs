@@ -7,7 +7,7 @@ namespace Divvy.Client.Tests.Calls;
 internal sealed record Add(long Amount);
 
 /// <summary>The same for callers that do not mind if it is done twice.</summary>
-[ShardCall("add-again", IsRepeatable = true)]
+[ShardCall("add-again", IsIdempotent = true)]
 internal sealed record AddAgain(long Amount);
 
 /// <summary>Does what the test says.</summary>

@@ -65,7 +65,7 @@ public sealed class FanOutTests : IAsyncLifetime
     [InlineData(true, false, "a b0 b1")]
     [InlineData(false, true, "ab")]
     [InlineData(false, false, "a NoSuchShard")]
-    public async Task Run_ShardIsSplitOrMerged_CoversEachKeyOnce(bool isSplit, bool isRepeatable, string expected)
+    public async Task Run_ShardIsSplitOrMerged_CoversEachKeyOnce(bool isSplit, bool isIdempotent, string expected)
     {
         await PublishAsync(10, Part("a", 0, 2, 10), Part("b", 1, 2, 10));
         Route[] after = isSplit ? [Part("a", 0, 2, 10), Part("b0", 2, 4, 11), Part("b1", 3, 4, 11)] : [Part("ab", 0, 1, 11)];
@@ -78,7 +78,7 @@ public sealed class FanOutTests : IAsyncLifetime
                 await PublishAsync(11, after);
                 throw new ShardCallException(ShardCallFailure.NoSuchShard, "gone", mayHaveRun: false);
             },
-            isRepeatable);
+            isIdempotent);
 
         Describe(results).ShouldBe(expected);
     }
@@ -113,10 +113,10 @@ public sealed class FanOutTests : IAsyncLifetime
         await Eventually.Until(() => fixture.Router.Table.Revision == new Revision(revision), "the table");
     }
 
-    private Task<IReadOnlyList<ShardResult<string>>> RunAsync(Func<string, Task<string>> call, bool isRepeatable = false) =>
+    private Task<IReadOnlyList<ShardResult<string>>> RunAsync(Func<string, Task<string>> call, bool isIdempotent = false) =>
         new FanOut<string>(fixture.Router, shard => new(call(shard.Value)), Deadline, maxConcurrency: 2)
         {
             Name = "count",
-            IsRepeatable = isRepeatable,
+            IsIdempotent = isIdempotent,
         }.RunAsync(CancellationToken.None);
 }

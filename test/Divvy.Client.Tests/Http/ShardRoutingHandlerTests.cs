@@ -143,7 +143,7 @@ public sealed class ShardRoutingHandlerTests
         using var client = Client(fixture, network);
         var request = Request(method);
         if (isMarked)
-            request.MarkRetryable();
+            request.MarkIdempotent();
 
         if (isRepeated)
             (await client.SendAsync(request)).StatusCode.ShouldBe(HttpStatusCode.OK);

@@ -1,7 +1,6 @@
-using System.Globalization;
 using System.Net;
+using System.Net.Mime;
 using Divvy.Client.Http;
-using Divvy.Core.Identity;
 
 namespace Divvy.Client.AspNetCore.Forwarding;
 
@@ -12,17 +11,5 @@ internal static class HostAnswer
     public static bool IsMisdirected(HttpResponseMessage response) =>
         response.StatusCode == HttpStatusCode.MisdirectedRequest
         && response.Headers.Contains(ShardHeaders.Instance)
-        && response.Content.Headers.ContentType?.MediaType == ShardProblems.ContentType;
-
-    /// <summary>503 of a host that says whether anything was executed.</summary>
-    public static bool IsUnavailable(HttpResponseMessage response) =>
-        response.StatusCode == HttpStatusCode.ServiceUnavailable
-        && response.Headers.Contains(ShardHeaders.NotExecuted);
-
-    /// <summary>The newest record revision the other instance knows.</summary>
-    public static Revision RevisionOf(HttpResponseMessage response) =>
-        response.Headers.TryGetValues(ShardHeaders.Revision, out var values)
-        && long.TryParse(values.FirstOrDefault(), NumberStyles.None, CultureInfo.InvariantCulture, out var revision)
-            ? new Revision(revision)
-            : Revision.None;
+        && response.Content.Headers.ContentType?.MediaType == MediaTypeNames.Application.ProblemJson;
 }

@@ -2,6 +2,7 @@ using System.Net;
 using Divvy.Client.AspNetCore.Streaming;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
+using Divvy.Client.Routing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
@@ -43,16 +44,19 @@ internal sealed class RequestForwarder(ShardHost host)
         using var silence = new CancellationTokenSource(patience, host.Time);
         var body = BodyOf(context);
         if (!body.IsComplete)
-            return new ForwardResult(ForwardOutcome.NotSent, false, "its body was read and is too large to buffer");
+            return new ForwardResult(AttemptOutcome.NotSent, false, "its body was read and is too large to buffer");
         body.Progress = () => silence.CancelAfter(patience);
-        if (!RetryRules.IsIdempotent(HttpMethod.Parse(context.Request.Method)))
+        var isIdempotent = HttpAttempt.IsIdempotent(HttpMethod.Parse(context.Request.Method));
+        if (!RetryPolicy.MayRetry(AttemptOutcome.Abandoned, isIdempotent))
             abandoned = default;
         using var lost = abandoned.Register(silence.Cancel);
         using var relayed = new RelayedStream(context, host.Time, host.Ended);
+        var responded = AttemptOutcome.Completed;
         var exchange = new ForwardExchange(target, host.Namespace, response =>
         {
             lost.Dispose();
             silence.CancelAfter(Timeout.InfiniteTimeSpan);
+            responded = HttpAttempt.OutcomeOf(response);
             return isForCaller(response);
         })
         {
@@ -70,11 +74,16 @@ internal sealed class RequestForwarder(ShardHost host)
                 || (error == ForwarderError.None && !exchange.IsRefused)
                 // The caller's body was too large, too slow or broken, and the status says which.
                 || error == ForwarderError.RequestBodyClient)
-                return ForwardResult.Answered;
-            var result = Unanswered(context, target, exchange, silence.IsCancellationRequested, body);
-            return abandoned.IsCancellationRequested && !exchange.HasResponse
-                ? result with { MayRepeat = body.IsComplete }
-                : result;
+                return ForwardResult.Completed;
+            var failure = ResetResponse(context, exchange);
+            var (outcome, reason) = exchange.IsRefused ? (responded, "rejected it")
+                : silence.IsCancellationRequested ? (AttemptOutcome.Unanswered, "did not respond in time")
+                : (OutcomeOf(failure, exchange),
+                    $"cannot be reached ({failure?.Message ?? "the response was interrupted"})");
+            if (abandoned.IsCancellationRequested && !exchange.HasResponse && outcome != AttemptOutcome.NotSent)
+                outcome = AttemptOutcome.Abandoned;
+            return new ForwardResult(
+                outcome, body.IsComplete && RetryPolicy.MayRetry(outcome, isIdempotent), $"{target.Address} {reason}");
         }
         finally
         {
@@ -83,27 +92,26 @@ internal sealed class RequestForwarder(ShardHost host)
         }
     }
 
-    private static ForwardResult Unanswered(
-        HttpContext context, ForwardTarget target, ForwardExchange exchange, bool wasSilent, RepeatableBody body)
+    /// <summary>Prepares for another response. Returns the exception that ended the attempt, if any.</summary>
+    private static Exception? ResetResponse(HttpContext context, ForwardExchange exchange)
     {
         var failure = context.Features.Get<IForwarderErrorFeature>()?.Exception;
         context.Features.Set<IForwarderErrorFeature>(null);
         // What the forwarder set for the answer that is not given.
         context.Response.StatusCode = StatusCodes.Status200OK;
         exchange.Arrival.ForgetOwnerHeaders();
-        if (exchange.IsRefused)
-            return new ForwardResult(ForwardOutcome.Refused, body.IsComplete, $"{target.Address} rejected it");
-        if (wasSilent)
-            return new ForwardResult(ForwardOutcome.Unknown, false, $"{target.Address} did not respond in time");
+        return failure;
+    }
+
+    private static AttemptOutcome OutcomeOf(Exception? failure, ForwardExchange exchange)
+    {
         var broken = failure as HttpRequestException ?? failure?.InnerException as HttpRequestException;
         // Nothing but a connection that does not come about ends in a TimeoutException.
-        var wasSent = failure?.InnerException is not TimeoutException
-            && (broken is null || !RetryRules.WasNotSent(broken));
-        var mayRunTwice = broken is not null && exchange is { Sent: { } sent, HasResponse: false }
-            && RetryRules.MayRetry(sent, broken, isResendable: true);
-        return new ForwardResult(
-            wasSent ? ForwardOutcome.Unknown : ForwardOutcome.NotSent, body.IsComplete && (!wasSent || mayRunTwice),
-            $"{target.Address} cannot be reached ({failure?.Message ?? "the response was interrupted"})");
+        if (failure?.InnerException is TimeoutException || (broken is not null && HttpAttempt.WasNotSent(broken)))
+            return AttemptOutcome.NotSent;
+        return broken is not null && exchange is { Sent: not null, HasResponse: false }
+            ? AttemptOutcome.Broken
+            : AttemptOutcome.Unanswered;
     }
 
     /// <summary>The body, so wrapped that another attempt can read it again. One that was buffered, because something

@@ -54,6 +54,6 @@ internal enum CallStatus : byte
     /// <summary>The request is larger than the owner takes.</summary>
     RequestTooLarge = 133,
 
-    /// <summary>It is repeatable, and another attempt has better prospects than this one.</summary>
+    /// <summary>It is idempotent, and another attempt has better prospects than this one.</summary>
     Abandoned = 134,
 }

@@ -6,17 +6,17 @@ using Divvy.Rpc.Client;
 namespace Divvy.Client.Routing;
 
 /// <summary>The wait between two attempts of one request.</summary>
-internal readonly struct RoutePause(ShardRouter router, TimeSpan least, TimeSpan most, TimeProvider time, Random dice)
+internal readonly struct RetryDelay(ShardRouter router, TimeSpan least, TimeSpan most, TimeProvider time, Random dice)
 {
-    private const int AttemptsWithoutPause = 4;
-
-    /// <summary>Waits for news of the shard; without any, for a pause and until the lane's budget allows another
-    /// attempt. A hint is news already; only a request that goes back and forth pauses all the same.</summary>
+    /// <summary>Counts a retry and waits for a new route to the shard. Without one, it waits for the backoff and until
+    /// the lane's budget allows another attempt.</summary>
     public async Task WaitAsync(
-        RoutingTable seen, ShardId shard, RequestLane lane, int attempts, CancellationToken cancellationToken)
+        RetryState request, RoutingTable seen, ShardId shard, RequestLane lane, CancellationToken cancellationToken)
     {
+        var (attempts, reason) = (request.Attempts, RetryPolicy.ReasonOf(request.LastOutcome));
+        ClientMetrics.Retries.Add(1, new("namespace", router.Namespace), new("reason", reason));
         var known = seen.Find(shard)?.Revision;
-        var mustPause = attempts > AttemptsWithoutPause && router.Find(shard)?.Revision != known;
+        var mustPause = RetryPolicy.DelaysNewRoute(attempts) && router.Find(shard)?.Revision != known;
         do
         {
             var length = RetryBackoff.Pause(attempts++, least, most, dice.NextDouble());

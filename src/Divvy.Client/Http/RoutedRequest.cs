@@ -9,7 +9,7 @@ using Divvy.Core.Routing;
 namespace Divvy.Client.Http;
 
 /// <summary>One request over all its attempts: where it goes, and what it says there.</summary>
-internal sealed class RequestJourney
+internal sealed class RoutedRequest : RetryState
 {
     private readonly ShardRouter router;
     private readonly string? key;
@@ -22,7 +22,7 @@ internal sealed class RequestJourney
     /// <summary>Its caller has not chosen a version of HTTP, and it needs none.</summary>
     private readonly bool takesAnyVersion;
 
-    private RequestJourney(ShardRouter router, HttpRequestMessage request, string? key, ShardId? shard, bool saysKey)
+    private RoutedRequest(ShardRouter router, HttpRequestMessage request, string? key, ShardId? shard, bool saysKey)
     {
         (this.router, Request, this.key, this.shard, this.saysKey) = (router, request, key, shard, saysKey);
         uri = new ShardUri(request.RequestUri!);
@@ -37,21 +37,19 @@ internal sealed class RequestJourney
     /// <summary>Its body is there for another attempt.</summary>
     public bool IsResendable { get; set; } = true;
 
-    public int Attempts { get; private set; }
-
-    public string LastReason { get; set; } = "no attempt was made";
-
-    public Exception? LastFailure { get; set; }
+    public bool MayRetry(AttemptOutcome outcome) =>
+        outcome != AttemptOutcome.Completed
+        && RetryPolicy.MayRetry(outcome, HttpAttempt.IsIdempotent(Request), IsResendable);
 
     /// <summary>Null: the request names neither key nor shard.</summary>
-    public static RequestJourney? Begin(ShardRouter router, HttpRequestMessage request)
+    public static RoutedRequest? Begin(ShardRouter router, HttpRequestMessage request)
     {
         if (request.Shard() is { } shard)
-            return new RequestJourney(router, request, null, shard, saysKey: false);
+            return new RoutedRequest(router, request, null, shard, saysKey: false);
         if (request.ShardKey() is { } key)
-            return new RequestJourney(router, request, key, null, saysKey: true);
+            return new RoutedRequest(router, request, key, null, saysKey: true);
         return request.Headers.TryGetValues(ShardHeaders.Key, out var said) && said.FirstOrDefault() is { } first
-            ? new RequestJourney(router, request, first, null, saysKey: false)
+            ? new RoutedRequest(router, request, first, null, saysKey: false)
             : null;
     }
 

@@ -8,24 +8,17 @@ using Divvy.Core.Routing;
 namespace Divvy.Client.Calls;
 
 /// <summary>A call that did not succeed at once, over all its attempts.</summary>
-internal sealed class CallJourney(
+internal sealed class RoutedCall(
     ShardRouter router,
     ShardCallOptions options,
     string name,
-    bool isRepeatable,
+    bool isIdempotent,
     ShardId? shard,
     string? key,
-    long dueMs)
+    long dueMs) : RetryState
 {
-    private int attempts;
-    private bool mayHaveRun;
-    private string lastReason = "no attempt was made";
-    private Exception? lastFailure;
-
     /// <summary>The errors that the request type declares. No other type is ever made of a response.</summary>
     public required ShardCallErrorAttribute[] Errors { get; init; }
-
-    public bool HasFailed => attempts > 0;
 
     private TimeSpan Left => TimeSpan.FromMilliseconds(Math.Max(0, dueMs - router.Time.NowMs()));
 
@@ -38,7 +31,7 @@ internal sealed class CallJourney(
                 ShardCallFailure.NoSuchShard,
                 "the namespace lists its shards by name, so keys do not map to shards: specify the shard");
         }
-        lastReason = seen.Count == 0 ? "no server has sent the routing table yet" : "it has no owner";
+        LastReason = seen.Count == 0 ? "no server has sent the routing table yet" : "it has no owner";
         await InTimeAsync(token => router.WaitForChangeAsync(seen, token), cancellationToken).ConfigureAwait(false);
     }
 
@@ -64,52 +57,26 @@ internal sealed class CallJourney(
         RouteEntry entry,
         CancellationToken cancellationToken)
     {
-        attempts++;
+        Attempts++;
         // That the time ran out while connecting says less than why the attempts before failed.
-        if (attempts == 1 || (status, failure) is not (CallStatus.NotSent, TimeoutException))
+        if (Attempts == 1 || (status, failure) is not (CallStatus.NotSent, TimeoutException))
         {
-            lastReason = $"{entry.Address}: {refusal?.Detail ?? failure?.Message ?? status.ToString()}";
-            lastFailure = failure;
+            LastReason = $"{entry.Address}: {refusal?.Detail ?? failure?.Message ?? status.ToString()}";
+            LastFailure = failure;
         }
         if (status == CallStatus.HandlerFailed && refusal is not null)
             throw HandlerFailure(refusal);
         if (Final(status) is { } final)
-            throw Failure(final, lastReason);
-        // The owner's handler may end with its token before the deadline is noticed here.
-        if (status is CallStatus.Expired or CallStatus.Cancelled)
-        {
-            mayHaveRun = true;
-            lastReason = $"{entry.Address} has not responded";
-            throw Late();
-        }
-        if (status is CallStatus.Broken or CallStatus.Lost or CallStatus.Interrupted or CallStatus.Abandoned)
-        {
-            mayHaveRun = true;
-            if (!isRepeatable)
-                throw Failure(ShardCallFailure.Interrupted, lastReason);
-        }
-        if (refusal is { Address: { } address } && refusal.Revision > entry.Revision.Value)
-        {
-            router.Learn(entry with
-            {
-                Revision = new Revision(refusal.Revision),
-                Generation = new Generation(refusal.Generation),
-                Owner = refusal.Owner is { } owner ? new SessionRef(new InstanceId(owner), SessionId.None) : null,
-                Address = address,
-            });
-        }
-        ClientMetrics.Retries.Add(
-            1, new("namespace", router.Namespace),
-            new("reason", status switch
-            {
-                CallStatus.Misdirected => "misdirected",
-                CallStatus.NotSent or CallStatus.Broken => "connection",
-                CallStatus.Abandoned => "abandoned",
-                _ => "unavailable",
-            }));
-        var pause = new RoutePause(router, options.RetryMin, options.RetryMax, router.Time, router.Dice);
+            throw Failure(final, LastReason);
+        var outcome = OutcomeOf(status);
+        Failed(outcome, outcome == AttemptOutcome.Unanswered ? $"{entry.Address} has not responded" : LastReason);
+        if (!RetryPolicy.MayRetry(outcome, isIdempotent))
+            throw outcome == AttemptOutcome.Unanswered ? Late() : Failure(ShardCallFailure.Interrupted, LastReason);
+        if (refusal is var (_, revision, generation, owner, address))
+            router.TryLearn(RetryPolicy.NewerRoute(entry, revision, generation, owner, address));
+        var delay = new RetryDelay(router, options.RetryMin, options.RetryMax, router.Time, router.Dice);
         var lane = router.LanesTo(entry.Address!).Calls;
-        await InTimeAsync(token => pause.WaitAsync(table, entry.Shard, lane, attempts, token), cancellationToken)
+        await InTimeAsync(token => delay.WaitAsync(this, table, entry.Shard, lane, token), cancellationToken)
             .ConfigureAwait(false);
         // An attempt that is cut off may have run, and would hide why the others failed.
         if (Left < Ticker.Period)
@@ -130,6 +97,18 @@ internal sealed class CallJourney(
         }
     }
 
+    private static AttemptOutcome OutcomeOf(CallStatus status) => status switch
+    {
+        CallStatus.NotSent => AttemptOutcome.NotSent,
+        CallStatus.Misdirected => AttemptOutcome.Misdirected,
+        CallStatus.Lost or CallStatus.Interrupted => AttemptOutcome.Interrupted,
+        CallStatus.Broken => AttemptOutcome.Broken,
+        CallStatus.Abandoned => AttemptOutcome.Abandoned,
+        // The owner's handler may end with its token before the deadline is noticed here.
+        CallStatus.Expired or CallStatus.Cancelled => AttemptOutcome.Unanswered,
+        _ => AttemptOutcome.NotExecuted,
+    };
+
     private static ShardCallFailure? Final(CallStatus status) => status switch
     {
         CallStatus.HandlerFailed => ShardCallFailure.HandlerFailed,
@@ -144,20 +123,20 @@ internal sealed class CallJourney(
 
     private ShardCallException Late() => Failure(
         ShardCallFailure.DeadlineExceeded,
-        $"no response within {options.Deadline.TotalSeconds:0.###} s and {attempts} attempts; {lastReason}");
+        $"no response within {options.Deadline.TotalSeconds:0.###} s and {Attempts} attempts; {LastReason}");
 
     private ShardCallException HandlerFailure(CallRefusal refusal)
     {
         if (Array.Find(Errors, error => error.Name == refusal.ErrorName) is not { } declared)
-            return Failure(ShardCallFailure.HandlerFailed, lastReason, refusal.StoreCode);
+            return Failure(ShardCallFailure.HandlerFailed, LastReason, refusal.StoreCode);
         try
         {
             return declared.Read(refusal.Error, options.Serializer, refusal.Detail);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            lastFailure = failure;
-            return Failure(ShardCallFailure.HandlerFailed, $"{lastReason} (unreadable: {failure.Message})");
+            LastFailure = failure;
+            return Failure(ShardCallFailure.HandlerFailed, $"{LastReason} (unreadable: {failure.Message})");
         }
     }
 
@@ -168,7 +147,7 @@ internal sealed class CallJourney(
             or ShardCallFailure.InvalidReply
             or ShardCallFailure.ReplyTooLarge;
         return new ShardCallException(
-            failure, $"{name} for {about} of {router.Namespace}: {reason}", mayHaveRun || ran, lastFailure)
+            failure, $"{name} for {about} of {router.Namespace}: {reason}", MayHaveRun || ran, LastFailure)
         {
             StoreCode = storeCode,
         };

@@ -1,0 +1,58 @@
+using System.Globalization;
+using System.Net;
+using Divvy.Client.Routing;
+using Divvy.Core.Routing;
+
+namespace Divvy.Client.Http;
+
+/// <summary>Translates HTTP requests and their results into the terms of <see cref="RetryPolicy"/>.</summary>
+internal static class HttpAttempt
+{
+    public static bool IsIdempotent(HttpRequestMessage request) =>
+        request.IsMarkedIdempotent() || IsIdempotent(request.Method);
+
+    public static bool IsIdempotent(HttpMethod method) =>
+        method == HttpMethod.Get || method == HttpMethod.Head || method == HttpMethod.Put
+        || method == HttpMethod.Delete || method == HttpMethod.Options || method == HttpMethod.Trace;
+
+    /// <summary>421 says that the request was not for this instance (RFC 9110, 15.5.20). A 503 counts only if a shard
+    /// host says whether anything was executed; an application's own is its response.</summary>
+    public static AttemptOutcome OutcomeOf(HttpResponseMessage response) => response.StatusCode switch
+    {
+        HttpStatusCode.MisdirectedRequest => AttemptOutcome.Misdirected,
+        HttpStatusCode.ServiceUnavailable when response.Headers.TryGetValues(ShardHeaders.NotExecuted, out var said) =>
+            said.FirstOrDefault() == "1" ? AttemptOutcome.NotExecuted : AttemptOutcome.Interrupted,
+        _ => AttemptOutcome.Completed,
+    };
+
+    public static AttemptOutcome OutcomeOf(HttpRequestException failure) =>
+        WasNotSent(failure) ? AttemptOutcome.NotSent : AttemptOutcome.Broken;
+
+    /// <summary>Whether the request never left: there was no connection.</summary>
+    public static bool WasNotSent(HttpRequestException failure) =>
+        failure.HttpRequestError is HttpRequestError.ConnectionError
+            or HttpRequestError.NameResolutionError
+            or HttpRequestError.SecureConnectionError
+            or HttpRequestError.ProxyTunnelError;
+
+    /// <summary>The route that a rejection names, or null if it says no more than the known route.</summary>
+    public static RouteEntry? NewerRoute(HttpResponseMessage response, RouteEntry known) =>
+        Text(response, ShardHeaders.Shard) != known.Shard.Value
+            ? null
+            : RetryPolicy.NewerRoute(
+                known, RevisionOf(response), Number(response, ShardHeaders.Generation) ?? known.Generation.Value,
+                Text(response, ShardHeaders.Owner), Text(response, ShardHeaders.OwnerAddress));
+
+    /// <summary>The newest revision of the shard's record that the instance knows; 0: none.</summary>
+    public static long RevisionOf(HttpResponseMessage response) => Number(response, ShardHeaders.Revision) ?? 0;
+
+    private static string? Text(HttpResponseMessage response, string name) =>
+        response.Headers.TryGetValues(name, out var values) && values.FirstOrDefault() is { Length: > 0 } text
+            ? text
+            : null;
+
+    private static long? Number(HttpResponseMessage response, string name) =>
+        long.TryParse(Text(response, name), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : null;
+}

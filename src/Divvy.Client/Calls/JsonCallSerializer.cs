@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Divvy.Client.Calls.Json;
@@ -14,6 +15,7 @@ public sealed class JsonCallSerializer : IShardCallSerializer
     private static Utf8JsonWriter? free;
 
     private readonly JsonSerializerOptions options;
+    private readonly ConcurrentDictionary<Type, JsonTypeInfo> writers = [];
 
     /// <param name="options">Converters, naming and generated contexts. Default: the web defaults. Options with a
     /// reference handler or customized contracts are used as in <see cref="Unchecked"/>.</param>
@@ -36,7 +38,7 @@ public sealed class JsonCallSerializer : IShardCallSerializer
     public void Write<T>(IBufferWriter<byte> output, T value)
     {
         // The reader names the type again, so a root that is declared as object loses nothing.
-        var info = options.GetTypeInfo(typeof(T) == typeof(object) && value is not null ? value.GetType() : typeof(T));
+        var info = WriterOf(typeof(T) == typeof(object) && value is not null ? value.GetType() : typeof(T));
         var writer = free;
         free = null;
         if (writer is null)
@@ -79,4 +81,11 @@ public sealed class JsonCallSerializer : IShardCallSerializer
             return null;
         }
     }
+
+    private JsonTypeInfo WriterOf(Type type) => writers.GetOrAdd(
+        type,
+        static (type, options) => options.TypeInfoResolver is StateResolver resolver
+            ? resolver.FindWriter(options.GetTypeInfo(type))
+            : options.GetTypeInfo(type),
+        options);
 }

@@ -104,10 +104,12 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
         }
     }
 
+    /// <summary>A generated contract creates a struct without a constructor, from its init-only properties.</summary>
     private bool CanBindConstructor() => info.ConstructorAttributeProvider is ConstructorInfo constructor
-        && constructor.GetParameters().All(parameter => info.Properties.Any(property =>
+        ? constructor.GetParameters().All(parameter => info.Properties.Any(property =>
             property.AssociatedParameter is { IsMemberInitializer: false } bound
-            && bound.Position == parameter.Position));
+            && bound.Position == parameter.Position))
+        : type.IsValueType && info.Properties.Any(property => property.AssociatedParameter is not null);
 
     private string? FindProblem()
     {

@@ -15,6 +15,8 @@ namespace Divvy.Client.Calls.Json;
 /// <param name="plain">The options without these contracts.</param>
 internal sealed class StateResolver(JsonSerializerOptions plain) : IJsonTypeInfoResolver
 {
+    private const int MaxPlainDepth = 4;
+
     /// <summary>The web defaults, and NaN and the infinities as strings.</summary>
     public static JsonSerializerOptions Default { get; } = Extend(new(JsonSerializerDefaults.Web)
     {
@@ -45,6 +47,11 @@ internal sealed class StateResolver(JsonSerializerOptions plain) : IJsonTypeInfo
         return copy;
     }
 
+    /// <summary>The contract to write a type with. System.Text.Json runs generated serialization code only for
+    /// contracts that nobody has touched, so the plain one is used wherever it writes the same.</summary>
+    public JsonTypeInfo FindWriter(JsonTypeInfo info) =>
+        WritesAsPlain(info, depth: 0) ? plain.GetTypeInfo(info.Type) : info;
+
     public JsonTypeInfo? GetTypeInfo(Type type, JsonSerializerOptions options)
     {
         if (type == typeof(object) && !options.Converters.Any(converter => converter.CanConvert(type)))
@@ -63,6 +70,16 @@ internal sealed class StateResolver(JsonSerializerOptions plain) : IJsonTypeInfo
             CollectionContract.Apply(info);
         return info;
     }
+
+    private bool WritesAsPlain(JsonTypeInfo info, int depth) =>
+        TypeLayout.IsScalar(info.Type)
+        || (depth < MaxPlainDepth && Nullable.GetUnderlyingType(info.Type) is null
+            && info is { Kind: JsonTypeInfoKind.Object, OnSerializing: null, PolymorphismOptions: null }
+            && plain.GetTypeInfo(info.Type).Properties is var originals && originals.Count == info.Properties.Count
+            && originals.Zip(info.Properties).All(pair =>
+                pair is ({ Get: not null } original, { CustomConverter: null, ShouldSerialize: null } extended)
+                && (original.Name, original.PropertyType) == (extended.Name, extended.PropertyType)
+                && WritesAsPlain(info.Options.GetTypeInfo(extended.PropertyType), depth + 1)));
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The trimmer removes the guarded branch.")]
     private static IJsonTypeInfoResolver Fallback() =>

@@ -11,6 +11,7 @@ using Divvy.Cli.Up;
 using Divvy.Cli.Users;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
+using Divvy.Commands.Streams;
 using Divvy.Lab.Benchmarking;
 using Divvy.Lab.Bridging;
 using Divvy.Lab.Demo;
@@ -20,6 +21,9 @@ using Divvy.Lab.HotPartition;
 using Divvy.Lab.Journals;
 using Divvy.Lab.Load;
 using Divvy.Lab.Rebalancing;
+using Divvy.Lab.Streams.Consuming;
+using Divvy.Lab.Streams.Emulation;
+using Divvy.Lab.Streams.Production;
 using Divvy.Server;
 
 namespace Divvy.Cli;
@@ -88,6 +92,7 @@ internal static class CommandLine
     public static RootCommand Build(CommandConsole console)
     {
         var verb = new AdminVerb(console);
+        var stream = new StreamVerb(console);
         var root = new RootCommand(
             "Divvy tells every instance of a sharded service which shards it owns, and moves them safely.")
         {
@@ -120,7 +125,8 @@ internal static class CommandLine
             AuditCommand.Create(verb),
             JournalCommand.Create(console),
             StoreCommand.Create(console),
-            StreamCommand.Create(console),
+            StreamCommand.Create(
+                stream, EmulatorCommand.Create(console), ProduceCommand.Create(stream), ConsumeCommand.Create(stream)),
             new Command("lab", "Run experiments with real processes.")
             {
                 FailoverCommand.Create(console), HotPartitionCommand.Create(console), KclCommand.Create(console),

@@ -23,7 +23,7 @@ public sealed class ReferenceTests
         ["Divvy.Server"] = ["Divvy.Configuration", "Divvy.Coordination", "Divvy.Store", "Divvy.WebConsole"],
         ["Divvy.Node"] = ["Divvy.Client", "Divvy.Server"],
         ["Divvy.Testing"] = ["Divvy.Node"],
-        ["Divvy.Commands"] = ["Divvy.Client", "Divvy.Server"],
+        ["Divvy.Commands"] = ["Divvy.Client", "Divvy.Server", "Divvy.Streams"],
         ["Divvy.Lab"] =
         [
             "Divvy.Client", "Divvy.Commands", "Divvy.Coordination", "Divvy.Etcd", "Divvy.Gateway", "Divvy.Kinesis",
@@ -64,6 +64,15 @@ public sealed class ReferenceTests
     private static IEnumerable<string> NamespacesOf(ProjectFile project) =>
         project.Sources.Select(source => source.Namespace).OfType<string>()
             .Concat(project.Name == "Divvy.Rpc" ? ["Divvy.Rpc.Etcd", "Divvy.Rpc.Sharding"] : []);
+
+    /// <summary>The lab is a leaf: the command tree lists its commands, and nothing else that ships depends on it.</summary>
+    [Fact]
+    public void Lab_IsNamedByOneShippedFile() =>
+        Repository.Sources
+            .Where(file => file.IsShipped && file.Project != "Divvy.Lab")
+            .Where(file => file.Syntax.DescendantTokens().Any(token => token.ValueText == "Lab"))
+            .Select(file => file.Path)
+            .ShouldBe(["src/Divvy.Cli/CommandLine.cs"]);
 
     [Fact]
     public void PureProjects_Packages_AreAnalyzersOnly()

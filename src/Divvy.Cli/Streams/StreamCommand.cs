@@ -1,27 +1,23 @@
 using System.CommandLine;
 using Divvy.Cli.Streams.Leases;
 using Divvy.Cli.Streams.Resharding;
-using Divvy.Commands.Output;
-using Divvy.Lab.Streams;
-using Divvy.Lab.Streams.Consuming;
-using Divvy.Lab.Streams.Emulation;
-using Divvy.Lab.Streams.Production;
+using Divvy.Commands.Streams;
 
 namespace Divvy.Cli.Streams;
 
 /// <summary><c>divvy stream</c>.</summary>
 internal static class StreamCommand
 {
-    public static Command Create(CommandConsole console)
+    /// <summary>The group, including three commands that the lab provides.</summary>
+    public static Command Create(StreamVerb verb, Command emulator, Command produce, Command consume)
     {
-        var verb = new StreamVerb(console);
         var leases = new LeaseVerb(verb);
         return new Command("stream", "Create, fill, reshard and read Kinesis streams.")
         {
-            EmulatorCommand.Create(console),
+            emulator,
             LifecycleCommand.Create(verb),
-            ProduceCommand.Create(verb),
-            ConsumeCommand.Create(verb),
+            produce,
+            consume,
             MonitorCommand.Create(leases),
             LookCommands.ViewDistribution(leases),
             LookCommands.Analyze(leases),

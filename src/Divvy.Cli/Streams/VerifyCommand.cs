@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Divvy.Commands.Output;
-using Divvy.Lab.Streams;
+using Divvy.Commands.Streams;
 
 namespace Divvy.Cli.Streams;
 

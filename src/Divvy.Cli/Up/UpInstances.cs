@@ -1,6 +1,5 @@
 using System.Globalization;
 using Divvy.Commands.Processes;
-using Divvy.Lab.Demo;
 
 namespace Divvy.Cli.Up;
 
@@ -38,6 +37,6 @@ internal sealed class UpInstances(UpSettings settings, string servers, Action<st
             // When everything ends there is nobody left to take the shards: that must not take long to find out.
             "--drain-timeout", "1s",
         ];
-        return children.StartAsync(id, arguments, DemoLog.Ready);
+        return children.StartAsync(id, arguments, ReadyPhrases.Instances);
     }
 }

@@ -1,3 +1,4 @@
+using Divvy.Commands.Processes;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Lab.Demo;
@@ -5,10 +6,8 @@ namespace Divvy.Lab.Demo;
 /// <summary>What the demo instances say.</summary>
 internal static partial class DemoLog
 {
-    /// <summary>Every instance of the process has a session: what people and scripts wait for.</summary>
-    public const string Ready = "All instances are registered";
-
-    [LoggerMessage(Level = LogLevel.Information, Message = Ready + ": {Count} in namespace {Namespace}")]
+    [LoggerMessage(
+        Level = LogLevel.Information, Message = ReadyPhrases.Instances + ": {Count} in namespace {Namespace}")]
     public static partial void Registered(this ILogger logger, int count, string @namespace);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Registering {Count} instances in namespace {Namespace}")]

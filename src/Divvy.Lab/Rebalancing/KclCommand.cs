@@ -2,9 +2,9 @@ using System.CommandLine;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Commands.Processes;
+using Divvy.Commands.Streams.Leases;
 using Divvy.Lab.Experiments;
 using Divvy.Lab.Rebalancing.Stages;
-using Divvy.Lab.Streams.Leases;
 
 namespace Divvy.Lab.Rebalancing;
 

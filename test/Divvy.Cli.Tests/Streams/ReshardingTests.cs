@@ -1,7 +1,7 @@
 using Divvy.Cli.Streams;
 using Divvy.Cli.Streams.Resharding;
+using Divvy.Commands.Streams;
 using Divvy.Core.Streams;
-using Divvy.Lab.Streams;
 
 namespace Divvy.Cli.Tests.Streams;
 

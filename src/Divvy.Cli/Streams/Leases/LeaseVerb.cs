@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Divvy.Commands.Output;
+using Divvy.Commands.Streams;
+using Divvy.Commands.Streams.Leases;
 using Divvy.Core.Streams;
-using Divvy.Lab.Streams;
-using Divvy.Lab.Streams.Leases;
 using Divvy.Streams.Hosting;
 using Divvy.Streams.Leases;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Globalization;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
-using Divvy.Lab.Streams;
-using Divvy.Lab.Streams.Leases;
+using Divvy.Commands.Streams;
+using Divvy.Commands.Streams.Leases;
 using Divvy.Streams.Kinesis;
 
 namespace Divvy.Cli.Streams.Leases;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
-using Divvy.Lab.Streams;
-using Divvy.Lab.Streams.Leases;
+using Divvy.Commands.Streams;
+using Divvy.Commands.Streams.Leases;
 using Spectre.Console;
 
 namespace Divvy.Cli.Streams.Leases;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Divvy.Access.Text;
+using Divvy.Commands.Streams.Leases;
 using Divvy.Core.Streams;
-using Divvy.Lab.Streams.Leases;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 

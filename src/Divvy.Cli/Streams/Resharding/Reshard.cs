@@ -1,6 +1,6 @@
 using Divvy.Commands.Output;
+using Divvy.Commands.Streams;
 using Divvy.Core.Streams;
-using Divvy.Lab.Streams;
 using Divvy.Streams.Kinesis;
 
 namespace Divvy.Cli.Streams.Resharding;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
-using Divvy.Lab.Streams;
+using Divvy.Commands.Streams;
 
 namespace Divvy.Cli.Streams.Resharding;
 

@@ -1,6 +1,6 @@
 using Divvy.Commands.Output;
+using Divvy.Commands.Streams.Leases;
 using Divvy.Lab.Streams.Emulation;
-using Divvy.Lab.Streams.Leases;
 using Divvy.Streams.Consuming;
 using Divvy.Streams.Hosting;
 using Divvy.Streams.Kinesis;

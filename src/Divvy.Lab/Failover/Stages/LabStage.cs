@@ -75,7 +75,7 @@ internal sealed class LabStage
         ];
         if (http)
             arguments.AddRange(["--http", $"{FreePort.Find(count)}"]);
-        var process = await Processes.StartAsync(id, arguments, Demo.DemoLog.Ready, cancellationToken);
+        var process = await Processes.StartAsync(id, arguments, ReadyPhrases.Instances, cancellationToken);
         var ids = count == 1 ? [id] : Enumerable.Range(1, count).Select(number => $"{id}-{number}").ToArray();
         var instance = new LabInstance(ids, process);
         instances.Add(instance);

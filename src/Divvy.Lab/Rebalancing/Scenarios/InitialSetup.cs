@@ -1,6 +1,6 @@
+using Divvy.Commands.Streams.Leases;
 using Divvy.Lab.Experiments;
 using Divvy.Lab.Rebalancing.Stages;
-using Divvy.Lab.Streams.Leases;
 
 namespace Divvy.Lab.Rebalancing.Scenarios;
 

@@ -1,7 +1,7 @@
+using Divvy.Commands.Streams.Leases;
 using Divvy.Lab.Experiments;
 using Divvy.Lab.Measurement;
 using Divvy.Lab.Rebalancing.Stages;
-using Divvy.Lab.Streams.Leases;
 
 namespace Divvy.Lab.Rebalancing.Scenarios;
 

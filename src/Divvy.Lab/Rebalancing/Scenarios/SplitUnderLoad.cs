@@ -1,8 +1,8 @@
 using Divvy.Commands.Output;
+using Divvy.Commands.Streams;
+using Divvy.Commands.Streams.Leases;
 using Divvy.Lab.Experiments;
 using Divvy.Lab.Rebalancing.Stages;
-using Divvy.Lab.Streams;
-using Divvy.Lab.Streams.Leases;
 using Divvy.Streams.Kinesis;
 
 namespace Divvy.Lab.Rebalancing.Scenarios;

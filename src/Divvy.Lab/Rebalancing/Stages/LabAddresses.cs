@@ -1,4 +1,4 @@
-using Divvy.Lab.Streams.Leases;
+using Divvy.Commands.Streams.Leases;
 using Divvy.Streams.Consuming;
 
 namespace Divvy.Lab.Rebalancing.Stages;

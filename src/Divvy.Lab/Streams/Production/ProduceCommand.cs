@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
+using Divvy.Commands.Streams;
 
 namespace Divvy.Lab.Streams.Production;
 

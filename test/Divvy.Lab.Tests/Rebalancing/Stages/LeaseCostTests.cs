@@ -1,6 +1,6 @@
+using Divvy.Commands.Streams.Leases;
 using Divvy.Core.Streams;
 using Divvy.Lab.Rebalancing.Stages;
-using Divvy.Lab.Streams.Leases;
 
 namespace Divvy.Lab.Tests.Rebalancing.Stages;
 

@@ -1,5 +1,5 @@
+using Divvy.Commands.Streams.Leases;
 using Divvy.Core.Streams;
-using Divvy.Lab.Streams.Leases;
 
 namespace Divvy.Lab.Tests.Streams.Leases;
 

@@ -1,4 +1,4 @@
-namespace Divvy.Lab.Streams.Leases;
+namespace Divvy.Commands.Streams.Leases;
 
 /// <summary>How far the most and the least loaded worker differ.</summary>
 internal enum BalanceState

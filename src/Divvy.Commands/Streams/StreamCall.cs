@@ -2,7 +2,7 @@ using System.CommandLine;
 using Divvy.Commands.Output;
 using Divvy.Streams.Kinesis;
 
-namespace Divvy.Lab.Streams;
+namespace Divvy.Commands.Streams;
 
 /// <summary>One use of a command to a stream: what was typed, whom to ask, and how to show the answer.</summary>
 internal sealed record StreamCall(

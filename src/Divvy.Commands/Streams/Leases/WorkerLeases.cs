@@ -1,6 +1,6 @@
 using Divvy.Core.Streams;
 
-namespace Divvy.Lab.Streams.Leases;
+namespace Divvy.Commands.Streams.Leases;
 
 /// <summary>The leases one worker holds.</summary>
 /// <param name="Worker">Its id.</param>

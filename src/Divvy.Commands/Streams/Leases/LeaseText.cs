@@ -1,7 +1,7 @@
 using System.Globalization;
 using Divvy.Commands.Output;
 
-namespace Divvy.Lab.Streams.Leases;
+namespace Divvy.Commands.Streams.Leases;
 
 /// <summary>A distribution in the words of the experiment's guide.</summary>
 internal static class LeaseText

@@ -4,7 +4,7 @@ using Divvy.Commands.Parsing;
 using Divvy.Commands.Processes;
 using Divvy.Streams.Kinesis;
 
-namespace Divvy.Lab.Streams;
+namespace Divvy.Commands.Streams;
 
 /// <summary>Makes the commands about one stream: each gets <c>--stream</c>, the options of the endpoint and <c>-o</c>,
 /// and this mapping of the service's refusals to exit codes.</summary>

@@ -1,6 +1,6 @@
 using Divvy.Core.Streams;
 
-namespace Divvy.Lab.Streams.Leases;
+namespace Divvy.Commands.Streams.Leases;
 
 /// <summary>Who holds how many leases, and how even that is. Finished leases are counted apart: they need nobody.
 /// </summary>

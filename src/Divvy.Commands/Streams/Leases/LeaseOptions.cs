@@ -5,7 +5,7 @@ using Divvy.Commands.Parsing;
 using Divvy.Server.Addresses;
 using Divvy.Streams.Consuming;
 
-namespace Divvy.Lab.Streams.Leases;
+namespace Divvy.Commands.Streams.Leases;
 
 /// <summary>Where the leases of an application are kept: options of all commands that read or hold them.</summary>
 internal sealed class LeaseOptions

@@ -1,6 +1,6 @@
 using Divvy.Core.Streams;
 
-namespace Divvy.Lab.Streams;
+namespace Divvy.Commands.Streams;
 
 /// <summary>Which shards to split, and where: the widest first, in the middle. Pure.</summary>
 internal static class SplitChoice

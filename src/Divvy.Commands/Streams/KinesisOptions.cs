@@ -4,7 +4,7 @@ using Divvy.Commands.Parsing;
 using Divvy.Server.Addresses;
 using Divvy.Streams.Kinesis;
 
-namespace Divvy.Lab.Streams;
+namespace Divvy.Commands.Streams;
 
 /// <summary>Which Kinesis and which stream a command is about: options that all commands to a stream have.</summary>
 internal sealed class KinesisOptions

@@ -38,18 +38,13 @@ internal sealed class FolderMap(ProjectFile project)
 
     private string? NameBeside(SourceFile file)
     {
-        var beside = files.Where(other => Folder(other).Length == 0).SelectMany(Types).ToHashSet();
-        beside.ExceptWith(files.Where(other => Folder(other) == Folder(file)).SelectMany(Types));
-        return file.Syntax.DescendantNodes(node => node is not UsingDirectiveSyntax).OfType<SimpleNameSyntax>()
+        var beside = files.Where(other => Folder(other).Length == 0).SelectMany(other => other.Types).ToHashSet();
+        beside.ExceptWith(files.Where(other => Folder(other) == Folder(file)).SelectMany(other => other.Types));
+        return file.Names
             .Where(name => name.Parent is not MemberAccessExpressionSyntax access || access.Expression == name)
             .Select(name => name.Identifier.ValueText)
             .FirstOrDefault(beside.Contains);
     }
-
-    private static IEnumerable<string> Types(SourceFile file) =>
-        file.Syntax.DescendantNodes().OfType<BaseTypeDeclarationSyntax>()
-            .Where(type => type.Parent is BaseNamespaceDeclarationSyntax)
-            .Select(type => type.Identifier.ValueText);
 
     /// <summary>Imported names below the project's own, without it: "Keys" for Divvy.Core.Keys.</summary>
     private IEnumerable<string> Imports(SourceFile file) =>

@@ -6,6 +6,46 @@ namespace Divvy.Tidy.Tests;
 /// </summary>
 public sealed class FolderTests
 {
+    /// <summary>
+    /// Uses that close a circle and cannot go without a change of the public API, with the public members that need them.
+    /// </summary>
+    private static readonly (string From, string To)[] HeldByPublicTypes =
+    [
+        // MvccStore.BeginExport returns MvccExport; MvccImport takes MvccOptions and returns MvccStore.
+        ("Divvy.Consensus.Mvcc", "Divvy.Consensus.Mvcc.Export"),
+        // MvccStore.BeginHash returns HashCursor, whose Outcome is MvccOutcome.
+        ("Divvy.Consensus.Mvcc", "Divvy.Consensus.Mvcc.Hashing"),
+        // RaftNode and Snapshot have a MembershipState; it, MembershipChange and MembershipChanger name NodeId.
+        ("Divvy.Consensus.Raft.Membership", "Divvy.Consensus.Raft"),
+        // MembershipState has a JointConfig; it and MajorityConfig name NodeId and LogIndex.
+        ("Divvy.Consensus.Raft.Quorum", "Divvy.Consensus.Raft"),
+    ];
+
+    /// <summary>
+    /// It shares its namespace with CoordinationServer, which composes all folders, and the public constructor of
+    /// StepCommitter takes it. It has a folder of its own, Settings, which <see cref="Folders_SideBySide_FormNoCircles"/> checks.
+    /// </summary>
+    private const string OptionsBesideTheServer = " names CoordinationOptions";
+
+    private static readonly Lazy<FolderUse[]> NamespaceUses = new(() =>
+    [
+        .. Repository.Projects.Where(project => project.IsShipped).SelectMany(NamespaceMap.Uses)
+            .Where(use => !use.Example.EndsWith(OptionsBesideTheServer, StringComparison.Ordinal))
+            .DistinctBy(use => (use.From, use.To)),
+    ]);
+
+    /// <summary>Here each folder counts alone, so this also finds a circle between a folder and one below it.</summary>
+    [Fact]
+    public void Namespaces_ParentsAndChildren_FormNoCircles() =>
+        Circles([.. NamespaceUses.Value.Where(use => !HeldByPublicTypes.Contains((use.From, use.To)))]).ShouldBeEmpty();
+
+    [Fact]
+    public void CirclesOfPublicTypes_Listed_StillExist()
+    {
+        var uses = NamespaceUses.Value.Select(use => (use.From, use.To)).ToHashSet();
+        HeldByPublicTypes.Where(held => !uses.Contains(held) || !uses.Contains((held.To, held.From))).ShouldBeEmpty();
+    }
+
     [Fact]
     public void Folders_SideBySide_FormNoCircles() =>
         Repository.Projects.Where(project => project.IsShipped)

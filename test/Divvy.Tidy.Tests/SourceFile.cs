@@ -25,6 +25,16 @@ internal sealed class SourceFile(string path, string text, CSharpParseOptions op
         Syntax.DescendantNodes().OfType<UsingDirectiveSyntax>().Select(import => import.NamespaceOrType.ToString())
             .Concat(Syntax.DescendantNodes().OfType<QualifiedNameSyntax>().Select(name => name.Left.ToString()));
 
+    /// <summary>The names of its top-level types.</summary>
+    public IEnumerable<string> Types =>
+        Syntax.DescendantNodes().OfType<BaseTypeDeclarationSyntax>()
+            .Where(type => type.Parent is BaseNamespaceDeclarationSyntax)
+            .Select(type => type.Identifier.ValueText);
+
+    /// <summary>The names that its code uses, without those in imports.</summary>
+    public IEnumerable<SimpleNameSyntax> Names =>
+        Syntax.DescendantNodes(node => node is not UsingDirectiveSyntax).OfType<SimpleNameSyntax>();
+
     /// <summary>The project folder's name: the second part of src/Divvy.Core/Keys/KeyHash.cs.</summary>
     public string Project => Path.Split('/')[1];
 

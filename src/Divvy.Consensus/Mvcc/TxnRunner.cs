@@ -1,5 +1,3 @@
-using Divvy.Consensus.Mvcc.Leases;
-
 namespace Divvy.Consensus.Mvcc;
 
 /// <summary>Runs single operations and transactions. Whatever can be refused is refused before the first change, so

@@ -37,7 +37,7 @@ public sealed record Message
     public bool Reject { get; init; }
 
     /// <summary>Where the follower thinks its log may match (conflict-term back-off, see <see
-    /// cref="Raft.Log.RaftLog"/>).</summary>
+    /// cref="RaftLog"/>).</summary>
     public EntryId Hint { get; init; }
 
     public ulong Context { get; init; }

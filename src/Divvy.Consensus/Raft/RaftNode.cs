@@ -1,6 +1,4 @@
-using Divvy.Consensus.Raft.Log;
 using Divvy.Consensus.Raft.Membership;
-using Divvy.Consensus.Raft.Progress;
 
 namespace Divvy.Consensus.Raft;
 

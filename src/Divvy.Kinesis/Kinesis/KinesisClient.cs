@@ -1,7 +1,6 @@
 using System.Globalization;
 using Divvy.Core.Streams;
 using Divvy.Streams.Kinesis.Calls;
-using Divvy.Streams.Kinesis.FanOut;
 using Divvy.Streams.Kinesis.Wire;
 
 namespace Divvy.Streams.Kinesis;

@@ -5,7 +5,6 @@ using Amazon.Runtime;
 using Divvy.Core.Streams;
 using Divvy.Streams.Kinesis;
 using Divvy.Streams.Kinesis.Calls;
-using Divvy.Streams.Kinesis.FanOut;
 using Divvy.Streams.Kinesis.Retrying;
 using Divvy.Streams.Kinesis.Wire;
 

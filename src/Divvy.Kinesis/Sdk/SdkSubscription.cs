@@ -3,7 +3,6 @@ using Amazon.Kinesis;
 using Amazon.Kinesis.Model;
 using Divvy.Streams.Kinesis;
 using Divvy.Streams.Kinesis.Calls;
-using Divvy.Streams.Kinesis.Wire;
 
 namespace Divvy.Streams.Sdk;
 

@@ -7,8 +7,8 @@ using Divvy.Commands.Admin;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Commands.Processes;
+using Divvy.Lab.Load.Pacing;
 using Divvy.Lab.Load.Profiles;
-using Spectre.Console;
 
 namespace Divvy.Lab.Load;
 
@@ -111,7 +111,7 @@ internal static class LoadCommand
         await using var router = Router(routing, channels);
         router.Start();
         await WaitForTableAsync(router, routing.Servers, stop);
-        using var client = new HttpClient(new ShardRoutingHandler(router) { InnerHandler = Connections() })
+        using var client = new HttpClient(new ShardRoutingHandler(router) { InnerHandler = OpenLoop.Connections() })
         {
             BaseAddress = new Uri("http://shards/"),
             Timeout = Timeout.InfiniteTimeSpan,
@@ -124,7 +124,7 @@ internal static class LoadCommand
         };
         var running = runner.RunAsync(stop);
         if (console.IsInteractive && format == OutputFormat.Table)
-            await ShowAsync(recorder, runner.Total, running);
+            await OpenLoop.ShowAsync(() => recorder.Progress, runner.Total, running);
         return recorder.Report(await running);
     }
 
@@ -144,14 +144,6 @@ internal static class LoadCommand
             throw new CommandException(ExitCode.Usage, failure.Message, failure);
         }
     }
-
-    private static SocketsHttpHandler Connections() => new()
-    {
-        UseProxy = false,
-        UseCookies = false,
-        ConnectTimeout = TimeSpan.FromSeconds(2),
-        PooledConnectionIdleTimeout = TimeSpan.FromSeconds(30),
-    };
 
     private static async Task WaitForTableAsync(ShardRouter router, IList<Uri> servers, CancellationToken stop)
     {
@@ -173,17 +165,4 @@ internal static class LoadCommand
         }
         await table;
     }
-
-    private static Task ShowAsync(LoadRecorder recorder, long total, Task running) =>
-        AnsiConsole.Progress().StartAsync(async context =>
-        {
-            var task = context.AddTask("requests", maxValue: total);
-            while (!running.IsCompleted)
-            {
-                var (ended, failed) = recorder.Progress;
-                task.Value = ended;
-                task.Description = $"{ended} requests, {failed} failed";
-                await Task.WhenAny(running, Task.Delay(Refresh));
-            }
-        });
 }

@@ -1,21 +1,16 @@
 using Divvy.Client.Http;
+using Divvy.Lab.Load.Pacing;
 
 namespace Divvy.Lab.Load;
 
-/// <summary>Sends requests for keys on an open-loop schedule and records what became of each. It never slows down
-/// for a
-/// slow system: requests that cannot be sent in time count their waiting.</summary>
+/// <summary>Sends requests for keys in an <see cref="OpenLoop"/> and records what became of each.</summary>
 internal sealed class LoadRunner(
     LoadSettings settings, HttpClient client, Func<string, string?> shardOf, LoadRecorder recorder, TimeProvider time)
 {
     private const int MaxCauseLength = 400;
 
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(1);
-
-    private readonly SemaphoreSlim places = new(LoadSettings.MaxInFlight, LoadSettings.MaxInFlight);
     private readonly RequestSchedule schedule = new(settings.RequestsPerSecond, settings.Duration);
     private readonly Random dice = new(settings.Seed);
-    private long start;
 
     public long Total => schedule.Total;
 
@@ -26,38 +21,16 @@ internal sealed class LoadRunner(
     /// time it took.</summary>
     public async Task<TimeSpan> RunAsync(CancellationToken stop)
     {
-        start = time.GetTimestamp();
-        var next = 0L;
-        while (next < schedule.Total && !stop.IsCancellationRequested)
-        {
-            for (var due = schedule.DueBy(Elapsed); next < due; next++)
-            {
-                // Whoever waits for a place here delays the requests after it, which count from when they were due.
-                await places.WaitAsync(CancellationToken.None);
-                _ = SendAsync(schedule.DueAt(next), $"key-{dice.Next(settings.Keys)}");
-            }
-            await Task.Delay(Pace, time, CancellationToken.None);
-        }
-        for (var place = 0; place < LoadSettings.MaxInFlight; place++)
-            await places.WaitAsync(CancellationToken.None);
-        return Elapsed;
+        var loop = new OpenLoop(time);
+        await loop.RunAsync(schedule, due => SendAsync(loop, due, $"key-{dice.Next(settings.Keys)}"), stop);
+        return await loop.DrainAsync();
     }
 
-    private TimeSpan Elapsed => time.GetElapsedTime(start);
-
-    // Owns its place and records every outcome; nothing comes out of it.
-    private async Task SendAsync(TimeSpan due, string key)
+    private async Task SendAsync(OpenLoop loop, TimeSpan due, string key)
     {
-        var sent = Elapsed;
-        try
-        {
-            var (failure, shard, generation) = await AskAsync(key);
-            recorder.Record(new LoadSample(due, sent, Elapsed, failure, shard ?? shardOf(key), generation));
-        }
-        finally
-        {
-            places.Release();
-        }
+        var sent = loop.Elapsed;
+        var (failure, shard, generation) = await AskAsync(key);
+        recorder.Record(new LoadSample(due, sent, loop.Elapsed, failure, shard ?? shardOf(key), generation));
     }
 
     private async Task<(string? Failure, string? Shard, long Generation)> AskAsync(string key)

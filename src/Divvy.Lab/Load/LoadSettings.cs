@@ -3,9 +3,6 @@ namespace Divvy.Lab.Load;
 /// <summary>One load run.</summary>
 internal sealed record LoadSettings
 {
-    /// <summary>Requests under way at most; the next waits for a place, and its waiting counts.</summary>
-    public const int MaxInFlight = 4_096;
-
     public required double RequestsPerSecond { get; init; }
 
     public required TimeSpan Duration { get; init; }

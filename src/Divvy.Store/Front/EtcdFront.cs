@@ -1,5 +1,6 @@
 using Divvy.Rpc;
 using Divvy.Store.Front.JsonGateway;
+using Divvy.Store.Front.Responses;
 using Divvy.Store.Metrics;
 using Divvy.Store.Node;
 using Microsoft.AspNetCore.Http;

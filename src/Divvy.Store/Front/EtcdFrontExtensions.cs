@@ -1,3 +1,4 @@
+using Divvy.Store.Front.Responses;
 using Divvy.Store.Metrics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

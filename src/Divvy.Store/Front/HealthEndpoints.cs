@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Divvy.Rpc;
 using Divvy.Rpc.Etcd;
+using Divvy.Store.Front.Responses;
 using Divvy.Store.Metrics;
 using Microsoft.AspNetCore.Http;
 

@@ -1,4 +1,4 @@
-using Divvy.Lab.Load;
+using Divvy.Lab.Load.Pacing;
 
 namespace Divvy.Lab.Tests.Load;
 

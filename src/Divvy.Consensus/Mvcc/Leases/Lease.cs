@@ -4,10 +4,11 @@ namespace Divvy.Consensus.Mvcc.Leases;
 /// because only a leader counts time (<see cref="LeaseDeadlines"/>).</summary>
 public sealed class Lease
 {
-    private readonly SortedSet<byte[]> keys = new(KeyOrder.Instance);
+    private readonly SortedSet<byte[]> keys;
 
-    internal Lease(long id, long ttlSeconds)
+    internal Lease(long id, long ttlSeconds, IComparer<byte[]> keyOrder)
     {
+        keys = new(keyOrder);
         Id = id;
         TtlSeconds = ttlSeconds;
     }

@@ -1,6 +1,6 @@
 using Divvy.Commands.Output;
+using Divvy.Lab.Load.Pacing;
 using Divvy.Server.Addresses;
-using Spectre.Console;
 
 namespace Divvy.Lab.Load.Profiles;
 
@@ -8,8 +8,6 @@ namespace Divvy.Lab.Load.Profiles;
 internal sealed class ProfileLoad(CommandConsole console, ServerList? target)
 {
     public const string DefaultTarget = "http://127.0.0.1:8000";
-
-    private static readonly TimeSpan Refresh = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Sends it, and prints what came of it.</summary>
     /// <returns>The exit code: 1 when a limit of the profile was missed.</returns>
@@ -24,7 +22,7 @@ internal sealed class ProfileLoad(CommandConsole console, ServerList? target)
         await runner.PrepareAsync(stop);
         var running = runner.RunAsync(stop);
         if (console.IsInteractive && format == OutputFormat.Table)
-            await ShowAsync(recorder, runner.Total, running);
+            await OpenLoop.ShowAsync(() => recorder.Progress, runner.Total, running);
         var report = recorder.Report(await running);
         if (format == OutputFormat.Json)
             console.WriteJson(ProfileJson.Of(report));
@@ -33,28 +31,6 @@ internal sealed class ProfileLoad(CommandConsole console, ServerList? target)
         return (int)(report.Passed ? ExitCode.Ok : ExitCode.Failed);
     }
 
-    public static HttpClient ClientOf(Uri gateway, TimeSpan timeout) => new(new SocketsHttpHandler
-    {
-        UseProxy = false,
-        UseCookies = false,
-        ConnectTimeout = TimeSpan.FromSeconds(2),
-        PooledConnectionIdleTimeout = TimeSpan.FromSeconds(30),
-    })
-    {
-        BaseAddress = gateway,
-        Timeout = timeout,
-    };
-
-    private static Task ShowAsync(ProfileRecorder recorder, long total, Task running) =>
-        AnsiConsole.Progress().StartAsync(async context =>
-        {
-            var task = context.AddTask("requests", maxValue: total);
-            while (!running.IsCompleted)
-            {
-                var (ended, failed) = recorder.Progress;
-                task.Value = ended;
-                task.Description = $"{ended} requests, {failed} failed";
-                await Task.WhenAny(running, Task.Delay(Refresh));
-            }
-        });
+    public static HttpClient ClientOf(Uri gateway, TimeSpan timeout) =>
+        new(OpenLoop.Connections()) { BaseAddress = gateway, Timeout = timeout };
 }

@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Divvy.Commands.Output;
+using Divvy.Lab.Load.Pacing;
 
 namespace Divvy.Lab.Load.Profiles;
 
@@ -9,11 +10,6 @@ namespace Divvy.Lab.Load.Profiles;
 internal sealed class ProfileRunner(
     LoadProfile profile, HttpClient client, TimeSpan duration, ProfileRecorder recorder, TimeProvider time)
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(1);
-
-    private readonly SemaphoreSlim places = new(LoadSettings.MaxInFlight, LoadSettings.MaxInFlight);
-    private long start;
-
     public long Total => profile.Streams.Sum(stream => new RequestSchedule(stream.PerSecond, duration).Total);
 
     /// <summary>Looks whether somebody is there, and turns the gateway's cache on if the profile says so.
@@ -46,43 +42,21 @@ internal sealed class ProfileRunner(
     /// time it took.</summary>
     public async Task<TimeSpan> RunAsync(CancellationToken stop)
     {
-        start = time.GetTimestamp();
-        await Task.WhenAll(profile.Streams.Select((_, number) => RunStreamAsync(number, stop)));
-        for (var place = 0; place < LoadSettings.MaxInFlight; place++)
-            await places.WaitAsync(CancellationToken.None);
-        return time.GetElapsedTime(start);
+        var loop = new OpenLoop(time);
+        await Task.WhenAll(profile.Streams.Select((stream, number) =>
+        {
+            // Two runs ask for the same.
+            var dice = new Random(number);
+            var schedule = new RequestSchedule(stream.PerSecond, duration);
+            return loop.RunAsync(schedule, due => SendAsync(loop, number, stream.Choose(dice), due), stop);
+        }));
+        return await loop.DrainAsync();
     }
 
-    private async Task RunStreamAsync(int number, CancellationToken stop)
+    private async Task SendAsync(OpenLoop loop, int stream, string key, TimeSpan due)
     {
-        var stream = profile.Streams[number];
-        var schedule = new RequestSchedule(stream.PerSecond, duration);
-        // Two runs ask for the same.
-        var dice = new Random(number);
-        var next = 0L;
-        while (next < schedule.Total && !stop.IsCancellationRequested)
-        {
-            for (var due = schedule.DueBy(time.GetElapsedTime(start)); next < due; next++)
-            {
-                await places.WaitAsync(CancellationToken.None);
-                _ = SendAsync(number, stream.Choose(dice), schedule.DueAt(next));
-            }
-            await Task.Delay(Pace, time, CancellationToken.None);
-        }
-    }
-
-    // Owns its place and records every outcome; nothing comes out of it.
-    private async Task SendAsync(int stream, string key, TimeSpan due)
-    {
-        try
-        {
-            var (isOk, isHit) = await AskAsync(key);
-            recorder.Record(new ProfileSample(stream, key, due, time.GetElapsedTime(start) - due, isOk, isHit));
-        }
-        finally
-        {
-            places.Release();
-        }
+        var (isOk, isHit) = await AskAsync(key);
+        recorder.Record(new ProfileSample(stream, key, due, loop.Elapsed - due, isOk, isHit));
     }
 
     private async Task<(bool IsOk, bool IsHit)> AskAsync(string key)

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Divvy.Rpc;
+using Divvy.Store.Front.Responses;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 

@@ -1,5 +1,4 @@
 using Divvy.Streams.Kinesis;
-using Divvy.Streams.Kinesis.Calls;
 
 namespace Divvy.Streams.Tests.Kinesis.Calls;
 

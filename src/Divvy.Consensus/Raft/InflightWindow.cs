@@ -1,4 +1,4 @@
-namespace Divvy.Consensus.Raft.Progress;
+namespace Divvy.Consensus.Raft;
 
 /// <summary>The messages on their way to one follower, by the last index of each: a ring limited by count and by
 /// bytes. A message that is larger than the byte limit may go when nothing else is under way.

@@ -2,10 +2,11 @@ using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using Amazon.Runtime;
+using Divvy.Streams.Kinesis.Calls;
 using Divvy.Streams.Kinesis.Retrying;
 using Divvy.Streams.Kinesis.Signing;
 
-namespace Divvy.Streams.Kinesis.Calls;
+namespace Divvy.Streams.Kinesis;
 
 /// <summary>Sends one signed request and says what came back: a pool of connections, the credentials, and what is known
 /// of the service's clock. Thread-safe.</summary>

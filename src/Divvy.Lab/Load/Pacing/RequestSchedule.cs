@@ -1,4 +1,4 @@
-namespace Divvy.Lab.Load;
+namespace Divvy.Lab.Load.Pacing;
 
 /// <summary>An open loop: request i is due at i / rate from the start, whatever became of the requests before
 /// it.</summary>

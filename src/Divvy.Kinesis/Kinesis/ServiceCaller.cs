@@ -1,8 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Divvy.Streams.Kinesis.Calls;
 using Divvy.Streams.Kinesis.Retrying;
 
-namespace Divvy.Streams.Kinesis.Calls;
+namespace Divvy.Streams.Kinesis;
 
 /// <summary>Makes calls until they are answered: tries again what failed for the moment, and turns what is left into
 /// exceptions that say what to do. Thread-safe.</summary>

@@ -1,4 +1,4 @@
-namespace Divvy.Streams.Kinesis.FanOut;
+namespace Divvy.Streams.Kinesis;
 
 /// <summary>Comes by a consumer for enhanced fan-out. It looks first: an account may register five times a second, a
 /// stream be looked at twenty times, and a consumer that was made beforehand needs no right to register.</summary>

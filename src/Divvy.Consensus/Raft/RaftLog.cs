@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Numerics;
 
-namespace Divvy.Consensus.Raft.Log;
+namespace Divvy.Consensus.Raft;
 
 /// <summary>The replicated log of one member, in memory from the last compaction on, with four marks on it:
 /// <code>

@@ -1,7 +1,8 @@
 using System.Globalization;
 using Divvy.Core.Streams;
+using Divvy.Streams.Kinesis.Wire;
 
-namespace Divvy.Streams.Kinesis.Wire;
+namespace Divvy.Streams.Kinesis;
 
 /// <summary>Between the service's messages and the client's values.</summary>
 internal static class Conversion

@@ -1,8 +1,9 @@
 using System.Text.Json;
 using Divvy.Streams.Kinesis.Calls;
+using Divvy.Streams.Kinesis.FanOut;
 using Divvy.Streams.Kinesis.Wire;
 
-namespace Divvy.Streams.Kinesis.FanOut;
+namespace Divvy.Streams.Kinesis;
 
 /// <summary>An enhanced fan-out subscription to one shard that goes on until the shard's end. One reader.</summary>
 /// <remarks>

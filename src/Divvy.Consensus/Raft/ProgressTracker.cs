@@ -1,7 +1,7 @@
 using Divvy.Consensus.Raft.Membership;
 using Divvy.Consensus.Raft.Quorum;
 
-namespace Divvy.Consensus.Raft.Progress;
+namespace Divvy.Consensus.Raft;
 
 /// <summary>The progress of every member under one membership. Iteration is in id order, so that what a leader sends
 /// does

@@ -1,8 +1,9 @@
 using System.Text;
+using Divvy.Streams.Kinesis.Calls;
 using Divvy.Streams.Kinesis.Retrying;
 using Divvy.Streams.Kinesis.Wire;
 
-namespace Divvy.Streams.Kinesis.Calls;
+namespace Divvy.Streams.Kinesis;
 
 /// <summary>Writes any number of records by PutRecords: in calls of the size that the service takes, and again those
 /// that it refused for the moment while it took others. Thread-safe.</summary>

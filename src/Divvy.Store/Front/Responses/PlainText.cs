@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 
-namespace Divvy.Store.Front;
+namespace Divvy.Store.Front.Responses;
 
 /// <summary>Answers in plain text, as Go's net/http gives them.</summary>
 internal static class PlainText

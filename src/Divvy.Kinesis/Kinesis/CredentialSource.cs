@@ -1,7 +1,7 @@
 using Amazon.Runtime;
 using Amazon.Runtime.Credentials;
 
-namespace Divvy.Streams.Kinesis.Signing;
+namespace Divvy.Streams.Kinesis;
 
 /// <summary>The credentials to sign with: those that were given, or those of the SDK's default chain, looked for at the
 /// first call. Thread-safe.</summary>

@@ -1,4 +1,6 @@
-namespace Divvy.Consensus.Mvcc.Leases;
+using Divvy.Consensus.Mvcc.Leases;
+
+namespace Divvy.Consensus.Mvcc;
 
 /// <summary>The leases, as replicated by the log.</summary>
 internal sealed class LeaseBook(long minTtlSeconds)
@@ -22,14 +24,14 @@ internal sealed class LeaseBook(long minTtlSeconds)
             return MvccOutcome.LeaseTtlTooLarge;
         if (leases.ContainsKey(id))
             return MvccOutcome.LeaseExists;
-        lease = new Lease(id, Math.Max(ttlSeconds, minTtlSeconds));
+        lease = new Lease(id, Math.Max(ttlSeconds, minTtlSeconds), KeyOrder.Instance);
         leases.Add(id, lease);
         return MvccOutcome.Ok;
     }
 
     /// <summary>Adds a lease as it was exported; false when it is there already.</summary>
     public bool TryLoad(long id, long ttlSeconds, long checkpointSeconds) =>
-        leases.TryAdd(id, new Lease(id, ttlSeconds) { CheckpointSeconds = checkpointSeconds });
+        leases.TryAdd(id, new Lease(id, ttlSeconds, KeyOrder.Instance) { CheckpointSeconds = checkpointSeconds });
 
     public void Remove(long id) => leases.Remove(id);
 

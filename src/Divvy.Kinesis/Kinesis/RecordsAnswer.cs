@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace Divvy.Streams.Kinesis.Wire;
+namespace Divvy.Streams.Kinesis;
 
 /// <summary>Reads an answer of GetRecords from its connection, through a small buffer.</summary>
 internal static class RecordsAnswer

@@ -1,11 +1,12 @@
-using System.Collections.Immutable;
 using System.Buffers;
 using System.Buffers.Text;
+using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using Divvy.Core.Streams;
+using Divvy.Streams.Kinesis.Wire;
 
-namespace Divvy.Streams.Kinesis.Wire;
+namespace Divvy.Streams.Kinesis;
 
 /// <summary>Takes the records out of an answer of GetRecords, or an event of SubscribeToShard, piece by piece as it
 /// comes. Nothing but the records themselves stays: no text of the answer, no copy of their data. Once for an answer.

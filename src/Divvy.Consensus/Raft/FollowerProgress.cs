@@ -1,4 +1,6 @@
-namespace Divvy.Consensus.Raft.Progress;
+using Divvy.Consensus.Raft.Progress;
+
+namespace Divvy.Consensus.Raft;
 
 /// <summary>What a leader knows about one follower (paper figure 2: nextIndex and matchIndex), and how it may feed it:
 /// probing, replicating ahead, or sending a snapshot.</summary>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Coordination.Admin;
@@ -86,22 +87,7 @@ internal static class NamespaceCommand
         .Add("mode", space.Mode)
         .Add("strategy", space.Strategy)
         .Add("shards", Text(space.Shards))
-        .Add("standbys", Text(space.Standbys))
-        .Add("read replicas", Text(space.ReadReplicas))
-        .Add("session ttl", Time(space.SessionTtlMs))
-        .Add("max moves in flight", Text(space.MaxMovesInFlight))
-        .Add("max moves per instance", Text(space.MaxMovesPerInstance))
-        .Add("prepare timeout", Time(space.PrepareTimeoutMs))
-        .Add("activation timeout", Time(space.ActivationTimeoutMs))
-        .Add("yield timeout", Time(space.YieldTimeoutMs))
-        .Add("failures until suspended", Text(space.HealthFailures))
-        .Add("suspension", $"{Time(space.HealthPauseMs)} to {Time(space.HealthMaxPauseMs)}")
-        .Add("load tolerance", $"{space.LoadTolerance} %")
-        .Add("weights of requests, time", $"{space.RequestWeight}, {space.BusyWeight}")
-        .Add("cooldown after a move", Time(space.MoveCooldownMs))
-        .Add(
-            "split at, merge after",
-            space.SplitAt is null ? null : $"{space.SplitAt} x, {Time(space.MergeAfterMs ?? 0)}")
+        .AddAll(Settings(space), row => [row.Key, string.Concat(row) is { Length: > 0 } text ? text : null])
         .Add("leader", space.Leader)
         .Add("instances", Text(space.Instances))
         .Add("shards owned", Text(space.ShardsOwned))
@@ -110,5 +96,17 @@ internal static class NamespaceCommand
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static string Time(long milliseconds) => new Duration(TimeSpan.FromMilliseconds(milliseconds)).ToString();
+    /// <summary>The formatted values of each row. A value is null if the namespace has no such setting.</summary>
+    private static IEnumerable<IGrouping<string, string?>> Settings(NamespaceView space)
+    {
+        var values = JsonSerializer.SerializeToNode(space, AdminJson.Default.NamespaceView)!;
+        return NamespaceSettings.Numbers.Where(setting => setting.Row is not null).GroupBy(
+            setting => setting.Row!,
+            setting => (double?)values[setting.Name] is { } value ? Text(setting, value) : null);
+    }
+
+    private static string Text(NamespaceSetting setting, double value) => string.Format(
+        CultureInfo.InvariantCulture,
+        setting.RowFormat,
+        setting.IsDuration ? new Duration(TimeSpan.FromMilliseconds(value)) : value);
 }

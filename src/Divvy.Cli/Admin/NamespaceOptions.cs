@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Divvy.Commands.Parsing;
 using Divvy.Coordination.Admin;
 using Divvy.Coordination.Layout;
@@ -8,23 +10,9 @@ using Divvy.Core.Planning;
 namespace Divvy.Cli.Admin;
 
 /// <summary>The settings of a namespace as options, shared by the commands that create or change one. An option that
-/// was
-/// not given stays out, so that the server's default, or the present value, counts.</summary>
+/// was not given is omitted, so that the server's default or the current value applies.</summary>
 internal sealed class NamespaceOptions
 {
-    private static readonly Dictionary<string, PlacementStrategy> strategies = new(StringComparer.Ordinal)
-    {
-        ["balanced"] = PlacementStrategy.Balanced,
-        ["rendezvous"] = PlacementStrategy.Rendezvous,
-        ["consistent-hash-bounded"] = PlacementStrategy.ConsistentHashBounded,
-    };
-
-    private static readonly Dictionary<string, OwnershipMode> modes = new(StringComparer.Ordinal)
-    {
-        ["exclusive"] = OwnershipMode.Exclusive,
-        ["affinity"] = OwnershipMode.Affinity,
-    };
-
     private readonly Option<int?> shards = TypedOption.OptionalNumber(
         "--shards", 1, 1_000_000, "The number of shards. Can't be changed later.");
     private readonly Option<string?> layout = Word(
@@ -34,121 +22,80 @@ internal sealed class NamespaceOptions
             + " by name. Can't be changed later.");
 
     private readonly Option<string?> mode = Word(
-        "--mode", modes.Keys, "exclusive: never two owners. affinity: availability first. Can't be changed later.");
-    private readonly Option<string?> strategy = Word("--strategy", strategies.Keys, "How shards are placed.");
-    private readonly Option<int?> standbys = TypedOption.OptionalNumber("--standbys", 0, 2, "Warm standbys per shard.");
-    private readonly Option<int?> readReplicas = TypedOption.OptionalNumber(
-        "--read-replicas", 0, 2, "In affinity mode, how many standbys serve reads of hot keys.");
-    private readonly Option<int?> maxMoves = TypedOption.OptionalNumber(
-        "--max-moves", 1, 100_000, "The maximum number of planned moves in progress.");
-    private readonly Option<Duration?> sessionTtl = TypedOption.OptionalDuration(
-        "--session-ttl", "How long a session lasts without a heartbeat from its instance.");
+        "--mode",
+        NamespaceSettings.WordsOf<OwnershipMode>(),
+        "exclusive: never two owners. affinity: availability first. Can't be changed later.");
+    private readonly Option<string?> strategy = Word(
+        "--strategy", NamespaceSettings.WordsOf<PlacementStrategy>(), "How shards are placed.");
 
-    private readonly Option<Duration?> activationTimeout = TypedOption.OptionalDuration(
-        "--activation-timeout", "How long a new owner may take to activate a shard before the shard moves back.");
-
-    private readonly Option<int?> healthFailures = TypedOption.OptionalNumber(
-        "--health-failures", 1, 100_000, "How many shards an instance may fail on before it is suspended.");
-
-    private readonly Option<Duration?> healthPause = TypedOption.OptionalDuration(
-        "--health-pause", "The length of the first suspension. Each further one doubles.");
-
-    private readonly Option<Duration?> healthMaxPause = TypedOption.OptionalDuration(
-        "--health-max-pause", "The maximum length of a suspension.");
-
-    private readonly Option<int?> loadTolerance = TypedOption.OptionalNumber(
-        "--load-tolerance", 1, 100, "How far above its share of the load an instance may be, in percent.");
-
-    private readonly Option<int?> requestWeight = TypedOption.OptionalNumber(
-        "--request-weight", 0, 100, "The weight of the request rate in a shard's load.");
-
-    private readonly Option<int?> busyWeight = TypedOption.OptionalNumber(
-        "--busy-weight", 0, 100, "The weight of request time in a shard's load.");
-
-    private readonly Option<Duration?> moveCooldown = TypedOption.OptionalDuration(
-        "--move-cooldown", "How long a shard is exempt from rebalancing after a move.");
-
-    private readonly Option<int?> splitAt = TypedOption.OptionalNumber(
-        "--split-at", 0, 1_000, "Ranges layout: split a shard at this multiple of the mean load; 0: never.");
-
-    private readonly Option<Duration?> mergeAfter = TypedOption.OptionalDuration(
-        "--merge-after", "Ranges layout: how long adjacent shards must be cold before they merge.");
+    private readonly (NamespaceSetting Setting, Option Option)[] numbers =
+    [
+        .. from setting in NamespaceSettings.Numbers
+           where setting.Flag is not null
+           orderby !setting.IsServerFlag
+           select (setting, OptionOf(setting)),
+    ];
 
     /// <summary>Options of what may be set when a namespace comes to be.</summary>
     public IEnumerable<Option> ForCreation => [layout, shards, mode, .. ForChange];
 
     /// <summary>Options of what may change later.</summary>
-    public IEnumerable<Option> ForChange =>
-    [
-        .. ForServer.Except([shards, mode]), readReplicas, sessionTtl, activationTimeout, healthFailures, healthPause,
-        healthMaxPause, loadTolerance, requestWeight, busyWeight, moveCooldown, splitAt,
-        mergeAfter,
-    ];
+    public IEnumerable<Option> ForChange => [strategy, .. numbers.Select(one => one.Option)];
 
     /// <summary>As <see cref="ForCreation"/>, without what a server has for all.</summary>
-    public IEnumerable<Option> ForServer => [shards, mode, strategy, standbys, maxMoves];
+    public IEnumerable<Option> ForServer =>
+        [shards, mode, strategy, .. numbers.Where(one => one.Setting.IsServerFlag).Select(one => one.Option)];
 
     public NamespaceConfig Config(ParseResult parsed)
     {
         var standard = new NamespaceConfig();
-        return standard with
+        var config = standard with
         {
             Shards = parsed.GetValue(shards) ?? standard.Shards,
-            Mode = parsed.GetValue(mode) is { } modeWord ? modes[modeWord] : standard.Mode,
-            Strategy = parsed.GetValue(strategy) is { } strategyWord ? strategies[strategyWord] : standard.Strategy,
-            Standbys = parsed.GetValue(standbys) ?? standard.Standbys,
-            MaxMovesInFlight = parsed.GetValue(maxMoves) ?? standard.MaxMovesInFlight,
+            Mode = ValueOf(parsed.GetValue(mode), standard.Mode),
+            Strategy = ValueOf(parsed.GetValue(strategy), standard.Strategy),
         };
+        foreach (var (setting, option) in numbers.Where(one => one.Setting.IsServerFlag))
+            config = Number(parsed, option) is { } value ? setting.Set(config, value) : config;
+        return config;
     }
 
-    public NamespaceCreate Creation(string name, ParseResult parsed) => new()
-    {
-        Name = name,
-        Layout = parsed.GetValue(layout),
-        Shards = parsed.GetValue(shards),
-        Mode = parsed.GetValue(mode),
-        Strategy = parsed.GetValue(strategy),
-        Standbys = parsed.GetValue(standbys),
-        ReadReplicas = parsed.GetValue(readReplicas),
-        MaxMovesInFlight = parsed.GetValue(maxMoves),
-        SessionTtlMs = Milliseconds(parsed.GetValue(sessionTtl)),
-        ActivationTimeoutMs = Milliseconds(parsed.GetValue(activationTimeout)),
-        HealthFailures = parsed.GetValue(healthFailures),
-        HealthPauseMs = Milliseconds(parsed.GetValue(healthPause)),
-        HealthMaxPauseMs = Milliseconds(parsed.GetValue(healthMaxPause)),
-        LoadTolerance = parsed.GetValue(loadTolerance),
-        RequestWeight = parsed.GetValue(requestWeight),
-        BusyWeight = parsed.GetValue(busyWeight),
-        MoveCooldownMs = Milliseconds(parsed.GetValue(moveCooldown)),
-        SplitAt = parsed.GetValue(splitAt),
-        MergeAfterMs = Milliseconds(parsed.GetValue(mergeAfter)),
-    };
+    public NamespaceCreate Creation(string name, ParseResult parsed) =>
+        Body(parsed).Deserialize(AdminJson.Default.NamespaceCreate)! with
+        {
+            Name = name,
+            Layout = parsed.GetValue(layout),
+            Shards = parsed.GetValue(shards),
+            Mode = parsed.GetValue(mode),
+        };
 
-    public NamespaceChange Change(ParseResult parsed) => new()
-    {
-        Strategy = parsed.GetValue(strategy),
-        Standbys = parsed.GetValue(standbys),
-        ReadReplicas = parsed.GetValue(readReplicas),
-        MaxMovesInFlight = parsed.GetValue(maxMoves),
-        SessionTtlMs = Milliseconds(parsed.GetValue(sessionTtl)),
-        ActivationTimeoutMs = Milliseconds(parsed.GetValue(activationTimeout)),
-        HealthFailures = parsed.GetValue(healthFailures),
-        HealthPauseMs = Milliseconds(parsed.GetValue(healthPause)),
-        HealthMaxPauseMs = Milliseconds(parsed.GetValue(healthMaxPause)),
-        LoadTolerance = parsed.GetValue(loadTolerance),
-        RequestWeight = parsed.GetValue(requestWeight),
-        BusyWeight = parsed.GetValue(busyWeight),
-        MoveCooldownMs = Milliseconds(parsed.GetValue(moveCooldown)),
-        SplitAt = parsed.GetValue(splitAt),
-        MergeAfterMs = Milliseconds(parsed.GetValue(mergeAfter)),
-    };
+    public NamespaceChange Change(ParseResult parsed) => Body(parsed).Deserialize(AdminJson.Default.NamespaceChange)!;
 
-    private static int? Milliseconds(Duration? duration) => (int?)duration?.Value.TotalMilliseconds;
-
-    private static Option<string?> Word(string name, IEnumerable<string> words, string description)
+    private JsonObject Body(ParseResult parsed)
     {
-        string[] all = [.. words];
-        var option = new Option<string?>(name) { Description = description, HelpName = string.Join('|', all) };
-        return option.AcceptOnlyFromAmong(all);
+        var body = new JsonObject { ["strategy"] = parsed.GetValue(strategy) };
+        foreach (var (setting, option) in numbers)
+            body[setting.Name] = Number(parsed, option);
+        return body;
     }
+
+    private static Option OptionOf(NamespaceSetting setting)
+    {
+        var (name, help) = setting.Flag!.Value;
+        return setting.IsDuration
+            ? TypedOption.OptionalDuration(name, help)
+            : TypedOption.OptionalNumber(name, setting.ZeroIsOff ? 0 : setting.Least, setting.Most, help);
+    }
+
+    private static int? Number(ParseResult parsed, Option option) => option is Option<Duration?> duration
+        ? (int?)parsed.GetValue(duration)?.Value.TotalMilliseconds
+        : parsed.GetValue((Option<int?>)option);
+
+    private static T ValueOf<T>(string? word, T standard)
+        where T : struct, Enum =>
+        Enum.GetValues<T>().FirstOrDefault(value => NamespaceSettings.ToWord(value) == word, standard);
+
+    private static Option<string?> Word(string name, string[] words, string description) =>
+        new Option<string?>(name) { Description = description, HelpName = string.Join('|', words) }
+            .AcceptOnlyFromAmong(words);
 }

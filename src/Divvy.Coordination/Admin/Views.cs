@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Divvy.Coordination.Mirror;
 using Divvy.Core.Assignment;
 using Divvy.Core.Health;
@@ -12,41 +14,29 @@ internal static class Views
 {
     public static NamespaceView Of(NamespaceSnapshot space, CoordinationOptions options)
     {
-        var config = space.Config!;
-        var (policy, deadlines, health) = (config.ToPolicy(), config.ToDeadlines(), config.ToHealth());
-        return new NamespaceView
+        var config = space.Config! with
         {
-            Name = space.Name,
-            Layout = NamespaceSettings.ToWord(config.Layout),
-            Shards = config.Layout == NamespaceLayout.Fixed ? config.Shards : space.Shards.Count,
-            Mode = NamespaceSettings.ToWord(config.Mode),
-            Strategy = NamespaceSettings.ToWord(config.Strategy),
-            Standbys = config.Standbys,
-            ReadReplicas = config.ReadReplicas,
-            SessionTtlMs = config.SessionTtlMs ?? (int)options.SessionTtl.TotalMilliseconds,
-            MaxMovesInFlight = policy.MaxMovesInFlight,
-            MaxMovesPerInstance = policy.MaxMovesPerInstance,
-            PrepareTimeoutMs = deadlines.PrepareTimeoutMs,
-            ActivationTimeoutMs = deadlines.ActivationTimeoutMs,
-            YieldTimeoutMs = deadlines.YieldTimeoutMs,
-            HealthFailures = health.Failures,
-            HealthPauseMs = health.PauseMs,
-            HealthMaxPauseMs = health.MaxPauseMs,
-            PenaltyMs = health.PenaltyMs,
-            LoadTolerance = (int)Math.Round(100 * policy.LoadTolerance),
-            RequestWeight = (int)policy.RequestWeight,
-            BusyWeight = (int)policy.BusyWeight,
-            MoveCooldownMs = health.CooldownMs,
-            SplitAt = config.Layout == NamespaceLayout.Ranges ? config.ToReshaping().SplitAt : null,
-            MergeAfterMs = config.Layout == NamespaceLayout.Ranges ? config.ToReshaping().MergeAfterMs : null,
-            Approval = config.NeedsApproval,
-            Deleting = config.Deleting,
-            Leader = space.Leader,
-            Instances = space.Instances.Count,
-            ShardsOwned = space.Shards.Values.Count(shard => shard.Record.Owner is { } owner && space.IsLive(owner)),
-            ShardsMoving = space.Shards.Values.Count(shard => shard.Record.Phase != ShardPhase.Stable),
-            ShardsUnreadable = space.Unreadable.Count,
+            SessionTtlMs = space.Config.SessionTtlMs ?? (int)options.SessionTtl.TotalMilliseconds,
         };
+        var view = new JsonObject
+        {
+            ["name"] = space.Name,
+            ["layout"] = NamespaceSettings.ToWord(config.Layout),
+            ["shards"] = config.Layout == NamespaceLayout.Fixed ? config.Shards : space.Shards.Count,
+            ["mode"] = NamespaceSettings.ToWord(config.Mode),
+            ["strategy"] = NamespaceSettings.ToWord(config.Strategy),
+            ["approval"] = config.NeedsApproval,
+            ["deleting"] = config.Deleting,
+            ["leader"] = space.Leader,
+            ["instances"] = space.Instances.Count,
+            ["shardsOwned"] =
+                space.Shards.Values.Count(shard => shard.Record.Owner is { } owner && space.IsLive(owner)),
+            ["shardsMoving"] = space.Shards.Values.Count(shard => shard.Record.Phase != ShardPhase.Stable),
+            ["shardsUnreadable"] = space.Unreadable.Count,
+        };
+        foreach (var setting in NamespaceSettings.Numbers)
+            view[setting.Name] = setting.Get(config);
+        return view.Deserialize(AdminJson.Default.NamespaceView)!;
     }
 
     public static InstanceView Of(

@@ -15,33 +15,16 @@ internal static class SettingFields
     public static readonly IReadOnlyList<Field> OfCreation =
     [
         new("name", "Name"),
-        new("layout", "Layout", "fixed", WordsOf<NamespaceLayout>()),
+        new("layout", "Layout", "fixed", NamespaceSettings.WordsOf<NamespaceLayout>()),
         new("shards", "Shards", "20"),
-        new("mode", "Mode", "exclusive", WordsOf<OwnershipMode>()),
+        new("mode", "Mode", "exclusive", NamespaceSettings.WordsOf<OwnershipMode>()),
     ];
 
     private static readonly IReadOnlyList<Field> changeable =
     [
-        new("strategy", "Strategy", Choices: WordsOf<PlacementStrategy>()),
+        new("strategy", "Strategy", Choices: NamespaceSettings.WordsOf<PlacementStrategy>()),
         new("approval", "Approval of moves", Choices: ["true", "false"]),
-        new("standbys", "Standbys"),
-        new("readReplicas", "Read replicas"),
-        new("sessionTtlMs", "Session TTL (ms)"),
-        new("maxMovesInFlight", "Max concurrent moves"),
-        new("maxMovesPerInstance", "Max concurrent moves per instance"),
-        new("moveCooldownMs", "Cooldown after a move (ms)"),
-        new("prepareTimeoutMs", "Prepare timeout (ms)"),
-        new("activationTimeoutMs", "Activation timeout (ms)"),
-        new("yieldTimeoutMs", "Yield timeout (ms)"),
-        new("healthFailures", "Failures until suspended"),
-        new("healthPauseMs", "First suspension (ms)"),
-        new("healthMaxPauseMs", "Longest suspension (ms)"),
-        new("penaltyMs", "Penalty for a shard (ms)"),
-        new("loadTolerance", "Load tolerance (%)"),
-        new("requestWeight", "Weight of requests"),
-        new("busyWeight", "Weight of request time"),
-        new("splitAt", "Split at (× mean load)"),
-        new("mergeAfterMs", "Merge when cold for (ms)"),
+        .. NamespaceSettings.Numbers.Select(setting => new Field(setting.Name, setting.Label)),
     ];
 
     /// <summary>Those that a namespace has, each with its value as the hint.</summary>
@@ -77,7 +60,4 @@ internal static class SettingFields
         }
         return body.Deserialize(type)!;
     }
-
-    private static string[] WordsOf<T>()
-        where T : struct, Enum => [.. Enum.GetValues<T>().Select(NamespaceSettings.ToWord)];
 }

@@ -3,9 +3,11 @@ using System.Runtime.CompilerServices;
 
 namespace Divvy;
 
-/// <summary>Collects everything that is wrong with a set of options, so that all of it is reported at start. Each error
-/// is a sentence that begins with the setting: <c>Deadline: 00:00:00 is not above 0.</c></summary>
-/// <remarks>A setting is named by the expression that is passed, without a leading <c>options.</c></remarks>
+// Collects everything that is wrong with a set of options, so that all of it is reported at start. Each error
+// is a sentence that begins with the setting: "Deadline: 00:00:00 is not above 0."
+// A setting is named by the expression that is passed, without a leading "options.".
+//
+// This file has no XML comments: the OpenAPI generator merges those of all referenced projects, and fails on duplicates.
 [Microsoft.CodeAnalysis.Embedded]
 internal sealed class OptionErrors : IReadOnlyList<string>
 {
@@ -17,24 +19,24 @@ internal sealed class OptionErrors : IReadOnlyList<string>
 
     public string this[int index] => errors[index];
 
-    /// <exception cref="ArgumentException">There are errors. The message lists all of them.</exception>
+    // Throws if there are errors. The message lists all of them.
     public static void ThrowIfAny(IEnumerable<string> errors, string? parameter = "options")
     {
         if (string.Join(' ', errors) is { Length: > 0 } message)
             throw new ArgumentException(message, parameter);
     }
 
-    /// <summary>Adds the errors of nested options.</summary>
+    // Adds the errors of nested options.
     public void AddRange(IEnumerable<string> others) => errors.AddRange(others);
 
-    /// <summary>Adds "Setting: problem." unless the condition holds.</summary>
+    // Adds "Setting: problem." unless the condition holds.
     public void Require(bool holds, string setting, string problem)
     {
         if (!holds)
             errors.Add($"{NameOf(setting)}: {problem}.");
     }
 
-    /// <summary>Adds "Setting: value is not expected." unless the condition holds.</summary>
+    // Adds "Setting: value is not expected." unless the condition holds.
     public void Check<T>(
         T value, bool holds, string expected, [CallerArgumentExpression(nameof(value))] string name = "")
     {
@@ -55,7 +57,7 @@ internal sealed class OptionErrors : IReadOnlyList<string>
         where T : struct, IComparable<T> =>
         Check(value, value.CompareTo(least) >= 0 && value.CompareTo(most) <= 0, $"{Text(least)} to {Text(most)}", name);
 
-    /// <summary>Compares two settings, and names both.</summary>
+    // Compares two settings, and names both.
     public void NotBelow<T>(
         T value,
         T other,

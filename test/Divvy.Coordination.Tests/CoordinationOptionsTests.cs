@@ -23,6 +23,6 @@ public sealed class CoordinationOptionsTests
         errors.ShouldContain(error => error.Contains("'a/b'"));
         errors.ShouldContain(error => error.Contains("no-slash"));
         errors.ShouldContain(error => error.Contains("SessionTtl"));
-        errors.ShouldContain(error => error.Contains("MaxTransactionOperations is 2"));
+        errors.ShouldContain(error => error.Contains("MaxTransactionOperations: 2"));
     }
 }

@@ -46,13 +46,12 @@ public sealed class CoordinationServer : IAsyncDisposable
     private readonly RoutingPublisher routing;
     private readonly RedistributionTracker redistributions;
     private readonly HealthWatch health;
-    private readonly LoadPublisher publisher;
+    private readonly LoadPublisher loadPublisher;
     private readonly ProbeRegistry probes;
-    private readonly ProbePublisher probePublisher;
-    private readonly ProgressPublisher progressPublisher;
+    private readonly ProgressRegistry progress;
     private readonly PeerKeyLoop peerKeys;
     private readonly OlderPeerRegistry olderPeers = new();
-    private readonly OlderPeerPublisher olderPeerPublisher;
+    private readonly ServerPublisher publisher;
     private readonly ReportBook reports;
     private readonly AdminEndpoints admin;
     private readonly NamespaceAdmin namespaces;
@@ -93,16 +92,16 @@ public sealed class CoordinationServer : IAsyncDisposable
         var sender = new StreamSender(options.SendTimeout, time);
         var lookup = new NamespaceLookup(store, layout, mirror);
         peerKeys = new PeerKeyLoop(store, layout, mirror, options.RandomBytes, time);
-        olderPeerPublisher = new OlderPeerPublisher(store, layout, olderPeers, lease, options.ServerId, time);
+        publisher = new ServerPublisher(store, layout, lease, options.ServerId, time);
         routing = new RoutingPublisher(mirror, lookup, sender, streams, options, time)
         {
             PeerKeys = peerKeys,
             OlderPeers = olderPeers,
         };
         var loads = new LoadBook(time);
-        publisher = new LoadPublisher(store, layout, loads, lease, options.ServerId, time);
+        loadPublisher = new LoadPublisher(store, layout, loads, lease, options.ServerId, time);
         probes = new ProbeRegistry(mirror, time);
-        probePublisher = new ProbePublisher(store, layout, probes, lease, options.ServerId, time);
+        progress = new ProgressRegistry(time);
         reports = new ReportBook(time);
         var sessionServices = new SessionServices
         {
@@ -116,14 +115,13 @@ public sealed class CoordinationServer : IAsyncDisposable
             Sender = sender,
             Loads = loads,
             Reports = reports,
-            Progress = new ProgressRegistry(time),
+            Progress = progress,
             Departures = new Departures(),
             Redistributions = redistributions,
             Metrics = metrics,
             Time = time,
             Logger = loggers.CreateLogger<SessionService>(),
         };
-        progressPublisher = new(store, layout, sessionServices.Progress, lease, options.ServerId, time);
         sessions = new SessionService(sessionServices, hub, streams, options);
         controllers = ControllersOf(store, layout, committer, sessionServices.Departures, loggers);
         var listed = new ListedShards(store, layout, mirror, lookup, committer);
@@ -180,11 +178,11 @@ public sealed class CoordinationServer : IAsyncDisposable
             SuperviseAsync("mirror", mirror.RunAsync),
             SuperviseAsync("step queue", steps.RunAsync),
             SuperviseAsync("restores", restores.RunAsync),
-            SuperviseAsync("loads", publisher.RunAsync),
-            SuperviseAsync("probes", probePublisher.RunAsync),
-            SuperviseAsync("progress", progressPublisher.RunAsync),
+            SuperviseAsync("loads", loadPublisher.RunAsync),
+            SuperviseAsync("probes", stop => publisher.PublishAsync(probes, stop)),
+            SuperviseAsync("progress", stop => publisher.PublishAsync(progress, stop)),
             SuperviseAsync("peer keys", peerKeys.RunAsync),
-            SuperviseAsync("older peers", olderPeerPublisher.RunAsync),
+            SuperviseAsync("older peers", stop => publisher.PublishAsync(olderPeers, stop)),
             options.TakesReports ? SuperviseAsync("reports", AdminServices.Reports.RunAsync) : Task.CompletedTask,
             options.Warnings is null ? Task.CompletedTask : SuperviseAsync("warnings", PublishWarningsAsync),
             SuperviseAsync("controllers", controllers.RunAsync));

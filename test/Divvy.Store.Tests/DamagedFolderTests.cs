@@ -18,7 +18,7 @@ public sealed class DamagedFolderTests : IAsyncLifetime, IDisposable
     public async Task InitializeAsync()
     {
         await using var store = Open(intact.Path);
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         for (var i = 0; i < 60; i++)
         {
             await PutAsync(channel, i);
@@ -125,7 +125,7 @@ public sealed class DamagedFolderTests : IAsyncLifetime, IDisposable
         try
         {
             await using var store = Open(folder);
-            await using var channel = Connect(store);
+            await using var channel = store.Connect();
             return (await HashAsync(channel)).ToString("x8");
         }
         catch (IOException refusal)
@@ -159,13 +159,6 @@ public sealed class DamagedFolderTests : IAsyncLifetime, IDisposable
         DataDirectory = folder,
         Wal = new Store.Wal.WalOptions { SegmentSize = 8192 },
     });
-
-    private static InProcessChannel Connect(EmbeddedStore store)
-    {
-        var services = new RpcServices();
-        store.MapTo(services);
-        return new InProcessChannel(services);
-    }
 
     private static async Task PutAsync(InProcessChannel channel, int number) =>
         await channel.UnaryAsync(EtcdMethods.Put, new PutRequest

@@ -1,6 +1,5 @@
 using Divvy.Rpc;
 using Divvy.Rpc.Etcd;
-using Divvy.Rpc.InProcess;
 using Divvy.Store.Failpoints;
 using Divvy.TestKit;
 
@@ -32,9 +31,7 @@ public sealed class DisposalTests : IDisposable
         var store = EmbeddedStore.Open(
             new EmbeddedStoreOptions { DataDirectory = folder.Path, Failpoints = registry });
         await store.Ready.WaitAsync(patience);
-        var services = new RpcServices();
-        store.MapTo(services);
-        await using var channel = new InProcessChannel(services);
+        await using var channel = store.Connect();
         registry.Find("defragBeforeRename")!.TrySet("1*sleep(300)").ShouldBeTrue();
         var defragment = channel.UnaryAsync(EtcdMethods.Defragment, new DefragmentRequest()).AsTask();
         await reached.Task.WaitAsync(patience);

@@ -20,22 +20,22 @@ public sealed class DurableStoreTests : IDisposable
     {
         await using (var store = Open())
         {
-            await using var channel = Connect(store);
+            await using var channel = store.Connect();
             await channel.UnaryAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 500 });
-            await PutAsync(channel, "a", "1", lease: 7);
-            await PutAsync(channel, "a", "2");
-            await PutAsync(channel, "b", "3", lease: 7);
+            await channel.PutAsync("a", "1", lease: 7);
+            await channel.PutAsync("a", "2");
+            await channel.PutAsync("b", "3", lease: 7);
         }
 
         await using var again = Open();
-        await using var after = Connect(again);
+        await using var after = again.Connect();
         (await GetAsync(after, "a"))!.Value.ToStringUtf8().ShouldBe("2");
         (await GetAsync(after, "b"))!.Lease.ShouldBe(7);
         (await GetAsync(after, "a", revision: 2))!.Value.ToStringUtf8().ShouldBe("1");
         var lease = await after.UnaryAsync(
             EtcdMethods.LeaseTimeToLive, new LeaseTimeToLiveRequest { ID = 7, Keys = true });
         lease.Keys.Single().ToStringUtf8().ShouldBe("b");
-        (await PutAsync(after, "c", "4")).ShouldBe(5);
+        (await after.PutAsync("c", "4")).ShouldBe(5);
     }
 
     [Fact]
@@ -44,10 +44,10 @@ public sealed class DurableStoreTests : IDisposable
         uint hash;
         await using (var store = Open(snapshotBytes: 4096))
         {
-            await using var channel = Connect(store);
+            await using var channel = store.Connect();
             for (var i = 0; i < 200; i++)
             {
-                await PutAsync(channel, $"key{i % 20}", new string('x', 100));
+                await channel.PutAsync($"key{i % 20}", new string('x', 100));
                 if (i % 50 == 49)
                     await channel.UnaryAsync(EtcdMethods.Defragment, new DefragmentRequest());
             }
@@ -57,7 +57,7 @@ public sealed class DurableStoreTests : IDisposable
         }
 
         await using var again = Open(snapshotBytes: 4096);
-        await using var after = Connect(again);
+        await using var after = again.Connect();
         (await after.UnaryAsync(EtcdMethods.HashKV, new HashKVRequest())).Hash.ShouldBe(hash);
         var status = await after.UnaryAsync(EtcdMethods.Status, new StatusRequest());
         status.Header.Revision.ShouldBe(201);
@@ -81,8 +81,8 @@ public sealed class DurableStoreTests : IDisposable
     {
         await using (var store = Open())
         {
-            await using var channel = Connect(store);
-            await PutAsync(channel, "a", "1");
+            await using var channel = store.Connect();
+            await channel.PutAsync("a", "1");
             await channel.UnaryAsync(EtcdMethods.Defragment, new DefragmentRequest());
         }
 
@@ -101,12 +101,12 @@ public sealed class DurableStoreTests : IDisposable
     {
         await using (var store = Open())
         {
-            await using var channel = Connect(store);
-            await Task.WhenAll(Enumerable.Range(0, 500).Select(async i => await PutAsync(channel, $"k{i}", "v")));
+            await using var channel = store.Connect();
+            await Task.WhenAll(Enumerable.Range(0, 500).Select(async i => await channel.PutAsync($"k{i}", "v")));
         }
 
         await using var again = Open();
-        await using var after = Connect(again);
+        await using var after = again.Connect();
         var all = new RangeRequest { Key = ByteString.CopyFromUtf8("k"), RangeEnd = ByteString.CopyFromUtf8("l") };
         (await after.UnaryAsync(EtcdMethods.Range, all)).Count.ShouldBe(500);
     }
@@ -118,8 +118,8 @@ public sealed class DurableStoreTests : IDisposable
         var services = new RpcServices();
         store.MapTo(services);
         await using var channel = new InProcessChannel(services);
-        await PutAsync(channel, "a", "1");
-        await PutAsync(channel, "a", "2");
+        await channel.PutAsync("a", "1");
+        await channel.PutAsync("a", "2");
         await channel.UnaryAsync(EtcdMethods.Defragment, new DefragmentRequest());
 
         var text = store.CreateFront(services, channel).RenderMetrics();
@@ -138,11 +138,11 @@ public sealed class DurableStoreTests : IDisposable
     {
         var failpoints = new FailpointRegistry();
         await using var store = Open(failpoints: failpoints);
-        await using var channel = Connect(store);
-        await PutAsync(channel, "a", "1");
+        await using var channel = store.Connect();
+        await channel.PutAsync("a", "1");
         failpoints.Find("walBeforeFdatasync")!.TrySet("1*sleep(\"1s\")").ShouldBeTrue();
 
-        var held = PutAsync(channel, "a", "2");
+        var held = channel.PutAsync("a", "2");
         var read = await GetAsync(channel, "a");
 
         read!.Value.ToStringUtf8().ShouldBe("1");
@@ -163,24 +163,6 @@ public sealed class DurableStoreTests : IDisposable
             Failpoints = failpoints ?? new FailpointRegistry(),
             Wal = new Store.Wal.WalOptions { SegmentSize = 1 << 20 },
         });
-
-    private static InProcessChannel Connect(EmbeddedStore store)
-    {
-        var services = new RpcServices();
-        store.MapTo(services);
-        return new InProcessChannel(services);
-    }
-
-    private static async Task<long> PutAsync(InProcessChannel channel, string key, string value, long lease = 0)
-    {
-        var put = new PutRequest
-        {
-            Key = ByteString.CopyFromUtf8(key),
-            Value = ByteString.CopyFromUtf8(value),
-            Lease = lease,
-        };
-        return (await channel.UnaryAsync(EtcdMethods.Put, put)).Header.Revision;
-    }
 
     private static async Task<KeyValue?> GetAsync(InProcessChannel channel, string key, long revision = 0)
     {

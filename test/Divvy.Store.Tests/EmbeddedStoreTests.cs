@@ -12,7 +12,7 @@ public sealed class EmbeddedStoreTests
     public async Task Put_InProcess_IsReadAndWatched()
     {
         await using var store = new EmbeddedStore(new EmbeddedStoreOptions());
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         await using var watch = channel.Open(EtcdMethods.Watch);
         await watch.WriteAsync(new WatchRequest
         {
@@ -34,7 +34,7 @@ public sealed class EmbeddedStoreTests
     {
         var time = new ManualTimeProvider();
         await using var store = new EmbeddedStore(new EmbeddedStoreOptions(), time);
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         await channel.UnaryAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 5 });
         var put = Put("a", "1");
         put.Lease = 7;
@@ -57,7 +57,7 @@ public sealed class EmbeddedStoreTests
         var time = new ManualTimeProvider();
         var options = new EmbeddedStoreOptions { PollInBackground = false };
         await using var store = new EmbeddedStore(options, time);
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         await channel.UnaryAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 5 });
         var put = Put("a", "1");
         put.Lease = 7;
@@ -75,7 +75,7 @@ public sealed class EmbeddedStoreTests
     public async Task Dispose_OpenStreams_EndAsUnavailable()
     {
         var store = new EmbeddedStore(new EmbeddedStoreOptions());
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         await using var watch = channel.Open(EtcdMethods.Watch);
         await using var renewals = channel.Open(EtcdMethods.LeaseKeepAlive);
 
@@ -92,7 +92,7 @@ public sealed class EmbeddedStoreTests
     public async Task Put_OverQuota_IsRefusedUntilCompactionFreedEnoughAndTheAlarmWasEnded()
     {
         await using var store = new EmbeddedStore(new EmbeddedStoreOptions { QuotaBytes = 10_000 });
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         var value = new string('x', 3000);
         for (var put = 0; put < 4; put++)
             await channel.UnaryAsync(EtcdMethods.Put, Put("a", value));
@@ -121,13 +121,6 @@ public sealed class EmbeddedStoreTests
 
         failure.Message.ShouldContain(nameof(EmbeddedStoreOptions.Name));
         failure.Message.ShouldContain(nameof(EmbeddedStoreOptions.MinLeaseTtl));
-    }
-
-    private static InProcessChannel Connect(EmbeddedStore store)
-    {
-        var services = new RpcServices();
-        store.MapTo(services);
-        return new InProcessChannel(services);
     }
 
     private static PutRequest Put(string key, string value) =>

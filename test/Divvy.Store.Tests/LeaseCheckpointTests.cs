@@ -25,13 +25,13 @@ public sealed class LeaseCheckpointTests : IDisposable
     {
         await using (var store = await OpenAsync())
         {
-            await using var channel = Connect(store);
+            await using var channel = store.Connect();
             await channel.UnaryAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 1000 });
             await PassAsync(store, channel, seconds);
         }
 
         await using var again = await OpenAsync();
-        await using var after = Connect(again);
+        await using var after = again.Connect();
         (await LeftAsync(after)).ShouldBe(left);
     }
 
@@ -40,14 +40,14 @@ public sealed class LeaseCheckpointTests : IDisposable
     {
         await using (var store = await OpenAsync())
         {
-            await using var channel = Connect(store);
+            await using var channel = store.Connect();
             await channel.UnaryAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 1000 });
             await PassAsync(store, channel, 600);
             await RenewAsync(channel);
         }
 
         await using var again = await OpenAsync();
-        await using var after = Connect(again);
+        await using var after = again.Connect();
         (await LeftAsync(after)).ShouldBe(1000);
     }
 
@@ -55,7 +55,7 @@ public sealed class LeaseCheckpointTests : IDisposable
     public async Task Renewal_LeaseWithoutACheckpoint_CostsNoPlaceInTheLog()
     {
         await using var store = await OpenAsync();
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         await channel.UnaryAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 1000 });
         await PassAsync(store, channel, 600);
         await RenewAsync(channel);
@@ -79,13 +79,6 @@ public sealed class LeaseCheckpointTests : IDisposable
             new EmbeddedStoreOptions { DataDirectory = folder.Path, PollInBackground = false }, time);
         await store.Ready.WaitAsync(patience);
         return store;
-    }
-
-    private static InProcessChannel Connect(EmbeddedStore store)
-    {
-        var services = new RpcServices();
-        store.MapTo(services);
-        return new InProcessChannel(services);
     }
 
     /// <summary>Lets time pass, and waits until the log has everything that came of it.</summary>

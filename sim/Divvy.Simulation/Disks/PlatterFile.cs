@@ -29,9 +29,6 @@ internal sealed class PlatterFile
     /// <summary>Behind this place it is all zeros.</summary>
     public long Used => written.AsSpan(0, (int)Length).LastIndexOfAnyExcept((byte)0) + 1;
 
-    /// <summary>Sectors that a crash may lose.</summary>
-    public int UnsyncedSectors => old.Count;
-
     public int Read(long offset, Span<byte> buffer)
     {
         var count = (int)Math.Clamp(Length - offset, 0, buffer.Length);

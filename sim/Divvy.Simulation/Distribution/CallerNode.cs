@@ -1,32 +1,24 @@
 using System.Globalization;
 using Divvy.Client.Calls;
 using Divvy.Client.Http;
-using Divvy.Client.Routing;
-using Divvy.Client.Servers;
 using Divvy.Core.Identity;
-using Divvy.Core.Routing;
 using Divvy.Simulation.Network;
 using Divvy.Simulation.Runs;
 using Divvy.Simulation.World;
-using Microsoft.Extensions.Logging;
 using static Divvy.Simulation.Distribution.CallMessages;
 
 namespace Divvy.Simulation.Distribution;
 
 /// <summary>A caller with a router: one request after the other, each with a deadline.</summary>
-internal sealed class CallerNode : Node
+internal sealed class CallerNode : RoutingNode
 {
     private const int Keys = 10_000;
 
-    private readonly ShardRouter router;
-    private readonly HttpMessageInvoker http;
     private readonly SimUpgradeHandler upgrades;
     private readonly ShardCaller caller;
     private readonly DistributionSettings settings;
     private readonly RequestBook book;
-    private readonly SimRandom random;
     private readonly Func<SimRandom, ShardId?> interest;
-    private bool stopping;
 
     /// <param name="process">Where it runs.</param>
     /// <param name="network">What it reaches others by.</param>
@@ -43,71 +35,36 @@ internal sealed class CallerNode : Node
         Func<SimRandom, ShardId?> interest,
         RequestBook book,
         RunReport report)
-        : base(process)
+        : base(process, network, servers, book, report)
     {
         this.interest = interest;
         this.settings = settings;
         this.book = book;
-        random = process.World.Fork($"requests of {process.Name}");
-        var options = new ShardRouterOptions
-        {
-            Namespace = DistributionSettings.Space,
-            Servers = [.. servers.Select(name => new Uri($"http://{name}"))],
-        };
-        var channels = new ServerChannels([.. servers.Select(name => new SimChannel(network, process, name))]);
-        router = new ShardRouter(
-            options,
-            channels,
-            process.Clock,
-            new Logger<ShardRouter>(new ProcessLogs(process, report)),
-            Dice.Of(process))
-        {
-            Probe = new SimPortProbe(network, process).ConnectAsync,
-        };
-        var handler = new CallerTransport(
-            process.Name, book, new SimHttpHandler(network, process, TimeSpan.FromSeconds(2)));
-        http = new HttpMessageInvoker(
-            new ShardRoutingHandler(router, null, process.Clock, Dice.Of(process)) { InnerHandler = handler });
         upgrades = new SimUpgradeHandler(network, process);
         caller = NewCaller(new ShardCallOptions().Deadline);
     }
 
-    /// <summary>What its router knows.</summary>
-    public RoutingTable Table => router.Table;
-
-    /// <summary>Completes when it has stopped.</summary>
-    public Task Working { get; private set; } = Task.CompletedTask;
-
-    public void Start() => Process.Deliver(() =>
-    {
-        router.Start();
-        Working = WorkAsync();
-    });
-
     public ShardCaller NewCaller(TimeSpan deadline) =>
-        new(router, new ShardCallOptions { HttpHandler = upgrades, Deadline = deadline });
+        new(Router, new ShardCallOptions { HttpHandler = upgrades, Deadline = deadline });
 
-    /// <summary>No further requests.</summary>
-    public void Stop() => stopping = true;
-
-    private async Task WorkAsync()
+    protected override async Task WorkAsync()
     {
-        await router.WaitForTableAsync().ConfigureAwait(false);
-        while (!stopping)
+        await Router.WaitForTableAsync().ConfigureAwait(false);
+        while (!IsStopping)
         {
-            await Task.Delay(random.Exponential(settings.Thinking), Process.Clock).ConfigureAwait(false);
-            if (!stopping)
+            await Task.Delay(Random.Exponential(settings.Thinking), Process.Clock).ConfigureAwait(false);
+            if (!IsStopping)
                 await CallAsync().ConfigureAwait(false);
         }
     }
 
     private Task CallAsync()
     {
-        var shard = interest(random);
+        var shard = interest(Random);
         var key = shard?.Value
-            ?? (random.Chance(settings.Hot) ? "hot" : random.Below(Keys).ToString(CultureInfo.InvariantCulture));
-        var changes = random.Chance(0.3);
-        if (!settings.HasCalls || random.Chance(0.5))
+            ?? (Random.Chance(settings.Hot) ? "hot" : Random.Below(Keys).ToString(CultureInfo.InvariantCulture));
+        var changes = Random.Chance(0.3);
+        if (!settings.HasCalls || Random.Chance(0.5))
             return RequestAsync(changes ? HttpMethod.Post : HttpMethod.Get, key, shard);
         var number = book.Calls.Begin();
         return changes
@@ -117,7 +74,7 @@ internal sealed class CallerNode : Node
 
     private async Task CallAsync<TRequest>(long number, TRequest request, string key, ShardId? shard)
     {
-        var record = book.Begin(Name, typeof(TRequest).Name, key, shard ?? router.Find(key)?.Shard);
+        var record = book.Begin(Name, typeof(TRequest).Name, key, shard ?? Router.Find(key)?.Shard);
         try
         {
             var done = shard is { } named
@@ -138,10 +95,10 @@ internal sealed class CallerNode : Node
     {
         using var request = new HttpRequestMessage(method, "http://shards/work");
         _ = shard is { } named ? request.SetShard(named) : request.SetShardKey(key);
-        var record = book.Begin(Name, method.Method, key, shard ?? router.Find(key)?.Shard);
+        var record = book.Begin(Name, method.Method, key, shard ?? Router.Find(key)?.Shard);
         try
         {
-            using var response = await http.SendAsync(request, CancellationToken.None).ConfigureAwait(false);
+            using var response = await Http.SendAsync(request, CancellationToken.None).ConfigureAwait(false);
             book.Answered(record, response);
         }
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)

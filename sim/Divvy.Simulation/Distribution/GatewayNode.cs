@@ -1,21 +1,17 @@
 using System.Globalization;
 using Divvy.Client.Http;
-using Divvy.Client.Routing;
-using Divvy.Client.Servers;
 using Divvy.Core.Keys;
-using Divvy.Core.Routing;
 using Divvy.Gateway.Caching;
 using Divvy.Gateway.Copies;
 using Divvy.Simulation.Network;
 using Divvy.Simulation.Runs;
 using Divvy.Simulation.World;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Simulation.Distribution;
 
 /// <summary>A gateway's cache before real instances, and callers who read and write a few keys through it and past
 /// it.</summary>
-internal sealed class GatewayNode : Node
+internal sealed class GatewayNode : RoutingNode
 {
     private const int Callers = 6;
     private const int Keys = 4;
@@ -27,17 +23,13 @@ internal sealed class GatewayNode : Node
     /// <summary>Long against all else that happens: what is old is old for long.</summary>
     private static readonly TimeSpan timeToLive = TimeSpan.FromSeconds(30);
 
-    private readonly ShardRouter router;
-    private readonly HttpMessageInvoker http;
     private readonly ReadCache<string, string> cache;
     private readonly WriteGuard writes;
     private readonly CopyAgent copies;
     private readonly DistributionSettings settings;
     private readonly RequestBook requests;
     private readonly ValueBook values;
-    private readonly SimRandom random;
     private readonly bool[] isWritten = new bool[Keys];
-    private bool stopping;
 
     public GatewayNode(
         SimProcess process,
@@ -47,62 +39,29 @@ internal sealed class GatewayNode : Node
         RequestBook requests,
         ValueBook values,
         RunReport report)
-        : base(process)
+        : base(process, network, servers, requests, report)
     {
         (this.settings, this.requests, this.values) = (settings, requests, values);
-        random = process.World.Fork($"requests of {process.Name}");
-        var options = new ShardRouterOptions
-        {
-            Namespace = DistributionSettings.Space,
-            Servers = [.. servers.Select(name => new Uri($"http://{name}"))],
-        };
-        router = new ShardRouter(
-            options,
-            new ServerChannels([.. servers.Select(name => new SimChannel(network, process, name))]),
-            process.Clock,
-            new Logger<ShardRouter>(new ProcessLogs(process, report)),
-            Dice.Of(process))
-        {
-            Probe = new SimPortProbe(network, process).ConnectAsync,
-        };
-        http = new HttpMessageInvoker(new ShardRoutingHandler(router, null, process.Clock, Dice.Of(process))
-        {
-            InnerHandler = new CallerTransport(
-                process.Name, requests, new SimHttpHandler(network, process, TimeSpan.FromSeconds(2))),
-        });
         var fence = new WriteFence();
         cache = new ReadCache<string, string>(fence, 100, 10_000, process.Clock, Dice.Of(process));
         copies = new CopyAgent(
-            router,
+            Router,
             new HttpMessageInvoker(new SimHttpHandler(network, process, TimeSpan.FromSeconds(2))),
             fence.Pass, process.Clock, Dice.Of(process));
         writes = new WriteGuard(fence, new ShardRoutingOptions().Deadline, process.Clock);
     }
 
-    /// <summary>What its router knows.</summary>
-    public RoutingTable Table => router.Table;
+    protected override Task WorkAsync() => Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => CallAsync()));
 
-    /// <summary>Completes when it has stopped.</summary>
-    public Task Working { get; private set; } = Task.CompletedTask;
-
-    public void Start() => Process.Deliver(() =>
+    private async Task CallAsync()
     {
-        router.Start();
-        Working = Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => WorkAsync()));
-    });
-
-    /// <summary>No further requests.</summary>
-    public void Stop() => stopping = true;
-
-    private async Task WorkAsync()
-    {
-        await router.WaitForTableAsync().ConfigureAwait(false);
-        while (!stopping)
+        await Router.WaitForTableAsync().ConfigureAwait(false);
+        while (!IsStopping)
         {
-            await Task.Delay(random.Exponential(settings.Thinking), Process.Clock).ConfigureAwait(false);
-            var number = random.Below(Keys);
-            var isWrite = random.Chance(Writes) && !isWritten[number];
-            if (stopping)
+            await Task.Delay(Random.Exponential(settings.Thinking), Process.Clock).ConfigureAwait(false);
+            var number = Random.Below(Keys);
+            var isWrite = Random.Chance(Writes) && !isWritten[number];
+            if (IsStopping)
                 return;
             if (isWrite)
                 await WriteAsync(number).ConfigureAwait(false);
@@ -114,7 +73,7 @@ internal sealed class GatewayNode : Node
     private async Task ReadAsync(string key)
     {
         var hash = KeyHash.Of(key);
-        if (router.Table.Find(hash) is not { } route)
+        if (Router.Table.Find(hash) is not { } route)
             return;
         var floor = values.Floor(key);
         var owner = OwnerMark.Of(route);
@@ -150,7 +109,7 @@ internal sealed class GatewayNode : Node
         var key = $"value-{number}";
         var value = values.Next(key);
         isWritten[number] = true;
-        if (random.Chance(Past))
+        if (Random.Chance(Past))
             await StoreAsync(null).ConfigureAwait(false);
         else
             await writes.RunAsync(KeyHash.Of(key), () => StoreAsync(copies.Name)).ConfigureAwait(false);
@@ -174,10 +133,10 @@ internal sealed class GatewayNode : Node
         HttpRequestMessage request, string key, Action<HttpResponseMessage>? answered = null)
     {
         request.SetShardKey(key);
-        var record = requests.Begin(Name, request.Method.Method, key, router.Find(key)?.Shard);
+        var record = requests.Begin(Name, request.Method.Method, key, Router.Find(key)?.Shard);
         try
         {
-            using var response = await http.SendAsync(request, CancellationToken.None).ConfigureAwait(false);
+            using var response = await Http.SendAsync(request, CancellationToken.None).ConfigureAwait(false);
             requests.Answered(record, response);
             answered?.Invoke(response);
             return response.IsSuccessStatusCode ? await response.Content.ReadAsStringAsync().ConfigureAwait(false) : null;

@@ -139,9 +139,6 @@ internal sealed class SimCall<TRequest, TResponse> : RpcCall<TRequest, TResponse
     public void Broke(string reason, bool neverSent) =>
         End(new RpcException(RpcStatusCode.Unavailable, reason) { NeverSent = neverSent }, keepResponses: true);
 
-    /// <summary>The server sent initial metadata.</summary>
-    public void OnHeaders(RpcMetadata metadata) => headers.TrySetResult(metadata);
-
     /// <summary>The server sent a response.</summary>
     public void OnResponse(TResponse response)
     {

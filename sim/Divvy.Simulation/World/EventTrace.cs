@@ -15,10 +15,6 @@ internal sealed class EventTrace(Func<TimeSpan> now, bool keep)
 
     public long Count { get; private set; }
 
-    /// <summary>Whether lines are kept: texts that cost much to make may be left out of a run that keeps
-    /// none.</summary>
-    public bool Keeps => keep;
-
     public IReadOnlyList<TraceLine> Lines => lines;
 
     public void Add(TraceKind kind, string actor, string text)

@@ -11,9 +11,20 @@ internal sealed class LeasedKeys(IEtcdClient store, ServerLease lease)
 
     public bool IsEmpty => written.Count == 0;
 
+    /// <summary>After each wait, makes the store hold the keys that are wanted then.</summary>
+    public async Task RunAsync(
+        Func<Task> wait, Func<IReadOnlyDictionary<string, byte[]>> wanted, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            await wait().ConfigureAwait(false);
+            await SyncAsync(wanted(), cancellationToken).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Writes what differs and deletes what is not wanted any more. The next call retries what
     /// fails.</summary>
-    public async Task SyncAsync(IReadOnlyDictionary<string, byte[]> wanted, CancellationToken cancellationToken)
+    private async Task SyncAsync(IReadOnlyDictionary<string, byte[]> wanted, CancellationToken cancellationToken)
     {
         foreach (var key in wanted.Keys.Union(written.Keys, StringComparer.Ordinal).ToList())
         {

@@ -67,7 +67,4 @@ internal static partial class SessionLog
     [LoggerMessage(
         LogLevel.Warning, "{Count} steps of namespace {Namespace} failed; retrying: {Reason}")]
     public static partial void StepsFailed(this ILogger logger, int count, string @namespace, string reason);
-
-    [LoggerMessage(LogLevel.Debug, "The stream of {Session} in namespace {Namespace} has ended: {Reason}")]
-    public static partial void StreamEnded(this ILogger logger, SessionRef session, string @namespace, string reason);
 }

@@ -40,7 +40,7 @@ internal sealed class LoadExchange(double[] weights)
         while (missing > 0 && back.Count < MaxReturned && from < shards.Count)
         {
             // The heaviest that is not more than wanted; the last one may be a little more.
-            var at = Math.Max(from, FirstAtMost(shards, wanted));
+            var at = Math.Max(from, FirstAtMost(weights, shards, wanted));
             if (at > from && (at == shards.Count || back.Count == MaxReturned - 1 || weights[shards[at]] < missing / 2))
                 at--;
             if (at >= shards.Count) break;
@@ -53,7 +53,7 @@ internal sealed class LoadExchange(double[] weights)
     }
 
     /// <summary>The first, and heaviest, shard that weighs no more than this.</summary>
-    private int FirstAtMost(List<int> shards, double weight)
+    public static int FirstAtMost(double[] weights, List<int> shards, double weight)
     {
         var (low, high) = (0, shards.Count);
         while (low < high)

@@ -289,18 +289,7 @@ internal sealed class LoadPlacement
         return best;
     }
 
-    /// <summary>The first, and heaviest, shard that weighs no more than this.</summary>
-    private int FirstAtMost(List<int> shards, double weight)
-    {
-        var (low, high) = (0, shards.Count);
-        while (low < high)
-        {
-            var middle = (low + high) / 2;
-            if (weights[shards[middle]] > weight) low = middle + 1;
-            else high = middle;
-        }
-        return low;
-    }
+    private int FirstAtMost(List<int> shards, double weight) => LoadExchange.FirstAtMost(weights, shards, weight);
 
     private void Move(int s, int from, int to)
     {

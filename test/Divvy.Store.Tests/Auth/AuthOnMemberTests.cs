@@ -1,6 +1,5 @@
 using Divvy.Rpc;
 using Divvy.Rpc.Etcd;
-using Divvy.Rpc.InProcess;
 using Divvy.Store.Tests.Conformance;
 using Divvy.TestKit;
 using static Divvy.Rpc.Etcd.Permission.Types.Type;
@@ -21,14 +20,14 @@ public sealed class AuthOnMemberTests : IDisposable
     {
         await using (var store = Open())
         {
-            await using var channel = Connect(store);
+            await using var channel = store.Connect();
             var anyone = new AuthApi(channel);
             await anyone.AddUserAsync("u", "r", Allow(Readwrite, "a"));
             await anyone.EnableAsync();
         }
 
         await using var again = Open();
-        await using var after = Connect(again);
+        await using var after = again.Connect();
         await ShouldKnowItsUsersAsync(new AuthApi(after));
     }
 
@@ -37,7 +36,7 @@ public sealed class AuthOnMemberTests : IDisposable
     {
         await using (var store = Open())
         {
-            await using var channel = Connect(store);
+            await using var channel = store.Connect();
             var anyone = new AuthApi(channel);
             await anyone.AddUserAsync("u", "r", Allow(Readwrite, "a"));
             var root = await anyone.EnableAsync();
@@ -45,7 +44,7 @@ public sealed class AuthOnMemberTests : IDisposable
         }
 
         await using var again = Open();
-        await using var after = Connect(again);
+        await using var after = again.Connect();
         await ShouldKnowItsUsersAsync(new AuthApi(after));
     }
 
@@ -53,7 +52,7 @@ public sealed class AuthOnMemberTests : IDisposable
     public async Task Maintenance_WithoutTheRoleRoot_IsRefused()
     {
         await using var store = Open();
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         var anyone = new AuthApi(channel);
         await anyone.AddUserAsync("u", "r", Allow(Readwrite, "a"));
         var root = await anyone.EnableAsync();
@@ -78,7 +77,7 @@ public sealed class AuthOnMemberTests : IDisposable
     public async Task Requests_ThatEtcdForgetsToCheck_AreRefused()
     {
         await using var store = Open();
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         var anyone = new AuthApi(channel);
         await anyone.AddUserAsync("u", "r", Allow(Read, "k"), Allow(Write, "w"));
         var root = await anyone.EnableAsync();
@@ -117,13 +116,6 @@ public sealed class AuthOnMemberTests : IDisposable
 
     private static Task Denied(Task call) =>
         call.ShouldBeRefusedAsync(RpcStatusCode.PermissionDenied, PermissionDenied);
-
-    private static InProcessChannel Connect(EmbeddedStore store)
-    {
-        var services = new RpcServices();
-        store.MapTo(services);
-        return new InProcessChannel(services);
-    }
 
     private EmbeddedStore Open() => EmbeddedStore.Open(new EmbeddedStoreOptions
     {

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Divvy.Rpc;
 using Divvy.Rpc.Etcd;
-using Divvy.Rpc.InProcess;
 using Divvy.Store.Failpoints;
 using Divvy.Store.Tests.Conformance;
 using Divvy.TestKit;
@@ -37,7 +36,7 @@ public sealed partial class MemberFailpointsTests : IDisposable
     {
         Arm("beforeSyncWatchers", "return");
         await using var store = Open();
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         await using var watch = await WatchClient.OpenAsync(channel);
         await watch.CreateAsync(new WatchCreateRequest { Key = Bytes("a") });
         await ReachedAsync("beforeSyncWatchers");
@@ -54,7 +53,7 @@ public sealed partial class MemberFailpointsTests : IDisposable
 
         await using var store = Open();
 
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         using var limit = new CancellationTokenSource(patience);
         while ((await channel.UnaryAsync(EtcdMethods.MemberList, new MemberListRequest())).Members[0].ClientURLs.Count == 0)
             limit.IsCancellationRequested.ShouldBeFalse("the member never told its addresses");
@@ -70,7 +69,7 @@ public sealed partial class MemberFailpointsTests : IDisposable
     {
         Arm(point, "return");
         var store = Open();
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         var api = new Api(channel);
         for (var i = 0; i < 10; i++)
             await api.PutAsync("k", new string('x', 1000));
@@ -84,7 +83,7 @@ public sealed partial class MemberFailpointsTests : IDisposable
     public async Task LeaseTimeToLive_Returned_FailsThatCallOnly()
     {
         await using var store = Open();
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         var api = new Api(channel);
         await api.CallAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 60 });
         Arm("beforeLookupWhenLeaseTimeToLive", "1*return");
@@ -114,13 +113,6 @@ public sealed partial class MemberFailpointsTests : IDisposable
             limit.IsCancellationRequested.ShouldBeFalse($"{point} was never reached");
             await Task.Yield();
         }
-    }
-
-    private static InProcessChannel Connect(EmbeddedStore store)
-    {
-        var services = new RpcServices();
-        store.MapTo(services);
-        return new InProcessChannel(services);
     }
 
     [GeneratedRegex(@"^\| `(\w+)` \|", RegexOptions.Multiline)]

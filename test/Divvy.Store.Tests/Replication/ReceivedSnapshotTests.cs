@@ -4,7 +4,6 @@ using Divvy.Consensus.Raft;
 using Divvy.Consensus.Raft.Membership;
 using Divvy.Consensus.State;
 using Divvy.Rpc;
-using Divvy.Rpc.InProcess;
 using Divvy.Store.Node;
 using Divvy.Store.Snapshots;
 using Divvy.Store.Tests.Conformance;
@@ -50,9 +49,7 @@ public sealed class ReceivedSnapshotTests
         peers.Receiver.ReceiveSnapshot(install, Path.Combine(snapshots.Place, Name)).ShouldNotBeNull()
             .ShouldContain(reason);
 
-        var services = new RpcServices();
-        store.MapTo(services);
-        await using var channel = new InProcessChannel(services);
+        await using var channel = store.Connect();
         await new Api(channel).PutAsync("still", "leads").WaitAsync(patience);
         store.Failed.IsCompleted.ShouldBeFalse();
         snapshots.List().ShouldBe(before);

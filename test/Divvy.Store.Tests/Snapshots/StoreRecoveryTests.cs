@@ -30,13 +30,13 @@ public sealed class StoreRecoveryTests : IDisposable
         var (cluster, member) = StoreRecovery.Restore(Kept, Options(Target));
 
         await using var store = EmbeddedStore.Open(Options(Target));
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         (store.ClusterId, store.MemberId).ShouldBe((cluster, member));
         (await GetAsync(channel, "a")).ShouldBe("2");
         (await GetAsync(channel, "a", revision: 2)).ShouldBe("1");
         var lease = new LeaseTimeToLiveRequest { ID = 7, Keys = true };
         (await channel.UnaryAsync(EtcdMethods.LeaseTimeToLive, lease)).Keys.Single().ToStringUtf8().ShouldBe("b");
-        (await PutAsync(channel, "c", "4")).ShouldBe(5);
+        (await channel.PutAsync("c", "4")).ShouldBe(5);
     }
 
     [Fact]
@@ -47,10 +47,10 @@ public sealed class StoreRecoveryTests : IDisposable
         var bumped = StoreRecovery.Restore(Kept, Options(Target), bumpRevision: 1_000);
 
         await using var store = EmbeddedStore.Open(Options(Target));
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         (await GetAsync(channel, "a")).ShouldBe("2");
         (await Should.ThrowAsync<RpcException>(GetAsync(channel, "a", revision: 1_003))).Detail.ShouldContain("compacted");
-        (await PutAsync(channel, "c", "4")).ShouldBe(1_005);
+        (await channel.PutAsync("c", "4")).ShouldBe(1_005);
         StoreRecovery.Restore(Kept, Options($"{Target}-plain")).ClusterId.ShouldNotBe(bumped.ClusterId);
     }
 
@@ -60,9 +60,9 @@ public sealed class StoreRecoveryTests : IDisposable
         await KeepAsync(async old =>
         {
             await old.UnaryAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 8, TTL = 500 });
-            await PutAsync(old, "/p/shard-distributor/namespaces/game", "{}");
-            await PutAsync(old, "/p/services/game/one", "{}", lease: 8);
-            await PutAsync(old, "/p/services/not-a-namespace/one", "kept", lease: 7);
+            await old.PutAsync("/p/shard-distributor/namespaces/game", "{}");
+            await old.PutAsync("/p/services/game/one", "{}", lease: 8);
+            await old.PutAsync("/p/services/not-a-namespace/one", "kept", lease: 7);
         });
 
         StoreRecovery.Restore(Kept, Options(Target));
@@ -70,7 +70,7 @@ public sealed class StoreRecoveryTests : IDisposable
 
         SnapshotIn($"{Target}-again").ShouldBe(SnapshotIn(Target));
         await using var store = EmbeddedStore.Open(Options(Target));
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         (await GetAsync(channel, "/p/services/game/one")).ShouldBeNull();
         (await GetAsync(channel, "/p/services/not-a-namespace/one")).ShouldBe("kept");
         (await GetAsync(channel, "/p/shard-distributor/restored")).ShouldBe("0");
@@ -188,10 +188,10 @@ public sealed class StoreRecoveryTests : IDisposable
         recovered.RemovedMembers.Order().ShouldBe(["n1", "n2"]);
         recovered.Revision.ShouldBe(revision);
         await using var store = EmbeddedStore.Open(options);
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         store.MemberId.ShouldBe(recovered.MemberId);
         (await GetAsync(channel, "k19")).ShouldBe("v");
-        (await PutAsync(channel, "more", "v")).ShouldBe(revision + 1);
+        (await channel.PutAsync("more", "v")).ShouldBe(revision + 1);
         var members = await channel.UnaryAsync(EtcdMethods.MemberList, new MemberListRequest());
         members.Members.Single().ID.ShouldBe(recovered.MemberId);
     }
@@ -212,11 +212,11 @@ public sealed class StoreRecoveryTests : IDisposable
     private async Task<ulong> KeepAsync(Func<InProcessChannel, Task>? more = null)
     {
         await using var store = EmbeddedStore.Open(Options(Path.Combine(folder.Path, "old")));
-        await using var channel = Connect(store);
+        await using var channel = store.Connect();
         await channel.UnaryAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 500 });
-        await PutAsync(channel, "a", "1");
-        await PutAsync(channel, "a", "2");
-        await PutAsync(channel, "b", "3", lease: 7);
+        await channel.PutAsync("a", "1");
+        await channel.PutAsync("a", "2");
+        await channel.PutAsync("b", "3", lease: 7);
         await (more?.Invoke(channel) ?? Task.CompletedTask);
         await using var file = File.Create(Kept);
         await foreach (var piece in channel.ServerStreamAsync(EtcdMethods.Snapshot, new SnapshotRequest()))
@@ -231,24 +231,6 @@ public sealed class StoreRecoveryTests : IDisposable
         DataDirectory = path,
         Wal = new Divvy.Store.Wal.WalOptions { SegmentSize = 1 << 20 },
     };
-
-    private static InProcessChannel Connect(EmbeddedStore store)
-    {
-        var services = new RpcServices();
-        store.MapTo(services);
-        return new InProcessChannel(services);
-    }
-
-    private static async Task<long> PutAsync(InProcessChannel channel, string key, string value, long lease = 0)
-    {
-        var put = new PutRequest
-        {
-            Key = ByteString.CopyFromUtf8(key),
-            Value = ByteString.CopyFromUtf8(value),
-            Lease = lease,
-        };
-        return (await channel.UnaryAsync(EtcdMethods.Put, put)).Header.Revision;
-    }
 
     private static async Task<string?> GetAsync(InProcessChannel channel, string key, long revision = 0)
     {

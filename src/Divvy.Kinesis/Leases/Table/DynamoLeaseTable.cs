@@ -93,103 +93,59 @@ internal sealed class DynamoLeaseTable : ILeaseTable
     }
 
     /// <inheritdoc/>
+    /// <remarks>If there is one already, that is what was wanted.</remarks>
     public Task CreateAsync(StreamLease lease, CancellationToken cancellationToken) =>
-        TryAsync($"create lease {lease.Key} in", leases, async () =>
-        {
-            try
+        WriteIfAsync($"create lease {lease.Key} in", leases, () => client.PutItemAsync(
+            new PutItemRequest
             {
-                await client.PutItemAsync(
-                    new PutItemRequest
-                    {
-                        TableName = leases,
-                        Item = LeaseRow.Create(lease),
-                        ConditionExpression = $"attribute_not_exists({LeaseRow.Key})",
-                    },
-                    cancellationToken).ConfigureAwait(false);
-            }
-            catch (ConditionalCheckFailedException)
-            {
-                // There is one: that is what was wanted.
-            }
-
-            return true;
-        });
+                TableName = leases,
+                Item = LeaseRow.Create(lease),
+                ConditionExpression = $"attribute_not_exists({LeaseRow.Key})",
+            },
+            cancellationToken));
 
     /// <inheritdoc/>
     public Task<bool> ReplaceAsync(StreamLease present, StreamLease next, CancellationToken cancellationToken) =>
-        TryAsync($"replace lease {present.Key} in", leases, async () =>
-        {
-            try
+        WriteIfAsync($"replace lease {present.Key} in", leases, () => client.PutItemAsync(
+            new PutItemRequest
             {
-                await client.PutItemAsync(
-                    new PutItemRequest
-                    {
-                        TableName = leases,
-                        Item = LeaseRow.Create(next),
-                        ConditionExpression = $"{LeaseRow.Counter} = :counter",
-                        ExpressionAttributeValues = new() { [":counter"] = LeaseRow.Of(present.Counter) },
-                    },
-                    cancellationToken).ConfigureAwait(false);
-                return true;
-            }
-            catch (ConditionalCheckFailedException)
-            {
-                return false;
-            }
-        });
+                TableName = leases,
+                Item = LeaseRow.Create(next),
+                ConditionExpression = $"{LeaseRow.Counter} = :counter",
+                ExpressionAttributeValues = new() { [":counter"] = LeaseRow.Of(present.Counter) },
+            },
+            cancellationToken));
 
     /// <inheritdoc/>
+    /// <remarks>Does nothing if the lease is gone, or somebody else has noted it.</remarks>
     public Task MarkAsync(string key, long streamEpoch, CancellationToken cancellationToken) =>
-        TryAsync($"note the stream's creation in lease {key} of", leases, async () =>
-        {
-            try
+        WriteIfAsync($"note the stream's creation in lease {key} of", leases, () => client.UpdateItemAsync(
+            new UpdateItemRequest
             {
-                await client.UpdateItemAsync(
-                    new UpdateItemRequest
-                    {
-                        TableName = leases,
-                        Key = KeyOf(key),
-                        UpdateExpression = $"SET {LeaseRow.StreamEpoch} = :epoch",
-                        ConditionExpression =
-                            $"attribute_exists({LeaseRow.Key}) AND attribute_not_exists({LeaseRow.StreamEpoch})",
-                        ExpressionAttributeValues = new() { [":epoch"] = LeaseRow.Of(streamEpoch) },
-                    },
-                    cancellationToken).ConfigureAwait(false);
-            }
-            catch (ConditionalCheckFailedException)
-            {
-                // It is gone, or somebody else has noted it.
-            }
-
-            return true;
-        });
+                TableName = leases,
+                Key = KeyOf(key),
+                UpdateExpression = $"SET {LeaseRow.StreamEpoch} = :epoch",
+                ConditionExpression =
+                    $"attribute_exists({LeaseRow.Key}) AND attribute_not_exists({LeaseRow.StreamEpoch})",
+                ExpressionAttributeValues = new() { [":epoch"] = LeaseRow.Of(streamEpoch) },
+            },
+            cancellationToken));
 
     /// <inheritdoc/>
+    /// <remarks>Does nothing if somebody has written the lease meanwhile, or it is gone already.</remarks>
     public Task DeleteAsync(StreamLease lease, CancellationToken cancellationToken) =>
-        TryAsync($"delete lease {lease.Key} of", leases, async () =>
-        {
-            try
+        WriteIfAsync($"delete lease {lease.Key} of", leases, () => client.DeleteItemAsync(
+            new DeleteItemRequest
             {
-                await client.DeleteItemAsync(
-                    new DeleteItemRequest
-                    {
-                        TableName = leases,
-                        Key = KeyOf(lease.Key),
-                        ConditionExpression = $"{LeaseRow.Counter} = :counter",
-                        ExpressionAttributeValues = new Dictionary<string, AttributeValue>
-                        {
-                            [":counter"] = LeaseRow.Of(lease.Counter),
-                        },
-                    },
-                    cancellationToken).ConfigureAwait(false);
-            }
-            catch (ConditionalCheckFailedException)
-            {
-                // Somebody has written it meanwhile, or it is gone already.
-            }
-
-            return true;
-        });
+                TableName = leases,
+                Key = KeyOf(lease.Key),
+                ConditionExpression = $"{LeaseRow.Counter} = :counter",
+                ExpressionAttributeValues = new Dictionary<string, AttributeValue>
+                {
+                    [":counter"] = LeaseRow.Of(lease.Counter),
+                },
+            },
+            cancellationToken));
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<WorkerBeat>> ReadBeatsAsync(CancellationToken cancellationToken) =>
@@ -217,52 +173,30 @@ internal sealed class DynamoLeaseTable : ILeaseTable
 
     /// <inheritdoc/>
     public Task<bool> BeatAsync(WorkerBeat beat, bool isFirst, CancellationToken cancellationToken) =>
-        TryAsync($"write the heartbeat of worker {beat.Worker} to", workers, async () =>
-        {
-            try
+        WriteIfAsync($"write the heartbeat of worker {beat.Worker} to", workers, () => client.PutItemAsync(
+            new PutItemRequest
             {
-                await client.PutItemAsync(
-                    new PutItemRequest
-                    {
-                        TableName = workers,
-                        Item = WorkerRow.Of(beat),
-                        ConditionExpression = isFirst
-                            ? null
-                            : $"attribute_not_exists({WorkerRow.Worker}) OR {WorkerRow.Incarnation} = :incarnation",
-                        ExpressionAttributeValues = isFirst ? null : Incarnation(beat),
-                    },
-                    cancellationToken).ConfigureAwait(false);
-                return true;
-            }
-            catch (ConditionalCheckFailedException)
-            {
-                return false;
-            }
-        });
+                TableName = workers,
+                Item = WorkerRow.Of(beat),
+                ConditionExpression = isFirst
+                    ? null
+                    : $"attribute_not_exists({WorkerRow.Worker}) OR {WorkerRow.Incarnation} = :incarnation",
+                ExpressionAttributeValues = isFirst ? null : Incarnation(beat),
+            },
+            cancellationToken));
 
     /// <inheritdoc/>
+    /// <remarks>Does nothing if another process has the id now, or the beat is gone already.</remarks>
     public Task ForgetAsync(WorkerBeat beat, CancellationToken cancellationToken) =>
-        TryAsync($"delete the heartbeat of worker {beat.Worker} from", workers, async () =>
-        {
-            try
+        WriteIfAsync($"delete the heartbeat of worker {beat.Worker} from", workers, () => client.DeleteItemAsync(
+            new DeleteItemRequest
             {
-                await client.DeleteItemAsync(
-                    new DeleteItemRequest
-                    {
-                        TableName = workers,
-                        Key = new Dictionary<string, AttributeValue> { [WorkerRow.Worker] = new() { S = beat.Worker } },
-                        ConditionExpression = $"{WorkerRow.Incarnation} = :incarnation",
-                        ExpressionAttributeValues = Incarnation(beat),
-                    },
-                    cancellationToken).ConfigureAwait(false);
-            }
-            catch (ConditionalCheckFailedException)
-            {
-                // Another process has the id now, or the beat is gone already.
-            }
-
-            return true;
-        });
+                TableName = workers,
+                Key = new Dictionary<string, AttributeValue> { [WorkerRow.Worker] = new() { S = beat.Worker } },
+                ConditionExpression = $"{WorkerRow.Incarnation} = :incarnation",
+                ExpressionAttributeValues = Incarnation(beat),
+            },
+            cancellationToken));
 
     private static Dictionary<string, AttributeValue> KeyOf(string key) => new() { [LeaseRow.Key] = new() { S = key } };
 
@@ -329,6 +263,21 @@ internal sealed class DynamoLeaseTable : ILeaseTable
             }
             while (from is { Count: > 0 });
             return rows;
+        });
+
+    /// <summary>Makes a conditional write. False: the condition did not hold.</summary>
+    private static Task<bool> WriteIfAsync(string what, string table, Func<Task> write) =>
+        TryAsync(what, table, async () =>
+        {
+            try
+            {
+                await write().ConfigureAwait(false);
+                return true;
+            }
+            catch (ConditionalCheckFailedException)
+            {
+                return false;
+            }
         });
 
     private static async Task<T> TryAsync<T>(string what, string table, Func<Task<T>> work)

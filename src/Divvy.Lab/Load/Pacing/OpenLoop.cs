@@ -3,7 +3,7 @@ using Spectre.Console;
 namespace Divvy.Lab.Load.Pacing;
 
 /// <summary>Starts requests when they are due, whatever became of the requests before them. It never slows down for a
-/// slow system: a request that cannot be sent in time counts its waiting. Its clock starts when it is created.</summary>
+/// slow system: a request that cannot be sent in time counts its waiting. Its clock starts at creation.</summary>
 internal sealed class OpenLoop(TimeProvider time)
 {
     /// <summary>The maximum number of requests in flight; the next one waits.</summary>

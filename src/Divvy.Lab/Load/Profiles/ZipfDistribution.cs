@@ -14,9 +14,6 @@ internal sealed class ZipfDistribution
             upTo[number] = sum += Math.Pow(number + 1, -exponent);
     }
 
-    /// <summary>How much of all the most frequent number is.</summary>
-    public double ShareOfFirst => upTo[0] / upTo[^1];
-
     public int Draw(Random dice)
     {
         var place = Array.BinarySearch(upTo, dice.NextDouble() * upTo[^1]);

@@ -1,6 +1,6 @@
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls;
-using Divvy.Client.Calls.Owner;
+using Divvy.Client.Calls.Server;
 using Divvy.Client.Hosting;
 using Divvy.Simulation.Network;
 using Divvy.Simulation.World;
@@ -24,9 +24,9 @@ internal sealed class CallHandlers(
     /// <summary>What a web server waits for when it stops: calls that were sent on come back over them.</summary>
     public Task ConnectionsEnded => Task.WhenAll(connections);
 
-    public CallDoor Listen(ShardHost host, SimNetwork network, ILogger logger)
+    public CallEndpoint Listen(ShardHost host, SimNetwork network, ILogger logger)
     {
-        var door = new CallDoor(
+        var door = new CallEndpoint(
             host, new ShardCallOptions { HttpHandler = new SimUpgradeHandler(network, instance.Process) },
             [
                 new CallMethod<Change, Done>(this), new CallMethod<Look, Done>(this), new CallMethod<Toil, Done>(this),

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using Divvy.Client.Hosting;
+using Divvy.Client.Hosting.StateTransfer;
 using Divvy.Client.Http;
 using Divvy.Core.Identity;
 using Microsoft.AspNetCore.Http;

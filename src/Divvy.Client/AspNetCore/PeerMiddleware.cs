@@ -1,3 +1,4 @@
+using Divvy.Client.AspNetCore.CacheLeases;
 using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
@@ -21,7 +22,7 @@ internal sealed class PeerMiddleware(RequestDelegate next, ShardHost host, IEnum
         ShardHeaders.Replica, ShardHeaders.Session, CopyProtocol.Header,
     ];
 
-    private readonly IPeerEndpoint[] endpoints = [new HandOverEndpoint(host), new CopyEndpoint(host), .. more];
+    private readonly IPeerEndpoint[] endpoints = [new HandOverEndpoint(host), new CacheLeaseEndpoint(host), .. more];
 
     /// <summary>None of the application's middleware runs before this.</summary>
     public bool IsFirst { get; init; }
@@ -46,7 +47,7 @@ internal sealed class PeerMiddleware(RequestDelegate next, ShardHost host, IEnum
                 continue;
             return arrival.MayConnect ? endpoint.HandleAsync(context, rest.Value)
                 // After any other status a gateway assumes an instance that takes no cached responses back.
-                : endpoint is CopyEndpoint ? ShardProblems.UnavailableAsync(
+                : endpoint is CacheLeaseEndpoint ? ShardProblems.UnavailableAsync(
                     context, host, ShardProblems.NoCredentialDetail(host), wasExecuted: false)
                 : ShardProblems.NoCredentialAsync(context, host);
         }

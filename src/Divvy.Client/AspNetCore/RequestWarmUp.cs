@@ -1,5 +1,6 @@
 using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.Hosting;
+using Divvy.Client.Hosting.WarmUp;
 using Divvy.Core.Identity;
 using Microsoft.AspNetCore.Http;
 

@@ -1,3 +1,4 @@
+using Divvy.Client.AspNetCore.Admission;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;

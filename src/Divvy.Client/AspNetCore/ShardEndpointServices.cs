@@ -1,4 +1,7 @@
+using Divvy.Client.AspNetCore.Admission;
+using Divvy.Client.AspNetCore.CacheLeases;
 using Divvy.Client.Hosting;
+using Divvy.Client.Hosting.WarmUp;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Routing;
@@ -23,7 +26,7 @@ internal static class ShardEndpointServices
     {
         services.AddKeyedSingleton(KeyedService.AnyKey, (provider, key) => routing(provider, (string)key!));
         services.AddKeyedSingleton(KeyedService.AnyKey, (provider, key) =>
-            ActivatorUtilities.CreateInstance<EndpointDoor>(
+            ActivatorUtilities.CreateInstance<ShardEndpointMiddleware>(
                 provider,
                 HostedNamespaces.HostOf(provider, (string)key!)!,
                 provider.GetRequiredKeyedService<HostRouting>(key)));

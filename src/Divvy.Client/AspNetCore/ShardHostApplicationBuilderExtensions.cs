@@ -1,3 +1,4 @@
+using Divvy.Client.AspNetCore.Admission;
 using Divvy.Client.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;

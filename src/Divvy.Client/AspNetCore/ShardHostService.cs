@@ -1,4 +1,6 @@
+using Divvy.Client.AspNetCore.Admission;
 using Divvy.Client.Hosting;
+using Divvy.Client.Hosting.WarmUp;
 using Divvy.Client.Routing;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text;
+using Divvy.Client.Calls.Json;
 using Divvy.Client.Calls.Wire;
 
 namespace Divvy.Client.Calls;
@@ -9,7 +10,7 @@ internal static class CallContract<TRequest>
 {
     private static readonly ShardCallAttribute? Attribute = typeof(TRequest).GetCustomAttribute<ShardCallAttribute>();
 
-    public static readonly string Name = CallContract.Checked(Attribute?.Name ?? CallContract.NameOf(typeof(TRequest)));
+    public static readonly string Name = CallContract.Checked(Attribute?.Name ?? TypeNames.Of(typeof(TRequest)));
     public static readonly byte[] NameBytes = Encoding.UTF8.GetBytes(Name);
     public static readonly bool IsIdempotent = Attribute?.IsIdempotent ?? false;
 
@@ -20,11 +21,6 @@ internal static class CallContract<TRequest>
 /// <summary>How calls are named.</summary>
 internal static class CallContract
 {
-    /// <summary><c>List&lt;Int32&gt;</c> for generic types, so that they differ.</summary>
-    public static string NameOf(Type type) => !type.IsGenericType
-        ? type.Name
-        : $"{type.Name.Split('`')[0]}<{string.Join(',', type.GetGenericArguments().Select(NameOf))}>";
-
     public static string Checked(string name) =>
         name.Length > 0 && Encoding.UTF8.GetByteCount(name) <= CallHead.MaxMethodBytes
             ? name

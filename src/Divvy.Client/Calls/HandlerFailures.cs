@@ -1,4 +1,5 @@
-using Divvy.Client.Calls.Lines;
+using Divvy.Client.Calls.Connections;
+using Divvy.Client.Calls.Json;
 using Divvy.Client.Calls.Wire;
 
 namespace Divvy.Client.Calls;
@@ -11,14 +12,14 @@ internal static class HandlerFailures
 
     public static CallRefusal Describe<TRequest>(Exception failure, IShardCallSerializer serializer)
     {
-        var detail = $"{CallContract.NameOf(failure.GetType())}: {failure.Message}";
+        var detail = $"{TypeNames.Of(failure.GetType())}: {failure.Message}";
         if (failure is not ShardCallException { ErrorName: { } name })
             return new CallRefusal(detail) { StoreCode = (failure as IStoreFailure)?.StoreCode ?? 0 };
         using var scratch = Scratch.Rent();
         try
         {
             if (!CallContract<TRequest>.Errors.Any(error => error.TryWrite(failure, serializer, scratch)))
-                return new($"{detail} (add [ShardCallError<{name}>] to {CallContract.NameOf(typeof(TRequest))})");
+                return new($"{detail} (add [ShardCallError<{name}>] to {TypeNames.Of(typeof(TRequest))})");
         }
         catch (Exception unwritable) when (unwritable is not OutOfMemoryException)
         {

@@ -1,6 +1,7 @@
 using Divvy.Client.AspNetCore;
-using Divvy.Client.Calls.Lines;
-using Divvy.Client.Calls.Owner;
+using Divvy.Client.AspNetCore.Admission;
+using Divvy.Client.Calls.Connections;
+using Divvy.Client.Calls.Server;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
@@ -14,7 +15,7 @@ internal static class LocalCall
 {
     /// <summary>Leaves reply, refusal or failure in the call.</summary>
     public static async ValueTask<CallStatus> RunAsync<TRequest, TReply>(
-        CallDoor door,
+        CallEndpoint door,
         CallMethod<TRequest, TReply> method,
         RouteEntry entry,
         string? key,
@@ -108,7 +109,7 @@ internal static class LocalCall
 
     /// <summary>Stays in the shard until the handler has ended, whether or not somebody waits for it.</summary>
     private static async ValueTask<TReply> HandleAsync<TRequest, TReply>(
-        CallDoor door,
+        CallEndpoint door,
         CallMethod<TRequest, TReply> method,
         ShardAdmission admission,
         string? key,

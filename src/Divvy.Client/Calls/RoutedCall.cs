@@ -1,4 +1,4 @@
-using Divvy.Client.Calls.Lines;
+using Divvy.Client.Calls.Connections;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Overload;
 using Divvy.Client.Routing;

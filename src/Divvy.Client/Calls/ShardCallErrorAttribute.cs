@@ -1,4 +1,5 @@
 using System.Buffers;
+using Divvy.Client.Calls.Json;
 
 namespace Divvy.Client.Calls;
 
@@ -26,7 +27,7 @@ public abstract class ShardCallErrorAttribute : Attribute
     Inherited = false)]
 public sealed class ShardCallErrorAttribute<TError> : ShardCallErrorAttribute
 {
-    internal override string Name { get; } = CallContract.Checked(CallContract.NameOf(typeof(TError)));
+    internal override string Name { get; } = CallContract.Checked(TypeNames.Of(typeof(TError)));
 
     internal override bool TryWrite(Exception failure, IShardCallSerializer serializer, IBufferWriter<byte> output)
     {

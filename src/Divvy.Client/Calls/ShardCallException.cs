@@ -1,3 +1,5 @@
+using Divvy.Client.Calls.Json;
+
 namespace Divvy.Client.Calls;
 
 /// <summary>The exception that is thrown when a call to a shard fails.</summary>
@@ -31,5 +33,5 @@ public sealed class ShardCallException<TError>(TError error, string? message = n
 {
     public TError Error { get; } = error;
 
-    internal override string ErrorName => CallContract.NameOf(typeof(TError));
+    internal override string ErrorName => TypeNames.Of(typeof(TError));
 }

@@ -1,3 +1,4 @@
+using Divvy.Client.Calls.Connections;
 using Microsoft.AspNetCore.Http;
 
 namespace Divvy.Client.Calls;
@@ -55,6 +56,8 @@ public sealed class ShardCallOptions
     /// <summary>The HTTP handler that opens a caller's connections. It must support HTTP/1.1 upgrades, as
     /// <see cref="SocketsHttpHandler"/> does, and is not disposed. Default: the caller creates its own.</summary>
     public HttpMessageHandler? HttpHandler { get; set; }
+
+    internal ConnectionConfig ForConnections() => new(ConnectTimeout, MaxMessageBytes, PrepareConnection, HttpHandler);
 
     /// <summary>What is wrong, in sentences; empty when all is well.</summary>
     internal IEnumerable<string> Errors()

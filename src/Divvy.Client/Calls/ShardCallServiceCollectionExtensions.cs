@@ -1,7 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using Divvy.Client.AspNetCore;
-using Divvy.Client.Calls.Owner;
+using Divvy.Client.Calls.Server;
 using Divvy.Client.Hosting;
+using Divvy.Client.Hosting.WarmUp;
 using Divvy.Client.Routing;
 using Divvy.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -41,7 +42,7 @@ public static class ShardCallServiceCollectionExtensions
                 RouterOf(provider, space, isHere),
                 provider.GetRequiredService<IOptionsMonitor<ShardCallOptions>>().Get(space))
             {
-                LateDoor = isHere ? new(() => provider.GetKeyedService<CallDoor>(space)) : null,
+                LateDoor = isHere ? new(() => provider.GetKeyedService<CallEndpoint>(space)) : null,
             };
         });
         HostedNamespaces.Of(services).AddDefault<ShardCaller>(services, space);
@@ -107,19 +108,19 @@ public static class ShardCallServiceCollectionExtensions
 
     private static IServiceCollection AddDoor(this IServiceCollection services)
     {
-        if (services.Any(service => service.ServiceType == typeof(CallDoor)))
+        if (services.Any(service => service.ServiceType == typeof(CallEndpoint)))
             return services;
         section.BindAll<ShardCallOptions>(services);
-        services.AddKeyedSingleton<CallDoor>(KeyedService.AnyKey, (provider, key) => DoorOf(provider, (string)key!)!);
+        services.AddKeyedSingleton<CallEndpoint>(KeyedService.AnyKey, (provider, key) => DoorOf(provider, (string)key!)!);
         services.AddHostedService<CallHandlerService>();
         services.AddSingleton<PeerEndpointSource>(
-            provider => host => provider.GetKeyedService<CallDoor>(host.Namespace));
+            provider => host => provider.GetKeyedService<CallEndpoint>(host.Namespace));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IWarmUp, CallWarmUp>());
         return services;
     }
 
     /// <summary>Null: the namespace has no call handlers here.</summary>
-    private static CallDoor? DoorOf(IServiceProvider provider, string space)
+    private static CallEndpoint? DoorOf(IServiceProvider provider, string space)
     {
         CallMethod[] methods =
         [
@@ -129,7 +130,7 @@ public static class ShardCallServiceCollectionExtensions
         ];
         if (methods.Length == 0)
             return null;
-        return new CallDoor(
+        return new CallEndpoint(
             HostedNamespaces.HostOf(provider, space)!,
             provider.GetRequiredService<IOptionsMonitor<ShardCallOptions>>().Get(space),
             methods,

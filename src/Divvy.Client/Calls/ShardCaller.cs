@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text;
-using Divvy.Client.Calls.Lines;
-using Divvy.Client.Calls.Owner;
+using Divvy.Client.Calls.Connections;
+using Divvy.Client.Calls.Server;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Http;
 using Divvy.Client.Overload;
@@ -22,8 +22,8 @@ public sealed class ShardCaller : IDisposable
 {
     private readonly ShardRouter router;
     private readonly ShardCallOptions options;
-    private readonly CallDoor? door;
-    private readonly CallLines lines;
+    private readonly CallEndpoint? door;
+    private readonly CallConnectionPool lines;
     private readonly long deadlineMs;
 
     /// <param name="router">The router that locates shards. You must start and dispose it.</param>
@@ -37,13 +37,13 @@ public sealed class ShardCaller : IDisposable
     /// <param name="router">Knows where shards are.</param>
     /// <param name="options">Read once.</param>
     /// <param name="here">The door of this process's own instance, if it has one.</param>
-    internal ShardCaller(ShardRouter router, ShardCallOptions options, CallDoor? here)
+    internal ShardCaller(ShardRouter router, ShardCallOptions options, CallEndpoint? here)
     {
         ArgumentNullException.ThrowIfNull(router);
         if (options.Errors().ToList() is { Count: > 0 } errors)
             throw new ArgumentException(string.Join(' ', errors), nameof(options));
         (this.router, this.options, door) = (router, options, here);
-        lines = new CallLines(router.Namespace, options, router.Time)
+        lines = new CallConnectionPool(router.Namespace, options.ForConnections(), router.Time)
         {
             Cluster = () => router.Cluster,
             Credential = () => router.Credential,
@@ -52,7 +52,7 @@ public sealed class ShardCaller : IDisposable
     }
 
     /// <summary>The container's door, resolved at the first call: its handlers may depend on this caller.</summary>
-    internal Lazy<CallDoor?>? LateDoor { get; init; }
+    internal Lazy<CallEndpoint?>? LateDoor { get; init; }
 
     /// <summary>Calls the handler for <typeparamref name="TRequest"/> on the owner of the key's shard.</summary>
     /// <exception cref="ShardCallException">The call failed. The exception reports why, and whether the handler may
@@ -184,7 +184,7 @@ public sealed class ShardCaller : IDisposable
     private async ValueTask<CallStatus> ConnectAndSendAsync<TRequest, TReply>(
         TypedCall<TReply> call, RouteEntry entry, string? key, TRequest request, CancellationToken cancellationToken)
     {
-        CallLine line;
+        CallConnection line;
         try
         {
             line = await lines.ConnectAsync(entry.Address!, cancellationToken)
@@ -228,7 +228,7 @@ public sealed class ShardCaller : IDisposable
         };
 
     private ValueTask<CallStatus> SendAsync<TRequest, TReply>(
-        CallLine line,
+        CallConnection line,
         TypedCall<TReply> call,
         RouteEntry entry,
         string? key,

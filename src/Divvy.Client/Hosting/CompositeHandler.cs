@@ -1,3 +1,5 @@
+using Divvy.Client.Hosting.StateTransfer;
+
 namespace Divvy.Client.Hosting;
 
 /// <summary>Calls all handlers of a namespace: in order when a shard comes, in reverse when it goes.</summary>

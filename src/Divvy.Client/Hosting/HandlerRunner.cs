@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using Divvy.Client.Hosting.Session;
+using Divvy.Client.Hosting.StateTransfer;
 using Divvy.Client.Http;
 using Divvy.Core.Hosting;
 using Divvy.Core.Identity;

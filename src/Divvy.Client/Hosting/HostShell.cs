@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Divvy.Client.Hosting.Session;
 using Divvy.Core.Hosting;
 using Divvy.Core.Identity;
 using Microsoft.Extensions.Logging;

@@ -1,3 +1,6 @@
+using Divvy.Client.CacheLeases;
+using Divvy.Client.Hosting.Session;
+using Divvy.Client.Hosting.StateTransfer;
 using Divvy.Client.Http;
 using Divvy.Client.Peers;
 using Divvy.Client.Servers;
@@ -87,7 +90,9 @@ public sealed class ShardHost : IAsyncDisposable
             Forget = runner.Forget,
         };
         Reporter.Progress.Extend = call => shell.Drive((machine, now) => machine.HandlerProgressed(call, now));
-        Copies = new CopyDesk(shell, clock.Time, this.dice);
+        Copies = new CacheLeaseCoordinator(
+            () => shell.NowMs, () => shell.Read(machine => (machine.Session, machine.DeadlineMs)), clock.Time,
+            this.dice);
         Stamps = new StampClock(clock.Time, shell.FindGate);
     }
 
@@ -141,7 +146,7 @@ public sealed class ShardHost : IAsyncDisposable
     internal CancellationToken Ended { get; }
 
     /// <summary>What gateways keep of this instance's answers.</summary>
-    internal CopyDesk Copies { get; }
+    internal CacheLeaseCoordinator Copies { get; }
 
     /// <summary>The clock of every wait.</summary>
     internal TimeProvider Time => clock.Time;

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Divvy.Client.Calls;
+using Divvy.Client.Calls.Json;
 
 namespace Divvy.Client.Storage;
 
@@ -19,7 +20,7 @@ internal static class ValueReader
                 return value;
         }
 
-        var name = CallContract.NameOf(typeof(T));
+        var name = TypeNames.Of(typeof(T));
         throw new ShardStoreException(
             ShardStoreFailure.Unreadable,
             $"The stored value of '{key}' cannot be read as {name}. {cause.Message} If the type has changed, convert"

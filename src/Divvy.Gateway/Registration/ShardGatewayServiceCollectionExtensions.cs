@@ -1,6 +1,5 @@
 using Divvy.Client.Routing;
 using Divvy.Configuration;
-using Divvy.Gateway.Admin;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;

@@ -1,5 +1,6 @@
 using System.Net;
 using Divvy.Client.AspNetCore;
+using Divvy.Client.AspNetCore.Admission;
 using Divvy.Client.Http;
 using Divvy.Client.Tests.Routing;
 using Divvy.Client.Tests.Servers;
@@ -61,7 +62,7 @@ public sealed class ShardHostMiddlewareTests
         var shard = new Core.Identity.ShardId("s1");
         var runs = 0;
 
-        await new ShardDoor(service.Host).HandleAsync(
+        await new AdmissionMiddleware(service.Host).HandleAsync(
             new DefaultHttpContext { RequestAborted = new CancellationToken(canceled: true) },
             new ShardRequestHeaders(shard, null, default, default, false, null, null), shard, null,
             context => context.Response.WriteAsync($"{++runs}"));

@@ -2,8 +2,8 @@ using System.Buffers;
 using System.Threading.Channels;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls;
-using Divvy.Client.Calls.Lines;
-using Divvy.Client.Calls.Owner;
+using Divvy.Client.Calls.Connections;
+using Divvy.Client.Calls.Server;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Tests.Hosting;
 using Divvy.Client.Tests.Routing;
@@ -26,7 +26,7 @@ public sealed class BusyOwnerTests : IAsyncLifetime, IShardCallSerializer
     private readonly JsonCallSerializer json = new();
     private readonly Channel<CancellationToken> begun = Channel.CreateUnbounded<CancellationToken>();
     private WebApplication app = null!;
-    private CallLines lines = null!;
+    private CallConnectionPool lines = null!;
     private Action? whileReading;
     private Action<AddAgain>? whileHandling;
 
@@ -44,14 +44,14 @@ public sealed class BusyOwnerTests : IAsyncLifetime, IShardCallSerializer
             await Task.Delay(add.Amount == 0 ? Timeout.Infinite : 0, cancellationToken);
             return add.Amount;
         });
-        var door = new CallDoor(owner.Host, options, [new CallMethod<AddAgain, long>(handler)], NullLogger.Instance);
+        var door = new CallEndpoint(owner.Host, options, [new CallMethod<AddAgain, long>(handler)], NullLogger.Instance);
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         app = builder.Build();
         app.Urls.Add("http://127.0.0.1:0");
         app.Run(context => new PeerMiddleware(_ => Task.CompletedTask, owner.Host, [door]).InvokeAsync(context));
         await app.StartAsync();
-        lines = new CallLines("orders", options, callerTime);
+        lines = new CallConnectionPool("orders", options.ForConnections(), callerTime);
     }
 
     public async Task DisposeAsync()
@@ -88,7 +88,7 @@ public sealed class BusyOwnerTests : IAsyncLifetime, IShardCallSerializer
     {
         options.MaxConnections = 1;
         await SendAsync(1);
-        using var more = new CallLines("orders", options, callerTime);
+        using var more = new CallConnectionPool("orders", options.ForConnections(), callerTime);
         var refusal = await Should.ThrowAsync<HttpRequestException>(more.ConnectAsync(Address, default));
         refusal.Message.ShouldContain("MaxConnections");
     }

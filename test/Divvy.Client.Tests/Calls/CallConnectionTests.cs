@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Divvy.Client.Calls;
-using Divvy.Client.Calls.Lines;
+using Divvy.Client.Calls.Connections;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Hosting;
 using Divvy.Client.Tests.EndToEnd;
@@ -31,7 +31,7 @@ public sealed class CallConnectionTests
             kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = protocols));
         await using var app = builder.Build();
         await app.StartAsync();
-        using var lines = new CallLines("counters", new ShardCallOptions(), TimeProvider.System);
+        using var lines = new CallConnectionPool("counters", new ShardCallOptions().ForConnections(), TimeProvider.System);
         var failure = await Should.ThrowAsync<HttpRequestException>(lines.ConnectAsync(app.Urls.Single(), default));
         failure.Message.ShouldContain(reason);
     }
@@ -42,7 +42,7 @@ public sealed class CallConnectionTests
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
-        using var lines = new CallLines("counters", new ShardCallOptions(), TimeProvider.System);
+        using var lines = new CallConnectionPool("counters", new ShardCallOptions().ForConnections(), TimeProvider.System);
         var connecting = lines.ConnectAsync($"http://{silent.LocalEndpoint}", default);
         using var accepted = await silent.AcceptSocketAsync();
         await accepted.ReceiveAsync(new byte[1_000]);

@@ -1,4 +1,5 @@
 using Divvy.Client.AspNetCore;
+using Divvy.Client.AspNetCore.Admission;
 using Divvy.Core.Identity;
 
 namespace Divvy.Client.Tests.Endpoints;

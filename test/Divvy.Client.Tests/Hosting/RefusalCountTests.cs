@@ -1,4 +1,4 @@
-using Divvy.Client.Hosting;
+using Divvy.Client.Hosting.Session;
 using Divvy.Rpc;
 
 namespace Divvy.Client.Tests.Hosting;

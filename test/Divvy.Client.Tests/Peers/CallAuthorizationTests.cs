@@ -1,6 +1,6 @@
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls;
-using Divvy.Client.Calls.Owner;
+using Divvy.Client.Calls.Server;
 using Divvy.Client.Hosting;
 using Divvy.Client.Peers;
 using Divvy.Client.Tests.Calls;

@@ -1,7 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
-using Divvy.Client.Calls.Lines;
+using Divvy.Client.Calls;
+using Divvy.Client.Calls.Connections;
 using Divvy.Client.Etcd;
 using Divvy.Client.Hosting;
 using Divvy.Client.Peers;
@@ -72,7 +73,7 @@ public sealed class PeerRouteTests
     {
         await using var cluster = await new GuardedCluster().StartAsync();
         var (key, old) = (cluster.Key, cluster.Host(1).Verifier.Credential);
-        using var stolen = new CallLines("counters", new(), TimeProvider.System) { Credential = () => old };
+        using var stolen = new CallConnectionPool("counters", new ShardCallOptions().ForConnections(), TimeProvider.System) { Credential = () => old };
         var line = await stolen.ConnectAsync(cluster.Instances[0].Urls.Single(), default);
         var rotating = Task.Run(async () =>
         {

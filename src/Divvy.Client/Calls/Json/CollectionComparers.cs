@@ -36,7 +36,7 @@ internal static class CollectionComparers
         else if (!RoundTripCheck.IsCopying && CustomOf(collection) is { } comparer)
         {
             throw new JsonException(
-                $"Its comparer, a {CallContract.NameOf(comparer.GetType())}, would be lost. Make the collection a"
+                $"Its comparer, a {TypeNames.Of(comparer.GetType())}, would be lost. Make the collection a"
                 + " member whose initializer sets the comparer, or normalize the keys.");
         }
     }

@@ -24,7 +24,7 @@ internal static class CollectionContract
             if (!type.IsAbstract && value.GetType() != type && info.PolymorphismOptions is null)
             {
                 throw new JsonException(
-                    $"It is declared as {CallContract.NameOf(type)} and holds a {CallContract.NameOf(value.GetType())}."
+                    $"It is declared as {TypeNames.Of(type)} and holds a {TypeNames.Of(value.GetType())}."
                     + " Declare the type that it holds.");
             }
 
@@ -40,7 +40,7 @@ internal static class CollectionContract
 
     private static string? FindProblem(JsonTypeInfo info)
     {
-        var (type, name) = (info.Type, CallContract.NameOf(info.Type));
+        var (type, name) = (info.Type, TypeNames.Of(info.Type));
         if (Is(type, typeof(ImmutableStack<>)) || Is(type, typeof(IImmutableStack<>)) || type == typeof(Stack))
             return $"{name} would be read in reverse order. Use Stack<T> or a list.";
         // A query, or the keys of a dictionary, is read as a list, never as its own type.

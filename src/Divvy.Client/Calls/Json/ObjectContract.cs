@@ -78,7 +78,7 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
         for (var i = 0; i < derived.Count; i++)
         {
             if (derived[i] is { TypeDiscriminator: null, DerivedType: var unnamed } && unnamed != type)
-                derived[i] = new JsonDerivedType(unnamed, CallContract.NameOf(unnamed));
+                derived[i] = new JsonDerivedType(unnamed, TypeNames.Of(unnamed));
         }
     }
 
@@ -86,7 +86,7 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
     {
         if (value.GetType() == type)
             return;
-        var (declared, actual) = (CallContract.NameOf(type), CallContract.NameOf(value.GetType()));
+        var (declared, actual) = (TypeNames.Of(type), TypeNames.Of(value.GetType()));
         throw new JsonException(
             $"It is declared as {declared} and holds a {actual}. Declare it as {actual}, or add"
             + $" [JsonDerivedType(typeof({actual}))] to {declared}.");
@@ -113,7 +113,7 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
 
     private string? FindProblem()
     {
-        var name = CallContract.NameOf(type);
+        var name = TypeNames.Of(type);
         // The private fields of .NET's own types change between its versions.
         if (uncovered.Find(field => !CanWrite(field) || TypeLayout.IsFramework(field.DeclaringType!)) is { } opaque)
         {

@@ -25,7 +25,7 @@ internal sealed class RoundTripCheck(JsonTypeInfo info, Dictionary<JsonPropertyI
             if (property.CustomConverter is null && !IsSame(field.GetValue(value), field.GetValue(copy)))
             {
                 throw new JsonException(
-                    $"A constructor or setter changes {CallContract.NameOf(info.Type)}.{TypeLayout.NameOf(field)} when"
+                    $"A constructor or setter changes {TypeNames.Of(info.Type)}.{TypeLayout.NameOf(field)} when"
                     + " the value is read. Add a parameterless constructor, and let setters store what they get.");
             }
         }
@@ -53,7 +53,7 @@ internal sealed class RoundTripCheck(JsonTypeInfo info, Dictionary<JsonPropertyI
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             throw new JsonException(
-                $"{CallContract.NameOf(info.Type)} cannot be read back: {failure.Message}", failure);
+                $"{TypeNames.Of(info.Type)} cannot be read back: {failure.Message}", failure);
         }
     }
 

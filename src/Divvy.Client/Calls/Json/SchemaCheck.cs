@@ -66,7 +66,7 @@ internal static class SchemaCheck
             && info.Options.DefaultIgnoreCondition == JsonIgnoreCondition.Never
             && missing.Find(one => one is { Get: not null, ShouldSerialize: null } && ObjectContract.IsRead(one))
                 is { } lacking
-            ? $"It has '{unknown}', which {CallContract.NameOf(info.Type)} lacks, and it lacks '{lacking.Name}'."
+            ? $"It has '{unknown}', which {TypeNames.Of(info.Type)} lacks, and it lacks '{lacking.Name}'."
             : null;
     }
 

@@ -57,8 +57,8 @@ internal sealed class StateResolver(JsonSerializerOptions plain) : IJsonTypeInfo
         if (type == typeof(object) && !options.Converters.Any(converter => converter.CanConvert(type)))
             return JsonMetadataServices.CreateValueInfo<object>(options, new UntypedConverter());
         var info = plain.TypeInfoResolver!.GetTypeInfo(type, options) ?? throw new NotSupportedException(
-            $"There is no JSON contract for {CallContract.NameOf(type)}, and reflection is disabled, as it is in a"
-            + $" trimmed application. Add [JsonSerializable(typeof({CallContract.NameOf(type)}))] to a"
+            $"There is no JSON contract for {TypeNames.Of(type)}, and reflection is disabled, as it is in a"
+            + $" trimmed application. Add [JsonSerializable(typeof({TypeNames.Of(type)}))] to a"
             + " JsonSerializerContext, and set Serializer to new JsonCallSerializer(YourContext.Default.Options).");
         if (Nullable.GetUnderlyingType(type) is not null)
             return info;

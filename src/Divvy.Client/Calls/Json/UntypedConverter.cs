@@ -15,7 +15,7 @@ internal sealed class UntypedConverter : JsonConverter<object>
         if (value is not JsonElement element)
         {
             throw new JsonException(
-                $"It is declared as object and holds a {CallContract.NameOf(value.GetType())}, which would be read as a"
+                $"It is declared as object and holds a {TypeNames.Of(value.GetType())}, which would be read as a"
                 + " JsonElement. Declare its type.");
         }
 

@@ -12,7 +12,7 @@ internal static class WriteFailure
 
     public static NotSupportedException Explain(object? value, JsonTypeInfo info, Exception failure)
     {
-        var (root, reason) = (CallContract.NameOf(info.Type), failure.Message);
+        var (root, reason) = (TypeNames.Of(info.Type), failure.Message);
         var seen = new HashSet<object>(ReferenceEqualityComparer.Instance);
         string? member = null;
         for (var depth = 0; value is not null && depth < MaxDepth; depth++)
@@ -80,7 +80,7 @@ internal static class WriteFailure
                    ? TypeLayout.NameOf(field)
                    : (property.AttributeProvider as MemberInfo)?.Name
                select new Part(
-                   part, info.Options.GetTypeInfo(property.PropertyType), $"{CallContract.NameOf(info.Type)}.{name}");
+                   part, info.Options.GetTypeInfo(property.PropertyType), $"{TypeNames.Of(info.Type)}.{name}");
     }
 
     private static bool Fails(Part part)

@@ -1,0 +1,171 @@
+using Divvy.Client.AspNetCore.Forwarding;
+using Divvy.Client.Hosting;
+using Divvy.Client.Http;
+using Divvy.Client.Routing;
+using Divvy.Core.Hosting;
+using Divvy.Core.Keys;
+using Divvy.Core.Routing;
+using Microsoft.AspNetCore.Http;
+
+namespace Divvy.Client.AspNetCore.Admission;
+
+/// <summary>Brings a request whose caller knows nothing of shards to its owner: lets it in here, or sends it on, and
+/// again while the shard moves. Thread-safe.</summary>
+/// <remarks>This instance acts as the caller's router. It sends with a router's headers, so that whoever gets the
+/// request answers 421 instead of searching in turn (one hop), and tries again only what <see cref="RetryPolicy"/>
+/// allows.</remarks>
+internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionMiddleware door)
+{
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The stay in the shard when the request runs here; null: it has been answered.</summary>
+    public async Task<ShardAdmission?> FindAsync(HttpContext context, ShardRequestHeaders headers, string key)
+    {
+        using var late = new CancellationTokenSource(host.Options.ForwardTimeout, host.Time);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, context.RequestAborted);
+        var search = new Search(context, headers, key);
+        try
+        {
+            while (true)
+            {
+                var table = router.Table;
+                if (await StepAsync(search, table, both.Token).ConfigureAwait(false))
+                    return search.Admission;
+            }
+        }
+        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
+        {
+            return null;
+        }
+        catch (OperationCanceledException) when (late.IsCancellationRequested)
+        {
+            await UnavailableAsync(
+                search, $"No owner took key '{key}' within {host.Options.ForwardTimeout.TotalSeconds:0.###} s"
+                    + $" and {search.Attempts} attempts: {search.LastReason}.").ConfigureAwait(false);
+            return null;
+        }
+    }
+
+    /// <summary>One look at the table and what follows from it. True: the request is let in, or answered.</summary>
+    private async Task<bool> StepAsync(Search search, RoutingTable table, CancellationToken cancellationToken)
+    {
+        var entry = table.Find(search.Hash);
+        if ((entry?.Shard ?? host.FindShard(search.Hash)) is not { } shard)
+            return await WaitForTableAsync(search, table, cancellationToken).ConfigureAwait(false);
+        var isOwn = entry?.Owner?.Instance == host.InstanceId;
+        // Where the table says that the shard is here, the request waits until this instance knows it, too (R16).
+        var request = new ShardRequest(
+            shard, isOwn ? entry!.Generation : default, isOwn ? entry!.Revision : default)
+            .SentFrom(search.Headers.Within, host, search.Hash);
+        var admission = await host.EnterAsync(request, cancellationToken).ConfigureAwait(false);
+        if (admission.IsServed)
+        {
+            search.Admission = admission;
+            return true;
+        }
+        if (admission.Kind == AdmitKind.Overloaded)
+        {
+            await UnavailableAsync(search, ShardProblems.Describe(admission, host)).ConfigureAwait(false);
+            return true;
+        }
+        // Whoever this instance gave the shard to may have given it on since, which the table hears first.
+        var isHandOff = admission.Kind == AdmitKind.Forward && (isOwn || !(entry?.Revision > admission.Revision));
+        if (admission.Kind != AdmitKind.Forward && TryLearn(admission, entry))
+            return false;
+        var target = isHandOff ? ForwardTarget.NextOwner(admission, default)
+            : isOwn ? null
+            : ForwardTarget.Owner(entry);
+        if (target is not null)
+            return await SendAsync(search, target, entry, table, cancellationToken).ConfigureAwait(false);
+        search.LastReason = $"shard {shard} currently has no owner";
+        await router.WaitForChangeAsync(table, cancellationToken).ConfigureAwait(false);
+        return false;
+    }
+
+    private async Task<bool> SendAsync(
+        Search search,
+        ForwardTarget target,
+        RouteEntry? entry,
+        RoutingTable table,
+        CancellationToken cancellationToken)
+    {
+        search.Attempts++;
+        var lane = router.LanesTo(target.Address).Requests;
+        lane.NoteAttempt();
+        target = target with { Cluster = router.Cluster, Credential = router.Credential };
+        var result = await door.Forwarder.SendAsync(
+            search.Context, target, host.Options.AnswerTimeout,
+            response => IsForCaller(response, entry), lane.Abandoned).ConfigureAwait(false);
+        if (result.Outcome == AttemptOutcome.Completed)
+        {
+            lane.EarnRetries(wasRetry: search.Attempts > 1);
+            return true;
+        }
+        search.Failed(result.Outcome, result.Reason);
+        if (target.IsHandOff && result.Outcome == AttemptOutcome.NotSent)
+            host.ForwardingFailed(target.Shard);
+        if (!result.MayRetry)
+        {
+            await UnavailableAsync(search, $"Shard {target.Shard} is at another instance, but {result.Reason}.")
+                .ConfigureAwait(false);
+            return true;
+        }
+        await new RetryDelay(router, ShortestPause, LongestPause, host.Time, router.Dice)
+            .WaitAsync(search, table, target.Shard, lane, cancellationToken).ConfigureAwait(false);
+        return false;
+    }
+
+    /// <summary>What a host refused is searched for again; what the application said is the answer.</summary>
+    private bool IsForCaller(HttpResponseMessage response, RouteEntry? entry)
+    {
+        var outcome = HttpAttempt.OutcomeOf(response);
+        if (outcome != AttemptOutcome.Misdirected)
+            return !RetryPolicy.MayRetry(outcome, HttpAttempt.IsIdempotent(response.RequestMessage!));
+        if (!HostAnswer.IsMisdirected(response))
+            return true;
+        if (entry is not null)
+            router.TryLearn(HttpAttempt.NewerRoute(response, entry));
+        return false;
+    }
+
+    /// <summary>This instance may have heard of a move before the table has.</summary>
+    private bool TryLearn(ShardAdmission admission, RouteEntry? entry) => entry is not null && router.TryLearn(
+        RetryPolicy.NewerRoute(
+            entry, admission.Revision, admission.Generation, admission.Owner, admission.OwnerAddress));
+
+    /// <summary>Before the first table has come: a moment, unless the servers have refused this instance.</summary>
+    private async Task<bool> WaitForTableAsync(
+        Search search, RoutingTable table, CancellationToken cancellationToken)
+    {
+        if (table.IsListed || host.IsListed)
+        {
+            await ShardProblems.InvalidAsync(search.Context, host, ShardProblems.ListedDetail(host))
+                .ConfigureAwait(false);
+            return true;
+        }
+        if (host.RegistrationProblem is { } problem)
+        {
+            await UnavailableAsync(search, ShardProblems.NotRegisteredDetail(host, problem)).ConfigureAwait(false);
+            return true;
+        }
+        search.LastReason = $"instance {host.InstanceId} has no routing table yet";
+        await router.WaitForChangeAsync(table, cancellationToken).ConfigureAwait(false);
+        return false;
+    }
+
+    private Task UnavailableAsync(Search search, string detail) =>
+        ShardProblems.UnavailableAsync(search.Context, host, detail, search.MayHaveRun);
+
+    /// <summary>One request over all its attempts.</summary>
+    private sealed class Search(HttpContext context, ShardRequestHeaders headers, string key) : RetryState
+    {
+        public HttpContext Context => context;
+
+        public ShardRequestHeaders Headers => headers;
+
+        public ulong Hash { get; } = KeyHash.Of(key);
+
+        public ShardAdmission? Admission { get; set; }
+    }
+}

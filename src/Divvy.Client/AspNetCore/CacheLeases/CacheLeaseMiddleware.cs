@@ -1,0 +1,74 @@
+using System.Globalization;
+using Divvy.Client.CacheLeases;
+using Divvy.Client.Hosting;
+using Divvy.Client.Http;
+using Divvy.Core.Identity;
+using Divvy.Core.Keys;
+using Microsoft.AspNetCore.Http;
+
+namespace Divvy.Client.AspNetCore.CacheLeases;
+
+/// <summary>Stands before the requests that run: reads may leave copies with gateways, and writes take them back
+/// first (R26). Thread-safe.</summary>
+internal sealed class CacheLeaseMiddleware(ShardHost host)
+{
+    private readonly CacheLeaseCoordinator leases = host.Copies;
+
+    /// <summary>Runs a request that was let in.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="admission">Its stay in the shard.</param>
+    /// <param name="key">Its key; null: it names none.</param>
+    /// <param name="sentKey">The key its sender chose the shard by; null: it does not say.</param>
+    /// <param name="next">The endpoint.</param>
+    /// <exception cref="OwnershipLostException">The shard was lost while a copy was waited for.</exception>
+    public Task RunAsync(
+        HttpContext context, ShardAdmission admission, string? key, string? sentKey, RequestDelegate next)
+    {
+        if (IsWrite(context.Request.Method))
+            return WriteAsync(context, admission, HashOf(key ?? sentKey), next);
+        if (context.Request.Headers.ContainsKey(CopyProtocol.Header))
+            SharingReporter.Observe(context);
+        if (leases.HasHolders && (key ?? sentKey) is { } own)
+            Lend(context, admission.Shard, own, sentKey ?? own);
+        return next(context);
+    }
+
+    private static bool IsWrite(string method) =>
+        !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method) && !HttpMethods.IsOptions(method)
+        && !HttpMethods.IsTrace(method);
+
+    private async Task WriteAsync(HttpContext context, ShardAdmission admission, ulong? key, RequestDelegate next)
+    {
+        var writer = leases.HasHolders && CacheLeaseHeader.Read(context.Request.Headers) is [var gateway] ? gateway : null;
+        var taken = leases.BeginWriteAsync(admission.Shard, key, writer);
+        try
+        {
+            if (!taken.IsCompleted)
+            {
+                await taken.ConfigureAwait(false);
+                // The session may have ended meanwhile (R19).
+                if (!admission.MayRelease())
+                    throw new OwnershipLostException(admission.Shard) { WasExecuted = false };
+            }
+            await next(context).ConfigureAwait(false);
+        }
+        finally
+        {
+            leases.EndWrite(admission.Shard, key);
+        }
+    }
+
+    private void Lend(HttpContext context, ShardId shard, string key, string sentKey)
+    {
+        if (CacheLeaseHeader.Read(context.Request.Headers) is not [var gateway, var time]
+            || !CacheLeaseHeader.TryNumber(time, out var forMs))
+            return;
+        var token = leases.Grant(gateway, shard, HashOf(key)!.Value, KeyHash.Of(sentKey), forMs);
+        if (token != 0)
+            context.Response.Headers[CopyProtocol.Header] = token.ToString(CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>An escaped slash in a path may have stayed escaped.</summary>
+    public static ulong? HashOf(string? key) => key is null ? null
+        : KeyHash.Of(key.Contains('%') ? key.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase) : key);
+}

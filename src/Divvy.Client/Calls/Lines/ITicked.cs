@@ -1,8 +1,0 @@
-namespace Divvy.Client.Calls.Lines;
-
-/// <summary>An end of a line, as its <see cref="Ticker"/> sees it.</summary>
-internal interface ITicked
-{
-    /// <summary>Ends what is overdue. False: nothing is under way.</summary>
-    bool Tick(long nowMs);
-}

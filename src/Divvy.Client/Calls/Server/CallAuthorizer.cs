@@ -1,0 +1,100 @@
+using System.Security.Claims;
+using Divvy.Client.Peers;
+using Divvy.Rpc;
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Divvy.Client.Calls.Server;
+
+/// <summary>Evaluates the <c>[Authorize]</c> attributes of call handlers, once for each connection.
+/// Thread-safe.</summary>
+/// <remarks>The principal is what the application's authentication makes of the request that opens the connection,
+/// plus the claims of the peer's credential. Those alone do not count as a login.</remarks>
+internal sealed class CallAuthorizer(IEnumerable<CallMethod> methods, IServiceProvider services, TimeProvider time)
+    : IHostedService
+{
+    private const string UserClaim = "divvy:user";
+    private const string RoleClaim = "divvy:role";
+
+    private readonly CallMethod[] guarded = [.. methods.Where(method => method.Authorization.Count > 0)];
+
+    /// <summary>Stops the application if a policy does not exist.</summary>
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        foreach (var method in guarded)
+            await PolicyOfAsync(method).ConfigureAwait(false);
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>For a caller in this process: as if it had opened a connection.</summary>
+    public async Task<CallerRights> AuthorizeLocalAsync(PeerIdentity? peer, ShardCallOptions options, Uri? address)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, address);
+        options.PrepareConnection?.Invoke(request);
+        var scope = services.CreateAsyncScope();
+        await using var _ = scope.ConfigureAwait(false);
+        var context = new DefaultHttpContext { RequestServices = scope.ServiceProvider };
+        context.Request.Method = HttpMethods.Get;
+        foreach (var (name, values) in request.Headers.NonValidated)
+            context.Request.Headers[name] = values.ToArray();
+        return await AuthorizeAsync(context, peer).ConfigureAwait(false);
+    }
+
+    public async Task<CallerRights> AuthorizeAsync(HttpContext context, PeerIdentity? peer)
+    {
+        var forbidden = new HashSet<CallMethod>();
+        var expiries = new List<DateTimeOffset?>();
+        foreach (var method in guarded)
+        {
+            var policy = await PolicyOfAsync(method).ConfigureAwait(false);
+            var user = new ClaimsPrincipal();
+            foreach (var scheme in await SchemesOfAsync(policy).ConfigureAwait(false))
+            {
+                var login = await context.AuthenticateAsync(scheme).ConfigureAwait(false);
+                user.AddIdentities(login.Principal?.Identities ?? []);
+                expiries.Add(login.Ticket?.Properties.ExpiresUtc);
+            }
+            user.AddIdentity(IdentityOf(peer));
+            var verdict = await context.RequestServices.GetRequiredService<IAuthorizationService>()
+                .AuthorizeAsync(user, context, policy).ConfigureAwait(false);
+            if (!verdict.Succeeded)
+                forbidden.Add(method);
+        }
+        // A handler may accept a token for a while after its end; the connection would be useless.
+        var now = time.GetUtcNow();
+        return new CallerRights(peer, forbidden, expiries.Min() is { } end ? Max(end, now.AddSeconds(5)) : null);
+    }
+
+    private static DateTimeOffset Max(DateTimeOffset one, DateTimeOffset other) => one > other ? one : other;
+
+    private static ClaimsIdentity IdentityOf(PeerIdentity? peer) => peer is null ? new() : new(
+    [
+        new Claim(UserClaim, peer.User),
+        new Claim(RoleClaim, peer.IsHost ? CredentialSignature.HostRole : CredentialSignature.ViewRole),
+    ]);
+
+    private async Task<AuthorizationPolicy> PolicyOfAsync(CallMethod method)
+    {
+        var policies = services.GetService<IAuthorizationPolicyProvider>() ?? throw new InvalidOperationException(
+            $"The handler of call '{method.Name}' has [Authorize]: call builder.Services.AddAuthorization().");
+        try
+        {
+            return (await AuthorizationPolicy.CombineAsync(policies, method.Authorization).ConfigureAwait(false))!;
+        }
+        catch (InvalidOperationException missing)
+        {
+            throw new InvalidOperationException($"The handler of call '{method.Name}': {missing.Message}", missing);
+        }
+    }
+
+    private async Task<IReadOnlyList<string>> SchemesOfAsync(AuthorizationPolicy policy) =>
+        policy.AuthenticationSchemes.Count > 0 ? policy.AuthenticationSchemes
+        : services.GetService<IAuthenticationSchemeProvider>() is { } schemes
+            && await schemes.GetDefaultAuthenticateSchemeAsync().ConfigureAwait(false) is { } standard
+            ? [standard.Name]
+        : [];
+}

@@ -1,0 +1,125 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Divvy.Client.AspNetCore;
+using Divvy.Client.AspNetCore.CacheLeases;
+using Divvy.Client.Calls.Connections;
+using Divvy.Client.Hosting;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.Extensions.ObjectPool;
+
+namespace Divvy.Client.Calls.Server;
+
+/// <summary>One kind of call that this application answers.</summary>
+internal abstract class CallMethod(string name)
+{
+    public string Name => name;
+
+    /// <summary>The <c>[Authorize]</c> attributes that apply to its handler.</summary>
+    public IReadOnlyList<IAuthorizeData> Authorization { get; private set; } = [];
+
+    /// <summary>Its handler held up the reader of a line the last time: the next one runs beside it.</summary>
+    public bool IsSlow { get; set; }
+
+    /// <summary>Applies the attributes of the handler's method and class, as ASP.NET Core does for an action.</summary>
+    public CallMethod AuthorizedAs(params MemberInfo?[] members)
+    {
+        var attributes = members.SelectMany(member => member?.GetCustomAttributes(inherit: true) ?? []).ToList();
+        Authorization = attributes.OfType<IAllowAnonymous>().Any() ? [] : [.. attributes.OfType<IAuthorizeData>()];
+        return this;
+    }
+
+    /// <summary>Has the serializer learn its types; no handler runs.</summary>
+    public abstract void WarmUp(IShardCallSerializer serializer);
+
+    /// <summary>Reads a request and makes it ready to run.</summary>
+    public abstract RunningCall Read(ReadOnlySpan<byte> payload, IShardCallSerializer serializer);
+}
+
+/// <summary>One kind of call, with its handler.</summary>
+internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, TReply> handler)
+    : CallMethod(CallContract<TRequest>.Name)
+{
+    private readonly DefaultObjectPool<RunningCall<TRequest, TReply>> free =
+        new(new DefaultPooledObjectPolicy<RunningCall<TRequest, TReply>>(), 1_024);
+
+    private MessageCopier<TRequest>? requests;
+    private MessageCopier<TReply>? replies;
+
+    public CopyFailure? TryCopyRequest(ref TRequest request, ShardCallOptions options) =>
+        (requests ??= new(options)).TryCopy(ref request);
+
+    public CopyFailure? TryCopyReply(ref TReply reply, ShardCallOptions options) =>
+        (replies ??= new(options)).TryCopy(ref reply);
+
+    /// <summary>Calls the handler. It may change what gateways keep copies of, so these are taken back first
+    /// (R26).</summary>
+    public ValueTask<TReply> InvokeAsync(
+        ShardHost host, ShardAdmission admission, string? key, TRequest request, CancellationToken cancellationToken)
+    {
+        RequestKey.Enter(host.Namespace, admission, key);
+        var hash = CacheLeaseMiddleware.HashOf(key);
+        var taken = host.Copies.BeginWriteAsync(admission.Shard, hash, writer: null);
+        // Asked once: it may complete at any moment.
+        var awaited = taken.IsCompletedSuccessfully ? null : taken;
+        ValueTask<TReply> reply = default;
+        var isRunning = false;
+        try
+        {
+            if (awaited is null)
+                reply = handler.HandleAsync(new Shard(host, admission, key), request, cancellationToken);
+            isRunning = !reply.IsCompleted || awaited is not null;
+            return isRunning ? FinishAsync(host, admission, key, request, awaited, reply, cancellationToken) : reply;
+        }
+        finally
+        {
+            if (!isRunning)
+                host.Copies.EndWrite(admission.Shard, hash);
+        }
+    }
+
+    public override void WarmUp(IShardCallSerializer serializer)
+    {
+        using var reply = Scratch.Rent();
+        serializer.Write(reply, default(TReply));
+        using var request = Scratch.Rent();
+        serializer.Write(request, default(TRequest));
+        Read(request.Written, serializer);
+    }
+
+    public override RunningCall Read(ReadOnlySpan<byte> payload, IShardCallSerializer serializer)
+    {
+        var request = serializer.Read<TRequest>(payload);
+        var call = free.Get();
+        call.Prepare(this, request);
+        return call;
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<TReply> FinishAsync(
+        ShardHost host,
+        ShardAdmission admission,
+        string? key,
+        TRequest request,
+        Task? taken,
+        ValueTask<TReply> reply,
+        CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (taken is null)
+                return await reply.ConfigureAwait(false);
+            await taken.ConfigureAwait(false);
+            // The session may have ended meanwhile (R19).
+            if (!admission.MayRelease())
+                throw new OwnershipLostException(admission.Shard) { WasExecuted = false };
+            return await handler.HandleAsync(new Shard(host, admission, key), request, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            host.Copies.EndWrite(admission.Shard, CacheLeaseMiddleware.HashOf(key));
+        }
+    }
+
+    public void Return(RunningCall<TRequest, TReply> call) => free.Return(call);
+}

@@ -1,0 +1,22 @@
+using Divvy.Client.Peers;
+
+namespace Divvy.Client.Calls.Server;
+
+/// <summary>What was decided about a caller when it connected.</summary>
+/// <param name="Peer">Null: it has no credential, and was accepted as an older peer.</param>
+/// <param name="Forbidden">The calls whose authorization policy it does not meet.</param>
+/// <param name="Expires">When its login to the application ends; null: it has none, or that does not end.</param>
+internal sealed record CallerRights(PeerIdentity? Peer, IReadOnlySet<CallMethod> Forbidden, DateTimeOffset? Expires)
+{
+    /// <summary>False: the caller has to connect again.</summary>
+    public bool IsCurrent(PeerVerifier verifier, TimeProvider time) =>
+        (Peer is null ? verifier.AcceptsOlderPeers : !Peer.Key.IsRetired)
+        && (Expires is null || time.GetUtcNow() < Expires);
+
+    /// <summary>An instance that forwards a call has checked its caller already.</summary>
+    public bool Allows(CallMethod method, bool isForwarded) =>
+        method.Authorization.Count == 0 || !Forbidden.Contains(method) || (isForwarded && Peer is { IsHost: true });
+
+    public string DescribeForbidden() =>
+        $"the caller (user '{Peer?.User}' of the servers) does not meet the handler's authorization policy";
+}

@@ -1,0 +1,325 @@
+using System.Text;
+using Divvy.Client.Calls.Connections;
+using Divvy.Client.Calls.Wire;
+using Divvy.Client.Hosting;
+using Divvy.Client.Overload;
+
+namespace Divvy.Client.Calls.Server;
+
+/// <summary>The owner's end of a connection. Thread-safe.</summary>
+/// <remarks>
+/// The reader runs handlers itself, up to where they first wait, so that a call that only touches memory needs no other
+/// thread, and answers of calls that came together leave together. A handler that stays in there would hold up the
+/// line: at the second look of the ticker another reader takes over, and the next calls of its kind run beside the
+/// reader.
+/// <see cref="turn"/> is odd while a handler runs; it only grows, and whoever moves it on from there has the line.
+/// </remarks>
+internal sealed class ServerConnection : ITicked
+{
+    private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(5);
+
+    private readonly Stream stream;
+    private readonly int maxReplyBytes;
+    private readonly CallerRights rights;
+    private readonly FrameWriter writer;
+    private readonly FrameBuffer incoming;
+    private readonly SenderClock callerClock = new();
+    private readonly Lock gate = new();
+    private readonly Dictionary<uint, OngoingCall> calls = [];
+    private readonly TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long turn;
+    private long seenTurn;
+
+    public ServerConnection(CallEndpoint door, Stream stream, int maxReplyBytes, CallerRights rights)
+    {
+        (Door, this.stream, this.maxReplyBytes, this.rights) = (door, stream, maxReplyBytes, rights);
+        writer = new FrameWriter(stream);
+        incoming = new FrameBuffer(door.Options.MaxMessageBytes);
+    }
+
+    public CallEndpoint Door { get; }
+
+    public ShardHost Host => Door.Host;
+
+    /// <summary>Returns when the caller has gone.</summary>
+    public async Task RunAsync()
+    {
+        StartReader();
+        await using var leaving = Host.Ended.UnsafeRegister(
+            static state => _ = ((ServerConnection)state!).LeaveAsync(), this).ConfigureAwait(false);
+        await ended.Task.ConfigureAwait(false);
+    }
+
+    public void Answer<TReply>(uint number, TReply reply, ShardAdmission admission, bool isHeld)
+    {
+        using var scratch = Scratch.Rent();
+        try
+        {
+            Door.Options.Serializer.Write(scratch, reply);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            Refuse(
+                number, CallStatus.HandlerFailed,
+                new CallRefusal($"its reply cannot be written: {failure.Message}"), admission);
+            return;
+        }
+        if (scratch.Written.Length > maxReplyBytes)
+        {
+            Refuse(
+                number, CallStatus.ReplyTooLarge,
+                new CallRefusal($"it has {scratch.Written.Length} bytes, and the caller accepts {maxReplyBytes}"),
+                admission);
+            return;
+        }
+        writer.Write(FrameKind.Answer, number, [(byte)CallStatus.Ok], scratch.Written, admission, isHeld);
+    }
+
+    public void Refuse(uint number, CallStatus status, CallRefusal refusal, ShardAdmission? admission = null) =>
+        writer.Write(FrameKind.Answer, number, [(byte)status], Answers.Write(refusal), admission);
+
+    /// <summary>Refuses a call because there is too much to do.</summary>
+    public void Shed(uint number, CallStatus status, string reason, string detail)
+    {
+        ClientMetrics.Refused(Host.Namespace, reason);
+        Refuse(number, status, new CallRefusal($"instance {Host.InstanceId} is overloaded: {detail}"));
+    }
+
+    /// <summary>Passes back what another instance answered.</summary>
+    public void Relay(uint number, CallStatus status, byte[] body) =>
+        writer.Write(FrameKind.Answer, number, [(byte)status], body);
+
+    /// <summary>Runs a call that was let in. False: it took so long that another reader has taken over.</summary>
+    public bool Run(RunningCall call, bool isInline)
+    {
+        Keep(call.Number, call);
+        if (!isInline)
+        {
+            Door.Work.Add(call);
+            return true;
+        }
+        var begun = turn + 1;
+        Volatile.Write(ref turn, begun);
+        call.Run(isInline: true);
+        return Interlocked.CompareExchange(ref turn, begun + 1, begun) == begun;
+    }
+
+    public void Forget(uint number)
+    {
+        lock (gate)
+        {
+            if (calls.Remove(number))
+                Door.CountCalls(-1);
+        }
+    }
+
+    /// <summary>Cancels what is overdue, and looks whether a handler keeps the reader. False: nothing is under
+    /// way.</summary>
+    public bool Tick(long nowMs)
+    {
+        lock (gate)
+        {
+            foreach (var call in calls.Values)
+            {
+                if (call.DueMs <= nowMs && !call.IsCancelled)
+                    call.Cancel();
+            }
+        }
+        var now = Volatile.Read(ref turn);
+        if ((now & 1) != 0 && now == seenTurn && Interlocked.CompareExchange(ref turn, now + 1, now) == now)
+            StartReader();
+        seenTurn = now;
+        return calls.Count > 0;
+    }
+
+    private void Keep(uint number, OngoingCall call)
+    {
+        lock (gate)
+        {
+            if (calls.TryAdd(number, call))
+                Door.CountCalls(1);
+            else
+                calls[number] = call;
+        }
+        Door.Wake();
+    }
+
+    private void StartReader()
+    {
+        using (ExecutionContext.SuppressFlow())
+            _ = Task.Run(ReadAsync);
+    }
+
+    private async Task ReadAsync()
+    {
+        try
+        {
+            while (true)
+            {
+                var hasLine = TakeAll();
+                // Also after another reader has taken over: that one may be waiting for frames already.
+                await writer.FlushAsync().ConfigureAwait(false);
+                if (!hasLine)
+                    return;
+                var count = await stream.ReadAsync(incoming.Room).ConfigureAwait(false);
+                if (count == 0)
+                    break;
+                incoming.Came(count);
+            }
+        }
+        catch (InvalidDataException invalid)
+        {
+            Door.Log.LineRefused(invalid.Message);
+        }
+        catch (Exception failure) when (failure is IOException or OperationCanceledException or ObjectDisposedException)
+        {
+            // The caller has gone.
+        }
+        End();
+    }
+
+    private bool TakeAll()
+    {
+        while (true)
+        {
+            var frame = incoming.Next();
+            if (frame.IsEmpty)
+                return true;
+            var body = frame[Frame.HeadBytes..];
+            var number = Frame.NumberOf(frame);
+            switch (Frame.KindOf(frame))
+            {
+                case FrameKind.Call:
+                    if (!TakeCall(number, body))
+                        return false;
+                    break;
+                case FrameKind.Piece:
+                    incoming.Keep(number, body);
+                    break;
+                case FrameKind.Cancel:
+                    Cancel(number);
+                    break;
+                case FrameKind.Clock:
+                    callerClock.Heard(number, Door.NowMs);
+                    break;
+                case FrameKind.Ping:
+                    writer.Write(FrameKind.Pong, number, default, default);
+                    break;
+            }
+        }
+    }
+
+    private bool TakeCall(uint number, ReadOnlySpan<byte> body)
+    {
+        if (!CallHead.TryRead(body, out var head, out var payload))
+            throw new InvalidDataException("the received frame is not a call");
+        payload = incoming.Complete(number, payload);
+        if (Door.Find(head.Method) is not { } method)
+        {
+            Refuse(number, CallStatus.UnknownMethod, new CallRefusal(Door.DescribeUnknown(head.Method)));
+            return true;
+        }
+        if (TryForbid(number, method, head.IsForwarded) || TryShed(number, head.LeftMs))
+            return true;
+        if (Door.TryEnter(head.Shard, out var place) is not { } admission)
+        {
+            var waiting = new WaitingCall(this, number, method, head, payload.ToArray());
+            Keep(number, waiting);
+            _ = Task.Run(waiting.RunAsync);
+            return true;
+        }
+        if (Prepare(number, method, payload, admission, place) is not { } call)
+            return true;
+        call.DueMs = Door.NowMs + head.LeftMs;
+        call.Key = head.HasKey ? Encoding.UTF8.GetString(head.Key) : null;
+        call.Within = head.Within.IsEmpty ? null : Encoding.UTF8.GetString(head.Within);
+        call.Parent = TraceContext.Read(head.Trace);
+        if (call.Key is { } key)
+            admission.Note(key);
+        return Run(call, isInline: !method.IsSlow);
+    }
+
+    private bool TryForbid(uint number, CallMethod method, bool isForwarded)
+    {
+        if (!rights.IsCurrent(Host.Verifier, Door.Time))
+        {
+            // The caller retries on a new connection, with the credentials that it has now.
+            writer.Write(FrameKind.Goodbye, 0, default, default);
+            Refuse(number, CallStatus.NotExecuted, new CallRefusal("the credentials of its connection have expired"));
+            return true;
+        }
+        if (rights.Allows(method, isForwarded))
+            return false;
+        Refuse(number, CallStatus.Forbidden, new CallRefusal(rights.DescribeForbidden()));
+        return true;
+    }
+
+    private bool TryShed(uint number, uint leftMs)
+    {
+        if (callerClock.AgeMs(Door.NowMs) > leftMs)
+            Shed(number, CallStatus.Stale, "late", "the call was read after its deadline");
+        else if (Door.IsFull)
+            Shed(number, CallStatus.NotExecuted, "full", $"MaxCallsTaken is {Door.Options.MaxCallsTaken}");
+        else
+            return false;
+        return true;
+    }
+
+    /// <summary>Null: the request cannot be read, and its caller has been told.</summary>
+    public RunningCall? Prepare(
+        uint number, CallMethod method, ReadOnlySpan<byte> payload, ShardAdmission admission, ShardPlace place)
+    {
+        RunningCall call;
+        try
+        {
+            call = method.Read(payload, Door.Options.Serializer);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            Refuse(number, CallStatus.InvalidRequest, new CallRefusal(failure.Message), admission);
+            return null;
+        }
+        (call.Line, call.Number, call.Admission, call.Place) = (this, number, admission, place);
+        return call;
+    }
+
+    private void Cancel(uint number)
+    {
+        lock (gate)
+        {
+            if (calls.TryGetValue(number, out var call))
+                call.Cancel();
+        }
+    }
+
+    /// <summary>The host has stopped: the caller closes the line when its last answer has come.</summary>
+    private async Task LeaveAsync()
+    {
+        writer.Write(FrameKind.Goodbye, 0, default, default);
+        do
+        {
+            await Task.Delay(Farewell, Door.Time).ConfigureAwait(false);
+        }
+        while (IsAwaited());
+        End();
+    }
+
+    /// <summary>A call that was sent on may take all of its deadline.</summary>
+    private bool IsAwaited()
+    {
+        lock (gate)
+            return calls.Values.Any(call => !call.IsCancelled);
+    }
+
+    /// <summary>Nobody waits for what is under way.</summary>
+    private void End()
+    {
+        lock (gate)
+        {
+            foreach (var call in calls.Values)
+                call.Cancel();
+        }
+        writer.Close();
+        ended.TrySetResult();
+    }
+}

@@ -1,0 +1,65 @@
+using Divvy.Client.Hosting;
+using Divvy.Client.Hosting.Session;
+using Divvy.Client.Servers;
+using Divvy.Client.Tests.Servers;
+using Divvy.Core.Identity;
+using Divvy.TestKit;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Divvy.Client.Tests.Hosting.Session;
+
+public sealed class SpareRenewalTests
+{
+    private const long TtlMs = 1_000;
+
+    [Theory]
+    [InlineData(9_000, 10_000, 2_500)]
+    [InlineData(1_000, 10_000, 500)]
+    [InlineData(150, 300, 100)]
+    public void TimeoutFor_AnyTtl_LeavesTimeForAnotherServer(long leftMs, long ttlMs, int expectedMs) =>
+        SpareRenewal.TimeoutFor(leftMs, ttlMs).TotalMilliseconds.ShouldBe(expectedMs);
+
+    [Fact]
+    public async Task Run_NoHeartbeatIsAnswered_KeepsTheSessionForAWhile()
+    {
+        var renewals = 0;
+        var builder = WebApplication.CreateSlimBuilder();
+        await using var server = builder.Build();
+        server.Urls.Add("http://127.0.0.1:0");
+        server.MapPost("/api/v1/sessions/1a/renewals", async context =>
+        {
+            Interlocked.Increment(ref renewals);
+            await context.Response.WriteAsync($$"""{"ttlMs":{{TtlMs}}}""");
+        });
+        await server.StartAsync();
+        // The first server is gone.
+        await using var channels = ServerChannels.Connect([new Uri($"http://127.0.0.1:{FreePort.Probe()}"), new Uri(server.Urls.First())]);
+        var clock = new HostClock(BootTimeProvider.Instance);
+        using var shell = new HostShell(
+            new ShardHostOptions { Namespace = "orders", InstanceId = "a" }, clock, NullLogger<ShardHost>.Instance)
+        {
+            RunHandler = (_, _, _) => Task.FromResult(default(Core.Hosting.HandlerResult)),
+            Forget = _ => { },
+        };
+        shell.Drive((machine, now) =>
+        {
+            machine.BeginSession(now);
+            machine.RegistrationSent(now);
+            machine.SessionGranted(new SessionId(0x1a), TtlMs, now).ShouldBeTrue();
+        });
+        var granted = shell.BeatAtMs = clock.NowMs;
+        using var stop = new CancellationTokenSource();
+        new SpareRenewal(shell, channels, stop.Token).Start();
+
+        await Eventually.Until(() => clock.NowMs > granted + (2 * TtlMs), "twice its time");
+        shell.Read(machine => machine.DeadlineMs).ShouldBeGreaterThan(clock.NowMs);
+
+        // A process whose other threads hang for ever does not keep its shards.
+        await Eventually.Until(() => shell.Read(machine => machine.DeadlineMs) < clock.NowMs, "its end");
+        (clock.NowMs - granted).ShouldBeGreaterThan(SpareRenewal.LongestTtls * TtlMs);
+        renewals.ShouldBeInRange(3, 40);
+        await stop.CancelAsync();
+    }
+}

@@ -96,7 +96,7 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionM
         target = target with { Cluster = router.Cluster, Credential = router.Credential };
         var result = await door.Forwarder.SendAsync(
             search.Context, target, host.Options.AnswerTimeout,
-            response => IsForCaller(response, entry), lane.Abandoned).ConfigureAwait(false);
+            response => IsForCaller(search, response, entry), lane.Abandoned).ConfigureAwait(false);
         if (result.Outcome == AttemptOutcome.Completed)
         {
             lane.EarnRetries(wasRetry: search.Attempts > 1);
@@ -117,11 +117,11 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionM
     }
 
     /// <summary>What a host refused is searched for again; what the application said is the answer.</summary>
-    private bool IsForCaller(HttpResponseMessage response, RouteEntry? entry)
+    private bool IsForCaller(Search search, HttpResponseMessage response, RouteEntry? entry)
     {
         var outcome = HttpAttempt.OutcomeOf(response);
         if (outcome != AttemptOutcome.Misdirected)
-            return !RetryPolicy.MayRetry(outcome, HttpAttempt.IsIdempotent(response.RequestMessage!));
+            return !RetryPolicy.MayRetry(outcome, search.IsIdempotent);
         if (!HostAnswer.IsMisdirected(response))
             return true;
         if (entry is not null)
@@ -165,6 +165,8 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionM
         public ShardRequestHeaders Headers => headers;
 
         public ulong Hash { get; } = KeyHash.Of(key);
+
+        public bool IsIdempotent => HttpAttempt.IsIdempotent(HttpMethod.Parse(context.Request.Method));
 
         public ShardAdmission? Admission { get; set; }
     }

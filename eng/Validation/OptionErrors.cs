@@ -7,7 +7,7 @@ namespace Divvy;
 // is a sentence that begins with the setting: "Deadline: 00:00:00 is not above 0."
 // A setting is named by the expression that is passed, without a leading "options.".
 //
-// This file has no XML comments: the OpenAPI generator merges those of all referenced projects, and fails on duplicates.
+// This file has no XML comments: the OpenAPI generator merges those of referenced projects and fails on duplicates.
 [Microsoft.CodeAnalysis.Embedded]
 internal sealed class OptionErrors : IReadOnlyList<string>
 {

@@ -3,6 +3,7 @@ using Divvy.Rpc;
 using Divvy.Rpc.InProcess;
 using Divvy.Rpc.Listening;
 using Divvy.Rpc.Server;
+using Divvy.Store.Front;
 using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging;

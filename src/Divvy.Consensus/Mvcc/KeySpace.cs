@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Divvy.Consensus.Mvcc.Leases;
 
 namespace Divvy.Consensus.Mvcc;
 

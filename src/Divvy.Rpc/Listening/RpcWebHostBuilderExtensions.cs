@@ -2,7 +2,6 @@ using Divvy.Rpc.Endpoints;
 using Divvy.Rpc.Server;
 using Divvy.Rpc.Tls;
 using System.Net;
-using System.Net.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

@@ -3,7 +3,6 @@ using Divvy.Consensus.Mvcc.Watching;
 using Divvy.Consensus.Raft;
 using Divvy.Consensus.Raft.Membership;
 using Divvy.Consensus.State;
-using Divvy.Rpc;
 using Divvy.Store.Node;
 using Divvy.Store.Snapshots;
 using Divvy.Store.Tests.Conformance;

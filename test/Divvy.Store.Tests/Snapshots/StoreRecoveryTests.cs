@@ -176,7 +176,7 @@ public sealed class StoreRecoveryTests : IDisposable
         await cluster.ReadyAsync();
         var revision = 0L;
         for (var i = 0; i < 20; i++)
-            revision = await PutAsync(cluster.Channel("n1"), $"k{i}", "v");
+            revision = await cluster.Channel("n1").PutAsync($"k{i}", "v");
         // A linearizable read shows that this member has all of it.
         await GetAsync(cluster.Channel("n3"), "k19");
         foreach (var name in cluster.Names)

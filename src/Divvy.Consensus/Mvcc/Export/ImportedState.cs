@@ -1,5 +1,3 @@
-using Divvy.Consensus.Mvcc.Leases;
-
 namespace Divvy.Consensus.Mvcc.Export;
 
 /// <summary>What was read so far of a store. The index is filled in key order, which costs no search; the log is put

@@ -45,7 +45,7 @@ public sealed record EtcdClientOptions
     internal void Validate()
     {
         var errors = new OptionErrors();
-        errors.Require(Endpoints.Count > 0, nameof(Endpoints), "is empty");
+        errors.Require(Endpoints.Count > 0, nameof(Endpoints), "must not be empty");
         errors.Positive(Timeout);
         errors.Positive(BackoffBase);
         errors.NotBelow(BackoffMax, BackoffBase);

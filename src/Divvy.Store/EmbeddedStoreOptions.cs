@@ -89,7 +89,7 @@ public sealed record EmbeddedStoreOptions : MemberOptions
     internal void Validate()
     {
         var errors = new OptionErrors();
-        errors.Require(Name.Length > 0, nameof(Name), "is empty");
+        errors.Require(Name.Length > 0, nameof(Name), "must not be empty");
         errors.Check(
             MinLeaseTtl,
             MinLeaseTtl is null or { TotalSeconds: >= 1, Milliseconds: 0, Microseconds: 0, Nanoseconds: 0 },

@@ -118,7 +118,7 @@ public sealed class StreamCommandTests(EmulatorFixture emulator)
         (await console.RunAsync("stream", "consume", "--worker", "", "--lease-duration", "1ms"))
             .ShouldBe(ExitCode.Usage);
         console.Error.ShouldContain("WorkerId: '' is not 1 to 128 characters");
-        console.Error.ShouldContain("below 1 s");
+        console.Error.ShouldContain("not at least 00:00:01");
         console.Error.ShouldNotContain("Parameter");
     }
 

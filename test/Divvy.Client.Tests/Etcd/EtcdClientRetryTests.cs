@@ -206,9 +206,9 @@ public sealed class EtcdClientRetryTests
             Password = "secret",
         }));
 
-        failure.Message.ShouldContain("Endpoints is empty");
-        failure.Message.ShouldContain("Timeout is 00:00:00");
-        failure.Message.ShouldContain("without a User");
+        failure.Message.ShouldContain("Endpoints: must not be empty");
+        failure.Message.ShouldContain("Timeout: 00:00:00");
+        failure.Message.ShouldContain("requires a User");
     }
 
     private static ScriptedChannel Failing(Func<int, RpcException?> failure, string target = "scripted")

@@ -45,7 +45,7 @@ public sealed class StreamConsumerOptionsValidatorTests
         named.ShouldBe(
         [
             "ApplicationName", "WorkerId", "Streams", "Streams", "InitialTimestamp", "Distributor.Servers",
-            "Table.LeaseDuration", "Table.PollInterval", "Table.MaxLeasesPerWorker, Table.MaxLeasesToStealAtOnce",
+            "Table.LeaseDuration", "Table.PollInterval", "Table.MaxLeasesPerWorker",
             "MaxBufferedBytes",
             "GetRecordsLimit", "MaxReadsAtOnce", "IdleTime", "MaxIdleTime", "ReadInterval", "FirstReadBackoff", "AutoCheckpoint",
             "ProcessorLimit", "CancellationGrace", "StopTimeout", "Poison.MaxAttempts", "Poison.FirstBackoff",

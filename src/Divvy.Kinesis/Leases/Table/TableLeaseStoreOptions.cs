@@ -113,9 +113,9 @@ public sealed class TableLeaseStoreOptions
     internal void Validate()
     {
         var errors = new OptionErrors();
-        errors.Require(!string.IsNullOrWhiteSpace(ApplicationName), nameof(ApplicationName), "is empty");
-        errors.Require(!string.IsNullOrWhiteSpace(WorkerId), nameof(WorkerId), "is empty");
-        errors.Require(Streams.Count > 0, nameof(Streams), "is empty");
+        errors.Require(!string.IsNullOrWhiteSpace(ApplicationName), nameof(ApplicationName), "must not be empty");
+        errors.Require(!string.IsNullOrWhiteSpace(WorkerId), nameof(WorkerId), "must not be empty");
+        errors.Require(Streams.Count > 0, nameof(Streams), "must not be empty");
         errors.Require(
             LeaseKeyFormat != LeaseKeyFormat.SingleStream || Streams.Count <= 1,
             nameof(LeaseKeyFormat),

@@ -106,7 +106,7 @@ public sealed class DistributedLeaseStoreOptions
     {
         var errors = new OptionErrors();
         errors.AddRange(ShardHostOptionsValidator.Errors(ToHostOptions()));
-        errors.Require(Streams.Count > 0, nameof(Streams), "is empty");
+        errors.Require(Streams.Count > 0, nameof(Streams), "must not be empty");
         if (LeaseDuration is { } duration)
             errors.InRange(duration, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), nameof(LeaseDuration));
         errors.Positive(ShardSyncInterval);

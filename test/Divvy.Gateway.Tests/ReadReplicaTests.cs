@@ -4,6 +4,7 @@ using Divvy.Client.Peers;
 using Divvy.Core.Hosting;
 using Divvy.Gateway.Admin;
 using Divvy.Gateway.Tests.Cluster;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Gateway.Tests;
 
@@ -43,9 +44,9 @@ public sealed class ReadReplicaTests
         await using var cluster = await ValueCluster.StartAsync(readReplicas: readReplicas, standbys: 1);
         var shard = cluster.Table.Find("k")!.Shard;
         var owner = cluster.OwnerOf("k");
-        var other = cluster.Instances.Single(app => ValueCluster.HostOf(app).InstanceId.Value != owner);
+        var other = cluster.Instances.Single(app => app.GetHost().InstanceId.Value != owner);
         using var late = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!ValueCluster.HostOf(other).Shards.Any(held => held.Shard == shard && held.Held == HeldState.Prepared))
+        while (!other.GetHost().Shards.Any(held => held.Shard == shard && held.Held == HeldState.Prepared))
         {
             late.Token.ThrowIfCancellationRequested();
             await Task.Yield();
@@ -61,7 +62,7 @@ public sealed class ReadReplicaTests
             request.Headers.Add(ShardHeaders.Shard, shard.Value);
             request.Headers.Add(ShardHeaders.Replica, "1");
             if (isPeer)
-                request.Headers.Add(PeerCredential.Header, ValueCluster.HostOf(other).Verifier.Credential.ProofFor(PeerPurpose.Route));
+                request.Headers.Add(PeerCredential.Header, other.GetHost().Verifier.Credential.ProofFor(PeerPurpose.Route));
             using var answer = await straight.SendAsync(request);
             return answer.StatusCode;
         }

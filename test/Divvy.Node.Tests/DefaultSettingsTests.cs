@@ -14,7 +14,7 @@ namespace Divvy.Node.Tests;
 public sealed class DefaultSettingsTests : IAsyncLifetime
 {
     private readonly TempDirectory directory = new();
-    private readonly HttpClient http = new() { Timeout = Patience.Limit };
+    private readonly HttpClient http = new() { Timeout = Eventually.Patience };
     private readonly List<WebApplication> applications = [];
     private readonly CollectedLog log = new();
     private readonly int port = FreePort.Probe();
@@ -91,7 +91,7 @@ public sealed class DefaultSettingsTests : IAsyncLifetime
     private async Task<string> ScoreAsync(WebApplication node, string route = "first")
     {
         var url = $"{node.Urls.Single()}/{route}/ann";
-        await Patience.UntilAsync(async () => (await http.GetAsync(url)).IsSuccessStatusCode, "the key has an owner");
+        await Eventually.Until(async () => (await http.GetAsync(url)).IsSuccessStatusCode, "the key has an owner");
         using var response = await http.PostAsync(url, null);
         return await response.Content.ReadAsStringAsync();
     }
@@ -117,7 +117,7 @@ public sealed class DefaultSettingsTests : IAsyncLifetime
             routes.MapGet("", (string key) => store.Get<long>(key));
             routes.MapPost("", (string key) => store.UpdateAsync<long>(key, score => score + 1));
         }
-        await application.StartAsync().WaitAsync(Patience.Limit);
+        await application.StartAsync().WaitAsync(Eventually.Patience);
         return application;
     }
 }

@@ -63,7 +63,7 @@ public sealed class SecretTests
             await client.GreetAsync($"127.0.0.1:{port.Number}", new("caller", "127.0.0.1:1", 1, new("game", 1)), default);
 
         served.ShouldBe(portLogs is null ? 3 : 0);
-        await Patience.UntilAsync(() => portLogs is null || !portLog.Lines.IsEmpty, "the port has logged");
+        await Eventually.Until(() => portLogs is null || !portLog.Lines.IsEmpty, "the port has logged");
         portLog.Lines.Count.ShouldBe(portLogs is null ? 0 : 1);
         string.Concat(portLog.Lines).ShouldContain(portLogs ?? "");
         string.Concat(callerLog.Lines).ShouldContain(callerLogs ?? "");
@@ -106,7 +106,7 @@ public sealed class SecretTests
 
         var serving = new PeerTls(Security(ofPort, new()).Members!).SecureServerAsync(accepted.GetStream(), default);
         var dialing = new PeerTls(Security(ofCaller, new()).Members!).SecureClientAsync(caller.GetStream(), "anywhere", default);
-        var failure = await Record.ExceptionAsync(() => serving.WaitAsync(Patience.Limit));
+        var failure = await Record.ExceptionAsync(() => serving.WaitAsync(Eventually.Patience));
         await Record.ExceptionAsync(() => dialing);
 
         if (isAccepted)

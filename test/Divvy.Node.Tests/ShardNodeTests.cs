@@ -27,7 +27,7 @@ public sealed class ShardNodeTests : IAsyncLifetime
     private static readonly Method<string, string> add = new(MethodType.Unary, "game.Scores", "Add", text, text);
 
     private readonly TempDirectory folder = new();
-    private readonly HttpClient http = new() { Timeout = Patience.Limit };
+    private readonly HttpClient http = new() { Timeout = Eventually.Patience };
     private readonly List<WebApplication> applications = [];
     private HttpProtocols protocols = HttpProtocols.Http1;
 
@@ -71,7 +71,7 @@ public sealed class ShardNodeTests : IAsyncLifetime
         await nodes[1].StopAsync();
 
         (await ScoreAsync(nodes[2])).ShouldBe("2");
-        await Patience.UntilAsync(() => NodeOf(nodes[2]).Members.Count(member => member.IsVoter) == 1, "one voter is left");
+        await Eventually.Until(() => NodeOf(nodes[2]).Members.Count(member => member.IsVoter) == 1, "one voter is left");
     }
 
     [Fact, Trait("Category", "Slow")]
@@ -79,7 +79,7 @@ public sealed class ShardNodeTests : IAsyncLifetime
     {
         var (port, clonePort) = (FreePort.Probe(), FreePort.Probe());
         var original = Node("a", port);
-        await original.StartAsync().WaitAsync(Patience.Limit);
+        await original.StartAsync().WaitAsync(Eventually.Patience);
         (await ScoreAsync(original)).ShouldBe("1");
         folder.Copy("a", "b");
 
@@ -99,7 +99,7 @@ public sealed class ShardNodeTests : IAsyncLifetime
         await follower.StopAsync();
 
         var back = Node(name, new Uri($"http://{address}").Port, $"DataDirectory={folder.File("old")}", $"Peers={NodeOf(other).Address}");
-        await back.StartAsync().WaitAsync(Patience.Limit);
+        await back.StartAsync().WaitAsync(Eventually.Patience);
 
         (await ScoreAsync(back)).ShouldBe("2");
         Directory.Exists(folder.File("old/member.removed")).ShouldBeTrue();
@@ -110,13 +110,13 @@ public sealed class ShardNodeTests : IAsyncLifetime
     {
         var (port, admin) = (FreePort.Probe(), $"127.0.0.1:{FreePort.Probe()}");
         var node = Node("a", port, $"Admin={admin}");
-        await node.StartAsync().WaitAsync(Patience.Limit);
+        await node.StartAsync().WaitAsync(Eventually.Patience);
         (await ScoreAsync(node)).ShouldBe("1");
         (await http.PostAsync($"{node.Urls.Single()}/{new string('x', 1025)}", null)).StatusCode.ShouldBe(HttpStatusCode.RequestEntityTooLarge);
         (await http.PostAsync($"http://127.0.0.1:{port}/node", new StringContent("{"))).StatusCode.ShouldBe(HttpStatusCode.BadRequest);
         (await http.GetStringAsync($"http://{admin}/api/v1/namespaces")).ShouldContain("game");
         (await http.GetStringAsync($"http://{admin}/metrics")).ShouldContain("etcd_server_has_leader 1");
-        await using var etcd = new EtcdClient(new() { Endpoints = [new Uri($"http://{admin}")], Timeout = Patience.Limit });
+        await using var etcd = new EtcdClient(new() { Endpoints = [new Uri($"http://{admin}")], Timeout = Eventually.Patience });
         (await etcd.GetAsync(EtcdRange.Prefix("/values/game/"))).Count.ShouldBe(1);
         await RefusedAsync(Node("twin", FreePort.Probe(), "Name=a", $"Peers={port}"), "two nodes are named 'a'");
 
@@ -173,7 +173,7 @@ public sealed class ShardNodeTests : IAsyncLifetime
     public async Task NodePort_FromAWebPage_IsRejected()
     {
         var node = Node("a", FreePort.Probe());
-        await node.StartAsync().WaitAsync(Patience.Limit);
+        await node.StartAsync().WaitAsync(Eventually.Patience);
         http.DefaultRequestHeaders.Add("Origin", "http://rebound.example");
 
         (await http.GetAsync($"http://{NodeOf(node).Address}/node")).StatusCode.ShouldBe(HttpStatusCode.Forbidden);
@@ -212,11 +212,11 @@ public sealed class ShardNodeTests : IAsyncLifetime
     private static ShardNode NodeOf(WebApplication application) => application.Services.GetRequiredService<ShardNode>();
 
     private static async Task RefusedAsync(WebApplication node, string expected) =>
-        (await Should.ThrowAsync<ShardServerException>(node.StartAsync().WaitAsync(Patience.Limit))).Message.ShouldContain(expected);
+        (await Should.ThrowAsync<ShardServerException>(node.StartAsync().WaitAsync(Eventually.Patience))).Message.ShouldContain(expected);
 
     private async Task<string> ScoreAsync(WebApplication node)
     {
-        await Patience.UntilAsync(async () => (await http.GetAsync($"{node.Urls.Single()}/ann")).IsSuccessStatusCode, "the key has an owner");
+        await Eventually.Until(async () => (await http.GetAsync($"{node.Urls.Single()}/ann")).IsSuccessStatusCode, "the key has an owner");
         using var answer = await http.PostAsync($"{node.Urls.Single()}/ann", null);
         return await answer.Content.ReadAsStringAsync();
     }
@@ -225,8 +225,8 @@ public sealed class ShardNodeTests : IAsyncLifetime
     {
         int[] ports = [FreePort.Probe(), FreePort.Probe(), FreePort.Probe()];
         WebApplication[] nodes = [.. ports.Select((port, index) => Node($"n{index}", port, [$"Peers={string.Join(',', ports)}", .. more]))];
-        await Task.WhenAll(nodes.Select(node => node.StartAsync())).WaitAsync(Patience.Limit);
-        await Patience.UntilAsync(
+        await Task.WhenAll(nodes.Select(node => node.StartAsync())).WaitAsync(Eventually.Patience);
+        await Eventually.Until(
             () => nodes.All(node => node.Services.GetRequiredService<ShardHost>().HasSession
                 && NodeOf(node).Members.Count(member => member.IsVoter && ports.Any(port => member.Address.EndsWith($":{port}"))) == 3),
             "all are voters at their addresses");
@@ -238,7 +238,7 @@ public sealed class ShardNodeTests : IAsyncLifetime
         string[] settings =
             [$"Name={name}", $"Address={port}", $"DataDirectory={folder.File(name)}", "SessionTtl=20s", "ElectionTimeout=1s", "Shards=1", .. more];
         return Build([.. settings.Select(setting => $"Divvy:Node:{setting}")], builder => builder.AddShardNode<Scores>("game").Services
-            .AddShardCallHandler<Scores>().Configure<ShardCallOptions>("game", calls => calls.Deadline = Patience.Limit));
+            .AddShardCallHandler<Scores>().Configure<ShardCallOptions>("game", calls => calls.Deadline = Eventually.Patience));
     }
 
     private WebApplication Build(string[] settings, Action<WebApplicationBuilder> configure)

@@ -1,6 +1,7 @@
 using Divvy.Rpc;
 using Divvy.Rpc.Etcd;
 using Divvy.Store.Tests.Conformance;
+using Divvy.TestKit;
 using static Divvy.Store.Tests.Conformance.Api;
 
 namespace Divvy.Store.Tests;
@@ -35,9 +36,8 @@ public sealed class LearnerTests
             await Refused(watch.ReadAsync().AsTask());
 
         await cluster.PromoteAsync(status.Header.MemberId);
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while ((await learner.CallAsync(EtcdMethods.Status, new StatusRequest())).IsLearner)
-            limit.IsCancellationRequested.ShouldBeFalse("the learner has not heard that it was promoted");
+        await Eventually.Until(
+            async () => !(await learner.CallAsync(EtcdMethods.Status, new StatusRequest())).IsLearner, "the learner's promotion");
 
         await learner.PutAsync("a", "2");
         (await learner.GetAsync("a"))!.Value.ToStringUtf8().ShouldBe("2");

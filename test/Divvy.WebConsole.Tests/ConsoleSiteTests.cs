@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Admin;
 using Divvy.Coordination.Safety;
+using Divvy.TestKit;
 using Divvy.TestKit.Etcd;
 using Divvy.WebConsole.Metrics;
 using Divvy.WebConsole.Tests.Clusters;

@@ -127,7 +127,7 @@ public sealed class NodeClusterTests : IAsyncLifetime
     private async Task<JsonElement> PostAsync(int node)
     {
         var url = $"http://{addresses[node]}/messages/ann";
-        await Eventually.HoldsAsync(async () => (int)(await http.GetAsync(url)).StatusCode < 500, () => started[^1].Tail());
+        await Eventually.Until(async () => (int)(await http.GetAsync(url)).StatusCode < 500, () => started[^1].Tail());
         using var answer = await http.PostAsync(url, new StringContent("hello"));
         return await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>();
     }

@@ -158,7 +158,7 @@ public sealed class DurableServerTests : IDisposable
             await learner.KillAsync();
         }
         await using var back = lost.Begin(peers);
-        await Eventually.HoldsAsync(
+        await Eventually.Until(
             async () => await new CapturedConsole().RunAsync("store", "members", "promote", lost.Name, "--endpoints", others) == 0,
             () => back.Tail());
         await back.WaitForLineAsync(line => line.Contains("Server is ready"), "it serves");

@@ -4,6 +4,7 @@ using Divvy.Client.Hosting;
 using Divvy.Client.Http;
 using Divvy.Client.Tests.Servers;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.AspNetCore;
 

@@ -3,6 +3,7 @@ using Divvy.Client.Tests.Hosting;
 using Divvy.Client.Tests.Servers;
 using Divvy.Core.Identity;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.CacheLeases;
 

@@ -3,7 +3,8 @@ using System.Text;
 using Divvy.Client.Calls;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Peers;
-using Divvy.Client.Tests.Servers;
+using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
 
 namespace Divvy.Client.Tests.Calls;
@@ -236,7 +237,7 @@ public sealed class BadCallTests : IAsyncLifetime
     }
 
     private byte[] AsPeer(string head) => Encoding.ASCII.GetBytes(
-        $"{head[..^2]}{PeerCredential.Header}: {CallApplication.Host(Instance).Verifier.Credential.ProofFor(PeerPurpose.Connect)}\r\n\r\n");
+        $"{head[..^2]}{PeerCredential.Header}: {Instance.GetHost().Verifier.Credential.ProofFor(PeerPurpose.Connect)}\r\n\r\n");
 
     private ShardCaller CallerOf(bool isLocal) => isLocal ? CallApplication.Caller(Instance) : cluster.Caller;
 

@@ -7,7 +7,6 @@ using Divvy.Client.Calls.Server;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Tests.Hosting;
 using Divvy.Client.Tests.Routing;
-using Divvy.Client.Tests.Servers;
 using Divvy.Rpc.Sharding;
 using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;

@@ -1,11 +1,9 @@
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls;
-using Divvy.Client.Hosting;
 using Divvy.Client.Tests.EndToEnd;
+using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Tests.Calls;
 
@@ -18,14 +16,7 @@ internal static class CallApplication
         Func<Shard, Work, CancellationToken, ValueTask<string>> work,
         Action<ShardCallOptions>? configure = null)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Services.AddShardHost<CounterHandler>("counters", options =>
-        {
-            options.InstanceId = id;
-            options.Servers = [server];
-        });
+        var builder = TestInstance.CreateBuilder<CounterHandler>("counters", id, server);
         builder.Services.AddShardCalls("counters", configure);
         builder.Services.AddShardCallHandler<AddHandler>();
         builder.Services.AddShardCallHandler<CallParityTests.Handlers>();
@@ -34,8 +25,6 @@ internal static class CallApplication
         await app.StartAsync();
         return app;
     }
-
-    public static ShardHost Host(WebApplication app) => app.Services.GetRequiredService<ShardHost>();
 
     public static ShardCaller Caller(WebApplication app) => app.Services.GetRequiredService<ShardCaller>();
 

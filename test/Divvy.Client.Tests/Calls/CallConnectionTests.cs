@@ -6,7 +6,7 @@ using Divvy.Client.Calls.Connections;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Hosting;
 using Divvy.Client.Tests.EndToEnd;
-using Divvy.Client.Tests.Servers;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

@@ -1,5 +1,5 @@
-using Divvy.Client.Tests.Endpoints;
 using Divvy.Core.Keys;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Client.Tests.Calls;
 
@@ -10,8 +10,8 @@ public sealed class CallCopiesTests
     public async Task CallAsync_GatewayKeepsAnAnswerForTheKey_TakesItBackFirst()
     {
         await using var cluster = await CallCluster.StartAsync(instances: 1);
-        var host = CallApplication.Host(cluster.Instances[0]);
-        var key = ScoreCluster.KeyOf(cluster.Instances[0]);
+        var host = cluster.Instances[0].GetHost();
+        var key = cluster.Instances[0].FindOwnedKey();
         var hash = KeyHash.Of(key);
         var known = (await host.Copies.TellAsync("gateway", 0, 0, default))!;
         host.Copies.Grant("gateway", host.FindShard(hash)!.Value, hash, hash, forMs: 60_000).ShouldNotBe(0);

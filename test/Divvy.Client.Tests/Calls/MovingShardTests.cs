@@ -1,4 +1,5 @@
-using Divvy.Client.Tests.Servers;
+using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Client.Tests.Calls;
 
@@ -14,13 +15,13 @@ public sealed class MovingShardTests
         await MoreAsync(loads);
         var leaving = cluster.Instances[0];
 
-        (await CallApplication.Host(leaving).DrainAsync()).ShouldBeTrue();
-        CallCluster.Owned(leaving).ShouldBe(0);
+        (await leaving.GetHost().DrainAsync()).ShouldBeTrue();
+        leaving.CountOwned().ShouldBe(0);
         await MoreAsync(loads);
         await leaving.StopAsync();
         await MoreAsync(loads);
         var joining = await cluster.AddInstanceAsync("joining");
-        await Eventually.Until(() => CallCluster.Owned(joining) > 0, "shards for the new instance");
+        await Eventually.Until(() => joining.CountOwned() > 0, "shards for the new instance");
         await MoreAsync(loads);
 
         foreach (var load in loads)
@@ -35,7 +36,7 @@ public sealed class MovingShardTests
         CallLoad[] loads = [new(CallApplication.Caller(leaving))];
         await MoreAsync(loads);
 
-        (await CallApplication.Host(leaving).DrainAsync()).ShouldBeTrue();
+        (await leaving.GetHost().DrainAsync()).ShouldBeTrue();
         await MoreAsync(loads);
 
         foreach (var load in loads)

@@ -1,4 +1,4 @@
-using Divvy.Client.Tests.Endpoints;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Client.Tests.Calls;
 
@@ -12,7 +12,7 @@ public sealed class ShardCallerTests
         cluster.Work = (shard, work, _) => new($"{work.What} {shard.Key} {shard.Generation}");
         foreach (var owner in cluster.Instances)
         {
-            var key = ScoreCluster.KeyOf(owner);
+            var key = owner.FindOwnedKey();
             (await cluster.Caller.CallAsync<Add, long>(key, new Add(1))).ShouldBe(1);
             for (var i = 0; i < cluster.Instances.Count; i++)
                 (await CallApplication.Caller(cluster.Instances[i]).CallAsync<Add, long>(key, new Add(1))).ShouldBe(i + 2);
@@ -26,7 +26,7 @@ public sealed class ShardCallerTests
     public async Task CallAsync_FromHandlerToHandlerAndBack_IsAnswered()
     {
         await using var cluster = await CallCluster.StartAsync(instances: 2);
-        var keys = cluster.Instances.Select(ScoreCluster.KeyOf).ToList();
+        var keys = cluster.Instances.Select(TestInstance.FindOwnedKey).ToList();
         cluster.Work = async (shard, work, cancellationToken) =>
         {
             var here = keys.IndexOf(shard.Key!);

@@ -1,7 +1,8 @@
 using Divvy.Client.Hosting;
 using Divvy.Client.Servers;
-using Divvy.Client.Tests.Servers;
 using Divvy.Core.Hosting;
+using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Options;
 
@@ -12,14 +13,13 @@ public sealed class ApplicationTests : IAsyncLifetime
 {
     private const int Shards = 12;
 
-    private CountersServer? server;
+    private LocalCluster? server;
 
     private Uri Address => server!.Address;
 
     public async Task InitializeAsync()
     {
-        server = await CountersServer.StartAsync();
-        await server.CreateNamespaceAsync(Shards);
+        server = await LocalCluster.StartAsync("counters", Shards);
     }
 
     public async Task DisposeAsync() => await server!.DisposeAsync();
@@ -45,7 +45,7 @@ public sealed class ApplicationTests : IAsyncLifetime
     public async Task Start_IdTaken_TellsWhoHasIt()
     {
         await using var first = await StartAsync("twin");
-        await Eventually.Until(() => CounterApplication.Host(first).HasSession, "a session");
+        await Eventually.Until(() => first.GetHost().HasSession, "a session");
         await using var channels = ServerChannels.Connect([Address]);
         var options = new ShardHostOptions
         {
@@ -74,6 +74,6 @@ public sealed class ApplicationTests : IAsyncLifetime
     private Task<WebApplication> StartAsync(string id) =>
         CounterApplication.StartAsync(id, options => options.Servers = [Address]);
 
-    private static int Owned(WebApplication app) => CounterApplication.Host(app).Shards
+    private static int Owned(WebApplication app) => app.GetHost().Shards
         .Count(shard => shard.Role == ShardRole.Active && shard.Held == HeldState.Added);
 }

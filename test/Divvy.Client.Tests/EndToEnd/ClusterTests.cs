@@ -1,6 +1,6 @@
 using Divvy.Client.Hosting;
-using Divvy.Client.Tests.Servers;
 using Divvy.Core.Hosting;
+using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.EndToEnd;
 
@@ -16,7 +16,7 @@ public sealed class ClusterTests
         var load = new CounterLoad(cluster.Http);
         await Eventually.Until(() => load.Answered > 50, "the first answers");
 
-        var leaving = cluster.Instances[0];
+        var leaving = cluster.Counters[0];
         (await leaving.Host.DrainAsync()).ShouldBeTrue();
         leaving.OwnedShards.ShouldBe(0);
         await leaving.Host.StopAsync();
@@ -35,16 +35,16 @@ public sealed class ClusterTests
     {
         await using var cluster = await CounterCluster.StartAsync(instances: 2, sessionTtlMs: 3_000);
         await Eventually.Until(() => Owned(cluster) == CounterCluster.Shards, "an owner of every shard");
-        var killed = cluster.Instances[0];
+        var killed = cluster.Counters[0];
         killed.Host.Kill();
 
         await Eventually.Until(
-            () => cluster.Instances[1].OwnedShards == CounterCluster.Shards, "every shard at the instance that lives");
+            () => cluster.Counters[1].OwnedShards == CounterCluster.Shards, "every shard at the instance that lives");
         killed.OwnedShards.ShouldBe(0);
         Overlaps(cluster.Journal).ShouldBeEmpty();
     }
 
-    private static int Owned(CounterCluster cluster) => cluster.Instances.Sum(instance => instance.OwnedShards);
+    private static int Owned(CounterCluster cluster) => cluster.Counters.Sum(instance => instance.OwnedShards);
 
     /// <summary>Activations of a shard before the former owner's end.</summary>
     private static IEnumerable<string> Overlaps(IEnumerable<OwnershipEvent> journal)

@@ -2,12 +2,11 @@ using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
 using Divvy.Client.Routing;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Tests.EndToEnd;
 
@@ -16,9 +15,7 @@ internal static class CounterApplication
 {
     public static async Task<WebApplication> StartAsync(string id, Action<ShardHostOptions> configure)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        var builder = TestApplication.CreateBuilder();
         builder.Services.AddShardHost<CounterHandler>("counters", options =>
         {
             options.InstanceId = id;
@@ -50,6 +47,4 @@ internal static class CounterApplication
 
     public static HttpClient Client(WebApplication app) =>
         app.Services.GetRequiredService<IHttpClientFactory>().CreateClient("counters");
-
-    public static ShardHost Host(WebApplication app) => app.Services.GetRequiredService<ShardHost>();
 }

@@ -2,12 +2,11 @@ using System.Collections.Concurrent;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
 using Divvy.Client.Servers;
-using Divvy.Core.Hosting;
+using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Tests.EndToEnd;
 
@@ -25,15 +24,13 @@ internal sealed class CounterInstance : IAsyncDisposable
 
     public ShardHost Host { get; }
 
-    public int OwnedShards => Host.Shards.Count(shard => shard.Role == ShardRole.Active && shard.Held == HeldState.Added);
+    public int OwnedShards => Host.CountOwned();
 
     public static async Task<CounterInstance> StartAsync(
         string id, ServerChannels servers, ConcurrentQueue<OwnershipEvent> journal)
     {
         var handler = new CounterHandler();
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        var builder = TestApplication.CreateBuilder();
         var app = builder.Build();
         var options = new ShardHostOptions
         {

@@ -1,9 +1,9 @@
 using System.Diagnostics;
-using Divvy.Client.Tests.Servers;
 using Divvy.Coordination.Layout;
 using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
+using Divvy.TestKit;
 using Xunit.Abstractions;
 
 namespace Divvy.Client.Tests.EndToEnd;

@@ -2,10 +2,10 @@ using System.Net;
 using Divvy.Client.Calls;
 using Divvy.Client.Http;
 using Divvy.Client.Routing;
-using Divvy.Client.Servers;
 using Divvy.Client.Tests.Calls;
 using Divvy.Client.Tests.Endpoints;
-using Divvy.Client.Tests.Servers;
+using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
 
 namespace Divvy.Client.Tests.EndToEnd;
@@ -22,13 +22,12 @@ public sealed class OtherClusterTests
         await using var other = await ScoreCluster.StartAsync(1);
         await using var own = await ScoreCluster.StartAsync(0);
         await using var owner = await StartOwnerAsync(own, other.Instances[0]);
-        await using var forwarder = await ScoreApplication.StartAsync("forwarder", own.Server, configure: options =>
+        await using var forwarder = await ScoreApplication.StartAsync("forwarder", own.Address, configure: options =>
             (options.ForwardTimeout, options.DrainTimeout) = (Deadline, Deadline));
         await own.SettledAsync([owner, forwarder]);
-        var key = ScoreCluster.KeyOf(owner);
+        var key = owner.FindOwnedKey();
         using var plain = new HttpClient();
-        await using var channels = ServerChannels.Connect([own.Server]);
-        await using var router = await RouterAsync(own, channels);
+        var router = await RouterAsync(own);
         using var routed = new HttpClient(
             new ShardRoutingHandler(router, new ShardRoutingOptions { MaxAttempts = 1 }) { InnerHandler = new SocketsHttpHandler() });
         using var request = new HttpRequestMessage(HttpMethod.Post, $"http://shards/players/{key}/score").SetShardKey(key);
@@ -41,8 +40,8 @@ public sealed class OtherClusterTests
         (await direct.Content.ReadAsStringAsync()).ShouldContain("another cluster");
         using var first = await plain.PostAsync($"{other.Instances[0].Urls.First()}/players/{key}/score", null);
         (await first.Content.ReadAsStringAsync()).ShouldBe("1", "nothing ran there before");
-        ScoreCluster.Host(owner).Kill();
-        ScoreCluster.Host(forwarder).Kill();
+        owner.GetHost().Kill();
+        forwarder.GetHost().Kill();
     }
 
     [Fact]
@@ -52,24 +51,22 @@ public sealed class OtherClusterTests
         await using var own = await ScoreCluster.StartAsync(0);
         await using var owner = await StartOwnerAsync(own, other.Instances[0]);
         await own.SettledAsync([owner]);
-        await using var channels = ServerChannels.Connect([own.Server]);
-        await using var router = await RouterAsync(own, channels);
+        var router = await RouterAsync(own);
         using var caller = new ShardCaller(router, new ShardCallOptions { Deadline = Deadline });
 
         var failure = await Should.ThrowAsync<ShardCallException>(caller.CallAsync<Add, long>("key", new Add(1)).AsTask());
 
         failure.Message.ShouldContain("another cluster");
         (await other.Caller.CallAsync<Add, long>("key", new Add(1))).ShouldBe(1, "nothing ran there before");
-        ScoreCluster.Host(owner).Kill();
+        owner.GetHost().Kill();
     }
 
     private static Task<WebApplication> StartOwnerAsync(ScoreCluster own, WebApplication atItsAddress) =>
-        ScoreApplication.StartAsync("owner", own.Server, configure: options => options.Address = new Uri(atItsAddress.Urls.First()));
+        ScoreApplication.StartAsync("owner", own.Address, configure: options => options.Address = new Uri(atItsAddress.Urls.First()));
 
-    private static async Task<ShardRouter> RouterAsync(ScoreCluster own, ServerChannels channels)
+    private static async Task<ShardRouter> RouterAsync(ScoreCluster own)
     {
-        var router = new ShardRouter(new ShardRouterOptions { Namespace = "counters", Servers = [own.Server] }, channels);
-        router.Start();
+        var router = own.StartRouter();
         await Eventually.Within(router.WaitForTableAsync(), "the routing table");
         return router;
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using Divvy.Client.Tests.Servers;
+using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Client.Tests.Endpoints;
 
@@ -21,10 +22,10 @@ public sealed class DrainTests
         await load.ContinueAsync();
 
         var leaving = cluster.Instances[0];
-        (await ScoreCluster.Host(leaving).DrainAsync()).ShouldBeTrue();
-        ScoreCluster.Owned(leaving).ShouldBe(0);
+        (await leaving.GetHost().DrainAsync()).ShouldBeTrue();
+        leaving.CountOwned().ShouldBe(0);
         await load.ContinueAsync();
-        await ScoreCluster.Host(leaving).StopAsync();
+        await leaving.GetHost().StopAsync();
         await load.ContinueAsync();
         proxy.Remove(leaving.Urls.First());
         await leaving.StopAsync();
@@ -33,7 +34,7 @@ public sealed class DrainTests
         // Called from its first moment on, before it has a session.
         var joining = await cluster.AddInstanceAsync("late");
         proxy.Add(joining.Urls.First());
-        await Eventually.Until(() => ScoreCluster.Owned(joining) > 0, "shards at the new instance");
+        await Eventually.Until(() => joining.CountOwned() > 0, "shards at the new instance");
         await load.ContinueAsync();
 
         (await load.StopAsync()).ShouldBeEmpty();

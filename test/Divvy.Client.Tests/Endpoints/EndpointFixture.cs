@@ -3,11 +3,10 @@ using Divvy.Client.Hosting;
 using Divvy.Client.Routing;
 using Divvy.Client.Tests.Hosting;
 using Divvy.Client.Tests.Servers;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Tests.Endpoints;
 
@@ -42,9 +41,7 @@ internal sealed class EndpointFixture : IAsyncDisposable
         var router = new ShardRouter(
             new ShardRouterOptions { Namespace = "orders", Servers = [new Uri("http://127.0.0.1:1")] }, hosting.Channels,
             hosting.Time);
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        var builder = TestApplication.CreateBuilder();
         builder.Services.AddSingleton(hosting.Host);
         builder.Services.AddShardEndpoints(_ => new HostRouting(router));
         var app = builder.Build();

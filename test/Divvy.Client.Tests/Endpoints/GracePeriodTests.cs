@@ -3,6 +3,7 @@ using Divvy.Client.AspNetCore;
 using Divvy.Client.Http;
 using Divvy.Client.Tests.Servers;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
 
 namespace Divvy.Client.Tests.Endpoints;

@@ -1,4 +1,3 @@
-using Divvy.Client.AspNetCore;
 using Divvy.Client.AspNetCore.Admission;
 using Divvy.Core.Identity;
 

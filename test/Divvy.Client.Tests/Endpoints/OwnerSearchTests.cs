@@ -5,6 +5,7 @@ using Divvy.Client.Tests.Http;
 using Divvy.Client.Tests.Servers;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
 
 namespace Divvy.Client.Tests.Endpoints;

@@ -3,8 +3,8 @@ using System.Net.WebSockets;
 using System.Security.Cryptography.X509Certificates;
 using Divvy.Client.Hosting;
 using Divvy.Client.Tests.EndToEnd;
-using Divvy.Client.Tests.Servers;
 using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
@@ -27,7 +27,7 @@ public sealed class ProtocolTests
         await using var other = await StartAsync(cluster, "127.0.0.3", (http1, HttpProtocols.Http1), (http2, HttpProtocols.Http2));
         await cluster.SettledAsync([owner, other]);
 
-        (await AddAsync($"http://127.0.0.3:{http2}", ScoreCluster.KeyOf(owner))).Instance.ShouldBe("127.0.0.2");
+        (await AddAsync($"http://127.0.0.3:{http2}", owner.FindOwnedKey())).Instance.ShouldBe("127.0.0.2");
     }
 
     [Theory]
@@ -41,12 +41,12 @@ public sealed class ProtocolTests
         await cluster.SettledAsync([leaving]);
         (await AddAsync($"http://127.0.0.2:{port}", "ann")).Total_.ShouldBe(1);
         // Makes the state of the shard large.
-        var shard = ScoreCluster.Host(leaving).FindShard(Core.Keys.KeyHash.Of("ann"))!.Value;
+        var shard = leaving.GetHost().FindShard(Core.Keys.KeyHash.Of("ann"))!.Value;
         leaving.Services.GetRequiredService<CounterHandler>().Increment(shard, new string('x', keyLength));
 
         await using var staying = await StartAsync(cluster, "127.0.0.3", (port, HttpProtocols.Http2));
-        await Eventually.Until(() => ScoreCluster.Host(staying).HasSession, "a session");
-        (await ScoreCluster.Host(leaving).DrainAsync()).ShouldBeTrue();
+        await Eventually.Until(() => staying.GetHost().HasSession, "a session");
+        (await leaving.GetHost().DrainAsync()).ShouldBeTrue();
         (await AddAsync($"http://127.0.0.2:{port}", "ann")).ShouldBe(new Total { Total_ = 2, Instance = "127.0.0.3" });
     }
 
@@ -59,10 +59,10 @@ public sealed class ProtocolTests
         void Listen(KestrelServerOptions kestrel) =>
             kestrel.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(certificate));
         void Configure(ShardHostOptions options) => options.PeerHandler = Trusting(authority);
-        await using var owner = await ScoreApplication.StartAsync("owner", cluster.Server, Listen, Configure);
-        await using var other = await ScoreApplication.StartAsync("other", cluster.Server, Listen, Configure);
+        await using var owner = await ScoreApplication.StartAsync("owner", cluster.Address, Listen, Configure);
+        await using var other = await ScoreApplication.StartAsync("other", cluster.Address, Listen, Configure);
         await cluster.SettledAsync([owner, other]);
-        var key = ScoreCluster.KeyOf(owner);
+        var key = owner.FindOwnedKey();
         var address = other.Urls.Single();
 
         address.ShouldStartWith("https:");
@@ -100,7 +100,7 @@ public sealed class ProtocolTests
 
     private static Task<WebApplication> StartAsync(
         ScoreCluster cluster, string address, params (int Port, HttpProtocols Protocols)[] ports) =>
-        ScoreApplication.StartAsync(address, cluster.Server, kestrel =>
+        ScoreApplication.StartAsync(address, cluster.Address, kestrel =>
         {
             foreach (var (port, protocols) in ports)
                 kestrel.Listen(IPAddress.Parse(address), port, listen => listen.Protocols = protocols);

@@ -6,7 +6,8 @@ using System.Text;
 using Divvy.Client.Http;
 using Divvy.Client.Routing;
 using Divvy.Client.Servers;
-using Divvy.Client.Tests.Servers;
+using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
@@ -25,7 +26,7 @@ public sealed class RequireShardTests : IAsyncLifetime
 
     private WebApplication Other => cluster!.Instances[1];
 
-    private string Key => ScoreCluster.KeyOf(Owner);
+    private string Key => Owner.FindOwnedKey();
 
     public async Task InitializeAsync()
     {
@@ -226,7 +227,7 @@ public sealed class RequireShardTests : IAsyncLifetime
     public async Task Router_WrongInstance_Gets421()
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, $"/players/{Key}/score");
-        request.Headers.Add(ShardHeaders.Shard, ScoreCluster.Host(Owner).FindShard(Core.Keys.KeyHash.Of(Key))!.Value.Value);
+        request.Headers.Add(ShardHeaders.Shard, Owner.GetHost().FindShard(Core.Keys.KeyHash.Of(Key))!.Value.Value);
         using var response = await client!.SendAsync(request);
         response.StatusCode.ShouldBe(HttpStatusCode.MisdirectedRequest);
         response.Headers.GetValues(ShardHeaders.OwnerAddress).ShouldBe([Owner.Urls.First()]);
@@ -236,8 +237,8 @@ public sealed class RequireShardTests : IAsyncLifetime
     public async Task Router_OtherKeyThanTheEndpoints_Gets400WithBoth()
     {
         await using var router = new ShardRouter(
-            new ShardRouterOptions { Namespace = "counters", Servers = [cluster!.Server] },
-            ServerChannels.Connect([cluster.Server]));
+            new ShardRouterOptions { Namespace = "counters", Servers = [cluster!.Address] },
+            ServerChannels.Connect([cluster.Address]));
         router.Start();
         using var routed = new HttpClient(new ShardRoutingHandler(router) { InnerHandler = new SocketsHttpHandler() });
         foreach (var (sent, status) in new[] { ("alice", HttpStatusCode.BadRequest), ("žofie/b", HttpStatusCode.OK) })

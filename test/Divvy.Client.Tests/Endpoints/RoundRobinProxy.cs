@@ -1,7 +1,7 @@
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace Divvy.Client.Tests.Endpoints;
@@ -27,9 +27,7 @@ internal sealed class RoundRobinProxy : IAsyncDisposable
 
     public static async Task<RoundRobinProxy> StartAsync(IEnumerable<string> addresses)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        var builder = TestApplication.CreateBuilder();
         builder.Services.AddHttpForwarder();
         var app = builder.Build();
         var proxy = new RoundRobinProxy(app, addresses);

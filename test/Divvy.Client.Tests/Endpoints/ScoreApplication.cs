@@ -3,6 +3,7 @@ using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
 using Divvy.Client.Tests.EndToEnd;
 using Divvy.Rpc.Listening;
+using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
@@ -11,7 +12,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Tests.Endpoints;
 
@@ -35,18 +35,11 @@ internal static class ScoreApplication
         Action<KestrelServerOptions>? listen = null,
         Action<ShardHostOptions>? configure = null)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
+        var builder = TestInstance.CreateBuilder<CounterHandler>("counters", id, server, configure);
         if (listen is null)
             builder.WebHost.ListenDual(new IPEndPoint(IPAddress.Loopback, 0));
         else
             builder.WebHost.ConfigureKestrel(listen);
-        builder.Services.AddShardHost<CounterHandler>("counters", options =>
-        {
-            options.InstanceId = id;
-            options.Servers = [server];
-            configure?.Invoke(options);
-        });
         builder.Services.AddControllers().AddApplicationPart(typeof(ScoresController).Assembly);
         builder.Services.AddGrpc();
         builder.Services.AddSignalR();

@@ -2,11 +2,10 @@ using System.Net;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
 using Divvy.Client.Tests.EndToEnd;
-using Divvy.Client.Tests.Servers;
+using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Tests.Endpoints;
 
@@ -19,14 +18,14 @@ public sealed class StartTests
         await using var cluster = await ScoreCluster.StartAsync(instances: 1, createNamespace: false);
         var instance = cluster.Instances[0];
         using var client = new HttpClient { BaseAddress = new Uri(instance.Urls.First()) };
-        await Eventually.Until(() => ScoreCluster.Host(instance).RegistrationProblem is not null, "a refusal");
+        await Eventually.Until(() => instance.GetHost().RegistrationProblem is not null, "a refusal");
         using (var early = await client.PostAsync("/players/ann/score", null))
         {
             early.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
             (await early.Content.ReadAsStringAsync()).ShouldContain("not registered yet");
         }
 
-        await cluster.CreateNamespaceAsync();
+        await cluster.CreateNamespaceAsync(ScoreCluster.Shards);
         await cluster.SettledAsync([instance]);
         (await client.PostAsync("/players/ann/score", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
     }
@@ -53,9 +52,7 @@ public sealed class StartTests
     [InlineData("/players/ann/count")]
     public async Task RuleWithoutAShardHost_Request_IsNotRun(string path)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        var builder = TestApplication.CreateBuilder();
         var isController = path.StartsWith("/api", StringComparison.Ordinal);
         if (isController)
             builder.Services.AddControllers().AddApplicationPart(typeof(ScoresController).Assembly);
@@ -72,9 +69,7 @@ public sealed class StartTests
     private static async Task StartAsync<THandler>(Action<WebApplication> map)
         where THandler : class, IShardHandler
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        var builder = TestApplication.CreateBuilder();
         builder.Services.AddShardHost<THandler>("counters", options => options.Servers = [new Uri("http://127.0.0.1:1")]);
         await using var app = builder.Build();
         map(app);

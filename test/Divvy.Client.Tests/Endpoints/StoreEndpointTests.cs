@@ -4,9 +4,9 @@ using Divvy.Client.Calls;
 using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
 using Divvy.Client.Tests.AspNetCore;
-using Divvy.Client.Tests.Calls;
 using Divvy.Client.Tests.EndToEnd;
-using Divvy.Client.Tests.Servers;
+using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -24,13 +24,12 @@ public sealed class StoreEndpointTests : IAsyncLifetime
 
     private readonly WarningLog log = new();
     private readonly HttpClient http = new();
-    private CountersServer server = null!;
+    private LocalCluster server = null!;
     private WebApplication app = null!;
 
     public async Task InitializeAsync()
     {
-        server = await CountersServer.StartAsync();
-        await server.CreateNamespaceAsync(Shards);
+        server = await LocalCluster.StartAsync("counters", Shards);
     }
 
     public async Task DisposeAsync()
@@ -139,7 +138,7 @@ public sealed class StoreEndpointTests : IAsyncLifetime
         app.MapGet("/broken/{key}", string () => throw new InvalidOperationException()).RequireShard("key");
         await app.StartAsync();
         http.BaseAddress = new Uri(app.Urls.Single());
-        await Eventually.Until(() => CallCluster.Owned(app) == Shards, "all shards");
+        await Eventually.Until(() => app.CountOwned() == Shards, "all shards");
         await app.Services.GetRequiredService<ShardStore>().SetAsync("cart:ann", 1);
     }
 }

@@ -1,5 +1,6 @@
 using System.Net.WebSockets;
-using Divvy.Client.Tests.Servers;
+using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
@@ -23,7 +24,7 @@ public sealed class StreamTests : IAsyncLifetime
         owner = await cluster.AddInstanceAsync("owner", options => options.MoveGracePeriod = TimeSpan.FromHours(1));
         other = await cluster.AddInstanceAsync("other");
         await cluster.SettledAsync([owner, other]);
-        key = ScoreCluster.KeyOf(owner);
+        key = owner.FindOwnedKey();
     }
 
     public async Task DisposeAsync() => await cluster.DisposeAsync();
@@ -127,7 +128,8 @@ public sealed class StreamTests : IAsyncLifetime
         using var call = new Scoring.ScoringClient(channel).Watch(new Points { Points_ = 1 }, Player());
         (await call.ResponseStream.MoveNext()).ShouldBeTrue();
 
-        await other.StopAsync().WaitAsync(Eventually.Patience * 0.8);
+        // Less than the 30 seconds after which the host stops waiting for requests.
+        await other.StopAsync().WaitAsync(TimeSpan.FromSeconds(24));
 
         (await StatusOfAsync(call.ResponseStream)).ShouldBe(StatusCode.Unavailable);
     }
@@ -141,7 +143,7 @@ public sealed class StreamTests : IAsyncLifetime
     private Metadata Player() => new() { { "x-player", key } };
 
     private async Task DrainAsync() =>
-        (await Eventually.Within(ScoreCluster.Host(owner).DrainAsync(), "a drain")).ShouldBeTrue();
+        (await Eventually.Within(owner.GetHost().DrainAsync(), "a drain")).ShouldBeTrue();
 
     private async Task<ClientWebSocket> ConnectAsync(bool isForwarded)
     {

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 using Divvy.Client.Hosting;
-using Divvy.Client.Tests.Servers;
+using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.Hosting;
 

@@ -2,6 +2,7 @@ using Divvy.Client.Hosting;
 using Divvy.Client.Tests.Servers;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 

@@ -5,6 +5,7 @@ using Divvy.Core.Hosting;
 using Divvy.Core.Identity;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.Hosting;
 

@@ -1,5 +1,5 @@
 using System.Threading.Channels;
-using Divvy.Client.Tests.Servers;
+using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.Http;
 

@@ -8,10 +8,7 @@ using Divvy.Client.Tests.EndToEnd;
 using Divvy.TestKit;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Authorization;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Tests.Peers;
 
@@ -63,9 +60,7 @@ public sealed class CallAuthorizationTests
     [InlineData(false, "AddAuthorization")]
     public async Task Authorize_WithoutItsPolicy_StopsTheStart(bool hasAuthorization, string named)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        var builder = TestApplication.CreateBuilder();
         builder.Services.AddShardHost<CounterHandler>("counters", options => options.Servers = [new("http://127.0.0.1:1")]);
         builder.Services.AddShardCallHandler<Guarded>();
         if (hasAuthorization)

@@ -7,10 +7,9 @@ using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls;
 using Divvy.Client.Hosting;
 using Divvy.Client.Tests.Calls;
-using Divvy.Client.Tests.Endpoints;
 using Divvy.Client.Tests.EndToEnd;
-using Divvy.Client.Tests.Servers;
 using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
@@ -24,17 +23,12 @@ using Microsoft.Extensions.Options;
 namespace Divvy.Client.Tests.Peers;
 
 /// <summary>A real server and two instances of an application with a login by <c>X-User</c>, and <c>AllowedHosts</c>.</summary>
-internal sealed class GuardedCluster : IAsyncDisposable
+internal sealed class GuardedCluster() : LocalCluster("counters")
 {
     public const string HostName = "shop.example";
     public const int Shards = 4;
 
     private readonly TestAuthority authority = new();
-    private readonly List<HttpClient> clients = [];
-
-    public CountersServer Server { get; private set; } = null!;
-
-    public List<WebApplication> Instances { get; } = [];
 
     public bool HasTls { get; init; }
 
@@ -44,19 +38,20 @@ internal sealed class GuardedCluster : IAsyncDisposable
     public Action<WebApplication>? Use { get; init; }
 
     /// <summary>A key of the first instance.</summary>
-    public string Key => ScoreCluster.KeyOf(Instances[0]);
+    public string Key => Instances[0].FindOwnedKey();
 
     public async Task<GuardedCluster> StartAsync()
     {
-        Server = await CountersServer.StartAsync();
-        await Server.CreateNamespaceAsync(Shards);
+        Own(authority);
+        await StartServerAsync();
+        await CreateNamespaceAsync(Shards);
         foreach (var id in new[] { "a", "b" })
-            Instances.Add(await StartInstanceAsync(id));
-        await Eventually.Until(() => Instances.All(app => ScoreCluster.Owned(app) == Shards / 2), "an owner of every shard");
+            await StartInstanceAsync(id);
+        await SettledAsync(Instances, Shards);
         return this;
     }
 
-    public ShardHost Host(int instance) => ScoreCluster.Host(Instances[instance]);
+    public ShardHost Host(int instance) => Instances[instance].GetHost();
 
     public ShardCaller Caller(int instance) => CallApplication.Caller(Instances[instance]);
 
@@ -71,9 +66,11 @@ internal sealed class GuardedCluster : IAsyncDisposable
             await socket.ConnectAsync(context.DnsEndPoint, cancellationToken);
             return new NetworkStream(socket, ownsSocket: true);
         };
-        clients.Add(new HttpClient(handler) { BaseAddress = new Uri(Instances[instance].Urls.Single()) });
-        clients[^1].DefaultRequestHeaders.Host = HostName;
-        return clients[^1];
+        return Own(new HttpClient(handler)
+        {
+            BaseAddress = new Uri(Instances[instance].Urls.Single()),
+            DefaultRequestHeaders = { Host = HostName },
+        });
     }
 
     /// <summary>Sends a GET with headers that are written <c>Name: value</c>.</summary>
@@ -87,16 +84,6 @@ internal sealed class GuardedCluster : IAsyncDisposable
         return (status, status == StatusCodes.Status101SwitchingProtocols ? "" : await response.Content.ReadAsStringAsync());
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        clients.ForEach(client => client.Dispose());
-        Instances.ForEach(instance => ScoreCluster.Host(instance).Kill());
-        foreach (var instance in Instances)
-            await instance.DisposeAsync();
-        await Server.DisposeAsync();
-        authority.Dispose();
-    }
-
     private SocketsHttpHandler HandlerOf(string? certificate) => new()
     {
         AllowAutoRedirect = false,
@@ -108,28 +95,27 @@ internal sealed class GuardedCluster : IAsyncDisposable
         },
     };
 
-    private async Task<WebApplication> StartInstanceAsync(string id)
+    private Task<WebApplication> StartInstanceAsync(string id)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
+        var builder = TestInstance.CreateBuilder<CounterHandler>(
+            "counters", id, Address, options => options.PeerHandler = HasTls ? HandlerOf($"instance-{id}") : null);
         builder.Configuration["AllowedHosts"] = HostName;
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen =>
         {
             if (HasTls)
                 listen.UseHttps(TlsOf(authority.Issue(id)));
         }));
-        builder.Services.AddShardHost<CounterHandler>("counters", options =>
-        {
-            (options.InstanceId, options.Servers) = (id, [Server.Address]);
-            options.PeerHandler = HasTls ? HandlerOf($"instance-{id}") : null;
-        });
         builder.Services.AddShardCalls("counters");
         builder.Services.AddShardCallHandler<Work, string>((_, _, _) => new(id));
         builder.Services.AddSingleton<IDataProtectionProvider>(new EphemeralDataProtectionProvider());
         builder.Services.AddAuthentication("user").AddScheme<AuthenticationSchemeOptions, UserHandler>("user", null);
         builder.Services.AddAuthorization();
         Configure?.Invoke(builder);
-        var app = builder.Build();
+        return RunAsync(builder, Map);
+    }
+
+    private void Map(WebApplication app)
+    {
         Use?.Invoke(app);
         app.MapGet("/count/{key}", (Shard shard, CounterHandler counters) => counters.Increment(shard.Id, shard.Key!))
             .RequireShard("key");
@@ -139,8 +125,6 @@ internal sealed class GuardedCluster : IAsyncDisposable
         app.MapGet("/headers/{key}", (HttpRequest request) =>
             string.Join('\n', request.Headers.Select(header => $"{header.Key}: {header.Value}").Order()))
             .RequireShard("key");
-        await app.StartAsync();
-        return app;
     }
 
     private static HttpsConnectionAdapterOptions TlsOf(X509Certificate2 certificate) => new()

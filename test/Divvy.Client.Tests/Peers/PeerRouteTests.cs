@@ -8,9 +8,9 @@ using Divvy.Client.Hosting;
 using Divvy.Client.Peers;
 using Divvy.Client.Servers;
 using Divvy.Client.Tests.Calls;
-using Divvy.Client.Tests.Servers;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -53,7 +53,7 @@ public sealed class PeerRouteTests
             Configure = builder => builder.Services.Configure<ShardHostOptions>(options =>
                 options.AcceptOlderPeers = accepts || options.InstanceId == "b"),
         }.StartAsync();
-        await using var channels = ServerChannels.Connect([cluster.Server.Address]);
+        await using var channels = ServerChannels.Connect([cluster.Address]);
         var older = new ServerRotation(channels, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1), new Random(1)).Current
             .ServerStreamAsync(ShardingMethods.WatchRouting, new WatchRoutingRequest { Namespace = "counters" });
         await using var updates = older.GetAsyncEnumerator();
@@ -119,10 +119,10 @@ public sealed class PeerRouteTests
     {
         const string key = "/shard-distributor/peer-keys";
         var before = (cluster.Host(0).Verifier.Credential, cluster.Host(1).Verifier.Credential);
-        var ring = JsonNode.Parse((await cluster.Server.Store.GetAsync(EtcdRange.Key(key))).First!.Text)!;
+        var ring = JsonNode.Parse((await cluster.Store.GetAsync(EtcdRange.Key(key))).First!.Text)!;
         (ring["previous"], ring["current"]) = ($"{ring["current"]}", $"{ring["next"]}");
         ring["next"] = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
-        await cluster.Server.Store.PutAsync(key, Encoding.UTF8.GetBytes(ring.ToJsonString()));
+        await cluster.Store.PutAsync(key, Encoding.UTF8.GetBytes(ring.ToJsonString()));
         await Eventually.Until(
             () => cluster.Host(0).Verifier.Credential != before.Item1 && cluster.Host(1).Verifier.Credential != before.Item2,
             "a new credential");

@@ -1,9 +1,9 @@
 using System.Net;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Peers;
-using Divvy.Client.Tests.Servers;
 using Divvy.Core.Hosting;
 using Divvy.Core.Keys;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.HttpOverrides;

@@ -1,6 +1,7 @@
 using Divvy.Client.Routing;
 using Divvy.Client.Servers;
 using Divvy.Client.Tests.Servers;
+using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.Routing;
 

@@ -3,6 +3,7 @@ using Divvy.Client.Tests.Servers;
 using Divvy.Core.Identity;
 using Divvy.Core.Routing;
 using Divvy.Rpc;
+using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.Routing;
 

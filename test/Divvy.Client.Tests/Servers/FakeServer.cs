@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Divvy.Rpc;
 using Divvy.Rpc.InProcess;
+using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.Servers;
 

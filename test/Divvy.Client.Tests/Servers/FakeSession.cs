@@ -1,5 +1,6 @@
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.Servers;
 

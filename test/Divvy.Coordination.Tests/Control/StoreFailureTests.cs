@@ -2,6 +2,7 @@ using System.Net;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Tests.Fixtures;
+using Divvy.TestKit;
 using Divvy.TestKit.Etcd;
 
 namespace Divvy.Coordination.Tests.Control;

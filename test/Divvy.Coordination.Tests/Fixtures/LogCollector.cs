@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using Divvy.TestKit;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Coordination.Tests.Fixtures;
@@ -5,56 +7,22 @@ namespace Divvy.Coordination.Tests.Fixtures;
 /// <summary>Keeps what a server logs, for tests to wait for. Thread-safe.</summary>
 internal sealed class LogCollector : ILoggerFactory, ILogger
 {
-    private readonly Lock gate = new();
-    private readonly List<string> lines = [];
-    private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentQueue<string> lines = [];
 
-    public IReadOnlyList<string> Lines
-    {
-        get
-        {
-            lock (gate)
-                return [.. lines];
-        }
-    }
+    public IReadOnlyList<string> Lines => [.. lines];
 
     public async Task<string> WaitForAsync(string part)
     {
-        using var limit = new CancellationTokenSource(Patience.Limit);
-        while (true)
-        {
-            Task signal;
-            lock (gate)
-            {
-                if (lines.Find(line => line.Contains(part, StringComparison.Ordinal)) is { } found)
-                    return found;
-                signal = changed.Task;
-            }
-            try
-            {
-                await signal.WaitAsync(limit.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                throw new TimeoutException(
-                    $"no log line with '{part}'; the last are:\n{string.Join('\n', Lines.TakeLast(20))}");
-            }
-        }
+        await Eventually.Until(
+            () => lines.Any(HasPart), () => $"a log line with '{part}'; the last are:\n{string.Join('\n', Lines.TakeLast(20))}");
+        return lines.First(HasPart);
+
+        bool HasPart(string line) => line.Contains(part, StringComparison.Ordinal);
     }
 
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-        Func<TState, Exception?, string> formatter)
-    {
-        TaskCompletionSource signal;
-        lock (gate)
-        {
-            lines.Add($"{logLevel}: {formatter(state, exception)} {exception}");
-            signal = changed;
-            changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        }
-        signal.SetResult();
-    }
+        Func<TState, Exception?, string> formatter) => lines.Enqueue($"{logLevel}: {formatter(state, exception)} {exception}");
 
     public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
 

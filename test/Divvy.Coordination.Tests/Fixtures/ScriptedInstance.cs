@@ -2,6 +2,7 @@ using Divvy.Core.Hosting;
 using Divvy.Core.Identity;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit;
 
 namespace Divvy.Coordination.Tests.Fixtures;
 
@@ -16,7 +17,6 @@ internal sealed class ScriptedInstance(string id) : IAsyncDisposable
     private RpcCall<InstanceMessage, ServerMessage>? call;
     private CancellationTokenSource stop = new();
     private Task running = Task.CompletedTask;
-    private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ulong heartbeats;
 
     public string Id => id;
@@ -154,28 +154,10 @@ internal sealed class ScriptedInstance(string id) : IAsyncDisposable
     }
 
     /// <summary>Waits until the instance is in a state.</summary>
-    public async Task UntilAsync(Func<ScriptedInstance, bool> condition, string what)
-    {
-        using var limit = new CancellationTokenSource(Patience.Limit);
-        while (true)
-        {
-            Task signal;
-            lock (gate)
-                signal = changed.Task;
-            if (condition(this))
-                return;
-            try
-            {
-                await signal.WaitAsync(limit.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                var held = string.Join(", ", Roles.Values.Select(role => $"{role.Shard}: {role.Kind}").Take(20));
-                throw new TimeoutException(
-                    $"{id} did not get within {Patience.Limit.TotalSeconds} s: {what}. It has: {held}; {Ended}; {Failure?.Message}");
-            }
-        }
-    }
+    public Task UntilAsync(Func<ScriptedInstance, bool> condition, string what) => Eventually.Until(
+        () => condition(this),
+        () => $"{what} at {id}. It has: {string.Join(", ", Roles.Values.Select(role => $"{role.Shard}: {role.Kind}").Take(20))};"
+            + $" {Ended}; {Failure?.Message}");
 
     public Task UntilRoleAsync(string shard, RoleKind kind) => UntilAsync(
         self => self.Roles.TryGetValue(shard, out var role) ? role.Kind == kind : kind == RoleKind.RoleNone,
@@ -208,7 +190,6 @@ internal sealed class ScriptedInstance(string id) : IAsyncDisposable
         {
             // The test broke the connection.
         }
-        Changed();
     }
 
     private Task SendAnswerAsync(Role role) => SendAsync(new InstanceMessage
@@ -253,7 +234,6 @@ internal sealed class ScriptedInstance(string id) : IAsyncDisposable
                     roles[role.Shard] = role;
             }
         }
-        Changed();
         return taken;
     }
 
@@ -282,17 +262,6 @@ internal sealed class ScriptedInstance(string id) : IAsyncDisposable
             return roles.Values.Aggregate(RoleDigest.Empty, (sum, role) => unchecked(
                 sum + RoleDigest.Of(new ShardId(role.Shard), ToRole(role.Kind), new Revision(role.Revision))));
         }
-    }
-
-    private void Changed()
-    {
-        TaskCompletionSource signal;
-        lock (gate)
-        {
-            signal = changed;
-            changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        }
-        signal.SetResult();
     }
 
     private static Acknowledgement AnswerTo(Role role) => role.Kind switch

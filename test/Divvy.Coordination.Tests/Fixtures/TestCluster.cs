@@ -1,6 +1,7 @@
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
+using Divvy.TestKit;
 
 namespace Divvy.Coordination.Tests.Fixtures;
 

@@ -2,9 +2,8 @@ using Divvy.Client.Etcd;
 using Divvy.Coordination.Admin;
 using Divvy.Rpc;
 using Divvy.Rpc.InProcess;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Coordination.Tests.Fixtures;
 
@@ -39,9 +38,7 @@ internal sealed class TestServer : IAsyncDisposable
     /// <summary>Serves the admin API on a free port and returns a client for it.</summary>
     public async Task<HttpClient> ServeAsync()
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseKestrel().UseUrls("http://127.0.0.1:0");
+        var builder = TestApplication.CreateBuilder();
         builder.Services.AddAdminApi();
         web = builder.Build();
         Server.MapAdmin(web);

@@ -2,6 +2,7 @@ using Divvy.Coordination.Layout;
 using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit;
 
 namespace Divvy.Coordination.Tests.Health;
 

@@ -5,6 +5,7 @@ using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit;
 
 namespace Divvy.Coordination.Tests.Listing;
 

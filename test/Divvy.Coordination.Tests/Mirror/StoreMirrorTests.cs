@@ -3,6 +3,7 @@ using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Core.Identity;
+using Divvy.TestKit;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Coordination.Tests.Mirror;

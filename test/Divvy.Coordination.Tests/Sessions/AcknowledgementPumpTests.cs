@@ -7,6 +7,7 @@ using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
+using Divvy.TestKit;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Coordination.Tests.Sessions;

@@ -3,6 +3,7 @@ using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Core.Identity;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit;
 
 namespace Divvy.Coordination.Tests.Sessions;
 
@@ -132,14 +133,14 @@ public sealed class SessionStreamTests(StoreFixture stores) : IClassFixture<Stor
         };
 
         await a.SendHeartbeatAsync();
-        await asked.WaitAsync(Patience.Limit);
+        await asked.WaitAsync(Eventually.Patience);
         await a.SendHeartbeatAsync();
         await a.SendHeartbeatAsync();
         answer.Release();
         await a.UntilAsync(self => self.LastAck is not null, "the first acknowledgement");
         a.LastAck!.Number.ShouldBe(1ul, "the renewal was sent before heartbeats 2 and 3 came");
 
-        await asked.WaitAsync(Patience.Limit);
+        await asked.WaitAsync(Eventually.Patience);
         answer.Release();
         await a.UntilAsync(self => self.LastAck!.Number == 3, "the acknowledgement of the newest");
     }

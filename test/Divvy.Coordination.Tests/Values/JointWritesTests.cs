@@ -2,6 +2,7 @@ using Divvy.Client.Etcd;
 using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Coordination.Values;
 using Divvy.Rpc;
+using Divvy.TestKit;
 
 namespace Divvy.Coordination.Tests.Values;
 

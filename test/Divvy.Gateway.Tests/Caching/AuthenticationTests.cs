@@ -2,6 +2,7 @@ using System.Security.Claims;
 using System.Text.Encodings.Web;
 using Divvy.Client.AspNetCore;
 using Divvy.Gateway.Tests.Cluster;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
@@ -29,10 +30,8 @@ public sealed class AuthenticationTests
             options => (options.Cache, options.CacheTtl) = (CacheMode.On, TimeSpan.FromMinutes(5)),
             services: services => AddLogins(services, hasFallbackPolicy),
             endpoints: MapEndpoints);
-        while (!await IsSharedAsync(cluster, "anonymous", "", ""))
-        {
-            // Responses are stored once the gateway has a lease.
-        }
+        // Responses are stored once the gateway has a lease.
+        await Eventually.Until(() => IsSharedAsync(cluster, "anonymous", "", ""), "a cached response");
         (string Endpoint, string First, string Second, bool IsShared)[] rows =
         [
             ("plain", "", "", !hasFallbackPolicy),

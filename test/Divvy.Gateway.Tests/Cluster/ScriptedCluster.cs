@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Divvy.Client.AspNetCore;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
@@ -25,9 +26,7 @@ public sealed class ScriptedCluster : IAsyncLifetime
         uncached = await Cluster.AddGatewayAsync(options => options.Cache = CacheMode.Off);
         // Responses are stored once the gateway has a lease.
         var first = Add(_ => Task.CompletedTask);
-        while ((await first.GetAsync())["Cache-Status"] != "Divvy; hit")
-        {
-        }
+        await Eventually.Until(async () => (await first.GetAsync())["Cache-Status"] == "Divvy; hit", "a cached response");
     }
 
     public async Task DisposeAsync() => await Cluster.DisposeAsync();

@@ -8,31 +8,23 @@ using Divvy.Core.Routing;
 using Divvy.Server;
 using Divvy.Server.Addresses;
 using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Gateway.Tests.Cluster;
 
 /// <summary>A server, instances that keep values by key, and a gateway before them, all over sockets.</summary>
-internal sealed class ValueCluster : IAsyncDisposable
+internal sealed class ValueCluster() : LocalCluster(Space)
 {
     public const int Shards = 12;
     private const string Space = "values";
 
     private static readonly TimeSpan SessionTtl = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    private readonly IHost server;
-    private readonly Uri address;
-    private readonly List<WebApplication> instances = [];
-    private readonly List<(WebApplication App, HttpClient Http)> others = [];
-    private WebApplication? gateway;
-
-    private ValueCluster(IHost server, Uri address) => (this.server, this.address) = (server, address);
+    private WebApplication gateway = null!;
 
     /// <summary>What all instances share, as a database would be.</summary>
     public ConcurrentDictionary<string, string> Values { get; } = new();
@@ -49,17 +41,15 @@ internal sealed class ValueCluster : IAsyncDisposable
     /// <summary>What a stream of events ends with.</summary>
     public TaskCompletionSource<string> Events { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public IReadOnlyList<WebApplication> Instances => instances;
-
-    public ShardGateway Gateway => gateway!.Services.GetRequiredService<ShardGateway>();
+    public ShardGateway Gateway => gateway.Services.GetRequiredService<ShardGateway>();
 
     public HttpClient Http { get; private set; } = null!;
 
     /// <summary>The server's admin API, at the namespace.</summary>
-    public required HttpClient Api { get; init; }
+    public HttpClient Api { get; private set; } = null!;
 
     /// <summary>What the gateway knows.</summary>
-    public RoutingTable Table => gateway!.Services.GetRequiredService<ShardRouter>().Table;
+    public RoutingTable Table => gateway.Services.GetRequiredService<ShardRouter>().Table;
 
     /// <summary>Additional services of each instance.</summary>
     private Action<IServiceCollection>? Services { get; init; }
@@ -76,84 +66,54 @@ internal sealed class ValueCluster : IAsyncDisposable
         Action<IServiceCollection>? services = null,
         Action<WebApplication>? endpoints = null)
     {
-        var (port, api) = (FreePort.Probe(), FreePort.Probe());
-        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Logging.ClearProviders();
-        builder.Services.AddDivvyServer(options =>
+        var options = new ShardServerOptions
         {
-            options.Listen = ListenAddress.Loopback(port);
-            options.Http = ListenAddress.Loopback(api);
-            options.SessionTtl = SessionTtl;
-            options.Namespace = Space;
-            options.NamespaceConfig = options.NamespaceConfig with
-            {
-                Shards = Shards,
-                Layout = layout,
-                Mode = readReplicas > 0 ? OwnershipMode.Affinity : OwnershipMode.Exclusive,
-                Standbys = Math.Max(standbys, readReplicas),
-                ReadReplicas = readReplicas,
-            };
-        });
-        var cluster = new ValueCluster(builder.Build(), new Uri($"http://127.0.0.1:{port}"))
-        {
-            Api = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{api}/api/v1/namespaces/{Space}/") },
-            Services = services,
-            Endpoints = endpoints,
+            Listen = ListenAddress.Loopback(FreePort.Probe()),
+            Http = ListenAddress.Loopback(FreePort.Probe()),
+            SessionTtl = SessionTtl,
+            Namespace = Space,
         };
-        await cluster.server.StartAsync();
+        options.NamespaceConfig = options.NamespaceConfig with
+        {
+            Shards = Shards,
+            Layout = layout,
+            Mode = readReplicas > 0 ? OwnershipMode.Affinity : OwnershipMode.Exclusive,
+            Standbys = Math.Max(standbys, readReplicas),
+            ReadReplicas = readReplicas,
+        };
+        var cluster = new ValueCluster { Address = new Uri($"http://{options.Listen}"), Services = services, Endpoints = endpoints };
+        cluster.Own(await ShardServer.StartAsync(options, NullLoggerFactory.Instance, default));
+        cluster.Api = cluster.Own(new HttpClient { BaseAddress = new Uri($"http://{options.Http}/api/v1/namespaces/{Space}/") });
         for (var i = 0; i < instances; i++)
             await cluster.AddInstanceAsync($"i{i}");
-        await cluster.StartGatewayAsync(configure ?? (_ => { }));
+        cluster.gateway = await cluster.StartGatewayAsync(configure);
+        cluster.Http = cluster.ClientOf(cluster.gateway);
         await cluster.UntilAsync(table => table.Count == Shards, "every shard");
         return cluster;
     }
 
     /// <summary>Waits until every shard is served, and the gateway knows it.</summary>
-    public async Task UntilAsync(Func<RoutingTable, bool> condition, string what)
-    {
-        using var late = new CancellationTokenSource(Patience);
-        var router = gateway!.Services.GetRequiredService<ShardRouter>();
-        var table = router.Table;
-        try
-        {
-            while (!table.Entries.All(entry => entry is { Address: not null, IsActivating: false }) || !condition(table))
-                table = await router.WaitForChangeAsync(table, late.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            throw new TimeoutException($"there was never {what}");
-        }
-    }
+    public Task UntilAsync(Func<RoutingTable, bool> condition, string what) => Eventually.Until(
+        () => Table is var table && table.Entries.All(entry => entry is { Address: not null, IsActivating: false }) && condition(table),
+        what);
 
     /// <summary>The instance that has a key.</summary>
-    public string? OwnerOf(string key) =>
-        gateway!.Services.GetRequiredService<ShardRouter>().Find(key)?.Owner?.Instance.Value;
+    public string? OwnerOf(string key) => Table.Find(key)?.Owner?.Instance.Value;
 
-    public static ShardHost HostOf(WebApplication app) => app.Services.GetRequiredService<ShardHost>();
-
-    /// <summary>Ends an instance: in order, or as a crash does.</summary>
-    public async Task EndInstanceAsync(WebApplication instance, bool isKilled)
+    public Task AddInstanceAsync(string id)
     {
-        instances.Remove(instance);
-        if (isKilled)
-            HostOf(instance).Kill();
-        else
-            await instance.StopAsync();
-        await instance.DisposeAsync();
+        var builder = TestInstance.CreateBuilder<NoState>(Space, id, Address);
+        Services?.Invoke(builder.Services);
+        return RunAsync(builder, Map);
     }
 
-    public async Task AddInstanceAsync(string id)
+    public Task StopGatewayAsync() => gateway.StopAsync();
+
+    /// <summary>One more gateway.</summary>
+    public async Task<HttpClient> AddGatewayAsync(Action<ShardGatewayOptions> configure) => ClientOf(await StartGatewayAsync(configure));
+
+    private void Map(WebApplication app)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Services.AddShardHost<NoState>(Space, options =>
-        {
-            options.InstanceId = id;
-            options.Servers = [address];
-        });
-        Services?.Invoke(builder.Services);
-        var app = builder.Build();
         app.UseWebSockets();
         app.Use(async (context, next) =>
         {
@@ -199,39 +159,6 @@ internal sealed class ValueCluster : IAsyncDisposable
             await socket.SendAsync(buffer.AsMemory(0, received.Count), received.MessageType, true, default);
         }).RequireShard("key");
         Endpoints?.Invoke(app);
-        await app.StartAsync();
-        instances.Add(app);
-    }
-
-    public Task StopGatewayAsync() => gateway!.StopAsync();
-
-    /// <summary>One more gateway.</summary>
-    public async Task<HttpClient> AddGatewayAsync(Action<ShardGatewayOptions> configure)
-    {
-        var app = await MakeGatewayAsync(configure);
-        var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
-        others.Add((app, http));
-        return http;
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        Http?.Dispose();
-        foreach (var (app, http) in others)
-        {
-            http.Dispose();
-            await app.DisposeAsync();
-        }
-        Api.Dispose();
-        if (gateway is not null)
-            await gateway.DisposeAsync();
-        foreach (var instance in instances)
-        {
-            HostOf(instance).Kill();
-            await instance.DisposeAsync();
-        }
-        await server.StopAsync();
-        server.Dispose();
     }
 
     /// <summary>Bytes in which a lost or doubled piece shows.</summary>
@@ -246,24 +173,19 @@ internal sealed class ValueCluster : IAsyncDisposable
     private static bool IsOlder(string value, string known) =>
         int.TryParse(value, out var number) && int.TryParse(known, out var newest) && number < newest;
 
-    private async Task StartGatewayAsync(Action<ShardGatewayOptions> configure)
-    {
-        gateway = await MakeGatewayAsync(configure);
-        Http = new HttpClient { BaseAddress = new Uri(gateway.Urls.Single()) };
-    }
+    private HttpClient ClientOf(WebApplication app) => Own(new HttpClient { BaseAddress = new Uri(app.Urls.Single()) });
 
-    private async Task<WebApplication> MakeGatewayAsync(Action<ShardGatewayOptions> configure)
+    private async Task<WebApplication> StartGatewayAsync(Action<ShardGatewayOptions>? configure)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Services.AddShardGateway(Space, configure, router => router.Servers = [address]);
-        var app = builder.Build();
-        app.MapShardGateway("/values/{key}", ShardKey.Route("key"));
-        foreach (var place in new[] { "headers", "large", "chunks", "events", "socket", "role", "keys" })
-            app.MapShardGateway($"/{place}/{{key}}/{{**rest}}", ShardKey.Route("key"));
-        app.MapShardGateway("/tenant/{**rest}", ShardKey.Header("X-Tenant"));
-        await app.StartAsync();
+        var builder = TestApplication.CreateBuilder();
+        builder.Services.AddShardGateway(Space, configure, router => router.Servers = [Address]);
+        var app = await RunAsync(builder, routes =>
+        {
+            routes.MapShardGateway("/values/{key}", ShardKey.Route("key"));
+            foreach (var place in new[] { "headers", "large", "chunks", "events", "socket", "role", "keys" })
+                routes.MapShardGateway($"/{place}/{{key}}/{{**rest}}", ShardKey.Route("key"));
+            routes.MapShardGateway("/tenant/{**rest}", ShardKey.Header("X-Tenant"));
+        });
         await app.Services.GetRequiredService<ShardRouter>().WaitForTableAsync();
         return app;
     }

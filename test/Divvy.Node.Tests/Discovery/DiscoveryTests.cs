@@ -46,7 +46,7 @@ public sealed class DiscoveryTests
     public async Task Srv_UnknownAndThenKnown_FailsAndThenNamesTargetAndPort()
     {
         using var server = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
-        var options = new LookupClientOptions((IPEndPoint)server.Client.LocalEndPoint!) { UseCache = false, Timeout = Patience.Limit };
+        var options = new LookupClientOptions((IPEndPoint)server.Client.LocalEndPoint!) { UseCache = false, Timeout = Eventually.Patience };
         var discovery = new SrvDiscovery("_node._tcp.game.test", options);
 
         (await Should.ThrowAsync<IOException>(AskAsync(3, []))).Message.ShouldContain("_node._tcp.game.test");
@@ -55,7 +55,7 @@ public sealed class DiscoveryTests
         async Task<IReadOnlyList<string>> AskAsync(byte code, byte[] record)
         {
             var finding = discovery.FindAsync(default);
-            var query = await server.ReceiveAsync().WaitAsync(Patience.Limit);
+            var query = await server.ReceiveAsync().WaitAsync(Eventually.Patience);
             var question = query.Buffer[12..(Array.IndexOf(query.Buffer, (byte)0, 12) + 5)];
             byte[] head = [.. query.Buffer[..2], 0x81, (byte)(0x80 | code), 0, 1, 0, (byte)Math.Sign(record.Length), 0, 0, 0, 0];
             await server.SendAsync((byte[])[.. head, .. question, .. record], query.RemoteEndPoint);
@@ -86,13 +86,13 @@ public sealed class DiscoveryTests
 
         events.Writer.TryWrite(new { type = "MODIFIED", @object = Pod("b", "10.0.0.2") });
         events.Writer.TryWrite(new { type = "DELETED", @object = Pod("a", "10.0.0.1") });
-        await Patience.UntilAsync(async () => await discovery.FindAsync(default) is ["10.0.0.2"], "the watch is heard");
+        await Eventually.Until(async () => await discovery.FindAsync(default) is ["10.0.0.2"], "the watch is heard");
         asked.ShouldBe(["Bearer t /api/v1/namespaces/games/pods app=game @", "Bearer t /api/v1/namespaces/games/pods app=game @7"]);
 
         items = [Pod("d", "10.0.0.4")];
         events.Writer.TryWrite(new { type = "ERROR", @object = new { kind = "Status", status = "Failure", code = 410 } });
         events.Writer.Complete();
-        await Patience.UntilAsync(async () => await discovery.FindAsync(default) is ["10.0.0.4"], "it lists again");
+        await Eventually.Until(async () => await discovery.FindAsync(default) is ["10.0.0.4"], "it lists again");
     }
 
     [Fact]

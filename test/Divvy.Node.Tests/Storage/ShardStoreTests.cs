@@ -4,6 +4,7 @@ using Divvy.Client.Storage;
 using Divvy.Core.Keys;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit;
 using Google.Protobuf;
 
 namespace Divvy.Node.Tests.Storage;
@@ -40,7 +41,7 @@ public sealed class ShardStoreTests : IAsyncLifetime
             next.ListOwned().ShouldAllBe(key => next.Get<string>(key) == model[key]);
         }
 
-        await Patience.UntilAsync(() => bench.CompactedRevision > 1_000, "history is compacted");
+        await Eventually.Until(() => bench.CompactedRevision > 1_000, "history is compacted");
 
         string Text() => string.Concat(dice.GetItems(parts, dice.Next(4)));
     }
@@ -218,7 +219,7 @@ public sealed class ShardStoreTests : IAsyncLifetime
         await ended.CancelAsync();
         (await end).ShouldBeFalse();
 
-        Task<bool> NextAsync() => watch.MoveNextAsync().AsTask().WaitAsync(Patience.Limit);
+        Task<bool> NextAsync() => watch.MoveNextAsync().AsTask().WaitAsync(Eventually.Patience);
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -263,5 +264,5 @@ public sealed class ShardStoreTests : IAsyncLifetime
     }
 
     private static async Task FailsAsync(Task write, ShardStoreFailure expected) =>
-        (await Should.ThrowAsync<ShardStoreException>(write.WaitAsync(Patience.Limit))).Failure.ShouldBe(expected);
+        (await Should.ThrowAsync<ShardStoreException>(write.WaitAsync(Eventually.Patience))).Failure.ShouldBe(expected);
 }

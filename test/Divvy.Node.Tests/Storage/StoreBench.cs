@@ -78,7 +78,7 @@ internal sealed class StoreBench : IAsyncDisposable
             OwnershipEnded = ended,
             Progress = Progress.Add,
         };
-        await instance.OpenAsync(shard, CancellationToken.None).WaitAsync(Patience.Limit, CancellationToken.None);
+        await instance.OpenAsync(shard, CancellationToken.None).WaitAsync(Eventually.Patience, CancellationToken.None);
         return new ShardStore(instance, () => true);
     }
 

@@ -15,7 +15,7 @@ public sealed class ConnectionLossTests
     {
         var address = new Uri($"http://127.0.0.1:{FreePort.Probe()}");
         await using var channel = new HttpChannel(address);
-        var failure = await Waiting.Failure(channel.UnaryAsync(EchoMethods.Unary, new Ping()), "the refusal");
+        var failure = await Eventually.Failure(channel.UnaryAsync(EchoMethods.Unary, new Ping()), "the refusal");
         failure.Code.ShouldBe(RpcStatusCode.Unavailable);
         failure.Detail.ShouldContain(channel.Target);
         failure.Detail.ShouldContain("refused");
@@ -38,7 +38,7 @@ public sealed class ConnectionLossTests
         await using var channel = new HttpChannel(new Uri($"http://127.0.0.1:{port}"));
         await using (await EchoServer.StartAsync(port: port))
             await channel.UnaryAsync(EchoMethods.Unary, new Ping());
-        (await Waiting.Failure(channel.UnaryAsync(EchoMethods.Unary, new Ping()), "the refusal"))
+        (await Eventually.Failure(channel.UnaryAsync(EchoMethods.Unary, new Ping()), "the refusal"))
             .Code.ShouldBe(RpcStatusCode.Unavailable);
         await using (await EchoServer.StartAsync(port: port))
             await channel.UnaryAsync(EchoMethods.Unary, new Ping());
@@ -50,9 +50,9 @@ public sealed class ConnectionLossTests
         await using var server = await EchoServer.StartAsync();
         await using var channel = new HttpChannel(server.Address);
         var call = channel.UnaryAsync(EchoMethods.Hang, new Ping());
-        await Waiting.For(server.Service.Hanging, "the handler's start");
+        await server.Service.Hanging.WaitAsync().Within("the handler's start");
         await server.StopAsync(default);
-        (await Waiting.Failure(call, "the end of the call")).Code.ShouldBe(RpcStatusCode.Unavailable);
+        (await Eventually.Failure(call, "the end of the call")).Code.ShouldBe(RpcStatusCode.Unavailable);
         server.Service.Ended.ShouldContain((EchoMethods.Hang.Path, RpcStatusCode.Unavailable));
     }
 
@@ -62,10 +62,10 @@ public sealed class ConnectionLossTests
         await using var server = await EchoServer.StartAsync();
         var channel = new HttpChannel(server.Address);
         var call = channel.UnaryAsync(EchoMethods.Hang, new Ping());
-        await Waiting.For(server.Service.Hanging, "the handler's start");
+        await server.Service.Hanging.WaitAsync().Within("the handler's start");
         await channel.DisposeAsync();
-        (await Waiting.Failure(call, "the end of the call")).Code.ShouldBe(RpcStatusCode.Cancelled);
-        await Waiting.For(server.Service.Released, "the handler's cancellation");
+        (await Eventually.Failure(call, "the end of the call")).Code.ShouldBe(RpcStatusCode.Cancelled);
+        await server.Service.Released.WaitAsync().Within("the handler's cancellation");
         Should.Throw<ObjectDisposedException>(() => channel.Open(EchoMethods.Unary));
     }
 
@@ -74,7 +74,7 @@ public sealed class ConnectionLossTests
     {
         await using var peer = new RawHttp2Peer(closeAfterRequest: true);
         await using var channel = new HttpChannel(peer.Address);
-        var failure = await Waiting.Failure(channel.UnaryAsync(EchoMethods.Unary, new Ping()), "the end of the call");
+        var failure = await Eventually.Failure(channel.UnaryAsync(EchoMethods.Unary, new Ping()), "the end of the call");
         failure.Code.ShouldBe(RpcStatusCode.Unavailable);
         failure.NeverSent.ShouldBeFalse();
     }
@@ -106,7 +106,7 @@ public sealed class ConnectionLossTests
             KeepAlivePingTimeout = TimeSpan.FromSeconds(1),
         };
         await using var channel = new HttpChannel(peer.Address, options);
-        var failure = await Waiting.Failure(channel.UnaryAsync(EchoMethods.Unary, new Ping()), "the end of the call");
+        var failure = await Eventually.Failure(channel.UnaryAsync(EchoMethods.Unary, new Ping()), "the end of the call");
         failure.Code.ShouldBe(RpcStatusCode.Unavailable);
         peer.Pings.ShouldBeGreaterThan(0);
     }

@@ -1,5 +1,6 @@
 using Divvy.Rpc.Client;
 using Divvy.Rpc.Tests.Messages;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -106,6 +107,6 @@ public sealed class MalformedResponseTests
     {
         await using var server = await StrangeServer.StartAsync(answer);
         await using var channel = new HttpChannel(server.Address, new() { MaxReceiveMessageSize = 1000 });
-        return await Waiting.Failure(channel.UnaryAsync(EchoMethods.Unary, new Ping()), "the call");
+        return await Eventually.Failure(channel.UnaryAsync(EchoMethods.Unary, new Ping()), "the call");
     }
 }

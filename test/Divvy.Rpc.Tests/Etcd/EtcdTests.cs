@@ -1,5 +1,6 @@
 using Divvy.Rpc.Client;
 using Divvy.Rpc.Etcd;
+using Divvy.TestKit;
 using Divvy.TestKit.Etcd;
 using Google.Protobuf;
 
@@ -33,14 +34,14 @@ public sealed class EtcdTests
     {
         await using var etcd = await EtcdProcess.StartNewAsync();
         await using var channel = new HttpChannel(new Uri(etcd.Endpoint));
-        var failure = await Waiting.Failure(channel.UnaryAsync(EtcdMethods.Put, new PutRequest()), "the error");
+        var failure = await Eventually.Failure(channel.UnaryAsync(EtcdMethods.Put, new PutRequest()), "the error");
         failure.Code.ShouldBe(RpcStatusCode.InvalidArgument);
         failure.Detail.ShouldBe("etcdserver: key is not provided");
-        failure = await Waiting.Failure(
+        failure = await Eventually.Failure(
             channel.UnaryAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = 1 }), "the error");
         failure.Code.ShouldBe(RpcStatusCode.NotFound);
         var large = new PutRequest { Key = Key, Value = ByteString.CopyFrom(new byte[3_000_000]) };
-        failure = await Waiting.Failure(channel.UnaryAsync(EtcdMethods.Put, large), "the error");
+        failure = await Eventually.Failure(channel.UnaryAsync(EtcdMethods.Put, large), "the error");
         failure.Code.ShouldBe(RpcStatusCode.ResourceExhausted);
     }
 
@@ -61,7 +62,7 @@ public sealed class EtcdTests
         }
 
         var all = new RangeRequest { Key = Key, RangeEnd = ByteString.CopyFromUtf8("l") };
-        (await Waiting.Failure(small.UnaryAsync(EtcdMethods.Range, all), "the limit"))
+        (await Eventually.Failure(small.UnaryAsync(EtcdMethods.Range, all), "the limit"))
             .Code.ShouldBe(RpcStatusCode.ResourceExhausted);
         (await large.UnaryAsync(EtcdMethods.Range, all)).Kvs.Count.ShouldBe(5);
     }
@@ -75,11 +76,11 @@ public sealed class EtcdTests
         await watch.WriteAsync(new WatchRequest { CreateRequest = new WatchCreateRequest { Key = Key } });
         (await Next(watch)).Created.ShouldBeTrue();
         await etcd.KillAsync();
-        (await Waiting.Failure(watch.ReadAsync(), "the end of the watch")).Code.ShouldBe(RpcStatusCode.Unavailable);
+        (await Eventually.Failure(watch.ReadAsync(), "the end of the watch")).Code.ShouldBe(RpcStatusCode.Unavailable);
         await etcd.StartAsync();
         await channel.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = Key });
     }
 
     private static async Task<WatchResponse> Next(RpcCall<WatchRequest, WatchResponse> watch) =>
-        (await Waiting.Or(watch.ReadAsync().AsTask(), "an answer of the watch")).ShouldNotBeNull();
+        (await Eventually.Within(watch.ReadAsync().AsTask(), "an answer of the watch")).ShouldNotBeNull();
 }

@@ -1,5 +1,6 @@
 using Divvy.Rpc.InProcess;
 using Divvy.Rpc.Tests.Messages;
+using Divvy.TestKit;
 
 namespace Divvy.Rpc.Tests.InProcess;
 
@@ -32,9 +33,9 @@ public sealed class InProcessChannelTests
         await using var kept = other.Open(EchoMethods.Duplex);
         var call = channel.UnaryAsync(EchoMethods.Hang, new Ping());
         await channel.DisposeAsync();
-        (await Waiting.Failure(call, "the end of the call")).Code.ShouldBe(RpcStatusCode.Cancelled);
-        await Waiting.For(service.Released, "the handler's cancellation");
-        await Waiting.Until(() => service.Services.ActiveCalls == 1, "the end of one handler of two");
+        (await Eventually.Failure(call, "the end of the call")).Code.ShouldBe(RpcStatusCode.Cancelled);
+        await service.Released.WaitAsync().Within("the handler's cancellation");
+        await Eventually.Until(() => service.Services.ActiveCalls == 1, "the end of one handler of two");
         Should.Throw<ObjectDisposedException>(() => channel.Open(EchoMethods.Unary));
     }
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
 using Divvy.Rpc.Listening;
+using Divvy.TestKit;
 
 namespace Divvy.Rpc.Tests.Listening;
 
@@ -36,7 +37,7 @@ public sealed class ConnectionPrefaceTests
         }
 
         await pipe.Writer.CompleteAsync();
-        (await Waiting.Or(peek, "the verdict")).ShouldBe(expected);
+        (await Eventually.Within(peek, "the verdict")).ShouldBe(expected);
         var rest = await pipe.Reader.ReadAsync();
         Encoding.ASCII.GetString(rest.Buffer).ShouldBe(bytes);
     }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using Divvy.Rpc.Client;
 using Divvy.Rpc.Tests.Messages;
+using Divvy.TestKit;
 
 namespace Divvy.Rpc.Tests.Listening;
 
@@ -53,7 +54,7 @@ public sealed class DualListenerTests : IAsyncLifetime
             await stream.WriteAsync(new[] { octet });
         await stream.WriteAsync(new byte[] { 0, 0, 0, 4, 0, 0, 0, 0, 0 });
         var header = new byte[9];
-        await Waiting.Or(ReadExactlyAsync(stream, header), "the settings of the server");
+        await Eventually.Within(ReadExactlyAsync(stream, header), "the settings of the server");
         header[3].ShouldBe((byte)4);
     }
 
@@ -99,7 +100,7 @@ public sealed class DualListenerTests : IAsyncLifetime
         await stream.WriteAsync(new byte[] { 0, 0, 0, 4, 0, 0, 0, 0, 0 });
         using var received = new MemoryStream();
         var copying = stream.CopyToAsync(received).ContinueWith(copy => copy.IsCompleted, TaskScheduler.Default);
-        await Waiting.Or(copying, "the end of the connection");
+        await Eventually.Within(copying, "the end of the connection");
         received.ToArray().AsSpan().IndexOf(new byte[] { 0, 0, 8, 6, 0 }).ShouldBeGreaterThan(0);
     }
 
@@ -124,7 +125,7 @@ public sealed class DualListenerTests : IAsyncLifetime
         client.Client.Shutdown(SocketShutdown.Send);
 
         using var reader = new StreamReader(stream);
-        await Waiting.Or(reader.ReadToEndAsync(), "the end of the connection");
+        await Eventually.Within(reader.ReadToEndAsync(), "the end of the connection");
         (await server.Service.Released.WaitAsync(TimeSpan.FromSeconds(60))).ShouldBeTrue();
     }
 
@@ -137,7 +138,7 @@ public sealed class DualListenerTests : IAsyncLifetime
     private static async Task<string> ReadAllAsync(TcpClient client)
     {
         using var reader = new StreamReader(client.GetStream());
-        return await Waiting.Or(reader.ReadToEndAsync(), "the end of the answer");
+        return await Eventually.Within(reader.ReadToEndAsync(), "the end of the answer");
     }
 
     private async Task AssertServesAsync()

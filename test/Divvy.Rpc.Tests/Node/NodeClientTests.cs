@@ -19,8 +19,8 @@ public sealed class NodeClientTests
     {
         await using var server = await EchoServer.StartAsync();
         await RunAsync(server.Address.Authority);
-        await Waiting.Until(() => server.Service.Services.ActiveCalls == 0, "the end of all handlers");
-        await Waiting.Until(
+        await Eventually.Until(() => server.Service.Services.ActiveCalls == 0, "the end of all handlers");
+        await Eventually.Until(
             () => server.Service.Ended.Contains((EchoMethods.Hang.Path, RpcStatusCode.Cancelled)), "a cancelled call");
         server.Service.LastMetadata!.ShouldNotContain(entry => entry.Key == "user-agent");
         server.Service.Failures.ShouldBeEmpty();

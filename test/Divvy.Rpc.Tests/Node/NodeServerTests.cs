@@ -67,11 +67,11 @@ public sealed class NodeServerTests
         await using var node = await project.StartAsync("server.js");
         await using var channel = await ConnectAsync(node);
         const string Text = "no such key: ä 100%\n";
-        var failure = await Waiting.Failure(
+        var failure = await Eventually.Failure(
             channel.UnaryAsync(EchoMethods.Fail, new Ping { Count = 5, Text = Text }), "the status");
         failure.Code.ShouldBe(RpcStatusCode.NotFound);
         failure.Detail.ShouldBe(Text);
-        (await Waiting.Failure(channel.UnaryAsync(EchoMethods.Unbound, new Ping()), "the status"))
+        (await Eventually.Failure(channel.UnaryAsync(EchoMethods.Unbound, new Ping()), "the status"))
             .Code.ShouldBe(RpcStatusCode.Unimplemented);
     }
 
@@ -84,7 +84,7 @@ public sealed class NodeServerTests
         var call = channel.UnaryAsync(EchoMethods.Hang, new Ping(), options);
         var line = await node.WaitForLineAsync(text => text.StartsWith("HANGING"), "the handler's start");
         int.Parse(line.Split(' ')[1]).ShouldBeInRange(1, 3);
-        (await Waiting.Failure(call, "the deadline")).Code.ShouldBe(RpcStatusCode.DeadlineExceeded);
+        (await Eventually.Failure(call, "the deadline")).Code.ShouldBe(RpcStatusCode.DeadlineExceeded);
         await node.WaitForLineAsync(text => text == "CANCELLED", "the handler's cancellation");
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using Divvy.Rpc.Tests.Messages;
+using Divvy.TestKit;
 using Google.Protobuf;
 
 namespace Divvy.Rpc.Tests.Server;
@@ -115,11 +116,11 @@ public class MalformedRequestTests : IAsyncLifetime
         using var content = new StalledContent([0, 0, 0, 0, 9, 1]);
         using var request = Request(content, EchoMethods.ClientStream.Path);
         var sending = http.SendAsync(request, cancel.Token);
-        await Waiting.For(content.Sent, "the first bytes");
-        await Waiting.Until(() => server.Service.Services.ActiveCalls == 1, "the handler's start");
+        await content.Sent.WaitAsync().Within("the first bytes");
+        await Eventually.Until(() => server.Service.Services.ActiveCalls == 1, "the handler's start");
         await cancel.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(sending);
-        await Waiting.Until(() => !server.Service.Ended.IsEmpty, "the handler's end");
+        await Eventually.Until(() => !server.Service.Ended.IsEmpty, "the handler's end");
         server.Service.Ended.ShouldBe([(EchoMethods.ClientStream.Path, RpcStatusCode.Cancelled)]);
         server.Service.Failures.ShouldBeEmpty();
         await AssertAliveAsync();
@@ -149,7 +150,7 @@ public class MalformedRequestTests : IAsyncLifetime
     {
         using var request = Request(new ByteArrayContent(body), path ?? EchoMethods.Unary.Path);
         change?.Invoke(request);
-        return await Waiting.Or(http.SendAsync(request), "an answer");
+        return await Eventually.Within(http.SendAsync(request), "an answer");
     }
 
     private async Task AssertAliveAsync()
@@ -157,7 +158,7 @@ public class MalformedRequestTests : IAsyncLifetime
         using var response = await PostAsync(Frame(new Ping { Text = "alive" }));
         await response.Content.ReadAsByteArrayAsync();
         response.TrailingHeaders.GetValues("grpc-status").ShouldBe(["0"]);
-        await Waiting.Until(() => server.Service.Services.ActiveCalls == 0, "no active calls");
+        await Eventually.Until(() => server.Service.Services.ActiveCalls == 0, "no active calls");
         server.Service.Failures.ShouldBeEmpty();
     }
 }

@@ -120,7 +120,7 @@ public sealed class TlsTests : IDisposable
     {
         var before = server.Service.Ended.Count;
         await using var channel = new HttpChannel(server.Address, options);
-        var failure = await Waiting.Failure(channel.UnaryAsync(EchoMethods.Unary, new Ping()), "the refusal");
+        var failure = await Eventually.Failure(channel.UnaryAsync(EchoMethods.Unary, new Ping()), "the refusal");
         failure.Code.ShouldBe(RpcStatusCode.Unavailable, failure.Detail);
         failure.Detail.ShouldContain(channel.Target);
         server.Service.Ended.Count.ShouldBe(before);

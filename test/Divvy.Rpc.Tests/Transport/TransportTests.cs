@@ -94,7 +94,7 @@ public abstract class TransportTests : IAsyncLifetime
                 break;
         }
 
-        await Waiting.Until(
+        await Eventually.Until(
             () => Service.Ended.Contains((EchoMethods.ServerStream.Path, RpcStatusCode.Cancelled)), "its end");
     }
 
@@ -135,7 +135,7 @@ public abstract class TransportTests : IAsyncLifetime
             (await requests.ReadAsync()).ShouldBeNull();
         };
         await using var call = Channel.Open(EchoMethods.Late);
-        (await Waiting.Or(call.ResponseHeadersAsync().AsTask(), "headers")).Get("hello").ShouldBe("there");
+        (await Eventually.Within(call.ResponseHeadersAsync().AsTask(), "headers")).Get("hello").ShouldBe("there");
         (await call.ReadAsync())!.Text.ShouldBe("first");
         await call.CompleteAsync();
         (await call.ReadAsync()).ShouldBeNull();
@@ -159,7 +159,7 @@ public abstract class TransportTests : IAsyncLifetime
     [InlineData(RpcStatusCode.Unauthenticated, "")]
     public async Task Fail_HandlerThrowsStatus_ClientGetsCodeAndText(RpcStatusCode code, string text)
     {
-        var failure = await Waiting.Failure(
+        var failure = await Eventually.Failure(
             Channel.UnaryAsync(EchoMethods.Fail, new Ping { Count = (int)code, Text = text }), "the status");
         failure.Code.ShouldBe(code);
         failure.Detail.ShouldBe(text);
@@ -176,18 +176,18 @@ public abstract class TransportTests : IAsyncLifetime
         };
         await using var call = Channel.Open(EchoMethods.Late);
         (await call.ReadAsync())!.Number.ShouldBe(1);
-        var failure = await Waiting.Failure(call.ReadAsync(), "the status");
+        var failure = await Eventually.Failure(call.ReadAsync(), "the status");
         failure.Code.ShouldBe(RpcStatusCode.DataLoss);
         failure.Trailers.Get("where").ShouldBe("here");
         call.Trailers.Get("where").ShouldBe("here");
-        (await Waiting.Failure(call.ReadAsync(), "the status again")).Code.ShouldBe(RpcStatusCode.DataLoss);
+        (await Eventually.Failure(call.ReadAsync(), "the status again")).Code.ShouldBe(RpcStatusCode.DataLoss);
     }
 
     [Fact]
     public async Task Fail_HandlerThrowsAnything_ClientLearnsNothingAndTheHookEverything()
     {
         Service.Late = (_, _, _) => throw new FormatException("secret");
-        var failure = await Waiting.Failure(Channel.UnaryAsync(EchoMethods.Late, new Ping()), "the status");
+        var failure = await Eventually.Failure(Channel.UnaryAsync(EchoMethods.Late, new Ping()), "the status");
         failure.Code.ShouldBe(RpcStatusCode.Unknown);
         failure.Message.ShouldNotContain("secret");
         Service.Failures.ShouldContain(f => f.Method == EchoMethods.Late.Path && f.Exception is FormatException);
@@ -195,13 +195,13 @@ public abstract class TransportTests : IAsyncLifetime
 
     [Fact]
     public async Task Open_UnknownMethod_IsUnimplemented() =>
-        (await Waiting.Failure(Channel.UnaryAsync(EchoMethods.Unbound, new Ping()), "the status")).Code.ShouldBe(RpcStatusCode.Unimplemented);
+        (await Eventually.Failure(Channel.UnaryAsync(EchoMethods.Unbound, new Ping()), "the status")).Code.ShouldBe(RpcStatusCode.Unimplemented);
 
     [Fact]
     public async Task Unary_HandlerEndsWithoutResponse_IsInternal()
     {
         Service.Late = (_, _, _) => default;
-        (await Waiting.Failure(Channel.UnaryAsync(EchoMethods.Late, new Ping()), "the status"))
+        (await Eventually.Failure(Channel.UnaryAsync(EchoMethods.Late, new Ping()), "the status"))
             .Code.ShouldBe(RpcStatusCode.Internal);
     }
 
@@ -210,26 +210,26 @@ public abstract class TransportTests : IAsyncLifetime
     {
         await using var call = Channel.Open(EchoMethods.Unary);
         await call.CompleteAsync();
-        (await Waiting.Failure(call.ReadAsync(), "the status")).Code.ShouldBe(RpcStatusCode.Internal);
+        (await Eventually.Failure(call.ReadAsync(), "the status")).Code.ShouldBe(RpcStatusCode.Internal);
     }
 
     [Fact]
     public async Task Deadline_Passes_EndsBothSides()
     {
         var call = Channel.UnaryAsync(EchoMethods.Hang, new Ping(), new() { Timeout = Deadline });
-        await Waiting.For(Service.Hanging, "the handler's start");
+        await Service.Hanging.WaitAsync().Within("the handler's start");
         Time.Advance(Deadline - TimeSpan.FromMilliseconds(1));
         call.IsCompleted.ShouldBeFalse();
         Time.Advance(TimeSpan.FromMilliseconds(1));
-        (await Waiting.Failure(call, "the deadline")).Code.ShouldBe(RpcStatusCode.DeadlineExceeded);
-        await Waiting.For(Service.Released, "the handler's cancellation");
-        await Waiting.Until(() => Service.Services.ActiveCalls == 0, "the end of the handler");
+        (await Eventually.Failure(call, "the deadline")).Code.ShouldBe(RpcStatusCode.DeadlineExceeded);
+        await Service.Released.WaitAsync().Within("the handler's cancellation");
+        await Eventually.Until(() => Service.Services.ActiveCalls == 0, "the end of the handler");
         Time.ArmedTimers.ShouldBe(0);
     }
 
     [Fact]
     public async Task Deadline_HasPassedAtOpen_FailsAtOnce() =>
-        (await Waiting.Failure(
+        (await Eventually.Failure(
             Channel.UnaryAsync(EchoMethods.Hang, new Ping(), new() { Timeout = TimeSpan.Zero }), "the deadline"))
         .Code.ShouldBe(RpcStatusCode.DeadlineExceeded);
 
@@ -246,12 +246,12 @@ public abstract class TransportTests : IAsyncLifetime
     {
         using var cancel = new CancellationTokenSource();
         var call = Channel.UnaryAsync(EchoMethods.Hang, new Ping(), cancellationToken: cancel.Token).AsTask();
-        await Waiting.For(Service.Hanging, "the handler's start");
+        await Service.Hanging.WaitAsync().Within("the handler's start");
         await cancel.CancelAsync();
-        var thrown = await Should.ThrowAsync<OperationCanceledException>(Waiting.Or(call, "the cancellation"));
+        var thrown = await Should.ThrowAsync<OperationCanceledException>(Eventually.Within(call, "the cancellation"));
         thrown.CancellationToken.ShouldBe(cancel.Token);
-        await Waiting.For(Service.Released, "the handler's cancellation");
-        await Waiting.Until(() => Service.Ended.Contains((EchoMethods.Hang.Path, RpcStatusCode.Cancelled)), "its end");
+        await Service.Released.WaitAsync().Within("the handler's cancellation");
+        await Eventually.Until(() => Service.Ended.Contains((EchoMethods.Hang.Path, RpcStatusCode.Cancelled)), "its end");
         Service.Services.ActiveCalls.ShouldBe(0);
     }
 
@@ -262,7 +262,7 @@ public abstract class TransportTests : IAsyncLifetime
         using var cancel = new CancellationTokenSource();
         var read = call.ReadAsync(cancel.Token).AsTask();
         await cancel.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(Waiting.Or(read, "the cancellation"));
+        await Should.ThrowAsync<OperationCanceledException>(Eventually.Within(read, "the cancellation"));
         await Should.ThrowAsync<OperationCanceledException>(async () => await call.WriteAsync(new Ping()));
     }
 
@@ -283,11 +283,11 @@ public abstract class TransportTests : IAsyncLifetime
         await call.WriteAsync(new Ping());
         await call.CompleteAsync();
         var read = call.ReadAsync();
-        await Waiting.For(Service.Hanging, "the handler's start");
+        await Service.Hanging.WaitAsync().Within("the handler's start");
         await call.DisposeAsync();
-        (await Waiting.Failure(read, "the reader's end")).Code.ShouldBe(RpcStatusCode.Cancelled);
-        (await Waiting.Failure(call.ReadAsync(), "a later read")).Code.ShouldBe(RpcStatusCode.Cancelled);
-        await Waiting.For(Service.Released, "the handler's cancellation");
+        (await Eventually.Failure(read, "the reader's end")).Code.ShouldBe(RpcStatusCode.Cancelled);
+        (await Eventually.Failure(call.ReadAsync(), "a later read")).Code.ShouldBe(RpcStatusCode.Cancelled);
+        await Service.Released.WaitAsync().Within("the handler's cancellation");
     }
 
     [Fact]
@@ -311,8 +311,8 @@ public abstract class TransportTests : IAsyncLifetime
         var call = Channel.Open(EchoMethods.Late);
         await call.WriteAsync(new Ping());
         await call.DisposeAsync();
-        (await Waiting.Or(ended.Task, "the end of the read")).ShouldBeAssignableTo<OperationCanceledException>();
-        await Waiting.Until(
+        (await Eventually.Within(ended.Task, "the end of the read")).ShouldBeAssignableTo<OperationCanceledException>();
+        await Eventually.Until(
             () => Service.Ended.Contains((EchoMethods.Late.Path, RpcStatusCode.Cancelled)), "the call's end");
     }
 
@@ -340,11 +340,11 @@ public abstract class TransportTests : IAsyncLifetime
         {
             await call.ReadAsync();
             var before = -1;
-            await Waiting.Until(() => before == (before = Volatile.Read(ref written)), "the writer to stand still");
+            await Eventually.Until(() => before == (before = Volatile.Read(ref written)), "the writer to stand still");
             before.ShouldBeLessThan(1_000);
         }
 
-        await Waiting.For(ended, "the end of a writer that was waiting");
+        await ended.WaitAsync().Within("the end of a writer that was waiting");
     }
 
     [Fact]
@@ -352,7 +352,7 @@ public abstract class TransportTests : IAsyncLifetime
     {
         Service.Late = (_, _, _) => throw new RpcException(RpcStatusCode.PermissionDenied, "not you");
         await using var call = Channel.Open(EchoMethods.Late);
-        (await Waiting.Failure(call.ReadAsync(), "the status")).Code.ShouldBe(RpcStatusCode.PermissionDenied);
+        (await Eventually.Failure(call.ReadAsync(), "the status")).Code.ShouldBe(RpcStatusCode.PermissionDenied);
         (await Should.ThrowAsync<RpcException>(async () => await call.WriteAsync(new Ping())))
             .Code.ShouldBe(RpcStatusCode.PermissionDenied);
     }
@@ -368,14 +368,14 @@ public abstract class TransportTests : IAsyncLifetime
                 .Select(_ => Channel.UnaryAsync(EchoMethods.Hang, new Ping(), options, cancel.Token).AsTask())
                 .ToList();
             if (round % 2 == 0)
-                await Waiting.For(Service.Hanging, "a handler's start");
+                await Service.Hanging.WaitAsync().Within("a handler's start");
             await cancel.CancelAsync();
             foreach (var call in calls)
-                await Should.ThrowAsync<OperationCanceledException>(Waiting.Or(call, "a cancellation"));
+                await Should.ThrowAsync<OperationCanceledException>(Eventually.Within(call, "a cancellation"));
         }
 
-        await Waiting.Until(() => Service.Services.ActiveCalls == 0, "the end of all handlers");
-        await Waiting.Until(() => Time.ArmedTimers == 0, "the end of all timers");
+        await Eventually.Until(() => Service.Services.ActiveCalls == 0, "the end of all handlers");
+        await Eventually.Until(() => Time.ArmedTimers == 0, "the end of all timers");
         (await Channel.UnaryAsync(EchoMethods.Unary, new Ping { Text = "still here" })).Text.ShouldBe("still here");
     }
 }

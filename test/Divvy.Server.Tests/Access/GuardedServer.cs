@@ -7,7 +7,6 @@ namespace Divvy.Server.Tests.Access;
 /// <summary>A real server whose users are named after their roles.</summary>
 internal sealed class GuardedServer : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
     public static readonly string[] Users = ["admin:other", "view:game", "operate:game", "host:game", "admin:game", "view", "admin"];
 
     public TempDirectory Folder { get; } = new();
@@ -30,14 +29,6 @@ internal sealed class GuardedServer : IAsyncDisposable
 
     public static UserEntry User(string role) =>
         new() { Name = role, Roles = [role], Tokens = [StaticToken.HashOf(TokenOf(role))], Certificate = role.Replace(':', '-') };
-
-    public static async Task UntilAsync(Func<Task<bool>> holds, string what)
-    {
-        using var limit = new CancellationTokenSource(Patience);
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (!await holds() && await timer.WaitForNextTickAsync())
-            limit.IsCancellationRequested.ShouldBeFalse($"waited in vain until {what}");
-    }
 
     public static async Task<GuardedServer> StartAsync(Action<ShardServerOptions>? configure = null)
     {

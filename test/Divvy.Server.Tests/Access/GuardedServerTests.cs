@@ -41,7 +41,7 @@ public sealed class GuardedServerTests
         await using var etcd = new EtcdClient(new()
         {
             Endpoints = [server.Url],
-            Timeout = GuardedServer.Patience,
+            Timeout = Eventually.Patience,
             Http = { Credentials = new() { Token = GuardedServer.TokenOf("admin") } },
         });
         var audit = new AuditStore(etcd, "/a/") { Kept = 260 };
@@ -104,7 +104,7 @@ public sealed class GuardedServerTests
 
         server.SetUsers("view");
 
-        await Should.ThrowAsync<IOException>(events.ReadToEndAsync().WaitAsync(GuardedServer.Patience));
+        await Should.ThrowAsync<IOException>(events.ReadToEndAsync().WaitAsync(Eventually.Patience));
     }
 
     [Fact]
@@ -119,16 +119,16 @@ public sealed class GuardedServerTests
         using var application = Application(server, $"TokenFile={file}");
         await application.StartAsync();
         var host = application.Services.GetRequiredService<ShardHost>();
-        await GuardedServer.UntilAsync(() => Task.FromResult(host.HasSession), "it has a session");
+        await Eventually.Until(() => Task.FromResult(host.HasSession), "it has a session");
         var renewal = $"/api/v1/sessions/{host.Session}/renewals";
         (await server.AskAsync("host:game", "POST", renewal)).Status.ShouldBe(200);
         (await server.AskAsync("admin:other", "POST", renewal)).Status.ShouldBe(404);
 
         server.SetUsers("host");
-        await GuardedServer.UntilAsync(() => Task.FromResult(!host.HasSession), "it has lost its session");
+        await Eventually.Until(() => Task.FromResult(!host.HasSession), "it has lost its session");
         await File.WriteAllTextAsync(file, GuardedServer.TokenOf("host"));
 
-        await GuardedServer.UntilAsync(() => Task.FromResult(host.HasSession), "it has a session again");
+        await Eventually.Until(() => Task.FromResult(host.HasSession), "it has a session again");
     }
 
     [Theory]
@@ -145,7 +145,7 @@ public sealed class GuardedServerTests
         });
         using var application = Application(server, $"CertificatePath={client.Certificate}", $"KeyPath={client.Key}", $"AuthorityPath={client.Authority}");
         await application.StartAsync();
-        await application.Services.GetRequiredService<ShardRouter>().WaitForTableAsync().WaitAsync(GuardedServer.Patience);
+        await application.Services.GetRequiredService<ShardRouter>().WaitForTableAsync().WaitAsync(Eventually.Patience);
         using HttpClient renewed = Client(client), former = Client(first.Files("view")), ofServers = Client(first.Files("admin", forClients: false));
         (await MeAsync(renewed)).ShouldContain($"[\"{role}\"]");
         (await MeAsync(ofServers)).ShouldBeEmpty();
@@ -153,7 +153,7 @@ public sealed class GuardedServerTests
         Replace(own, second.Files("server"));
         Replace(client, second.Files("host-game"));
 
-        await GuardedServer.UntilAsync(async () => await MeAsync(former) == "" && await MeAsync(renewed) != "", "both have new certificates");
+        await Eventually.Until(async () => await MeAsync(former) == "" && await MeAsync(renewed) != "", "both have new certificates");
 
         async Task<string> MeAsync(HttpClient http)
         {
@@ -182,12 +182,12 @@ public sealed class GuardedServerTests
         var port = ListenAddress.Loopback(FreePort.Probe());
         var starting = ShardServer.StartAsync(
             new() { Listen = ListenAddress.Loopback(0), HasHttp = false, Etcd = new([new($"http://{port}")]) }, log, default);
-        await GuardedServer.UntilAsync(() => Task.FromResult(log.Text.Contains("The store cannot be read")), "it has tried");
+        await Eventually.Until(() => Task.FromResult(log.Text.Contains("The store cannot be read")), "it has tried");
         log.Text.ShouldNotContain(ShardServer.ReadyPhrase);
 
         await using var etcd = await ShardServer.StartAsync(new() { Listen = port, HasHttp = false }, NullLoggerFactory.Instance, default);
 
-        await using var server = await starting.WaitAsync(GuardedServer.Patience);
+        await using var server = await starting.WaitAsync(Eventually.Patience);
     }
 
     private static HttpClient Client((string Certificate, string Key, string Authority) files) => new(new CredentialHandler(

@@ -188,7 +188,7 @@ public sealed class IssuerTests : IAsyncLifetime
         issuer.Fetches.ShouldBe(0);
     }
 
-    private Task<int> ShowAsync(string token) => bench.ShowAsync(token).WaitAsync(GuardedServer.Patience);
+    private Task<int> ShowAsync(string token) => bench.ShowAsync(token).WaitAsync(Eventually.Patience);
 
     private void Trust(string settings = "") =>
         bench.Write($$"""{"issuers":[{"issuer":"{{issuer.Url}}","audience":"divvy","roles":{"on-call":["operate"]},{{settings}}}]}""");

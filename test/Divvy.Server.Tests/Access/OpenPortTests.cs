@@ -69,16 +69,16 @@ public sealed class OpenPortTests
     public async Task Warning_OfAnotherServer_IsInTheVerdictUntilThatServerStops()
     {
         await using var server = await GuardedServer.StartAsync(options => (options.Access, options.Namespace) = (new(), "game"));
-        await using var store = new EtcdClient(new() { Endpoints = [server.Url], Timeout = GuardedServer.Patience });
+        await using var store = new EtcdClient(new() { Endpoints = [server.Url], Timeout = Eventually.Patience });
         await using var other = new CoordinationServer(new() { ServerId = "other", Warnings = () => ["is open"] }, store);
         await other.StartAsync();
         DeployVerdict verdict = null!;
 
-        await GuardedServer.UntilAsync(async () => await WarnsAsync() && verdict.Answer == "yes", "the verdict is yes, with a warning");
+        await Eventually.Until(async () => await WarnsAsync() && verdict.Answer == "yes", "the verdict is yes, with a warning");
         verdict.Reasons[0].ShouldBe(new DeployReason("warning", "the server other is open"));
         await other.StopAsync();
 
-        await GuardedServer.UntilAsync(async () => !await WarnsAsync(), "the warning is gone");
+        await Eventually.Until(async () => !await WarnsAsync(), "the warning is gone");
 
         async Task<bool> WarnsAsync()
         {

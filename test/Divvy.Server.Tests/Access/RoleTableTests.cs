@@ -77,7 +77,7 @@ public sealed class RoleTableTests
         builder.AddShardNode("default", node => (node.Address, node.Admin, node.Access, node.DataDirectory, node.SessionTtl) =
             ($"127.0.0.1:{FreePort.Probe()}", admin, server.Options.Access, server.Folder.File("node"), TimeSpan.FromSeconds(20)));
         await using var application = builder.Build();
-        await application.StartAsync().WaitAsync(GuardedServer.Patience);
+        await application.StartAsync().WaitAsync(Eventually.Patience);
         var node = application.Services.GetRequiredService<ShardNode>();
         Route[] greetings = [new("GET", ShardNode.GreetingPath), new("POST", ShardNode.GreetingPath)];
         var rows = (await RowsAsync(server, new($"http://{admin}"), RoutesOf(node.Server!)), await RowsAsync(server, new($"http://{node.Address}"), greetings));

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Divvy.Rpc;
 using Divvy.Rpc.Etcd;
 using Divvy.Store.Tests.Conformance;
+using Divvy.TestKit;
 using Google.Protobuf;
 
 namespace Divvy.Store.Tests.Differential;
@@ -81,8 +82,8 @@ internal sealed partial class Peer(IRpcChannel channel) : IAsyncDisposable
     public async Task LoseLeaderAsync(string peerUrl)
     {
         await Root.CallAsync(EtcdMethods.MemberAdd, new MemberAddRequest { PeerURLs = { peerUrl } });
-        await UntilAsync("a time without a leader", async () =>
-            (await Root.CallAsync(EtcdMethods.Status, new StatusRequest())).Leader == 0);
+        await Eventually.Until(async () =>
+            (await Root.CallAsync(EtcdMethods.Status, new StatusRequest())).Leader == 0, "a time without a leader");
     }
 
     /// <summary>All keys, as soon as there is a leader.</summary>
@@ -90,7 +91,7 @@ internal sealed partial class Peer(IRpcChannel channel) : IAsyncDisposable
     {
         var all = new Step(new RangeRequest { Key = Api.Bytes("\0"), RangeEnd = Api.Bytes("\0") }, NeedsLeader: true);
         var answer = "";
-        await UntilAsync("a leader", async () => (answer = await AnswerAsync(all)).StartsWith('{'));
+        await Eventually.Until(async () => (answer = await AnswerAsync(all)).StartsWith('{'), "a leader");
         return answer;
     }
 
@@ -98,13 +99,6 @@ internal sealed partial class Peer(IRpcChannel channel) : IAsyncDisposable
     {
         foreach (var watch in watches.Values)
             await watch.DisposeAsync();
-    }
-
-    private static async Task UntilAsync(string what, Func<Task<bool>> isSo)
-    {
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        for (var clock = Stopwatch.StartNew(); !await isSo(); await pace.WaitForNextTickAsync())
-            clock.Elapsed.ShouldBeLessThan(TimeSpan.FromMinutes(2), $"waited for {what}");
     }
 
     private static async Task<IMessage> AboutUsersAsync(Api api, IMessage request) => request switch

@@ -1,8 +1,7 @@
 using System.Net;
 using Divvy.Store.Failpoints;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Store.Tests.Failpoints;
 
@@ -17,9 +16,7 @@ public sealed class FailpointEndpointTests : IAsyncLifetime
     {
         registry.Define("walBeforeSync");
         registry.Define("defragBeforeCopy");
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        var builder = TestApplication.CreateBuilder();
         server = builder.Build();
         server.MapFailpoints(registry);
         await server.StartAsync();

@@ -55,9 +55,9 @@ public sealed partial class MemberFailpointsTests : IDisposable
         await using var store = Open();
 
         await using var channel = Connect(store);
-        using var limit = new CancellationTokenSource(patience);
-        while ((await channel.UnaryAsync(EtcdMethods.MemberList, new MemberListRequest())).Members[0].ClientURLs.Count == 0)
-            limit.IsCancellationRequested.ShouldBeFalse("the member never told its addresses");
+        await Eventually.Until(
+            async () => (await channel.UnaryAsync(EtcdMethods.MemberList, new MemberListRequest())).Members[0].ClientURLs.Count > 0,
+            "the member's addresses");
         registry.Find("beforePublishing")!.Count.ShouldBe(1);
     }
 

@@ -1,3 +1,5 @@
+using Divvy.TestKit;
+
 namespace Divvy.Store.Tests.Peers;
 
 public sealed class ClonedPeerTests
@@ -13,7 +15,7 @@ public sealed class ClonedPeerTests
 
             clone.Transport.SetPeers([other.Address]);
 
-            var reason = await Wait.For(clone.Observer.Duplicate.Task, "the clone's rejection");
+            var reason = await Eventually.Within(clone.Observer.Duplicate.Task, "the clone's rejection");
             reason.ShouldContain($"the first at {original.Address.Urls[0].Authority}");
             reason.ShouldContain($"a later one at {clone.Address.Urls[0].Authority}");
             original.Observer.Duplicate.Task.IsCompleted.ShouldBeFalse();

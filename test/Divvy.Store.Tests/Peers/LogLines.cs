@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Divvy.Store.Peers;
+using Divvy.TestKit;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Store.Tests.Peers;
@@ -47,7 +48,7 @@ internal sealed class LogLines : ILogger<PeerTransport>
 
         try
         {
-            return await Wait.For(found.Task, $"a log line with '{part}'");
+            return await Eventually.Within(found.Task, $"a log line with '{part}'");
         }
         catch (TimeoutException failure)
         {

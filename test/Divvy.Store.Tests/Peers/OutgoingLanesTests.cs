@@ -1,6 +1,7 @@
 using Divvy.Consensus.Raft;
 using Divvy.Store.Metrics;
 using Divvy.Store.Peers;
+using Divvy.TestKit;
 
 namespace Divvy.Store.Tests.Peers;
 
@@ -62,12 +63,12 @@ public sealed class OutgoingLanesTests
         var waiting = lanes.WaitAsync().AsTask();
         waiting.IsCompleted.ShouldBeFalse();
         lanes.Offer(Append(1));
-        (await Wait.For(waiting, "the wake-up")).ShouldBeTrue();
+        (await Eventually.Within(waiting, "the wake-up")).ShouldBeTrue();
         Take(lanes);
 
         waiting = lanes.WaitAsync().AsTask();
         lanes.Close();
-        (await Wait.For(waiting, "the end")).ShouldBeFalse();
+        (await Eventually.Within(waiting, "the end")).ShouldBeFalse();
         lanes.Offer(Append(1)).ShouldBeFalse();
     }
 

@@ -211,11 +211,11 @@ public sealed class PeerConnectionTests
             return default;
         };
         var answer = first.Transport.RequestAsync(second.Id, default, default).AsTask();
-        await Wait.For(asked.Task, "the request");
+        await Eventually.Within(asked.Task, "the request");
 
         time.Advance(TimeSpan.FromMinutes(6));
 
-        (await Should.ThrowAsync<PeerUnavailableException>(() => Wait.For(answer, "the end of the request")))
+        (await Should.ThrowAsync<PeerUnavailableException>(() => Eventually.Within(answer, "the end of the request")))
             .Message.ShouldContain("did not respond within 300 s");
     }
 
@@ -234,11 +234,11 @@ public sealed class PeerConnectionTests
             return default;
         };
         var answer = here.Transport.RequestAsync(there.Id, default, default).AsTask();
-        await Wait.For(asked.Task, "the request");
+        await Eventually.Within(asked.Task, "the request");
 
         await there.DisposeAsync();
 
-        (await Should.ThrowAsync<PeerUnavailableException>(() => Wait.For(answer, "the end of the request")))
+        (await Should.ThrowAsync<PeerUnavailableException>(() => Eventually.Within(answer, "the end of the request")))
             .Message.ShouldContain("ended:", customMessage: "it must not wait for the timeout");
     }
 

@@ -25,7 +25,7 @@ public sealed class PeerSnapshotTests
         (await File.ReadAllBytesAsync(path)).ShouldBe(content);
         Path.GetDirectoryName(path).ShouldBe(second.Folder);
         Directory.GetFiles(second.Folder).ShouldBe([path]);
-        await Wait.For(source.Disposed, "the source's disposal");
+        await Eventually.Within(source.Disposed, "the source's disposal");
         first.CountersOf(second).SnapshotSends.ShouldBe(1);
         second.CountersOf(first).SnapshotReceives.ShouldBe(1);
     }
@@ -64,8 +64,8 @@ public sealed class PeerSnapshotTests
         await using var two = second;
 
         first.Transport.SendSnapshot(PeerMessages.Install(second.Id), new SnapshotBytes(content));
-        var blocked = await Wait.For(file.Task, "the file of the snapshot");
-        await Wait.For(blocked.Blocked, "the first write");
+        var blocked = await Eventually.Within(file.Task, "the file of the snapshot");
+        await Eventually.Within(blocked.Blocked, "the first write");
         first.Transport.Send(
             [PeerMessages.Heartbeat(second.Id, 1), PeerMessages.Append(second.Id, 1, 20, 300_000)]);
 
@@ -90,13 +90,13 @@ public sealed class PeerSnapshotTests
         await using var one = first;
         await using var two = second;
         first.Transport.SendSnapshot(PeerMessages.Install(second.Id), new SnapshotBytes(content));
-        await Wait.For(file.Task, "the file of the snapshot");
+        await Eventually.Within(file.Task, "the file of the snapshot");
         var other = new SnapshotBytes(content);
 
         first.Transport.SendSnapshot(PeerMessages.Install(second.Id, 200), other);
 
         (await first.Receiver.NextSentAsync()).Succeeded.ShouldBeFalse();
-        await Wait.For(other.Disposed, "the source's disposal");
+        await Eventually.Within(other.Disposed, "the source's disposal");
     }
 
     [Fact]
@@ -106,7 +106,7 @@ public sealed class PeerSnapshotTests
         var source = new SnapshotBytes(content);
         host.Transport.SendSnapshot(PeerMessages.Install(new NodeId(9)), source);
         (await host.Receiver.NextSentAsync()).ShouldBe((new NodeId(9), false));
-        await Wait.For(source.Disposed, "the source's disposal");
+        await Eventually.Within(source.Disposed, "the source's disposal");
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public sealed class PeerSnapshotTests
         await using var one = first;
         await using var two = second;
         first.Transport.SendSnapshot(PeerMessages.Install(second.Id), new SnapshotBytes(content));
-        await Wait.For((await Wait.For(file.Task, "the file")).Blocked, "the first write");
+        await Eventually.Within((await Eventually.Within(file.Task, "the file")).Blocked, "the first write");
 
         time.Advance(TimeSpan.FromSeconds(11));
 
@@ -148,7 +148,7 @@ public sealed class PeerSnapshotTests
         await using var one = first;
         await using var two = second;
         first.Transport.SendSnapshot(PeerMessages.Install(second.Id), new SnapshotBytes(content));
-        await Wait.For((await Wait.For(file.Task, "the file")).Blocked, "the first write");
+        await Eventually.Within((await Eventually.Within(file.Task, "the file")).Blocked, "the first write");
 
         first.Transport.SetPeers([]);
 

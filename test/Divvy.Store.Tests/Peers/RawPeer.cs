@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Divvy.Consensus.Raft;
 using Divvy.Store.Peers;
+using Divvy.TestKit;
 
 namespace Divvy.Store.Tests.Peers;
 
@@ -19,7 +20,7 @@ internal sealed class RawPeer : IDisposable
         hello ??= new Hello { ClusterId = PeerHost.Cluster, From = self, To = host.Id };
         await Handshake.SendAsync(raw.Stream, FrameKind.Hello, hello.Encode(), default);
         raw.reader = new FrameReader(raw.Stream) { MaxPayload = Hello.MaxBytes };
-        await Wait.For(
+        await Eventually.Within(
             Handshake.ReceiveAsync(raw.reader, FrameKind.HelloAnswer, HelloAnswer.Decode, default),
             "the answer to the hello");
         return raw;
@@ -51,7 +52,7 @@ internal sealed class RawPeer : IDisposable
                     return (frame.Number, frame.Extra);
             }
 
-            if (await Wait.For(reader.FillAsync().AsTask(), $"a frame of kind {kind}") == 0)
+            if (await Eventually.Within(reader.FillAsync().AsTask(), $"a frame of kind {kind}") == 0)
                 throw new EndOfStreamException($"closed before a frame of kind {kind} came");
         }
     }
@@ -61,7 +62,7 @@ internal sealed class RawPeer : IDisposable
     {
         try
         {
-            while (await Wait.For(reader!.FillAsync().AsTask(), "the end of the connection") > 0)
+            while (await Eventually.Within(reader!.FillAsync().AsTask(), "the end of the connection") > 0)
             {
                 while (reader.TryTake(out _, out _))
                 {

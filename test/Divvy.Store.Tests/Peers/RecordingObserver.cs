@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Divvy.Consensus.Raft;
 using Divvy.Store.Peers;
+using Divvy.TestKit;
 
 namespace Divvy.Store.Tests.Peers;
 
@@ -29,16 +30,16 @@ internal sealed class RecordingObserver : IPeerObserver
 
     public void Duplicated(string reason) => Duplicate.TrySetResult(reason);
 
-    public Task<NodeId> NextConnectedAsync() => Wait.For(connected.Reader.ReadAsync().AsTask(), "a connection");
+    public Task<NodeId> NextConnectedAsync() => Eventually.Within(connected.Reader.ReadAsync().AsTask(), "a connection");
 
     public Task<(NodeId Peer, string Reason)> NextDisconnectedAsync() =>
-        Wait.For(disconnected.Reader.ReadAsync().AsTask(), "the end, or the failure, of a connection");
+        Eventually.Within(disconnected.Reader.ReadAsync().AsTask(), "the end, or the failure, of a connection");
 
-    public Task<TimeSpan> NextRoundTripAsync() => Wait.For(roundTrips.Reader.ReadAsync().AsTask(), "a round trip");
+    public Task<TimeSpan> NextRoundTripAsync() => Eventually.Within(roundTrips.Reader.ReadAsync().AsTask(), "a round trip");
 
     public Task<(NodeId Peer, TimeSpan Total)> NextSnapshotAsync() =>
-        Wait.For(snapshots.Reader.ReadAsync().AsTask(), "a snapshot that was received");
+        Eventually.Within(snapshots.Reader.ReadAsync().AsTask(), "a snapshot that was received");
 
     public Task<NodeId> NextRemovedAsync() =>
-        Wait.For(removed.Reader.ReadAsync().AsTask(), "that this member was removed");
+        Eventually.Within(removed.Reader.ReadAsync().AsTask(), "that this member was removed");
 }

@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Divvy.Consensus.Raft;
 using Divvy.Store.Replication;
+using Divvy.TestKit;
 
 namespace Divvy.Store.Tests.Peers;
 
@@ -49,16 +50,16 @@ internal sealed class RecordingReceiver : IPeerReceiver
         Answer(from, request, cancellationToken);
 
     public Task<Message> NextMessageAsync(string what = "a message") =>
-        Wait.For(messages.Reader.ReadAsync().AsTask(), what);
+        Eventually.Within(messages.Reader.ReadAsync().AsTask(), what);
 
     public Task<(Message Install, string Path)> NextSnapshotAsync() =>
-        Wait.For(snapshots.Reader.ReadAsync().AsTask(), "a snapshot");
+        Eventually.Within(snapshots.Reader.ReadAsync().AsTask(), "a snapshot");
 
     public Task<(NodeId Peer, bool Succeeded)> NextSentAsync() =>
-        Wait.For(sent.Reader.ReadAsync().AsTask(), "how a snapshot's sending ended");
+        Eventually.Within(sent.Reader.ReadAsync().AsTask(), "how a snapshot's sending ended");
 
     public Task<NodeId> NextUnreachableAsync() =>
-        Wait.For(unreachable.Reader.ReadAsync().AsTask(), "that a peer is unreachable");
+        Eventually.Within(unreachable.Reader.ReadAsync().AsTask(), "that a peer is unreachable");
 
     public bool HasMessages => messages.Reader.Count > 0;
 

@@ -61,8 +61,7 @@ public sealed class LinkProxyTests : IAsyncLifetime
     {
         links.Cut([("n2", "n1")]);
         await SendAsync(client, 1);
-        while (links.Holding == 0)
-            await Task.Delay(1, late.Token);
+        await Eventually.Until(() => links.Holding > 0, "held bytes");
         links.Heal(aborts: true);
         await Should.ThrowAsync<IOException>(ReceiveAsync(member));
     }

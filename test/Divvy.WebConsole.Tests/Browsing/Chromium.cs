@@ -1,3 +1,4 @@
+using Divvy.TestKit;
 using Divvy.WebConsole.Tests.Clusters;
 using Microsoft.Playwright;
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Deque.AxeCore.Commons;
+using Divvy.TestKit;
 using Divvy.WebConsole.Tests.Clusters;
 using Microsoft.Playwright;
 

@@ -9,22 +9,20 @@ using Divvy.Gateway;
 using Divvy.Server;
 using Divvy.Server.Addresses;
 using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.WebConsole.Tests.Clusters;
 
 /// <summary>Servers with users, and instances and gateways of theirs, all over sockets. A user's token is its name.</summary>
-internal sealed class TestCluster : IAsyncDisposable
+internal sealed class TestCluster() : LocalCluster("")
 {
     public const string Admin = "ops";
     public const string Viewer = "viewer";
     public const string OfCarts = "carts-team";
 
     private readonly TempDirectory folder = new("console");
-    private readonly List<WebApplication> applications = [];
     private readonly List<ShardServerOptions> settings = [];
     private readonly List<ShardServer?> servers = [];
 
@@ -52,7 +50,7 @@ internal sealed class TestCluster : IAsyncDisposable
             configure?.Invoke(options);
         }
         await Task.WhenAll(names.Select((_, index) => cluster.StartServerAsync(index)));
-        cluster.Api = cluster.ClientOf(Admin);
+        cluster.Api = cluster.Own(cluster.ClientOf(Admin));
         return cluster;
     }
 
@@ -139,27 +137,16 @@ internal sealed class TestCluster : IAsyncDisposable
         services => services.AddShardGateway(space, null, router => (router.Servers, router.Credentials.Token) = ([AddressOf(server)], Viewer)),
         app => app.MapShardGateway("/", ShardKey.Query("key")));
 
-    public async Task<WebApplication> RunAsync(Action<IServiceCollection> add, Action<WebApplication>? map = null)
+    public Task<WebApplication> RunAsync(Action<IServiceCollection> add, Action<WebApplication>? map = null)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        var builder = TestApplication.CreateBuilder();
         add(builder.Services);
-        var app = builder.Build();
-        applications.Add(app);
-        map?.Invoke(app);
-        await app.StartAsync();
-        return app;
+        return RunAsync(builder, map);
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
-        Api.Dispose();
-        foreach (var app in Enumerable.Reverse(applications))
-        {
-            app.Services.GetService<ShardHost>()?.Kill();
-            await app.DisposeAsync();
-        }
+        await base.DisposeAsync();
         for (var index = servers.Count - 1; index >= 0; index--)
             await StopServerAsync(index);
         folder.Dispose();

@@ -1,7 +1,6 @@
 using Divvy.Client.Hosting;
 using Divvy.Client.Hosting.Session;
 using Divvy.Client.Servers;
-using Divvy.Client.Tests.Servers;
 using Divvy.Core.Identity;
 using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;

@@ -6,7 +6,8 @@ using Divvy.Client.Hosting.WarmUp;
 using Divvy.Client.Tests.AspNetCore;
 using Divvy.Client.Tests.Calls;
 using Divvy.Client.Tests.EndToEnd;
-using Divvy.Client.Tests.Servers;
+using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -17,12 +18,11 @@ public sealed class WarmStartTests : IAsyncLifetime
 {
     private readonly ConcurrentQueue<string> happened = [];
     private readonly WarningLog log = new();
-    private CountersServer server = null!;
+    private LocalCluster server = null!;
 
     public async Task InitializeAsync()
     {
-        server = await CountersServer.StartAsync();
-        await server.CreateNamespaceAsync(2);
+        server = await LocalCluster.StartAsync("counters", 2);
     }
 
     public async Task DisposeAsync() => await server.DisposeAsync();

@@ -6,6 +6,7 @@ using Divvy.Lab.Benchmarking.Loads;
 using Divvy.Lab.Benchmarking.Sessions;
 using Divvy.Lab.Bridging;
 using Divvy.Rpc;
+using Divvy.TestKit;
 using Divvy.TestKit.Etcd;
 
 namespace Divvy.Lab.Tests.Benchmarking.Sessions;
@@ -107,12 +108,8 @@ public sealed class BenchSessionTests
         return result.Summary;
     }
 
-    private static async Task WaitForRevisionAsync(EtcdProcess etcd, long revision)
-    {
-        using var limit = new CancellationTokenSource(patience);
-        while (await RevisionAsync(etcd) < revision)
-            limit.IsCancellationRequested.ShouldBeFalse($"revision {revision} did not come within {patience}");
-    }
+    private static Task WaitForRevisionAsync(EtcdProcess etcd, long revision) =>
+        Eventually.Until(async () => await RevisionAsync(etcd) >= revision, $"revision {revision}");
 
     private static async Task<long> RevisionAsync(EtcdProcess etcd)
     {

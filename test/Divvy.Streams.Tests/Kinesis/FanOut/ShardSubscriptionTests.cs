@@ -132,8 +132,7 @@ public sealed class ShardSubscriptionTests : IAsyncLifetime
         (await NextAsync(reader)).ShouldBe(["a"]);
 
         var next = reader.MoveNextAsync();
-        while (server.Positions.Count < 2)
-            await Task.Delay(5, limit.Token);
+        await Eventually.Until(() => server.Positions.Count >= 2, "the second subscription");
         server.Shard(ShardId).Append("b");
 
         (await next).ShouldBeTrue();

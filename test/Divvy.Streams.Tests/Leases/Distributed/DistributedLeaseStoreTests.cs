@@ -244,11 +244,8 @@ public sealed class DistributedLeaseStoreTests
         await a.Store.CheckpointAsync(a.Held["s000-a"], new Checkpoint("1"), default);
         await a.Store.CheckpointAsync(a.Held["s000-b"], new Checkpoint("1"), default);
 
-        for (var looks = 0; await cluster.Shards.ReadAsync(new ShardId("s000")) is not null; looks++)
-        {
-            looks.ShouldBeLessThan(600, "the finished lease should be forgotten");
-            await Task.Delay(50);
-        }
+        await Eventually.Until(
+            async () => await cluster.Shards.ReadAsync(new ShardId("s000")) is null, "that the finished lease is forgotten");
     }
 
     [Fact]

@@ -1,44 +1,24 @@
 using Divvy.Client.Etcd;
 using Divvy.Client.Listing;
 using Divvy.Client.Servers;
-using Divvy.Coordination;
 using Divvy.Core.Streams;
-using Divvy.Rpc;
-using Divvy.Rpc.InProcess;
 using Divvy.Store;
 using Divvy.Streams.Leases.Distributed;
+using Divvy.TestKit.Clusters;
 using Divvy.TestKit.Etcd;
 
 namespace Divvy.Streams.Tests.Leases.Distributed;
 
 /// <summary>A server over a store of its own, the embedded one or an etcd, a stream, and the workers a test plays.
 /// </summary>
-internal sealed class LeaseCluster : IAsyncDisposable
+internal sealed class LeaseCluster() : LocalCluster(Application)
 {
     public const string Application = "app";
 
-    private readonly EmbeddedStore? store;
-    private readonly EtcdProcess? etcd;
-    private readonly EtcdClient client;
-    private readonly CoordinationServer server;
     private readonly List<TestWorker> workers = [];
 
-    private LeaseCluster(EmbeddedStore? store, EtcdProcess? etcd, EtcdClient client)
-    {
-        (this.store, this.etcd, this.client) = (store, etcd, client);
-        server = new CoordinationServer(new CoordinationOptions { ServerId = "server-1" }, client);
-        var services = new RpcServices();
-        server.MapTo(services);
-        Channels = new ServerChannels([new InProcessChannel(services)]);
-        Shards = new ListedShardClient(Application, Channels);
-    }
-
-    public ServerChannels Channels { get; }
-
     /// <summary>The application's shards, past all workers.</summary>
-    public ListedShardClient Shards { get; }
-
-    public CoordinationServer Server => server;
+    public ListedShardClient Shards => field ??= new(Application, Channels);
 
     public FakeStream Stream { get; } = new();
 
@@ -46,27 +26,18 @@ internal sealed class LeaseCluster : IAsyncDisposable
 
     public static async Task<LeaseCluster> StartAsync(bool onEtcd = false)
     {
-        LeaseCluster cluster;
-        if (onEtcd)
-        {
-            var etcd = await EtcdProcess.StartNewAsync();
-            var client = new EtcdClient(new EtcdClientOptions { Endpoints = EtcdEndpoints.Parse(etcd.Endpoint) });
-            cluster = new LeaseCluster(null, etcd, client);
-        }
-        else
-        {
-            var store = new EmbeddedStore(new EmbeddedStoreOptions { PollInterval = TimeSpan.FromMilliseconds(20) });
-            var services = new RpcServices();
-            store.MapTo(services);
-            cluster = new LeaseCluster(store, null, EtcdClient.InProcess(new InProcessChannel(services)));
-        }
-        await cluster.server.StartAsync();
+        var cluster = new LeaseCluster();
+        var etcd = onEtcd ? cluster.Own(await EtcdProcess.StartNewAsync()) : null;
+        var store = etcd is null
+            ? cluster.StartStore(new EmbeddedStoreOptions { PollInterval = TimeSpan.FromMilliseconds(20) })
+            : cluster.Own(new EtcdClient(new EtcdClientOptions { Endpoints = EtcdEndpoints.Parse(etcd.Endpoint) }));
+        await cluster.StartServerAsync(listens: false, store);
         return cluster;
     }
 
     public DistributedLeaseStoreOptions Options(string worker) => new()
     {
-        Servers = [new Uri("http://127.0.0.1:1")],
+        Servers = [Address],
         Namespace = Application,
         WorkerId = worker,
         Streams = [new StreamIdentity(FakeStream.Name)],
@@ -79,6 +50,7 @@ internal sealed class LeaseCluster : IAsyncDisposable
     {
         var worker = new TestWorker(options, channels ?? Channels);
         workers.Add(worker);
+        Own(worker.Store);
         return worker;
     }
 
@@ -87,18 +59,5 @@ internal sealed class LeaseCluster : IAsyncDisposable
         var joined = Add(Options(worker));
         await joined.Store.StartAsync(joined, default);
         return joined;
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var worker in workers)
-            await worker.Store.DisposeAsync();
-        await Channels.DisposeAsync();
-        await server.DisposeAsync();
-        await client.DisposeAsync();
-        if (store is not null)
-            await store.DisposeAsync();
-        if (etcd is not null)
-            await etcd.DisposeAsync();
     }
 }

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 using Divvy.Client.Servers;
 using Divvy.Streams.Leases;
 using Divvy.Streams.Leases.Distributed;
+using Divvy.TestKit;
 
 namespace Divvy.Streams.Tests.Leases.Distributed;
 
-/// <summary>A worker that notes what it is told and yields when the test lets it. Thread-safe.</summary>
 internal sealed class TestWorker : ILeaseHolder
 {
     private readonly Lock gate = new();
@@ -13,7 +13,6 @@ internal sealed class TestWorker : ILeaseHolder
         ImmutableSortedDictionary.Create<string, LeaseTerm>(StringComparer.Ordinal);
 
     private ImmutableList<string> story = [];
-    private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public TestWorker(DistributedLeaseStoreOptions options, ServerChannels channels) =>
         Store = new DistributedLeaseStore(options, channels, loggers: null);
@@ -47,25 +46,8 @@ internal sealed class TestWorker : ILeaseHolder
     }
 
     /// <summary>Waits until the worker is in a state.</summary>
-    public async Task UntilAsync(Func<TestWorker, bool> condition, string what)
-    {
-        while (true)
-        {
-            Task next;
-            lock (gate)
-                next = changed.Task;
-            if (condition(this))
-                return;
-            try
-            {
-                await next.WaitAsync(TimeSpan.FromSeconds(60));
-            }
-            catch (TimeoutException)
-            {
-                throw new TimeoutException($"did not happen: {what}; it holds {string.Join(' ', held.Keys)}");
-            }
-        }
-    }
+    public Task UntilAsync(Func<TestWorker, bool> condition, string what) =>
+        Eventually.Until(() => condition(this), () => $"{what}; it holds {string.Join(' ', held.Keys)}");
 
     /// <summary>Waits until it holds exactly these.</summary>
     public Task HoldsAsync(params string[] shards) =>
@@ -76,14 +58,10 @@ internal sealed class TestWorker : ILeaseHolder
         LeaseTerm term,
         Func<ImmutableSortedDictionary<string, LeaseTerm>, ImmutableSortedDictionary<string, LeaseTerm>> change)
     {
-        TaskCompletionSource told;
         lock (gate)
         {
             held = change(held);
             story = story.Add($"{what} {term.Shard}");
-            told = changed;
-            changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }
-        told.SetResult();
     }
 }

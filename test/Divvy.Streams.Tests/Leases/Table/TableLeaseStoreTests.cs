@@ -283,14 +283,6 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
             Key = new() { ["leaseKey"] = new() { S = key } },
         })).Item;
 
-    private async Task UntilAsync(Func<bool> condition, string what)
-    {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(25));
-        var began = Stopwatch.GetTimestamp();
-        while (!condition())
-        {
-            Stopwatch.GetElapsedTime(began).ShouldBeLessThan(patience, $"not seen: {what}; held: {string.Join('/', Counts())}");
-            await timer.WaitForNextTickAsync();
-        }
-    }
+    private Task UntilAsync(Func<bool> condition, string what) =>
+        Eventually.Until(condition, () => $"{what}; held: {string.Join('/', Counts())}");
 }

@@ -1,7 +1,9 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Net.Http.Json;
 using Divvy.Core.Keys;
 using Divvy.Gateway.Tests.Cluster;
+using Divvy.TestKit;
 using Xunit.Abstractions;
 
 namespace Divvy.Gateway.Tests;
@@ -23,6 +25,9 @@ public sealed class ConsistencyTests(ITestOutputHelper output) : IDisposable
     private int old;
     private int fromMemory;
     private int past;
+    private int splits;
+    private int merges;
+    private int lastCount = ValueCluster.Shards;
 
     [Theory]
     [InlineData(false)]
@@ -31,14 +36,18 @@ public sealed class ConsistencyTests(ITestOutputHelper output) : IDisposable
     {
         await using var cluster = await ValueCluster.StartAsync(instances: 3, Configure, NamespaceLayout.Ranges);
         HttpClient[] gateways = [cluster.Http, await cluster.AddGatewayAsync(Configure)];
-        using var stop = new CancellationTokenSource(Duration);
+        using var stop = new CancellationTokenSource();
         var callers = Enumerable.Range(0, Keys).Select(key => UseAsync(cluster, gateways, $"k{key}", stop.Token)).ToList();
         var (operations, refused) = (0, 0);
-        for (; !stop.IsCancellationRequested; operations++)
+        // A slow machine takes longer, until a split and a merge have happened under load.
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < Duration + (splits > 0 && merges > 0 ? default : Eventually.Patience); operations++)
             refused += await DisturbAsync(cluster, operations, kills) ? 0 : 1;
+        await stop.CancelAsync();
         await Task.WhenAll(callers);
         output.WriteLine($"{answered} answered, {fromMemory} of them from memory, {failed} failed, {old} old,"
-            + $" {past} writes past the gateways, {operations} operations, {refused} refused");
+            + $" {past} writes past the gateways, {operations} operations, {refused} refused, {splits} splits, {merges} merges");
+        splits.ShouldBeGreaterThan(0);
+        merges.ShouldBeGreaterThan(0);
         answered.ShouldBeGreaterThan(100);
         fromMemory.ShouldBeGreaterThan(100);
         past.ShouldBeGreaterThan(10);
@@ -62,9 +71,13 @@ public sealed class ConsistencyTests(ITestOutputHelper output) : IDisposable
             return true;
         }
         var shards = cluster.Table.Entries.ToList();
+        // What counts is what has reached the gateway's table, not what the server has accepted.
+        splits += shards.Count > lastCount ? 1 : 0;
+        merges += shards.Count < lastCount ? 1 : 0;
+        lastCount = shards.Count;
         var shard = shards[dice.Next(shards.Count)].Shard;
-        using var answer = await cluster.Api.PostAsJsonAsync(
-            $"shards/{shard}/{(shards.Count > ValueCluster.Shards ? "merge" : "split")}", new { });
+        var isMerge = shards.Count > ValueCluster.Shards;
+        using var answer = await cluster.Api.PostAsJsonAsync($"shards/{shard}/{(isMerge ? "merge" : "split")}", new { });
         return answer.IsSuccessStatusCode;
     }
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Divvy.Gateway.Tests.Cluster;
+using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Http;
 
 namespace Divvy.Gateway.Tests;
@@ -24,7 +25,8 @@ public sealed class ShardGatewayTests
     [Fact]
     public async Task IdenticalReads_CacheOn_ReachTheOwnerOnce()
     {
-        await using var cluster = await ValueCluster.StartAsync(configure: options => options.Cache = CacheMode.On);
+        await using var cluster = await ValueCluster.StartAsync(
+            configure: options => (options.Cache, options.CacheTtl) = (CacheMode.On, TimeSpan.FromHours(1)));
         for (var round = 0; round < 100; round++)
         {
             cluster.Values[$"k{round}"] = "v";
@@ -114,7 +116,7 @@ public sealed class ShardGatewayTests
         await using var cluster = await ValueCluster.StartAsync(configure: options => options.Cache = CacheMode.On);
         using var stop = new CancellationTokenSource();
         var callers = Enumerable.Range(0, 8).Select(caller => CheckAsync(cluster.Http, $"k{caller}", stop.Token)).ToList();
-        var leaving = ValueCluster.HostOf(cluster.Instances[0]);
+        var leaving = cluster.Instances[0].GetHost();
         (await leaving.DrainAsync()).ShouldBeTrue();
         await cluster.UntilAsync(
             table => table.Entries.All(entry => entry.Owner!.Value.Instance.Value == "i1"), "every shard at the other");

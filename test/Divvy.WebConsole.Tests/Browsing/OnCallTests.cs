@@ -10,17 +10,10 @@ public sealed class OnCallTests(Chromium chromium)
 {
     private const string Number = "[0-9.,]+";
 
-    /// <summary>With <c>DIVVY_PICTURES=FOLDER</c> the cluster is larger, and the pictures of docs/operate/console.md are taken.</summary>
     [BrowserFact]
     public async Task TenQuestions_OfABadNight_AreAnsweredAccessiblyWithinTwoClicks()
     {
-        var pictures = Environment.GetEnvironmentVariable("DIVVY_PICTURES");
-        await using var night = await (pictures is null ? BadNight.StartAsync(1, 16) : BadNight.StartAsync(3, 120));
-        if (pictures is not null)
-        {
-            await Pictures.TakeAsync(chromium, night, pictures);
-            return;
-        }
+        await using var night = await BadNight.StartAsync(1, 16);
         var alice = (await night.Cluster.ShardsAsync("game"))[HashRange.IndexOf(KeyHash.Of("alice"), 48)];
         (string Question, string[] Clicks, string Answer)[] questions =
         [
@@ -45,6 +38,14 @@ public sealed class OnCallTests(Chromium chromium)
             await tab.SeeAsync(answer);
             await tab.CheckAccessibilityAsync();
         }
+    }
+
+    /// <summary>Takes the pictures of docs/operate/console.md from a larger cluster.</summary>
+    [PicturesFact]
+    public async Task Pictures_OfABadNight_ShowEveryScreen()
+    {
+        await using var night = await BadNight.StartAsync(3, 120);
+        await Pictures.TakeAsync(chromium, night, PicturesFactAttribute.Folder!);
     }
 
     private static async Task FollowAsync(Tab tab, string click)

@@ -40,7 +40,9 @@ internal static class Pictures
         async Task TakeAsync(string name)
         {
             await LookAsync(night.Cluster);
-            await tab.Page.ScreenshotAsync(new() { Path = Path.Combine(folder, $"{name}.png"), Caret = ScreenshotCaret.Initial });
+            var path = Path.Combine(folder, $"{name}.png");
+            var picture = await tab.Page.ScreenshotAsync(new() { Path = path, Caret = ScreenshotCaret.Initial });
+            picture.Length.ShouldBeGreaterThan(20_000, $"{name} is blank");
         }
     }
 

@@ -88,6 +88,23 @@ public sealed partial class JsonCallSerializerTests
         }
     }
 
+    /// <summary>Reflection shows as boxes and argument arrays.</summary>
+    [Fact]
+    public void RoundTrip_GeneratedStruct_AllocatesNoMoreThanPlainJson() =>
+        AllocatedBy(new JsonCallSerializer(TestJson.Default.Options))
+            .ShouldBeLessThanOrEqualTo(AllocatedBy(JsonCallSerializer.Unchecked(TestJson.Default.Options)));
+
+    [Fact]
+    public void RoundTrip_GeneratedStructWithHiddenState_KeepsIt()
+    {
+        var (serializer, output) = (new JsonCallSerializer(TestJson.Default.Options), new ArrayBufferWriter<byte>());
+        var tally = new Tally(3, "ann").Count();
+
+        serializer.Write(output, tally);
+
+        serializer.Read<Tally>(output.WrittenSpan).ShouldBe(tally);
+    }
+
     [Fact]
     public void Unchecked_IsPlainJson() =>
         Write((1, 2), JsonCallSerializer.Unchecked(JsonSerializerOptions.Web)).ShouldBe("{}");
@@ -193,6 +210,33 @@ public sealed partial class JsonCallSerializerTests
         public Vector Normalized => new(1);
     }
 
+    private static long AllocatedBy(JsonCallSerializer serializer)
+    {
+        var (output, least) = (new ArrayBufferWriter<byte>(1_024), long.MaxValue);
+        for (var round = 0; round < 5; round++)
+        {
+            output.ResetWrittenCount();
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            serializer.Write(output, new Score(3, "ann"));
+            var read = serializer.Read<Score>(output.WrittenSpan);
+            least = Math.Min(least, GC.GetAllocatedBytesForCurrentThread() - before);
+            read.ShouldBe(new Score(3, "ann"));
+        }
+
+        return least;
+    }
+
+    internal readonly record struct Score(long Value, string Player);
+
+    internal readonly record struct Tally(long Value, string Player)
+    {
+        private int Counted { get; init; }
+
+        public Tally Count() => this with { Counted = Counted + 1 };
+    }
+
+    [JsonSerializable(typeof(Score))]
+    [JsonSerializable(typeof(Tally))]
     [JsonSerializable(typeof(Cart))]
     [JsonSerializable(typeof(Order))]
     internal sealed partial class TestJson : JsonSerializerContext;

@@ -33,7 +33,7 @@ spec:
             matchLabels: {app: divvy}
       containers:
         - name: divvy
-          image: registry.example.com/divvy:0.1.0
+          image: registry.example.com/divvy:0.2.0
           args:
             - server
             - --name=$(POD_NAME)

@@ -54,7 +54,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has used over 80 % of its quota."
-          runbook: "Run `divvy store compact --physical`, delete values or raise the quota of servers, see docs/operate/operations.md#when-the-store-says-no"
+          runbook: "Run `divvy store compact --physical`, delete values or raise the quota of servers, see docs/operate/operations.md#store-errors"
       - alert: DivvyNoController
         expr: max by (job, namespace) (divvy_controller_leads) == 0
         for: 1m

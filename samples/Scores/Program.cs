@@ -1,7 +1,3 @@
-using Divvy.Client.AspNetCore;
-using Divvy.Client.Storage;
-using Divvy.Node;
-
 var builder = WebApplication.CreateBuilder(args);
 builder.AddShardNode("game");
 var app = builder.Build();

@@ -1,3 +1,4 @@
+using Divvy.Packages.Tests.Pages;
 using Divvy.TestKit;
 using Divvy.TestKit.Kinesis;
 
@@ -9,6 +10,22 @@ namespace Divvy.Packages.Tests;
 public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : IClassFixture<EmulatorFixture>
 {
     private static readonly TimeSpan built = TimeSpan.FromMinutes(4);
+
+    [Fact]
+    public async Task ReadmeProgram_InANewWebProjectWithOnePackage_Counts()
+    {
+        var web = $"http://127.0.0.1:{FreePort.Probe()}";
+        await feed.RunAsync("dotnet", "new", "web", "-o", feed.Place("Readme"));
+        await feed.RunAsync("dotnet", "add", feed.Place("Readme"), "package", "Divvy.Sdk");
+        await File.WriteAllTextAsync(feed.Place("Readme/Program.cs"), Page.Blocks("README.md", "csharp").Single());
+        await using var application = Run("Readme", new() { ["Divvy__Node__Port"] = $"{FreePort.Probe()}" }, "--urls", web);
+        await application.WaitForLineAsync(line => line.Contains("Application started"), "the start", built);
+
+        using var client = new HttpClient();
+        using var response = await client.PostAsync($"{web}/players/ann/score", null);
+
+        (await response.Content.ReadAsStringAsync()).ShouldBe("1", application.Tail());
+    }
 
     [Fact]
     public async Task ServiceTemplate_Run_AnswersAShardedRequest()

@@ -22,6 +22,7 @@ public sealed class ReferenceTests
         ["Divvy.WebConsole"] = ["Divvy.Coordination"],
         ["Divvy.Server"] = ["Divvy.Configuration", "Divvy.Coordination", "Divvy.Store", "Divvy.WebConsole"],
         ["Divvy.Node"] = ["Divvy.Client", "Divvy.Server"],
+        ["Divvy.Sdk"] = ["Divvy.Node"],
         ["Divvy.Testing"] = ["Divvy.Node"],
         ["Divvy.Commands"] = ["Divvy.Client", "Divvy.Server"],
         ["Divvy.Lab"] =
@@ -40,6 +41,9 @@ public sealed class ReferenceTests
     /// <summary>Used without being named in the code: see <c>ILeaseStoreMaker</c>.</summary>
     private const string FoundByName = "Divvy.Streams";
 
+    /// <summary>Divvy.Sdk, a sample with its usings, and the tests that compile the manual with them.</summary>
+    private static readonly string[] UseByImplicitUsings = ["Divvy.Sdk", "Scores", "Divvy.Packages.Tests"];
+
     [Fact]
     public void ShippedProjects_References_PointOneWay()
     {
@@ -55,6 +59,7 @@ public sealed class ReferenceTests
     [Fact]
     public void EveryProject_References_AreUsed() =>
         (from project in Repository.Projects
+         where !UseByImplicitUsings.Contains(project.Name)
          let used = project.Sources.SelectMany(source => source.Namespaces).ToHashSet(StringComparer.Ordinal)
          from reference in Repository.Projects.Where(other => project.References.Contains(other.Name))
          where !reference.IsProgram && reference.Name != FoundByName && !used.Overlaps(NamespacesOf(reference))

@@ -1,8 +1,4 @@
 using System.Reflection;
-using Divvy.Client.AspNetCore;
-using Divvy.Client.Hosting;
-using Divvy.Client.Storage;
-using Divvy.Node;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 // All files under the content root are watched, so keep it out of the working directory, which holds the node's data.

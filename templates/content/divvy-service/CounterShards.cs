@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using Divvy.Client.Hosting;
-using Divvy.Core.Identity;
 
 namespace DivvyService;
 

@@ -1,6 +1,3 @@
-using Divvy.Client.AspNetCore;
-using Divvy.Client.Hosting;
-using Divvy.Server;
 using DivvyService;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 

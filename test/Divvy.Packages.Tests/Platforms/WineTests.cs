@@ -18,7 +18,8 @@ public sealed class WineTests
             // With W^X, .NET 10 crashes under Wine 8 when it frees a dynamic method.
             ["DOTNET_EnableWriteXorExecute"] = "0",
         };
-        var scores = await TestProgram.BuildAsync(stage.Folder, "Scores", "samples/Scores/Program.cs", "-r", "win-x64") + ".exe";
+        var sdk = $"-p:DivvySdk={PackageFeed.Repository("src/Divvy.Sdk/buildTransitive/Divvy.Sdk.props")}";
+        var scores = await TestProgram.BuildAsync(stage.Folder, "Scores", "samples/Scores/Program.cs", sdk, "-r", "win-x64") + ".exe";
         var divvy = stage.Folder.File("bin/divvy.exe");
         Directory.CreateDirectory(wine["WINEPREFIX"]!);
         try

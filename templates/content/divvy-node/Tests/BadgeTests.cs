@@ -1,5 +1,3 @@
-using Divvy.Testing;
-
 namespace DivvyNode.Tests;
 
 public sealed class BadgeTests

@@ -1,5 +1,3 @@
-using Divvy.Testing;
-
 namespace DivvyService.Tests;
 
 public sealed class CounterTests

@@ -2,8 +2,8 @@
 # Runs every test against the real peers, installing what is missing where it can, and says loudly what was skipped.
 #
 #   ./test.sh            everything (what CI runs)
-#   ./test.sh --quick    no installing, no slow tests: for daily use
-#   ./test.sh NAME ...   only the test projects whose name contains one of the words
+#   ./test.sh --quick    no installing, no analyzers, no slow tests: for daily use
+#   ./test.sh NAME ...   builds and runs only the test projects whose name contains one of the words
 #
 # Ends with "N passed, N failed, N skipped" alone on a line; exits 1 when a test failed or a project did not run.
 set -u
@@ -27,30 +27,57 @@ export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 results=artifacts/test-results
 rm -rf "$results" && mkdir -p "$results"
 
+names=()
+for project in test/*.Tests; do
+  for word in "${words[@]:-}"; do
+    case "${project#test/}" in *"$word"*) names+=("${project#test/}"); break ;; esac
+  done
+done
+[ ${#names[@]} -gt 0 ] || { echo "test.sh: no project in test/ has ${words[*]} in its name" >&2; exit 2; }
+
 echo "== build"
+solution=Divvy.slnx
+if [ ${#words[@]} -gt 0 ]; then
+  solution=artifacts/tests.slnf
+  projects=$(for name in "${names[@]}"; do printf '"test/%s/%s.csproj",' "$name" "$name"; done)
+  echo "{\"solution\":{\"path\":\"../Divvy.slnx\",\"projects\":[${projects%,}]}}" >"$solution"
+fi
 # The compiler uses two cores by itself.
-nodes=$(( ($(nproc) + 1) / 2 ))
-# Rules of style take a tenth of the time of a build; what the tests pack is built in the same way.
-$quick || export EnforceCodeStyleInBuild=true
-dotnet build Divvy.slnx -c Release -v quiet --nologo -m:$nodes || { echo "test.sh: the build failed"; echo "0 passed, 1 failed, 0 skipped"; exit 1; }
+nodes=$(( ($(getconf _NPROCESSORS_ONLN) + 1) / 2 ))
+# Analyzers take much of the time of a build. What the tests pack is built in the same way.
+if $quick; then export RunAnalyzers=false; else export EnforceCodeStyleInBuild=true; fi
+dotnet build "$solution" -c Release -v quiet --nologo -m:$nodes -p:ShouldUnsetParentConfigurationAndPlatform=false \
+  || { echo "test.sh: the build failed"; echo "0 passed, 1 failed, 0 skipped"; exit 1; }
+
+filter=
+$quick && filter='Category!=Slow'
+# run NAME [COMMAND...]: runs the tests of one project, through the command if there is one.
+run() {
+  local name=$1
+  shift
+  "$@" dotnet test "test/$name/bin/Release/net10.0/$name.dll" --nologo --logger "trx;LogFileName=$name.trx" \
+    --results-directory "$results" --blame-hang-timeout 20m --blame-hang-dump-type none ${filter:+--filter "$filter"} \
+    >"$results/$name.log" 2>&1
+  echo $? >"$results/$name.code"
+  echo "   $name ended after $SECONDS s"
+}
+
+# Most tests wait for real processes and clocks. Those on virtual time only compute, and use the idle time meanwhile.
+# The package tests compile a lot, and so run alone.
+only_computes() { case "$1" in Divvy.Consensus.Tests|Divvy.Core.Tests|Divvy.Simulation.Tests|Divvy.Tidy.Tests) true ;; *) false ;; esac; }
+echo "== test"
+trap 'kill $(jobs -p) 2>/dev/null' EXIT
+for name in "${names[@]}"; do only_computes "$name" && run "$name" nice -n 19; done &
+for name in "${names[@]}"; do only_computes "$name" || [ "$name" = Divvy.Packages.Tests ] || run "$name"; done
+wait
+for name in "${names[@]}"; do [ "$name" != Divvy.Packages.Tests ] || run "$name"; done
 
 passed=0 failed=0 skipped=0
 count() { grep -o "<Counters [^>]*" "$1" | grep -o " $2=\"[0-9]*\"" | grep -o '[0-9]*'; }
 
-for project in test/*.Tests; do
-  name=$(basename "$project")
-  if [ ${#words[@]} -gt 0 ]; then
-    wanted=false
-    for word in "${words[@]}"; do case "$name" in *"$word"*) wanted=true ;; esac; done
-    $wanted || continue
-  fi
+for name in "${names[@]}"; do
   echo "== $name"
-  filter=()
-  $quick && filter=(--filter 'Category!=Slow')
-  log="$results/$name.log"
-  dotnet test "$project" -c Release --no-build --nologo --logger "trx;LogFileName=$name.trx" \
-    --results-directory "$results" --blame-hang-timeout 20m --blame-hang-dump-type none "${filter[@]}" >"$log" 2>&1
-  code=$?
+  log="$results/$name.log" code=$(cat "$results/$name.code")
   trx="$results/$name.trx"
   if [ ! -f "$trx" ]; then
     tail -n 40 "$log"

@@ -4,7 +4,8 @@ namespace Divvy.Simulation.Tests.Commands;
 
 public sealed class SimulatorTests : IDisposable
 {
-    private static readonly TimeSpan patience = TimeSpan.FromMinutes(2);
+    /// <summary>test.sh runs these tests at the lowest priority.</summary>
+    private static readonly TimeSpan patience = TimeSpan.FromMinutes(15);
 
     private readonly TempDirectory folder = new();
 

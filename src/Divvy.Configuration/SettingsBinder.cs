@@ -61,6 +61,11 @@ internal sealed class SettingsBinder
 
     public IEnumerable<string> NamesOf(Type type) => objects[type].Properties.Select(property => property.Name);
 
+    /// <summary>The properties that can be set in the configuration.</summary>
+    public IEnumerable<PropertyInfo> SettingsOf(Type type) => objects[type].Properties.Where(IsBindable);
+
+    public bool IsObject(Type type) => objects.ContainsKey(type);
+
     /// <summary>Sets the properties that the section names, except <paramref name="skipped"/>.</summary>
     /// <returns>One sentence for each invalid value, which begins with its setting.</returns>
     public List<string> Bind(IConfigurationSection section, object options, params string[] skipped)

@@ -15,6 +15,10 @@ internal sealed class SettingsSection(string path, SettingsBinder binder, params
 
     public string Path => path;
 
+    public SettingsBinder Binder => binder;
+
+    public IReadOnlyList<Type> Types => types;
+
     /// <summary>Keys that the binder leaves to other code.</summary>
     public string[] OtherKeys { get; init; } = [];
 

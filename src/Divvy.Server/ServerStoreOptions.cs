@@ -11,6 +11,7 @@ public sealed class ServerStoreOptions
     /// <summary>The directory for the member's log and snapshots. Default: none; data is kept in memory.</summary>
     public string? DataDirectory { get; set; }
 
+    /// <summary>The member's name, which is unique in its cluster.</summary>
     public string Name { get; set; } = new EmbeddedStoreOptions().Name;
 
     /// <summary>The members of a new cluster. Default: none; the member runs alone or joins a cluster.</summary>
@@ -25,21 +26,28 @@ public sealed class ServerStoreOptions
     /// <summary>The URLs on which this member listens for other members. Default: its peer URLs.</summary>
     public IReadOnlyList<PeerUrl>? PeerListen { get; set; }
 
+    /// <summary>Distinguishes clusters that are created with the same members.</summary>
     public string ClusterToken { get; set; } = new EmbeddedStoreOptions().ClusterToken;
 
     /// <summary>The comma-separated URLs to advertise to clients. Default: the server's listen address.</summary>
     public string? ClientUrl { get; set; }
 
+    /// <summary>The interval between the Raft leader's heartbeats.</summary>
     public TimeSpan HeartbeatInterval { get; set; } = new EmbeddedStoreOptions().HeartbeatInterval;
 
+    /// <summary>How long a member waits for the leader before it starts an election.</summary>
     public TimeSpan ElectionTimeout { get; set; } = new EmbeddedStoreOptions().ElectionTimeout;
 
+    /// <summary>The size of the data above which the store rejects writes.</summary>
     public long QuotaBytes { get; set; } = new EmbeddedStoreOptions().QuotaBytes;
 
+    /// <summary>How many bytes the log can grow before the member writes a snapshot.</summary>
     public long SnapshotBytes { get; set; } = new EmbeddedStoreOptions().SnapshotBytes;
 
+    /// <summary>The maximum size of a write request.</summary>
     public int MaxRequestBytes { get; set; } = new EmbeddedStoreOptions().MaxRequestBytes;
 
+    /// <summary>The maximum number of operations in a transaction.</summary>
     public int MaxTxnOperations { get; set; } = new EmbeddedStoreOptions().MaxTxnOperations;
 
     /// <summary>How often an idle watch receives a progress notification, if it requested them.</summary>

@@ -22,6 +22,7 @@ public sealed class ShardServerOptions
     /// <summary>Whether the server listens on <see cref="Http"/>. Default: true.</summary>
     public bool HasHttp { get; set; } = true;
 
+    /// <summary>Keepalive settings and limits for client connections.</summary>
     public ConnectionOptions Connections { get; set; } = new();
 
     /// <summary>The endpoints of an external etcd that stores the state. Default: the embedded store is used.</summary>
@@ -59,6 +60,7 @@ public sealed class ShardServerOptions
     /// <summary>A namespace to create if it is missing, using <see cref="NamespaceConfig"/>. Default: none.</summary>
     public string? Namespace { get; set; }
 
+    /// <summary>The settings with which <see cref="Namespace"/> is created.</summary>
     public NamespaceConfig NamespaceConfig { get; set; } = new();
 
     /// <summary>The store of a node, in the place of <see cref="Store"/>; null: the server is no part of one.</summary>

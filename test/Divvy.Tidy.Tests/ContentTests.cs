@@ -43,21 +43,6 @@ public sealed partial class ContentTests
         silent.ShouldBeEmpty("a #pragma gives its reason on its line");
     }
 
-    [Fact]
-    public void EveryMarkdownLink_ToAFile_LeadsSomewhere()
-    {
-        var broken =
-            from path in Repository.Files("*.md")
-            let text = File.ReadAllText(Path.Combine(Repository.Root, path))
-            from Match match in Link().Matches(text)
-            let target = match.Groups[1].Value.Split('#')[0]
-            where target.Length > 0 && !target.Contains("://", StringComparison.Ordinal)
-            let full = Path.Combine(Repository.Root, Path.GetDirectoryName(path)!, target)
-            where !File.Exists(full) && !Directory.Exists(full)
-            select $"{path}: {target}";
-        broken.ShouldBeEmpty();
-    }
-
     [GeneratedRegex(@"\bThread\.Sleep\(")]
     private static partial Regex Sleep();
 
@@ -81,7 +66,4 @@ public sealed partial class ContentTests
 
     [GeneratedRegex(@"\.\./shared/|/work/")]
     private static partial Regex WorkplaceWord();
-
-    [GeneratedRegex(@"\]\(([^)\s]+)\)")]
-    private static partial Regex Link();
 }

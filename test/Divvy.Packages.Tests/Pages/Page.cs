@@ -8,5 +8,9 @@ internal static class Page
     public static string Text(string path) => File.ReadAllText(PackageFeed.Repository(path));
 
     public static string[] Blocks(string path, string language) =>
-        [.. Regex.Matches(Text(path), $"```{language}\n(.*?)```", RegexOptions.Singleline).Select(block => block.Groups[1].Value)];
+        [.. Blocks(path).Where(block => block.Language == language).Select(block => block.Code)];
+
+    public static IEnumerable<(string Language, string Code)> Blocks(string path) =>
+        Regex.Matches(Text(path), @"^```(\w*)\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)
+            .Select(block => (block.Groups[1].Value, block.Groups[2].Value));
 }

@@ -1,32 +1,70 @@
-using Divvy.Testing;
+using System.Xml.Linq;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 
 namespace Divvy.Packages.Tests.Pages;
 
-/// <summary>Each block of C# in the manual compiles. What a block leaves to its reader is in given.txt.</summary>
+/// <summary>Each block of C# compiles with the usings that its reader has: those of the web SDK and of Divvy.Sdk.
+/// Fragments in the manual may use the variables and application types in given.txt. A README's block may not.</summary>
 public sealed class SnippetTests
 {
     /// <summary>Pages put a type before the statements that use it, and show a method without its class.</summary>
     private static readonly string[] allowed = ["CS8803", "CS8805", "CS0106", "CS5001"];
 
-    [Fact]
-    public void EveryBlock_Compiles()
-    {
-        var libraries = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Concat(Directory.GetFiles(Path.GetDirectoryName(Stage.Divvy)!, "*.dll"))
-            .Append(typeof(TestCluster).Assembly.Location)
-            .DistinctBy(Path.GetFileName).Select(path => MetadataReference.CreateFromFile(path));
-        var given = CSharpSyntaxTree.ParseText(Page.Text("test/Divvy.Packages.Tests/Pages/given.txt"), path: "given.txt");
-        var empty = CSharpCompilation.Create("page", [given], libraries);
-        var blocks = Directory.GetFiles(PackageFeed.Repository("docs"), "*.md", SearchOption.AllDirectories).Append("README.md")
-            .SelectMany(page => Page.Blocks(page, "csharp").Select((code, index) =>
-                CSharpSyntaxTree.ParseText(code, path: $"{Path.GetFileName(page)}, block {index + 1}")))
-            .ToList();
+    private static readonly string[] webUsings =
+    [
+        "System", "System.Collections.Generic", "System.IO", "System.Linq", "System.Net.Http", "System.Net.Http.Json",
+        "System.Threading", "System.Threading.Tasks", "Microsoft.AspNetCore.Builder", "Microsoft.AspNetCore.Hosting",
+        "Microsoft.AspNetCore.Http", "Microsoft.AspNetCore.Routing", "Microsoft.Extensions.Configuration",
+        "Microsoft.Extensions.DependencyInjection", "Microsoft.Extensions.Hosting", "Microsoft.Extensions.Logging",
+    ];
 
-        blocks.ShouldNotBeEmpty();
-        var errors = blocks.SelectMany(block => empty.AddSyntaxTrees(block).GetDiagnostics())
-            .Where(found => found.Severity == DiagnosticSeverity.Error && !allowed.Contains(found.Id));
-        string.Join('\n', errors.Select(error => $"{error}").Distinct()).ShouldBeEmpty();
+    private static readonly CSharpCompilation empty = CSharpCompilation.Create(
+        "page",
+        references: ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
+            .Where(path => !Path.GetFileName(path).Contains(".Test", StringComparison.Ordinal) || path.EndsWith(".Testing.dll"))
+            .Select(path => MetadataReference.CreateFromFile(path)));
+
+    [Fact]
+    public void EveryBlockOfTheManual_Compiles()
+    {
+        var given = CSharpSyntaxTree.ParseText(Page.Text("test/Divvy.Packages.Tests/Pages/given.txt"), path: "given.txt");
+        var pages = Directory.GetFiles(PackageFeed.Repository("docs"), "*.md", SearchOption.AllDirectories);
+
+        FindErrors(pages, hasSdk: _ => true, given).ShouldBeEmpty();
     }
+
+    [Fact]
+    public void EveryBlockOfAReadme_CompilesByItself()
+    {
+        var pages = Directory.GetDirectories(PackageFeed.Repository("src")).Append(PackageFeed.Repository("."))
+            .Select(directory => Path.Combine(directory, "README.md"));
+
+        FindErrors(pages, hasSdk: page => Page.Text(page).Contains("package Divvy.Sdk")).ShouldBeEmpty();
+    }
+
+    private static string FindErrors(IEnumerable<string> pages, Func<string, bool> hasSdk, params SyntaxTree[] given)
+    {
+        var blocks = pages.SelectMany(page => Page.Blocks(page, "csharp").Select((code, index) => (page, code, index))).ToList();
+        blocks.ShouldNotBeEmpty();
+        var errors =
+            from block in blocks
+            let name = $"{Path.GetRelativePath(PackageFeed.Repository("."), block.page)}, block {block.index + 1}"
+            let usings = webUsings.Concat(ProjectUsings(block.code)).Concat(hasSdk(block.page) ? SdkUsings() : [])
+            let generated = string.Concat(usings.Select(one => $"global using {one};")) + "public partial class Program;"
+            let trees = given.Append(CSharpSyntaxTree.ParseText(generated)).Append(CSharpSyntaxTree.ParseText(block.code, path: name))
+            from found in empty.AddSyntaxTrees(trees).GetDiagnostics()
+            where found.Severity == DiagnosticSeverity.Error && !allowed.Contains(found.Id)
+            select $"{found}";
+        return string.Join('\n', errors.Distinct());
+    }
+
+    /// <summary>What the templates of test projects and of Aspire app hosts add.</summary>
+    private static string[] ProjectUsings(string code) =>
+        code.Contains("Assert.") ? ["Xunit"] : code.Contains("DistributedApplication") ? ["Aspire.Hosting"] : [];
+
+    private static IEnumerable<string> SdkUsings() =>
+        Directory.GetFiles(PackageFeed.Repository("src/Divvy.Sdk/buildTransitive"))
+            .SelectMany(file => XDocument.Load(file).Descendants("Using"))
+            .SelectMany(item => item.Attribute("Include")!.Value.Split(';'));
 }

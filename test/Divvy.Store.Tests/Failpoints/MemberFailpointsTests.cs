@@ -25,7 +25,7 @@ public sealed partial class MemberFailpointsTests : IDisposable
     {
         var points = new FailpointRegistry();
         _ = new MemberFailpoints(points);
-        var text = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "docs", "operations.md"));
+        var text = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "operations.md"));
         var section = text.Split("\n## ").Single(one => one.StartsWith("Failpoints\n", StringComparison.Ordinal));
 
         Row().Matches(section).Select(row => row.Groups[1].Value).Order(StringComparer.Ordinal)

@@ -78,7 +78,8 @@ internal sealed class CacheLeaseCoordinator(
     /// <param name="seen">The last number it has seen under that token.</param>
     /// <param name="cancellationToken">It has gone.</param>
     /// <returns>Null: there are too many gateways.</returns>
-    public async Task<CacheLeaseUpdate?> TellAsync(string id, long token, long seen, CancellationToken cancellationToken)
+    public async Task<CacheLeaseUpdate?> TellAsync(
+        string id, long token, long seen, CancellationToken cancellationToken)
     {
         var heard = nowMs();
         var session = readSession().Id;

@@ -111,7 +111,8 @@ public static class ShardCallServiceCollectionExtensions
         if (services.Any(service => service.ServiceType == typeof(CallEndpoint)))
             return services;
         section.BindAll<ShardCallOptions>(services);
-        services.AddKeyedSingleton<CallEndpoint>(KeyedService.AnyKey, (provider, key) => DoorOf(provider, (string)key!)!);
+        services.AddKeyedSingleton<CallEndpoint>(
+            KeyedService.AnyKey, (provider, key) => EndpointOf(provider, (string)key!)!);
         services.AddHostedService<CallHandlerService>();
         services.AddSingleton<PeerEndpointSource>(
             provider => host => provider.GetKeyedService<CallEndpoint>(host.Namespace));
@@ -120,7 +121,7 @@ public static class ShardCallServiceCollectionExtensions
     }
 
     /// <summary>Null: the namespace has no call handlers here.</summary>
-    private static CallEndpoint? DoorOf(IServiceProvider provider, string space)
+    private static CallEndpoint? EndpointOf(IServiceProvider provider, string space)
     {
         CallMethod[] methods =
         [

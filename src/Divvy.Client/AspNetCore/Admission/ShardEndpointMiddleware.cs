@@ -10,9 +10,9 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Divvy.Client.AspNetCore.Admission;
 
 /// <summary>Stands before each endpoint that requires a shard, wherever in the pipeline it runs. Thread-safe.</summary>
-/// <remarks>A request that carries a router's headers is treated as <see cref="AdmissionMiddleware"/> treats it: its sender knows
-/// the way, or learns it from a 421. Any other comes from a caller that knows nothing of shards, and is brought to the
-/// owner by <see cref="OwnerSearch"/>.</remarks>
+/// <remarks>A request that carries a router's headers is treated as <see cref="AdmissionMiddleware"/> treats it: its
+/// sender knows the way, or learns it from a 421. Any other comes from a caller that knows nothing of shards, and is
+/// brought to the owner by <see cref="OwnerSearch"/>.</remarks>
 internal sealed class ShardEndpointMiddleware
 {
     private readonly ShardHost host;

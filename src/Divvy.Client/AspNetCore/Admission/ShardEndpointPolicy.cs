@@ -7,9 +7,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Client.AspNetCore.Admission;
 
-/// <summary>Puts the <see cref="ShardEndpointMiddleware"/> before every endpoint with an <see cref="IShardRule"/>. Routing asks it
-/// for each request, so that no such endpoint is reached in another way, whatever made it: minimal APIs, controllers,
-/// gRPC services.</summary>
+/// <summary>Puts the <see cref="ShardEndpointMiddleware"/> before every endpoint with an <see cref="IShardRule"/>.
+/// Routing asks it for each request, so that no such endpoint is reached in another way, whatever made it: minimal
+/// APIs, controllers, gRPC services.</summary>
 internal sealed class ShardEndpointPolicy(IServiceProvider services) : MatcherPolicy, IEndpointSelectorPolicy
 {
     private readonly ConditionalWeakTable<Endpoint, Endpoint> guarded = [];
@@ -40,7 +40,8 @@ internal sealed class ShardEndpointPolicy(IServiceProvider services) : MatcherPo
     private Endpoint Guard(Endpoint endpoint)
     {
         var rule = endpoint.Metadata.GetRequiredMetadata<IShardRule>().Key;
-        var door = services.GetRequiredKeyedService<ShardEndpointMiddleware>(EndpointRules.NamespaceOf(endpoint, services));
+        var door = services.GetRequiredKeyedService<ShardEndpointMiddleware>(
+            EndpointRules.NamespaceOf(endpoint, services));
         var run = endpoint.RequestDelegate ?? (_ => Task.CompletedTask);
         var spelling = KeySpelling.Of(endpoint, rule);
         RequestDelegate guard = context => door.InvokeAsync(context, rule, spelling, run);

@@ -39,7 +39,9 @@ internal sealed class CacheLeaseMiddleware(ShardHost host)
 
     private async Task WriteAsync(HttpContext context, ShardAdmission admission, ulong? key, RequestDelegate next)
     {
-        var writer = leases.HasHolders && CacheLeaseHeader.Read(context.Request.Headers) is [var gateway] ? gateway : null;
+        var writer = leases.HasHolders && CacheLeaseHeader.Read(context.Request.Headers) is [var gateway]
+            ? gateway
+            : null;
         var taken = leases.BeginWriteAsync(admission.Shard, key, writer);
         try
         {

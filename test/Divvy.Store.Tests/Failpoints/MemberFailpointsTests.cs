@@ -24,7 +24,7 @@ public sealed partial class MemberFailpointsTests : IDisposable
     {
         var points = new FailpointRegistry();
         _ = new MemberFailpoints(points);
-        var text = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "docs", "operations.md"));
+        var text = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "operations.md"));
         var section = text.Split("\n## ").Single(one => one.StartsWith("Failpoints\n", StringComparison.Ordinal));
 
         Row().Matches(section).Select(row => row.Groups[1].Value).Order(StringComparer.Ordinal)
@@ -54,9 +54,9 @@ public sealed partial class MemberFailpointsTests : IDisposable
         await using var store = Open();
 
         await using var channel = store.Connect();
-        using var limit = new CancellationTokenSource(patience);
-        while ((await channel.UnaryAsync(EtcdMethods.MemberList, new MemberListRequest())).Members[0].ClientURLs.Count == 0)
-            limit.IsCancellationRequested.ShouldBeFalse("the member never told its addresses");
+        await Eventually.Until(
+            async () => (await channel.UnaryAsync(EtcdMethods.MemberList, new MemberListRequest())).Members[0].ClientURLs.Count > 0,
+            "the member's addresses");
         registry.Find("beforePublishing")!.Count.ShouldBe(1);
     }
 

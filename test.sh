@@ -49,14 +49,14 @@ if $quick; then export RunAnalyzers=false; else export EnforceCodeStyleInBuild=t
 dotnet build "$solution" -c Release -v quiet --nologo -m:$nodes -p:ShouldUnsetParentConfigurationAndPlatform=false \
   || { echo "test.sh: the build failed"; echo "0 passed, 1 failed, 0 skipped"; exit 1; }
 
-filter=
-$quick && filter='Category!=Slow'
+filter='Category!=Manual'
+$quick && filter+='&Category!=Slow'
 # run NAME [COMMAND...]: runs the tests of one project, through the command if there is one.
 run() {
   local name=$1
   shift
   "$@" dotnet test "test/$name/bin/Release/net10.0/$name.dll" --nologo --logger "trx;LogFileName=$name.trx" \
-    --results-directory "$results" --blame-hang-timeout 20m --blame-hang-dump-type none ${filter:+--filter "$filter"} \
+    --results-directory "$results" --blame-hang-timeout 20m --blame-hang-dump-type none --filter "$filter" \
     >"$results/$name.log" 2>&1
   echo $? >"$results/$name.code"
   echo "   $name ended after $SECONDS s"

@@ -11,6 +11,7 @@ namespace Divvy.Access;
 
 /// <summary>Identifies the caller of a request by its token, session or certificate, in that order. Thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class AccessControl : IDisposable
 {
     /// <summary>Carries a token in calls of etcd's API, where <c>Authorization</c> is etcd's own.</summary>

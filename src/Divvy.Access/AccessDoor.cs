@@ -8,6 +8,7 @@ namespace Divvy.Access;
 /// <summary>Authorization middleware for everything that a port serves. It finds the request's <see cref="AccessRule"/>
 /// and <see cref="Caller"/>, allows or rejects the request, and audits named actions. A request without a rule requires
 /// an admin of all namespaces, so a missing rule exposes nothing. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AccessDoor(AccessControl control, AuditLog audit)
 {
     private const string NamespaceValue = "ns";

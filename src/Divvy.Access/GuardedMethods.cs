@@ -10,6 +10,7 @@ namespace Divvy.Access;
 /// <param name="services">Where they are bound.</param>
 /// <param name="audit">Records denials.</param>
 /// <param name="ruleOf">The role that a first message needs, and in which namespace.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GuardedMethods(
     RpcServices services, AuditLog audit, Func<IMessage, (AccessRole Role, string? Namespace)> ruleOf)
     : IRpcHandlerVisitor<RpcServices>

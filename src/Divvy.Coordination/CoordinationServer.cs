@@ -31,6 +31,7 @@ namespace Divvy.Coordination;
 /// <summary>One server: serves sessions and routing streams, is a candidate for leader of every namespace, and serves
 /// the admin API. Servers share nothing but the store and never call each other; any of them can carry any session, and
 /// losing one moves no shard. Created, mapped, started and stopped once. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CoordinationServer : IAsyncDisposable
 {
     private readonly CoordinationOptions options;

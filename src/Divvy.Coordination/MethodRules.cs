@@ -5,6 +5,7 @@ using Google.Protobuf;
 namespace Divvy.Coordination;
 
 /// <summary>Who may call each of the servers' gRPC methods, by its first message.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MethodRules
 {
     public static (AccessRole Role, string? Namespace) Of(IMessage first) => first switch

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-#pragma warning disable RS0016, RS0026, RS0041 // listed where they are now
+#pragma warning disable RS0016, RS0026 // listed where they are now
 // Programs that know these types by the assembly they came from find them in Divvy.Streams.Core.
 [assembly: TypeForwardedTo(typeof(Divvy.Core.Streams.Checkpoint))]
 [assembly: TypeForwardedTo(typeof(Divvy.Core.Streams.FormerStream))]

@@ -22,6 +22,7 @@ namespace Divvy.Store;
 /// <para>It owns no port: <see cref="MapTo"/> binds its methods, and the same <see cref="RpcServices"/> may serve a
 /// listener, an in-process channel, or both.</para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EmbeddedStore : IAsyncDisposable
 {
     /// <summary>The version that the store reports: the etcd whose behaviour it follows.</summary>

@@ -6,6 +6,7 @@ using Divvy.Store.Wal;
 namespace Divvy.Store;
 
 /// <summary>Settings of an <see cref="EmbeddedStore"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EmbeddedStoreOptions : MemberOptions
 {
     /// <summary>The directory for the member's log and snapshots. It is created if missing and locked against other

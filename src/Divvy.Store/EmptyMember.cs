@@ -9,6 +9,7 @@ namespace Divvy.Store;
 /// <remarks>A member that has lost its disk must not come back under its id. It has forgotten its votes and what it
 /// acknowledged, and could elect a leader that lacks committed entries. It is only found out while a peer responds.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class EmptyMember
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);

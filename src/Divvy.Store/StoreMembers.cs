@@ -8,6 +8,7 @@ namespace Divvy.Store;
 
 /// <summary>The members of a store's cluster as one of them knows them, and changes to them. A change that gets no
 /// response throws <see cref="Rpc.RpcException"/>. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreMembers
 {
     private readonly StoreNode node;

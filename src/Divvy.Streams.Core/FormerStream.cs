@@ -13,6 +13,7 @@ namespace Divvy.Core.Streams;
 /// stream as well, unless their checkpoint lies in the shard as it is now: a shard that was closed again meanwhile
 /// looks just like a finished one. Records may be processed twice by that, but none is left out.</para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FormerStream
 {
     private readonly Dictionary<string, StreamShard> shards;

@@ -1,6 +1,7 @@
 namespace Divvy.Core.Streams;
 
 /// <summary>Finds hash keys that no lease covers, which means that a shard's lease is missing.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class HashRangeAudit
 {
     /// <summary>Returns the ranges that no unfinished lease covers, in order. Returns none if a lease does not record

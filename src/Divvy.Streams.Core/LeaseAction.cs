@@ -1,6 +1,7 @@
 namespace Divvy.Core.Streams;
 
 /// <summary>An action that a <see cref="LeaseMachine"/> requests.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record LeaseAction
 {
     private LeaseAction()

@@ -3,6 +3,7 @@ namespace Divvy.Core.Streams;
 /// <summary>The maximum number of leases per worker, recomputed whenever workers or leases change. A fixed number
 /// either leaves shards without an owner (4 workers with 6 leases each for 30 shards) or lets the first workers hold
 /// all of them. Rounding down also leaves shards unowned (3 workers with 6 each for 20 shards).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class LeaseCap
 {
     /// <summary><c>min(max, ceil(unfinished / workers))</c>, at least 1.</summary>

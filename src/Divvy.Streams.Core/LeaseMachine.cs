@@ -19,6 +19,7 @@ namespace Divvy.Core.Streams;
 /// <para>Calls must be sequential. <see cref="Step"/> returns what to do now, <see cref="NextWake"/> when to call it
 /// again; every call may bring the latter forward.</para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaseMachine
 {
     /// <summary>Takes under way at once. Hundreds would stand before the renewals of what is held, and be decided on

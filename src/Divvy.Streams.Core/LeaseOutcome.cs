@@ -1,6 +1,7 @@
 namespace Divvy.Core.Streams;
 
 /// <summary>The outcome of a conditional write.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum LeaseOutcome
 {
     /// <summary>The write was applied.</summary>

@@ -1,6 +1,7 @@
 namespace Divvy.Core.Streams;
 
 /// <summary>Whether a holder may write now.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum LeasePermission
 {
     /// <summary>It may.</summary>

@@ -1,6 +1,7 @@
 namespace Divvy.Core.Streams;
 
 /// <summary>Why a lease's row is written.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum LeasePurpose
 {
     /// <summary>To show that its owner is alive.</summary>

@@ -2,6 +2,7 @@ namespace Divvy.Core.Streams;
 
 /// <summary>A worker's lease settings. All times use the worker's monotonic clock.</summary>
 /// <param name="Worker">The worker's unique id.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaseSettings(string Worker)
 {
     /// <summary>How long a lease's counter can stay unchanged before the lease expires. Must be the same on all workers

@@ -11,6 +11,7 @@ namespace Divvy.Core.Streams;
 /// <para>The KCL's count-based leader aims at the rounded-up mean and stops when nobody is above it: 31 leases on four
 /// workers and a fifth end as 7/7/7/7/3. Here the quotas are fixed first (7/6/6/6/6).</para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class LeaseShares
 {
     /// <summary>Computes the assignment.</summary>

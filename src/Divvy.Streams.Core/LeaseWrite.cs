@@ -20,6 +20,7 @@ namespace Divvy.Core.Streams;
 /// <param name="Purpose">Why it is written.</param>
 /// <param name="Before">The row as it was read.</param>
 /// <param name="After">The row as it is to be; only attributes that differ are written.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaseWrite(LeasePurpose Purpose, StreamLease Before, StreamLease After)
 {
     /// <summary>The lease.</summary>

@@ -1,6 +1,7 @@
 namespace Divvy.Core.Streams;
 
 /// <summary>The parent-child relationships between the rows of a lease table.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Lineage
 {
     private readonly Dictionary<string, StreamLease> rows = new(StringComparer.Ordinal);

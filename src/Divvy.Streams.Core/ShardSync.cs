@@ -18,6 +18,7 @@ namespace Divvy.Core.Streams;
 /// <para>The operation is idempotent, and a stale listing cannot cause an extra lease: rows are created only where none
 /// exists.</para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShardSync
 {
     private readonly Dictionary<string, StreamShard> shards = new(StringComparer.Ordinal);

@@ -5,4 +5,5 @@ namespace Divvy.Core.Streams;
 /// <param name="Incarnation">Identifies the process that uses the id. The later of two processes wins.</param>
 /// <param name="Count">Increases with every heartbeat. Workers compare this count, never a time.</param>
 /// <param name="IsLeaving">Whether the worker wants others to request its leases, and takes none.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WorkerBeat(string Worker, string Incarnation, long Count, bool IsLeaving);

@@ -9,6 +9,8 @@ using Microsoft.AspNetCore.Mvc.Testing.Handlers;
 
 namespace Divvy.Testing;
 
+#pragma warning disable RS0026 // The first parameter tells the two StartAsync apart.
+
 /// <summary>Runs several instances of an application and their server in memory, in this process. Clusters share
 /// nothing, so tests can run in parallel.</summary>
 /// <remarks>Shards move only when the test causes it. Each operation completes when all shards are served again, or

@@ -15,6 +15,7 @@ namespace Divvy.WebConsole;
 
 /// <summary>The web console of one server: its routes and their authorization. The application behind the routes
 /// is created on the first request. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConsoleSite(
     CoordinationServer server, AccessDoor door, MemberSource members, ILoggerFactory loggers) : IAsyncDisposable
 {

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Divvy.Simulation.Mutants;
 
-/// <summary>The table of docs/design/testing.md: which checker caught which mutant, after how many seeds. A run of some mutants
+/// <summary>The table of results: which checker caught which mutant, after how many seeds. A run of some mutants
 /// only replaces their lines.</summary>
 internal sealed class MutantTable
 {

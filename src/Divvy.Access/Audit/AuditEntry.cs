@@ -9,6 +9,7 @@ namespace Divvy.Access.Audit;
 /// <param name="Verb">The action, such as <c>drain</c>.</param>
 /// <param name="Detail">To what, and with which settings.</param>
 /// <param name="Outcome"><c>done</c>, or <c>failed</c>: an error occurred, or the caller disconnected first.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AuditEntry(
     DateTimeOffset Time,
     string User,

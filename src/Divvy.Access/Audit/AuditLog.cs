@@ -7,6 +7,7 @@ namespace Divvy.Access.Audit;
 
 /// <summary>Records actions in the log and, if there is one, in the store. Logins and denied requests need no role, so
 /// they are only logged; otherwise they could displace real actions. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class AuditLog(string server, AuditStore? store, TimeProvider time, ILogger<AuditLog> logger)
 {
     internal const int MaxTextLength = 1024;

@@ -5,6 +5,7 @@ using Divvy.Client.Etcd;
 namespace Divvy.Access.Audit;
 
 /// <summary>The newest entries of all servers, in the store under a prefix. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AuditStore(IEtcdClient store, string prefix)
 {
     private const int TrimEach = 100;

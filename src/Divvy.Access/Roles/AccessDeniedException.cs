@@ -1,6 +1,7 @@
 namespace Divvy.Access.Roles;
 
 /// <summary>Thrown when a caller is rejected. The message is meant for that caller and contains no secrets.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AccessDeniedException(string message, bool isUser) : Exception(message)
 {
     /// <summary>Whether the caller is a known user. If false, logging in may help.</summary>

@@ -1,6 +1,7 @@
 namespace Divvy.Access.Roles;
 
 /// <summary>What somebody may do in a namespace. Every role may view; an admin may do everything.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum AccessRole
 {
     /// <summary>Can read state and follow the routing table.</summary>

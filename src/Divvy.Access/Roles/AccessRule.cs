@@ -4,6 +4,7 @@ namespace Divvy.Access.Roles;
 /// <param name="Role">Needed in the namespace of the route value <c>ns</c>, without one in all namespaces; null: no
 /// authentication is needed.</param>
 /// <param name="Verb">The action name in the audit log; null: it is not recorded.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AccessRule(AccessRole? Role, string? Verb = null)
 {
     public static AccessRule Anybody { get; } = new(Role: null);

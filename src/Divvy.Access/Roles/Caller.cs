@@ -4,6 +4,7 @@ namespace Divvy.Access.Roles;
 /// so an expired token or session, or a changed users file, takes effect immediately. Thread-safe.</summary>
 /// <param name="name">The user.</param>
 /// <param name="own">The user's grants now; null: the caller is no user, or none any more.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Caller(string name, Func<IReadOnlyList<Grant>?> own)
 {
     public const string AnonymousName = "anonymous";

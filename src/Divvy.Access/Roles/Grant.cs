@@ -1,6 +1,7 @@
 namespace Divvy.Access.Roles;
 
 /// <summary>A role in one namespace, <c>operate:game</c>, or with null in all of them, <c>operate</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Grant(AccessRole Role, string? Namespace = null)
 {
     /// <summary>Parses grants separated by commas, semicolons or spaces. <c>none</c> means no grants.</summary>

@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Divvy.Access.Text;
 
 /// <summary>Escapes user input so that it is only interpreted as text.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SafeText
 {
     /// <summary>One line, with control characters and marks of direction written as <c>\u001b</c>.</summary>

@@ -1,6 +1,7 @@
 namespace Divvy.Access.Users;
 
 /// <summary>An issuer of JSON web tokens in the users file.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record IssuerEntry
 {
     /// <summary>The tokens' <c>iss</c>.</summary>

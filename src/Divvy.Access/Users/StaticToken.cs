@@ -4,6 +4,7 @@ using System.Text;
 namespace Divvy.Access.Users;
 
 /// <summary>Tokens of 256 random bits. They cannot be guessed, so they are stored as a fast, unsalted hash.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StaticToken
 {
     private const string HashPrefix = "sha256:";

@@ -1,6 +1,7 @@
 namespace Divvy.Access.Users;
 
 /// <summary>A user in the users file.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UserEntry
 {
     public required string Name { get; init; }

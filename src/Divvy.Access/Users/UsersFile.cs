@@ -5,6 +5,7 @@ using Divvy.Rpc.Tls;
 namespace Divvy.Access.Users;
 
 /// <summary>The content of a users file; docs/operate/users.md has its form.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UsersFile
 {
     public const int MaxNameLength = 256;

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Divvy.Client.Calls;
 
 /// <summary>Sets the call name and retry behavior of a request type. By default, the call is named after the type, and

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Options;
 namespace Divvy.Client.Hosting;
 
 /// <summary>Validates <see cref="ShardHostOptions"/> and reports all errors together.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShardHostOptionsValidator : IValidateOptions<ShardHostOptions>
 {
     private const int MaxLabels = 64;

@@ -9,6 +9,7 @@ namespace Divvy.Client.Http;
 /// NUMBER</c>. Responses cached under this token are valid for LEASE milliseconds from when the poll was sent. The body
 /// contains the hashes of the invalidated keys, 8 bytes each, little-endian. The next poll sends NUMBER as
 /// SEEN.</para></remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CopyProtocol
 {
     /// <summary>The header.</summary>

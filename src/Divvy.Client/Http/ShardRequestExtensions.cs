@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Divvy.Core.Identity;
 
 namespace Divvy.Client.Http;

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Options;
 namespace Divvy.Client.Http;
 
 /// <summary>Validates <see cref="ShardRoutingOptions"/> and reports all errors together.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShardRoutingOptionsValidator : IValidateOptions<ShardRoutingOptions>
 {
     public ValidateOptionsResult Validate(string? name, ShardRoutingOptions options)

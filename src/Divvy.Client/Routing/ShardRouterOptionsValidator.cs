@@ -4,6 +4,7 @@ using Microsoft.Extensions.Options;
 namespace Divvy.Client.Routing;
 
 /// <summary>Validates <see cref="ShardRouterOptions"/> and reports all errors together.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShardRouterOptionsValidator : IValidateOptions<ShardRouterOptions>
 {
     public ValidateOptionsResult Validate(string? name, ShardRouterOptions options)

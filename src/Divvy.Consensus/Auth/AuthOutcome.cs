@@ -2,6 +2,7 @@ namespace Divvy.Consensus.Auth;
 
 /// <summary>The outcome of a request about users and roles, or of authorizing any request. Every value but
 /// <see cref="Ok"/> left the state as it was. The same log gives the same outcomes on every member.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum AuthOutcome
 {
     Ok,

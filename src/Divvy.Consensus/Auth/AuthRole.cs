@@ -5,6 +5,7 @@ namespace Divvy.Consensus.Auth;
 /// <summary>A role. Immutable: a change replaces it.</summary>
 /// <param name="Name">Never empty.</param>
 /// <param name="Permissions">By their first keys; those with the same one in the order of their grants.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AuthRole(string Name, ImmutableArray<KeyPermission> Permissions)
 {
     internal AuthRole With(KeyPermission permission)

@@ -18,6 +18,7 @@ namespace Divvy.Consensus.Auth;
 /// are a function of the state, never a part of it.</para>
 /// <para><b>What it does not hold.</b> Passwords: only hashes, made by the proposer. Tokens: they expire by time, which
 /// is not in the log; each member keeps those that the log gave out.</para></summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AuthStore
 {
     /// <summary>A fresh store is at revision one, so that zero can mean "never".</summary>

@@ -6,6 +6,7 @@ namespace Divvy.Consensus.Auth;
 /// <param name="Name">Never empty.</param>
 /// <param name="PasswordHash">As the proposer hashed it; null: the user has no password.</param>
 /// <param name="Roles">Names of the user's roles, in order.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AuthUser(string Name, string? PasswordHash, ImmutableArray<string> Roles)
 {
     /// <summary>Name of the user without whom authentication cannot be on, and of the role that may do

@@ -12,6 +12,7 @@ namespace Divvy.Consensus.Auth;
 /// leases of puts inside transactions, are checked like those outside; compaction, granting and revoking leases need a
 /// known user; the keys of a lease are shown to those who may read them; alarms are for the role <c>root</c>.</para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Authorizer(AuthStore auth, MvccStore store)
 {
     /// <summary>Whether the caller may give this command now.</summary>

@@ -6,6 +6,7 @@ namespace Divvy.Consensus.Auth;
 /// <param name="AuthRevision">The <see cref="AuthStore.Revision"/> when the user was recognised. A request that comes
 /// up for decision after users or roles have changed since is rejected with <see cref="AuthOutcome.OldRevision"/>, so
 /// that no right outlives its withdrawal; whoever proposed it establishes the caller again and proposes again.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Caller(string User, long AuthRevision)
 {
     /// <summary>A member itself, which may do everything: revoke the leases that are over, raise alarms, publish its

@@ -7,6 +7,7 @@ namespace Divvy.Consensus.Auth;
 /// <param name="Kind">What it allows.</param>
 /// <param name="Key">The first key. A permission without one is kept and allows nothing, as in etcd.</param>
 /// <param name="RangeEnd">Empty: that key only; one zero byte: every key from it on; else the first key after.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KeyPermission(PermissionKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> RangeEnd)
 {
     public bool AllowsRead => Kind is PermissionKind.Read or PermissionKind.ReadWrite;

@@ -1,6 +1,7 @@
 namespace Divvy.Consensus.Mvcc;
 
 /// <summary>etcd's numbers.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum CompareTarget
 {
     Version,

@@ -2,6 +2,7 @@ namespace Divvy.Consensus.Mvcc;
 
 /// <summary>The keys a request speaks of, in etcd's three forms: one key, a half-open interval, or every key from one
 /// on. An interval whose end is not above its start is empty, as in etcd.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct KeyRange
 {
     private KeyRange(ReadOnlyMemory<byte> start, ReadOnlyMemory<byte> end, KeyRangeKind kind)

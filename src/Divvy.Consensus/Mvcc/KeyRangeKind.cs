@@ -1,5 +1,6 @@
 namespace Divvy.Consensus.Mvcc;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum KeyRangeKind
 {
     Single,

@@ -2,6 +2,7 @@ namespace Divvy.Consensus.Mvcc;
 
 /// <summary>What one revision made of one key. Immutable, so a reader may keep it after the store moved on. A
 /// deletion is a record too (a tombstone): it has a key and a mod revision, and version 0.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyRecord
 {
     /// <summary>What a record costs beyond its key and value: the object, the header of the value's array, its slots

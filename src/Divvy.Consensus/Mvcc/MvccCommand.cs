@@ -1,6 +1,7 @@
 namespace Divvy.Consensus.Mvcc;
 
 /// <summary>What the log carries: the only way to change a store. A closed family.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record MvccCommand : StoreCommand
 {
     private protected MvccCommand()
@@ -9,6 +10,7 @@ public abstract record MvccCommand : StoreCommand
 }
 
 /// <summary>A command that may also appear inside a transaction.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record MvccOperation : MvccCommand
 {
     private protected MvccOperation()
@@ -18,6 +20,7 @@ public abstract record MvccOperation : MvccCommand
 
 /// <summary>Reads keys. Changes nothing, so it needs no place in the log (<see cref="MvccStore.Range"/>) unless it is
 /// in a transaction that writes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RangeOperation(KeyRange Keys) : MvccOperation
 {
     /// <summary>Most keys to return; 0 or less: all.</summary>
@@ -45,6 +48,7 @@ public sealed record RangeOperation(KeyRange Keys) : MvccOperation
     public long MaxCreateRevision { get; init; }
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PutOperation(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value) : MvccOperation
 {
     public long Lease { get; init; }
@@ -59,6 +63,7 @@ public sealed record PutOperation(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>
     public bool IgnoreLease { get; init; }
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteRangeOperation(KeyRange Keys) : MvccOperation
 {
     /// <summary>Return the records that are deleted.</summary>
@@ -66,6 +71,7 @@ public sealed record DeleteRangeOperation(KeyRange Keys) : MvccOperation
 }
 
 /// <summary>If every compare holds the success branch, else the failure branch, all in one revision.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TxnOperation(
     IReadOnlyList<TxnCompare> Compares,
     IReadOnlyList<MvccOperation> Success,
@@ -86,16 +92,21 @@ public sealed record TxnOperation(
 }
 
 /// <summary>An operation of a transaction that the client left empty. It is rejected, never run.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EmptyOperation : MvccOperation;
 
 /// <summary>Forgets the revisions below one. Reads at the revision itself stay possible.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CompactCommand(long Revision) : MvccCommand;
 
 /// <summary>Makes a lease. Its time runs from when a leader started to count it, which is not in the log.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaseGrantCommand(long Id, long TtlSeconds) : MvccCommand;
 
 /// <summary>Revokes a lease and deletes its keys, in one revision.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaseRevokeCommand(long Id) : MvccCommand;
 
 /// <summary>Notes how much of a long lease is left, so that the next leader does not restart it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaseCheckpointCommand(long Id, long RemainingSeconds) : MvccCommand;

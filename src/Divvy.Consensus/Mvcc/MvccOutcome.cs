@@ -2,6 +2,7 @@ namespace Divvy.Consensus.Mvcc;
 
 /// <summary>The outcome of a request. Every value but <see cref="Ok"/> left the store as it was. The same log gives the
 /// same outcomes on every member.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MvccOutcome
 {
     Ok,

@@ -13,6 +13,7 @@ namespace Divvy.Consensus.Mvcc;
 /// <param name="Leases">Leases that exist.</param>
 /// <param name="CompactionBacklog">Records that compactions have yet to look at.</param>
 /// <param name="Pins">Readers in progress that hold compaction back.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MvccStatistics(
     long Puts,
     long Deletes,

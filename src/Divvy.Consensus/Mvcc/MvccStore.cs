@@ -23,6 +23,7 @@ namespace Divvy.Consensus.Mvcc;
 /// <para>Source: etcd's documentation of the v3 API (KV, Lease) and its measured behaviour, which the conformance
 /// suite compares.</para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MvccStore
 {
     private readonly LeaseBook leases;

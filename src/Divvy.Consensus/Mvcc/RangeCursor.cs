@@ -7,6 +7,7 @@ namespace Divvy.Consensus.Mvcc;
 /// <see cref="Result"/> works on the cursor's own list and may be called outside, which is where sorting
 /// belongs.</para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RangeCursor
 {
     private readonly KeySpace keys;

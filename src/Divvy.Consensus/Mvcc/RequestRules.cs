@@ -3,6 +3,7 @@ namespace Divvy.Consensus.Mvcc;
 /// <summary>Validates a request without looking at the store. A shell asks before it spends a place in the log. The
 /// order of the checks is etcd's, because a request can break several rules and clients match on the one they are told.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RequestRules
 {
     /// <summary>Default bound on the compares, and on the operations of a branch, of one transaction.</summary>

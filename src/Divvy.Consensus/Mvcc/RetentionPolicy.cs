@@ -3,6 +3,7 @@ namespace Divvy.Consensus.Mvcc;
 /// <summary>Decides when history is to be compacted, and how far, at the pace of etcd's automatic compaction: by age
 /// once in that age and at least hourly, by number every five minutes. Revisions carry no time, so it notes which one
 /// is current ten times between two compactions; what it has not seen grow old, it keeps.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RetentionPolicy
 {
     private const int MarksPerInterval = 10;

@@ -2,6 +2,7 @@ namespace Divvy.Consensus.Mvcc;
 
 /// <summary>One condition of a transaction. Over a range it must hold for every key. A missing key counts as zeroes,
 /// except for its value: no value equals, or differs from, that of a missing key.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TxnCompare(KeyRange Keys, CompareTarget Target, CompareRelation Relation)
 {
     /// <summary>What to compare with, for every target but the value.</summary>

@@ -1,6 +1,7 @@
 namespace Divvy.Consensus.Raft;
 
 /// <summary>One entry of the replicated log.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Entry(Term Term, LogIndex Index, EntryKind Kind, ReadOnlyMemory<byte> Data)
 {
     /// <summary>Bytes an entry costs besides its data, counted towards every size limit: an estimate of its

@@ -2,6 +2,7 @@ namespace Divvy.Consensus.Raft;
 
 /// <summary>Term and index name an entry: two logs that agree here agree before (Log Matching, paper section
 /// 5.3).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct EntryId(Term Term, LogIndex Index)
 {
     public static readonly EntryId Zero = default;

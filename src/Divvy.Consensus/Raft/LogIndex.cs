@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Divvy.Consensus.Raft;
 
 /// <summary>A position in the replicated log; the first entry is at 1, 0 is before it (paper section 5.3).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LogIndex(ulong Value) : IComparable<LogIndex>
 {
     public static readonly LogIndex Zero = default;

@@ -16,6 +16,7 @@ namespace Divvy.Consensus.Raft;
 /// <see cref="Log"/> is the read index, or the entry the proposal became; <see cref="Reject"/>: it was rejected.</item>
 /// </list>
 /// RaftNode.Divergence.cs uses the remaining fields of votes, heartbeats and appends to compare logs.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Message
 {
     public required MessageKind Kind { get; init; }

@@ -1,6 +1,7 @@
 namespace Divvy.Consensus.Raft;
 
 /// <summary>The messages between members. Names follow the paper's RPCs, each split in request and response.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MessageKind : byte
 {
     PreVote,

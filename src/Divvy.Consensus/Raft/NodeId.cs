@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Divvy.Consensus.Raft;
 
 /// <summary>Names a member of the cluster, for ever: an id is never given to another node. 0 means nobody.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct NodeId(ulong Value) : IComparable<NodeId>
 {
     public static readonly NodeId None = default;

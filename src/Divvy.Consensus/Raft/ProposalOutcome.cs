@@ -1,6 +1,7 @@
 namespace Divvy.Consensus.Raft;
 
 /// <summary>What became of a proposal.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ProposalOutcome
 {
     /// <summary>It has a place in the leader's log: it is committed if that very entry is, and lost if another one is

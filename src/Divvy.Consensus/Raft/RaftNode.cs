@@ -22,6 +22,7 @@ namespace Divvy.Consensus.Raft;
 /// <para><b>What is durable when.</b> A vote, and the acknowledgement of entries, leave only after
 /// <see cref="Persisted"/> (<see cref="RaftReady.MessagesAfterPersist"/>); the member's responses to itself wait the
 /// same way, so a single member commits only what its own disk holds.</para></summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class RaftNode
 {
     private readonly RaftOptions options;

@@ -1,6 +1,7 @@
 namespace Divvy.Consensus.Raft;
 
 /// <summary>The settings of one member. Times are in ticks: the shell decides how long a tick is.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RaftOptions
 {
     public required NodeId Id { get; init; }

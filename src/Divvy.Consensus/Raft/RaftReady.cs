@@ -16,6 +16,7 @@ namespace Divvy.Consensus.Raft;
 /// The next Ready may be taken before this one is persisted; numbers are then persisted in order. Applying may go on
 /// beside
 /// writing.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RaftReady
 {
     public required ulong Number { get; init; }

@@ -1,5 +1,6 @@
 namespace Divvy.Consensus.Raft;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RaftRole
 {
     Follower,

@@ -4,6 +4,7 @@ namespace Divvy.Consensus.Raft;
 
 /// <summary>A term of Raft's logical clock (paper section 5.1): at most one leader each; 0 before the first
 /// election.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Term(ulong Value) : IComparable<Term>
 {
     public static readonly Term Zero = default;

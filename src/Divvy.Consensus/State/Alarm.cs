@@ -3,6 +3,7 @@ using Divvy.Consensus.Raft;
 namespace Divvy.Consensus.State;
 
 /// <summary>An alarm that a member has raised.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Alarm(NodeId Member, AlarmKind Kind) : IComparable<Alarm>
 {
     public int CompareTo(Alarm other)

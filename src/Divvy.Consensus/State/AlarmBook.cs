@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 namespace Divvy.Consensus.State;
 
 /// <summary>The alarms in force, as replicated by the log.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AlarmBook
 {
     private readonly SortedSet<Alarm> alarms = [];

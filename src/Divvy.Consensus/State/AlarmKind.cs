@@ -1,6 +1,7 @@
 namespace Divvy.Consensus.State;
 
 /// <summary>Why a cluster rejects part of its work until an operator has looked. The numbers are etcd's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum AlarmKind
 {
     None,

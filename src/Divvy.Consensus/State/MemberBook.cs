@@ -5,6 +5,7 @@ namespace Divvy.Consensus.State;
 
 /// <summary>Names and addresses of the members, as replicated by the log. Who has a vote is
 /// <see cref="Raft.Membership.MembershipState"/>'s business. An id that was removed never comes back.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemberBook
 {
     private readonly SortedDictionary<NodeId, MemberRecord> members = [];

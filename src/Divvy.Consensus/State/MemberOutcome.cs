@@ -1,6 +1,7 @@
 namespace Divvy.Consensus.State;
 
 /// <summary>The outcome of a membership change.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MemberOutcome
 {
     Ok,

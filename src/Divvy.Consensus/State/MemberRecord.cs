@@ -8,6 +8,7 @@ namespace Divvy.Consensus.State;
 /// <param name="Name">Its name for people; empty until it has started once.</param>
 /// <param name="PeerUrls">Where the other members reach it.</param>
 /// <param name="ClientUrls">Where clients reach it; empty until it has started once.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberRecord(
     NodeId Id, string Name, ImmutableArray<string> PeerUrls, ImmutableArray<string> ClientUrls)
 {

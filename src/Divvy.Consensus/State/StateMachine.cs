@@ -12,7 +12,8 @@ namespace Divvy.Consensus.State;
 /// <para>Its one owner feeds it the entries of the log in order. Everything it returns follows from the entries before
 /// and from nothing else, so members that applied the same log agree to the last byte, rejections included; a member
 /// that rejects by what only it knows (its clock, its disk, its memory) would part from the others. etcd had that bug
-/// four times (see docs/design/testing.md).</para></summary>
+/// four times.</para></summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateMachine
 {
     public StateMachine(MvccOptions options, WatchLimits limits)

@@ -34,4 +34,5 @@ namespace Divvy.Coordination.Admin;
 [JsonSerializable(typeof(MergeRequest))]
 [JsonSerializable(typeof(ServerView))]
 [JsonSerializable(typeof(HealthView))]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class AdminJson : JsonSerializerContext;

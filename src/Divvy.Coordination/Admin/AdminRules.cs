@@ -3,6 +3,7 @@ using Divvy.Access.Roles;
 namespace Divvy.Coordination.Admin;
 
 /// <summary>The access rule of each operation in the API and the console.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class AdminRules
 {
     public static readonly AccessRule CreateNamespace = new(AccessRole.Admin, "ns create");

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Divvy.Coordination.Admin;
 
 /// <summary>What the admin API needs of the web application it is mapped into.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class AdminServiceCollectionExtensions
 {
     /// <summary>Adds the OpenAPI document <c>v1</c>, problem details and the JSON of the API.</summary>

@@ -1,6 +1,7 @@
 namespace Divvy.Coordination.Admin;
 
 /// <summary>One step a shard took.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EventView
 {
     /// <summary>The position in the history. Pass it as <c>after</c> to read later events.</summary>

@@ -1,6 +1,7 @@
 namespace Divvy.Coordination.Admin;
 
 /// <summary>A live instance, or a stopped one that has a status set by an operator.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InstanceView
 {
     public required string Id { get; init; }

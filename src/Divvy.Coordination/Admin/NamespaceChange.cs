@@ -4,6 +4,7 @@ namespace Divvy.Coordination.Admin;
 
 /// <summary>Body of <c>PATCH /api/v1/namespaces/{ns}</c>. Omitted values are unchanged. Layout, shards and mode are
 /// immutable; changes to them are rejected (R10).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NamespaceChange
 {
     public string? Layout { get; init; }

@@ -1,6 +1,7 @@
 namespace Divvy.Coordination.Admin;
 
 /// <summary>Body of <c>POST /api/v1/namespaces</c>. Omitted values use their defaults.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NamespaceCreate
 {
     /// <summary>1 to 128 letters, digits, '-', '_', '.', ':'.</summary>

@@ -1,6 +1,7 @@
 namespace Divvy.Coordination.Admin;
 
 /// <summary>The effective configuration and the current state of a namespace.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NamespaceView
 {
     public required string Name { get; init; }

@@ -6,4 +6,5 @@ namespace Divvy.Coordination.Admin;
 /// <param name="From">The owner now.</param>
 /// <param name="To">The owner to be.</param>
 /// <param name="Reason">Why.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlanChangeView(string Shard, string Kind, string? From, string? To, string Reason);

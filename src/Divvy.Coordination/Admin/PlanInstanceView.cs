@@ -1,6 +1,7 @@
 namespace Divvy.Coordination.Admin;
 
 /// <summary>What a plan means for one instance: shards before, once its changes are made, and in the end.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlanInstanceView(string Id, string Status, double Capacity, int Before, int After, int Target)
 {
     /// <summary>What it is asked for, relative to its share: 1 is the mean. Null: loads are not known.</summary>

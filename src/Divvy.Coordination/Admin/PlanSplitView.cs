@@ -4,4 +4,5 @@ namespace Divvy.Coordination.Admin;
 /// <param name="Shard">The shard.</param>
 /// <param name="At">The first hash of the second half, in hex.</param>
 /// <param name="Reason">Why.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlanSplitView(string Shard, string At, string Reason);

@@ -1,6 +1,7 @@
 namespace Divvy.Coordination.Admin;
 
 /// <summary>What the planner would do now, and why.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlanView
 {
     public required string Strategy { get; init; }

@@ -4,4 +4,5 @@ namespace Divvy.Coordination.Admin;
 /// <param name="Name">The namespace.</param>
 /// <param name="Leader">The leader's server id; null: none at the moment.</param>
 /// <param name="LedHere">This server leads it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ServerNamespaceView(string Name, string? Leader, bool LedHere);

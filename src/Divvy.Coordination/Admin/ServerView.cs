@@ -1,6 +1,7 @@
 namespace Divvy.Coordination.Admin;
 
 /// <summary>This server.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ServerView
 {
     public required string Id { get; init; }

@@ -1,6 +1,7 @@
 namespace Divvy.Coordination.Admin;
 
 /// <summary>A shard to add to a listed namespace.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShardAdd
 {
     /// <summary>1 to 128 letters, digits, '-', '_', '.', ':'.</summary>

@@ -4,4 +4,5 @@ namespace Divvy.Coordination.Admin;
 /// <param name="Id">Its name.</param>
 /// <param name="Outcome"><c>added</c>, <c>exists</c>, or <c>finished</c>: names of finished shards are not used
 /// again.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShardAdded(string Id, string Outcome);

@@ -1,6 +1,7 @@
 namespace Divvy.Coordination.Admin;
 
 /// <summary>A shard: its record, with addresses and the load that is known here.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShardView
 {
     public required string Id { get; init; }

@@ -6,4 +6,5 @@ namespace Divvy.Coordination.Layout;
 /// <param name="From">The owner.</param>
 /// <param name="To">The owner to be.</param>
 /// <param name="Reason">The planner's.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ApprovedMove(string Shard, long Revision, string From, string To, string Reason);

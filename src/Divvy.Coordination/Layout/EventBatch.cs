@@ -4,4 +4,5 @@ namespace Divvy.Coordination.Layout;
 /// key and not thousands.</summary>
 /// <param name="Server">The server that took the steps.</param>
 /// <param name="Events">In the order of the transaction.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EventBatch(string Server, IReadOnlyList<ShardEvent> Events);

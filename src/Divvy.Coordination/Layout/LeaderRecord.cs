@@ -4,6 +4,7 @@ namespace Divvy.Coordination.Layout;
 
 /// <summary>The value of a leader key.</summary>
 /// <param name="Server">The candidate's server id.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaderRecord(string Server)
 {
     /// <summary>The server issues peer credentials, and reports the peers that use none.</summary>

@@ -6,104 +6,99 @@ using Divvy.Core.Planning;
 
 namespace Divvy.Coordination.Layout;
 
-/// <summary>What is configured for one namespace, as it is in the store. Immutable; <see cref="Layout"/>,
+/// <summary>The settings of one namespace, as they are stored. Immutable; <see cref="Layout"/>,
 /// <see cref="Mode"/> and <see cref="Shards"/> never change during a namespace's life (R10).</summary>
 public sealed record NamespaceConfig
 {
     public const int DefaultShards = 20;
 
-    /// <summary>How the namespace comes by its shards.</summary>
+    /// <summary>How the namespace is divided into shards.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public NamespaceLayout Layout { get; init; }
 
-    /// <summary>Layout <c>ranges</c>: its first shards are all there. From then on none comes but from
-    /// others.</summary>
+    /// <summary>Whether all initial shards of a <c>ranges</c> namespace exist. Later shards come only from splits and
+    /// merges.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool LaidOut { get; init; }
 
-    /// <summary>Number of equal ranges the key space is cut into, at first; 0 in a listed namespace, where no shard is
-    /// missing that
-    /// was not added.</summary>
+    /// <summary>The initial number of equal key ranges, or 0 in a listed namespace.</summary>
     public int Shards { get; init; } = DefaultShards;
 
+    /// <summary>Whether a shard can briefly have two owners.</summary>
     public OwnershipMode Mode { get; init; } = OwnershipMode.Exclusive;
 
+    /// <summary>How shards are placed on instances.</summary>
     public PlacementStrategy Strategy { get; init; } = PlacementStrategy.Balanced;
 
-    /// <summary>Warm standbys per shard, 0 to 2.</summary>
+    /// <summary>The number of standbys per shard, 0 to 2.</summary>
     public int Standbys { get; init; }
 
-    /// <summary>Of those, how many serve reads of hot keys beside the owner. Mode <c>affinity</c> only.</summary>
+    /// <summary>How many standbys serve reads of hot keys, in the mode <c>affinity</c>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int ReadReplicas { get; init; }
 
-    /// <summary>How long an instance may be silent before its session expires; null: the server's default.</summary>
+    /// <summary>How long an instance can be unresponsive before its session expires. Default: the server's
+    /// setting.</summary>
     public int? SessionTtlMs { get; init; }
 
-    /// <summary>Planned moves in progress at the same time; null: the planner's default.</summary>
+    /// <summary>The maximum number of concurrent planned moves. Default: 64.</summary>
     public int? MaxMovesInFlight { get; init; }
 
-    /// <summary>Of those, how many one instance takes part in; null: the planner's default.</summary>
+    /// <summary>The maximum number of concurrent moves to or from one instance. Default: 16.</summary>
     public int? MaxMovesPerInstance { get; init; }
 
-    /// <summary>How long the next owner of a planned move may prepare before the move is given up; null: the core's
-    /// default.</summary>
+    /// <summary>How long the next owner can prepare before the move is canceled. Default: 60,000.</summary>
     public int? PrepareTimeoutMs { get; init; }
 
-    /// <summary>How long a new owner may take until it serves, before the shard goes back to whoever served it last;
-    /// null: the core's default.</summary>
+    /// <summary>How long a new owner can take to activate a shard before the shard moves back. Default:
+    /// 10,000.</summary>
     public int? ActivationTimeoutMs { get; init; }
 
-    /// <summary>How long an owner may take to yield before it is reported (exclusive) or overruled (affinity); null:
-    /// the core's default.</summary>
+    /// <summary>How long an owner can take to release a shard before it is reported (exclusive) or replaced (affinity).
+    /// Default: 10,000.</summary>
     public int? YieldTimeoutMs { get; init; }
 
-    /// <summary>On how many shards in a row an instance that serves may fail before it gets none for a while; null: the
-    /// core's default.</summary>
+    /// <summary>On how many shards in a row an instance can fail before it is suspended. Default: 2.</summary>
     public int? HealthFailures { get; init; }
 
-    /// <summary>The length of the first suspension; null: the core's default.</summary>
+    /// <summary>The length of the first suspension. Default: 1,000.</summary>
     public int? HealthPauseMs { get; init; }
 
-    /// <summary>The longest; null: the core's default.</summary>
+    /// <summary>The maximum length of a suspension. Default: 31,000.</summary>
     public int? HealthMaxPauseMs { get; init; }
 
-    /// <summary>How long an instance that failed on a shard is not chosen for it again; null: the core's
-    /// default.</summary>
+    /// <summary>How long an instance that failed on a shard is avoided for that shard. Default: 120,000.</summary>
     public int? PenaltyMs { get; init; }
 
-    /// <summary>How far above its share of the load an instance may be, in percent; null: the planner's
-    /// default.</summary>
+    /// <summary>How far an instance can exceed its share of the load, in percent. Default: 10.</summary>
     public int? LoadTolerance { get; init; }
 
-    /// <summary>How much requests count in a shard's load, relative to the other weight; null: the planner's
-    /// default.</summary>
+    /// <summary>The weight of the request rate in a shard's load. Default: 1.</summary>
     public int? RequestWeight { get; init; }
 
-    /// <summary>How much the time that requests take counts; null: the planner's default.</summary>
+    /// <summary>The weight of request time in a shard's load. Default: 1.</summary>
     public int? BusyWeight { get; init; }
 
-    /// <summary>How long after a move a shard is excluded from rebalancing; null: the core's default.</summary>
+    /// <summary>How long after a move a shard is excluded from rebalancing. Default: 60,000.</summary>
     public int? MoveCooldownMs { get; init; }
 
-    /// <summary>From how many times the mean load of a shard on one is split; 0: never. Null: the core's
-    /// default.</summary>
+    /// <summary>The multiple of the mean load at which a shard is split, or 0 for never. Default: 3.</summary>
     public int? SplitAt { get; init; }
 
-    /// <summary>How long neighbours must have been cold before they are merged; null: the core's default.</summary>
+    /// <summary>How long neighbors must be cold before they are merged. Default: 60,000.</summary>
     public int? MergeAfterMs { get; init; }
 
-    /// <summary>Moves for the sake of balance wait for an operator.</summary>
+    /// <summary>Whether rebalancing moves wait for an operator's approval.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool NeedsApproval { get; init; }
 
     /// <summary>The moves that were approved last, done or not.</summary>
     public IReadOnlyList<ApprovedMove>? Approved { get; init; }
 
-    /// <summary>The mode that an operator wants of all gateways' caches; null: each has its own.</summary>
+    /// <summary>The cache mode of all gateways. Default: each uses its own.</summary>
     public string? GatewayCache { get; init; }
 
-    /// <summary>Keys about which gateways do nothing when they are hot.</summary>
+    /// <summary>The keys that gateways do not mitigate when they are hot.</summary>
     public IReadOnlyList<string>? UncooledKeys { get; init; }
 
     /// <summary>The namespace is being removed: its shards close, then the configuration goes (R9).</summary>

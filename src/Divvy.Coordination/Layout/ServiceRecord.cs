@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 namespace Divvy.Coordination.Layout;
 
 /// <summary>The value of a session key: an instance that lives as long as the key's lease.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ServiceRecord
 {
     /// <summary>Base URL where peers and callers reach the instance; empty: nobody calls it.</summary>

@@ -1,6 +1,7 @@
 namespace Divvy.Coordination.Layout;
 
 /// <summary>The status that an instance reports in its session key.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ServiceStatus
 {
     Active,

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 namespace Divvy.Coordination.Layout;
 
 /// <summary>The load of one session: the heaviest shards by name, the others together.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SessionLoadRecord
 {
     public required string Instance { get; init; }

@@ -3,6 +3,7 @@ using Divvy.Core.Assignment;
 namespace Divvy.Coordination.Layout;
 
 /// <summary>One step a shard took, for people and measurements; nothing decides by it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShardEvent
 {
     public required StepKind Kind { get; init; }

@@ -5,6 +5,7 @@ namespace Divvy.Coordination.Layout;
 /// <summary>A load.</summary>
 /// <param name="RequestsPerSecond">Requests a second.</param>
 /// <param name="Busy">Requests inside at a time, on average.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShardLoadRecord(double RequestsPerSecond, double Busy)
 {
     /// <summary>Percent of the requests in each of as many equal parts of the shard's range; null: not known.</summary>

@@ -4,6 +4,7 @@ namespace Divvy.Coordination.Layout;
 /// <param name="Kind">What it holds.</param>
 /// <param name="Namespace">The namespace it belongs to.</param>
 /// <param name="Name">The instance, shard, lease or event; empty for a namespace's configuration.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StoreKey(StoreKeyKind Kind, string Namespace, string Name)
 {
     public static readonly StoreKey Unknown = new(StoreKeyKind.Unknown, "", "");

@@ -1,6 +1,7 @@
 namespace Divvy.Coordination.Layout;
 
 /// <summary>What a key of the store holds.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum StoreKeyKind
 {
     /// <summary>Not one of ours, or malformed.</summary>

@@ -6,6 +6,7 @@ namespace Divvy.Coordination.Layout;
 /// <summary>The layout of keys in the store (see docs/operate/operations.md). Without the prefix, all keys except the
 /// states of listed shards lie between <c>/services/</c> and <c>/shards0</c>, so one range read and one watch over
 /// <see cref="RangeStart"/>..<see cref="RangeEnd"/> show every change in order. Immutable.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreLayout
 {
     /// <summary>The longest a namespace, instance, shard or server name may be.</summary>

@@ -7,4 +7,5 @@ namespace Divvy.Coordination.Mirror;
 /// <param name="Batch">The steps of one transaction.</param>
 /// <param name="Revision">Revision of that transaction: orders the history across servers, whatever their clocks
 /// say.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MirroredEvents(EventBatch Batch, Revision Revision);

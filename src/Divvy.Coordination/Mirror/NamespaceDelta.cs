@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 namespace Divvy.Coordination.Mirror;
 
 /// <summary>What one step of the mirror changed in one namespace.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NamespaceDelta(
     NamespaceSnapshot Before,
     NamespaceSnapshot After,

@@ -7,6 +7,7 @@ using Divvy.Core.Identity;
 namespace Divvy.Coordination.Mirror;
 
 /// <summary>One namespace as of one revision of the store, indexed by what is asked of it. Immutable.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NamespaceSnapshot : ISessionDirectory
 {
     private NamespaceSnapshot(string name) => Name = name;

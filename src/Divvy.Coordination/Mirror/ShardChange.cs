@@ -4,6 +4,7 @@ using Divvy.Core.Identity;
 namespace Divvy.Coordination.Mirror;
 
 /// <summary>A shard record that changed: null before: it was created; null after: it was removed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShardChange(ShardId Shard, VersionedShard? Before, VersionedShard? After)
 {
     /// <summary>A move proceeds as planned: its owner has begun to yield, to the planned owner. No new plan is needed,

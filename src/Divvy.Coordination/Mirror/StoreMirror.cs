@@ -17,6 +17,7 @@ namespace Divvy.Coordination.Mirror;
 /// difference, as if they had watched. Observers run on the mirror's loop: they note what is due and return.
 /// Thread-safe.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreMirror
 {
     /// <summary>Keys per request when everything is read.</summary>

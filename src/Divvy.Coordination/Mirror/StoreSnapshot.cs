@@ -6,6 +6,7 @@ namespace Divvy.Coordination.Mirror;
 /// <summary>Everything in the store as of one revision. Immutable.</summary>
 /// <param name="Revision">Complete up to and including this revision; none: nothing was read yet.</param>
 /// <param name="Namespaces">By name; also those that have keys but no configuration.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreSnapshot(
     Revision Revision, ImmutableSortedDictionary<string, NamespaceSnapshot> Namespaces)
 {

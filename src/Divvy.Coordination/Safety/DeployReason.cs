@@ -6,6 +6,7 @@ namespace Divvy.Coordination.Safety;
 /// <param name="Text">A clause, perhaps with details in parentheses.</param>
 /// <param name="Namespace">Null: it is about the store.</param>
 /// <param name="Instance">The one that it is about, if any.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeployReason(string Answer, string Text, string? Namespace = null, string? Instance = null)
 {
     /// <summary>An <see cref="Answer"/> that only reasons have. It counts as <c>yes</c> for the verdict.</summary>

@@ -4,6 +4,7 @@ namespace Divvy.Coordination.Safety;
 /// <param name="Answer"><c>yes</c>; <c>wait</c>: a temporary condition is in progress; <c>no</c>.</param>
 /// <param name="Sentence">The verdict with its most important reason.</param>
 /// <param name="Reasons">The most important first.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeployVerdict(string Answer, string Sentence, IReadOnlyList<DeployReason> Reasons)
 {
     public const string Yes = "yes";

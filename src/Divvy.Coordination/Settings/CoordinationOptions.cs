@@ -4,6 +4,7 @@ using Divvy.Coordination.Layout;
 namespace Divvy.Coordination;
 
 /// <summary>Options for coordination on a server. Immutable; call <see cref="Validate"/> before use.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CoordinationOptions
 {
     /// <summary>The shortest session TTL, 1 second. An etcd with default settings grants at least 2 seconds.</summary>
@@ -12,7 +13,7 @@ public sealed record CoordinationOptions
     public static readonly TimeSpan LongestTtl = TimeSpan.FromHours(1);
 
     /// <summary>4 seconds: long enough for a session to survive an election in the store, or the wait for a processor
-    /// on a very busy machine (docs/reference/performance.md).</summary>
+    /// on a very busy machine.</summary>
     public static readonly TimeSpan DefaultSessionTtl = TimeSpan.FromSeconds(4);
 
     /// <summary>The ID of this server in keys, logs and responses. It can contain letters, digits, '-', '_', '.' and

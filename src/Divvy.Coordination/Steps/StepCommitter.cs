@@ -11,6 +11,7 @@ namespace Divvy.Coordination.Steps;
 /// returns every compared key, so the steps that failed are known exactly; they are reported as conflicts and the rest
 /// is tried again at once. One step's conflict never fails another, and a transaction is tried at most once more for
 /// every step in it. Thread-safe.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StepCommitter
 {
     private readonly IEtcdClient store;

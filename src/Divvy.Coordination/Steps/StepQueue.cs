@@ -7,6 +7,7 @@ namespace Divvy.Coordination.Steps;
 /// <summary>Collects the steps that follow from acknowledgements, across all sessions of this server, into
 /// transactions: while one is in progress the next one fills, so that a move of a thousand shards costs some tens of
 /// transactions and a move of one shard waits for nobody. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StepQueue(StepCommitter committer)
 {
     /// <summary>Submissions that wait; more wait to be let in.</summary>

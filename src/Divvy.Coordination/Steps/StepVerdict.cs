@@ -1,6 +1,7 @@
 namespace Divvy.Coordination.Steps;
 
 /// <summary>What became of a step.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum StepVerdict
 {
     Committed,

@@ -4,6 +4,7 @@ using Divvy.Core.Assignment;
 namespace Divvy.Coordination.Telemetry;
 
 /// <summary>What a server measures about coordination (docs/operate/operations.md lists it). Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CoordinationMetrics : IDisposable
 {
     public const string MeterName = "Divvy.Coordination";

@@ -9,6 +9,7 @@ namespace Divvy.Core.Assignment;
 /// <param name="Kind">The kind of acknowledgement.</param>
 /// <param name="HandedOver">Yielded: state went to the next owner, under <paramref name="Revision"/> (R14).</param>
 /// <param name="Error">Failed: why; otherwise empty.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AckFromInstance(
     SessionRef Session,
     ShardId Shard,

@@ -1,6 +1,7 @@
 namespace Divvy.Core.Assignment;
 
 /// <summary>What an instance acknowledges about a role that it was given.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum AckKind
 {
     /// <summary>Prepared: may become the owner.</summary>

@@ -4,6 +4,7 @@ namespace Divvy.Core.Assignment;
 
 /// <summary>The starting point for a new record's generations, so that no token is issued twice (R9). Deleting a record
 /// deletes its counter, so the floor comes from the store's revision.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GenerationFloor
 {
     /// <summary>For a shard that may have existed before: any store revision read after its record went. A shard's

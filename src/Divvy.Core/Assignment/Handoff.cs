@@ -40,6 +40,7 @@ namespace Divvy.Core.Assignment;
 /// Who may do what: any server, at any time. Nothing here assumes a single controller; a leader guard protects budgets
 /// and not this. Every function is pure and only proposes: the compares on the step decide.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Handoff
 {
     /// <summary>The most standbys a record may carry.</summary>

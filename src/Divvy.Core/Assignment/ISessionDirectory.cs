@@ -4,6 +4,7 @@ namespace Divvy.Core.Assignment;
 
 /// <summary>A server's view of the sessions. It can lag behind the store, so it is used only to propose a step; the
 /// step's transaction compares the sessions themselves (R6).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISessionDirectory
 {
     /// <summary>Whether the session's key is still there, attached to that session's lease.</summary>

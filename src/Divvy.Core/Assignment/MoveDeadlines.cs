@@ -13,6 +13,7 @@ namespace Divvy.Core.Assignment;
 /// proceeds without the owner. An owner that does not begin to serve gives the shard back to whoever served it last, or
 /// is marked as failing. Not thread-safe: its owner serialises the calls. Only shards in a move take memory.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MoveDeadlines(MoveDeadlinesOptions options)
 {
     private readonly SortedDictionary<ShardId, Entry> moves = [];

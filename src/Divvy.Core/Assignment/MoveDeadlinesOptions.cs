@@ -1,6 +1,7 @@
 namespace Divvy.Core.Assignment;
 
 /// <summary>Timeouts for the phases of a move, in milliseconds. All must be above 0.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MoveDeadlinesOptions
 {
     /// <summary>How long the next owner can prepare before the move is cancelled. Default: 60 seconds, enough for a

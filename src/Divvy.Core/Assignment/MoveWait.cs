@@ -8,4 +8,5 @@ namespace Divvy.Core.Assignment;
 /// <param name="Phase">Yielding or closing.</param>
 /// <param name="SinceMs">When the phase was entered.</param>
 /// <param name="Message">A readable description of the wait.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MoveWait(ShardId Shard, SessionRef Owner, ShardPhase Phase, long SinceMs, string Message);

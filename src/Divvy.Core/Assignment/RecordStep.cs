@@ -7,6 +7,7 @@ namespace Divvy.Core.Assignment;
 /// shell: the record still has <see cref="Expected"/> as its mod revision (0: does not exist), the session key of each
 /// of <see cref="MustLive"/> carries that session's lease, the session key of each of <see cref="MustBeGone"/> does not
 /// (R6).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecordStep
 {
     public required ShardId Shard { get; init; }

@@ -5,6 +5,7 @@ namespace Divvy.Core.Assignment;
 
 /// <summary>Decides what each phase needs once a session that it depends on has ended (R8, R9). A stale directory is
 /// harmless, because each step verifies again that the session has ended.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Repair
 {
     public static RepairFinding Examine(in VersionedShard shard, ISessionDirectory sessions)

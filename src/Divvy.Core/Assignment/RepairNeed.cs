@@ -1,6 +1,7 @@
 namespace Divvy.Core.Assignment;
 
 /// <summary>What a shard record needs now.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RepairNeed
 {
     /// <summary>Nothing: stable at a live owner.</summary>

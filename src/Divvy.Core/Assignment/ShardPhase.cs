@@ -1,6 +1,7 @@
 namespace Divvy.Core.Assignment;
 
 /// <summary>The phase of a shard record in a planned move (docs/design/handoff.md).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ShardPhase
 {
     /// <summary>The owner serves, or nobody owns the shard yet.</summary>

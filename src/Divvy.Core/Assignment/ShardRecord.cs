@@ -6,6 +6,7 @@ namespace Divvy.Core.Assignment;
 
 /// <summary>The stored state of one shard. It changes only through the steps of <c>Handoff</c>, by comparing its mod
 /// revision (R6). It holds nothing volatile, because every rewrite is sent and acknowledged again (R7).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShardRecord
 {
     public required ShardId Shard { get; init; }

@@ -7,4 +7,5 @@ namespace Divvy.Core.Assignment;
 /// <param name="Session">Whose handler failed or did not return.</param>
 /// <param name="Kind">What it could not do.</param>
 /// <param name="Error">The error message.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShardTrouble(SessionRef Session, TroubleKind Kind, string Error);

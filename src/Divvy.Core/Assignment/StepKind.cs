@@ -1,6 +1,7 @@
 namespace Divvy.Core.Assignment;
 
 /// <summary>What a step does to a shard, for events and metrics.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum StepKind
 {
     /// <summary>The shard is created, with or without an owner.</summary>

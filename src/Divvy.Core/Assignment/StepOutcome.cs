@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Divvy.Core.Assignment;
 
 /// <summary>A step to commit, or why there is none.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StepOutcome
 {
     private StepOutcome(RecordStep? step, StepRefusal refusal)

@@ -2,6 +2,7 @@ namespace Divvy.Core.Assignment;
 
 /// <summary>Why no step follows. All of these are expected, because messages can be late, duplicated or out of
 /// order.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum StepRefusal
 {
     /// <summary>Nothing was rejected.</summary>

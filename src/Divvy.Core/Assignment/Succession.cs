@@ -15,6 +15,7 @@ namespace Divvy.Core.Assignment;
 /// A child's generations grow from above its parents', so that for every key the fencing token only grows. Its name is
 /// its first hash and its first generation: whatever covered that hash before had a lower one, so no name comes twice.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Succession
 {
     /// <summary>Two shards instead of one.</summary>

@@ -1,6 +1,7 @@
 namespace Divvy.Core.Assignment;
 
 /// <summary>Which part of its work an instance could not do.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum TroubleKind
 {
     /// <summary>The next owner failed to prepare. The owner keeps serving.</summary>

@@ -4,6 +4,7 @@ using Divvy.Core.Identity;
 namespace Divvy.Core.Health;
 
 /// <summary>A snapshot of the health of a namespace's instances. Contains only the problems. Immutable.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FleetHealth(
     ImmutableSortedDictionary<SessionRef, InstanceHealth> instances,
     ImmutableSortedDictionary<ShardId, ShardHealth> shards,

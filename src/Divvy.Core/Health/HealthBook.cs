@@ -15,6 +15,7 @@ namespace Divvy.Core.Health;
 /// what the leader does. A server that has just started knows nothing; that costs one trial. Where every instance is
 /// suspended the fault is not theirs, and the planner moves nothing. The clock is the caller's. Not thread-safe.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HealthBook(HealthPolicy policy)
 {
     /// <summary>How long letting a shard go shows that the session can let go of more.</summary>

@@ -2,6 +2,7 @@ namespace Divvy.Core.Health;
 
 /// <summary>When and for how long an instance whose handlers fail gets no new shards. Times are in
 /// milliseconds.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HealthPolicy
 {
     /// <summary>On how many different shards an instance must fail in a row before it is suspended. An instance that

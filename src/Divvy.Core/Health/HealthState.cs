@@ -1,6 +1,7 @@
 namespace Divvy.Core.Health;
 
 /// <summary>What an instance may be asked to do; the states of a circuit breaker.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum HealthState
 {
     /// <summary>Healthy (circuit closed): no restrictions.</summary>

@@ -6,6 +6,7 @@ namespace Divvy.Core.Health;
 /// <param name="Failures">Failures since the last success.</param>
 /// <param name="Error">The last error message. Empty if there is none.</param>
 /// <param name="RetryInMs">The time until the next trial; 0 if none is pending.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct InstanceHealth(
     HealthState Takes, HealthState Gives, int Failures, string Error, long RetryInMs)
 {

@@ -1,6 +1,7 @@
 namespace Divvy.Core.Health;
 
 /// <summary>What one caller has found out about the application port of one instance.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ProbeOutcome
 {
     /// <summary>The port accepts its connections.</summary>

@@ -13,6 +13,7 @@ namespace Divvy.Core.Health;
 ///
 /// An evicted instance is drained by planned moves, so no ownership rule depends on this policy.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ReachabilityPolicy
 {
     /// <param name="callers">The outcomes of each caller. A caller that is an instance leaves itself out.</param>

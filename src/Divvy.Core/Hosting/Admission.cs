@@ -4,6 +4,7 @@ namespace Divvy.Core.Hosting;
 
 /// <summary>The admission of one request to a shard. Thread-safe. <see cref="Leave"/> must be called exactly
 /// once.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Admission
 {
     private readonly ShardGate? gate;

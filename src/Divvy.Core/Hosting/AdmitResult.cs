@@ -3,6 +3,7 @@ using Divvy.Core.Identity;
 namespace Divvy.Core.Hosting;
 
 /// <summary>The decision on a request, with what the decision needs.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct AdmitResult
 {
     public required AdmitKind Kind { get; init; }

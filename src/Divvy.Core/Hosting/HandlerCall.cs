@@ -23,6 +23,7 @@ namespace Divvy.Core.Hosting;
 /// <param name="NextAddress">PrepareDrop, PassOn: where state is sent to.</param>
 /// <param name="Attempt">The attempt number: 1 at first, higher for retries.</param>
 /// <param name="Reason">The reason, as readable text.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HandlerCall(
     long Operation,
     HandlerKind Kind,

@@ -1,6 +1,7 @@
 namespace Divvy.Core.Hosting;
 
 /// <summary>The calls an application's shard handler gets. One shard's calls never overlap.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum HandlerKind
 {
     /// <summary>Load what the shard needs; serve nothing. Always comes before the first <see cref="Add"/>, also when

@@ -5,6 +5,7 @@ namespace Divvy.Core.Hosting;
 /// <param name="HandedOver">PrepareDrop: the next owner has confirmed the state, sent under the call's
 /// revision.</param>
 /// <param name="Error">Why it failed; otherwise empty.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct HandlerResult(bool Succeeded, bool HandedOver, string Error)
 {
     public static readonly HandlerResult Success = new(true, false, "");

@@ -37,6 +37,7 @@ namespace Divvy.Core.Hosting;
 /// cref="TakeReady"/>. Only <see cref="FindGate"/> and the objects it gives are for any thread. Times are milliseconds
 /// of one monotonic clock that also runs while the machine sleeps (R20).
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HostMachine
 {
     private readonly HostEffects effects = new();

@@ -1,6 +1,7 @@
 namespace Divvy.Core.Hosting;
 
 /// <summary>The limits and timeouts of a host. Times are in milliseconds.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HostMachineOptions
 {
     /// <summary>The maximum number of concurrent handler calls. Calls that exceed <see cref="HandlerTimeoutMs"/> do not

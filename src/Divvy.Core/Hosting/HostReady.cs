@@ -5,6 +5,7 @@ namespace Divvy.Core.Hosting;
 /// <summary>The actions to perform after a call to the machine, in the order of the members: tokens first, so that
 /// nobody keeps working for a shard that is gone; journal before acknowledgements, because an acknowledgement lets
 /// another instance begin; handlers last.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HostReady
 {
     public static readonly HostReady Nothing = new();

@@ -8,5 +8,6 @@ namespace Divvy.Core.Hosting;
 /// <param name="Range">Its keys.</param>
 /// <param name="Generation">In which it was served last.</param>
 /// <param name="YieldedUnder">The revision that what it handed over is kept under.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LeftShard(
     ShardId Shard, HashRange Range, Generation Generation, Revision YieldedUnder);

@@ -10,6 +10,7 @@ namespace Divvy.Core.Hosting;
 /// <param name="Forwarded">Whether an instance forwarded it. It is not forwarded again.</param>
 /// <param name="Nested">A handler of this very process and shard sent it: it runs here or fails at once (R13).</param>
 /// <param name="DeadlineMs">Until when it may wait here, on the machine's clock.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RequestInfo(
     ShardId Shard, Generation Generation, Revision Revision, bool Forwarded, bool Nested, long DeadlineMs)
 {

@@ -15,6 +15,7 @@ namespace Divvy.Core.Hosting;
 /// <param name="HandedOverAt">Active, activating: the yielding revision whose hand-over counts; none: cold (R14).
 /// Yielding: the state to pass on, because it was never used here (R23).</param>
 /// <param name="Reason">The reason, as readable text.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RoleAssignment(
     ShardId Shard,
     Revision Revision,

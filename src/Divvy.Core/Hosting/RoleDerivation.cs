@@ -5,6 +5,7 @@ namespace Divvy.Core.Hosting;
 
 /// <summary>What a session is to a shard, read off one version of the shard's record and nothing else: level-triggered,
 /// so that any server can derive it at any time, again, and to a session that has just reconnected (R11).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RoleDerivation
 {
     /// <summary>The role of one session. Never null: a session the record does not name has the role none, which names

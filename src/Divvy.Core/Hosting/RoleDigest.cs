@@ -14,6 +14,7 @@ namespace Divvy.Core.Hosting;
 /// finaliser, because a sum of unmixed FNV values of similar ids collides easily. A role none counts nothing. No role
 /// at all is digest 0.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RoleDigest
 {
     public const ulong Empty = 0;

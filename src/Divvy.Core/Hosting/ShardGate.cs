@@ -9,6 +9,7 @@ namespace Divvy.Core.Hosting;
 /// machine closes the gate and then looks at the count. One of the two sees the other, whichever is first. Thread-safe
 /// but for the internal members, which the machine calls under its shell's lock.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShardGate
 {
     private const long Frozen = 1;

@@ -7,6 +7,7 @@ namespace Divvy.Core.HotKeys;
 /// <remarks>What a table does not hold of a key may still have been: up to the weight of the lightest key in the
 /// bucket. That counts for the key, and is part of its error, as a newcomer's does. So keys are compared fairly, and
 /// the bounds hold for the sum.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyTally
 {
     private readonly Dictionary<Name, Sum> keys = [];

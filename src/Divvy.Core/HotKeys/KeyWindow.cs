@@ -2,6 +2,7 @@ namespace Divvy.Core.HotKeys;
 
 /// <summary>Counts the accesses to keys over the last seconds, in bounded memory: exactly while there are few keys, and
 /// the frequent ones among any number. Has no clock or random source of its own. Not thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyWindow
 {
     /// <summary>Of longer keys only so many characters are kept.</summary>

@@ -1,6 +1,7 @@
 namespace Divvy.Core.HotKeys;
 
 /// <summary>How far back a <see cref="KeyWindow"/> looks, and how many keys it can tell apart.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KeyWindowOptions
 {
     /// <summary>The number of intervals in the window. The oldest is discarded as a whole. 1 to 60. Default: 10, which

@@ -5,6 +5,7 @@ using Divvy.Core.Identity;
 namespace Divvy.Core.Keys;
 
 /// <summary>The layout <c>fixed</c>: a number of equal ranges that never changes, named "0" to "N-1".</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FixedLayout
 {
     /// <summary>The most shards a fixed layout may have.</summary>

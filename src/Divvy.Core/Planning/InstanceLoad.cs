@@ -12,6 +12,7 @@ namespace Divvy.Core.Planning;
 /// <param name="Target">Shards it is to hold once nothing is deferred any more.</param>
 /// <param name="Standbys">Shards it is a standby of once the plan is carried out.</param>
 /// <param name="InFlight">Moves in progress that it takes part in once the plan's moves have begun.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InstanceLoad(
     SessionRef Session,
     InstanceStatus Status,

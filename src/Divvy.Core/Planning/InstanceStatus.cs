@@ -1,6 +1,7 @@
 namespace Divvy.Core.Planning;
 
 /// <summary>Whether an instance accepts shards.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum InstanceStatus
 {
     /// <summary>The instance accepts shards.</summary>

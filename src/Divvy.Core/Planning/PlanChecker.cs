@@ -9,6 +9,7 @@ namespace Divvy.Core.Planning;
 /// there is not repeated here, and it runs before each commit: a plan with a violation is not carried out. One pass
 /// over the shards and one over the changes.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PlanChecker
 {
     /// <summary>The violations, in the order of the plan; empty: the plan may be carried out.</summary>

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 namespace Divvy.Core.Planning;
 
 /// <summary>What a plan does and leaves undone, for display and metrics.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlanReport
 {
     /// <summary>How many deferred moves are named; the others are only counted.</summary>

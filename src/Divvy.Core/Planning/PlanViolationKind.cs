@@ -1,6 +1,7 @@
 namespace Divvy.Core.Planning;
 
 /// <summary>The ways in which a plan can be wrong.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum PlanViolationKind
 {
     /// <summary>A change to a shard that is not in the input.</summary>

@@ -10,6 +10,7 @@ namespace Divvy.Core.Planning;
 /// <see cref="PlannedChangeKind.CancelMove"/>.</param>
 /// <param name="Standbys">The standbys the record is to name with this change, whatever its kind; best first.</param>
 /// <param name="Reason">The reason, as readable text.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlannedChange(
     ShardId Shard,
     PlannedChangeKind Kind,

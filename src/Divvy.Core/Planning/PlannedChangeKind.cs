@@ -1,6 +1,7 @@
 namespace Divvy.Core.Planning;
 
 /// <summary>What a planned change does. <c>Handoff</c> has the step of each.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum PlannedChangeKind
 {
     /// <summary>A shard that nobody ever owned gets an owner.</summary>

@@ -17,6 +17,7 @@ namespace Divvy.Core.Planning;
 /// </para>
 /// <para>What it decides is checked by <see cref="PlanChecker"/>, which uses none of its code.</para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Planner
 {
     /// <summary>Plans the next changes. Thread-safe; O(n log n), about a second for 100,000 shards on 1,000

@@ -1,6 +1,7 @@
 namespace Divvy.Core.Planning;
 
 /// <summary>The shard placement settings of a namespace.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlannerPolicy
 {
     /// <summary>The most standbys a shard may have.</summary>

@@ -4,6 +4,7 @@ namespace Divvy.Core.Planning;
 
 /// <summary>Everything a plan depends on. The order of instances and shards does not matter, but sorted shards plan
 /// faster.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlanningInput
 {
     public PlannerPolicy Policy { get; init; } = new();

@@ -8,6 +8,7 @@ namespace Divvy.Core.Planning;
 /// <param name="Capacity">Its share of the shards, relative to the others'. Not above 0: it takes no shards.</param>
 /// <param name="Zone">Where it runs: standbys prefer another zone than the owner's. May be empty.</param>
 /// <param name="Status">What it may be given.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlanningInstance(SessionRef Session, double Capacity, string Zone, InstanceStatus Status)
 {
     /// <summary>The most that counts of a capacity, so that sums stay finite.</summary>

@@ -14,6 +14,7 @@ namespace Divvy.Core.Planning;
 /// <param name="Pin">The instance an operator pinned it to. The pin binds while that instance is there and takes
 /// shards, or has this one and is not draining; otherwise it waits and the shard is placed like any other.</param>
 /// <param name="Penalised">Instances that failed on it recently: avoided while there is another.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlanningShard(
     ShardId Shard,
     SessionRef? Owner,

@@ -12,6 +12,7 @@ namespace Divvy.Core.Planning;
 /// <param name="Parts">How its requests are spread over equal parts of its range; empty: not known.</param>
 /// <param name="Parent">What it was split from; null: nothing.</param>
 /// <param name="IsPinned">An operator has pinned it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RangedShard(
     ShardId Shard,
     HashRange Range,

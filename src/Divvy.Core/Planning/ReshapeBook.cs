@@ -15,6 +15,7 @@ namespace Divvy.Core.Planning;
 /// It remembers since when neighbours are cold and which are joining; a successor counts from scratch. The clock is the
 /// caller's. Not thread-safe.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReshapeBook
 {
     /// <summary>Splits and merges that begin at a time: each stops its shards for a moment.</summary>

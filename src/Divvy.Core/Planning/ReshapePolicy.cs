@@ -1,6 +1,7 @@
 namespace Divvy.Core.Planning;
 
 /// <summary>When shards are split and merged.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReshapePolicy
 {
     /// <summary>The initial number of equal ranges. Merging does not go below it.</summary>

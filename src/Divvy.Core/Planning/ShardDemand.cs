@@ -3,6 +3,7 @@ namespace Divvy.Core.Planning;
 /// <summary>The load on a shard.</summary>
 /// <param name="Requests">Requests a second.</param>
 /// <param name="Busy">The average number of requests in flight (busy seconds per second).</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ShardDemand(double Requests, double Busy)
 {
     public static ShardDemand operator +(ShardDemand left, ShardDemand right) =>

@@ -9,6 +9,7 @@ namespace Divvy.Core.Routing;
 /// message before.</param>
 /// <param name="Routes">New and changed entries; for a snapshot all of them.</param>
 /// <param name="Removed">The removed shards. Empty for a snapshot, where absence implies removal.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RoutingChange(
     Revision Revision,
     bool IsSnapshot,

@@ -9,4 +9,5 @@ namespace Divvy.Gateway.Admin;
     UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow)]
 [JsonSerializable(typeof(GatewayView))]
 [JsonSerializable(typeof(CacheChange))]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class GatewayJson : JsonSerializerContext;

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Options;
 namespace Divvy.Streams.Consuming;
 
 /// <summary>Validates all options and their relationships, and reports all errors at once.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamConsumerOptions>
 {
     /// <summary>The service's limit of records a read.</summary>

@@ -3,6 +3,7 @@ using Divvy.Rpc.Tls;
 namespace Divvy.Rpc.Client;
 
 /// <summary>Sends requests with credentials as their files have them now. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CredentialHandler : HttpMessageHandler
 {
     private readonly Func<SocketsHttpHandler> create;

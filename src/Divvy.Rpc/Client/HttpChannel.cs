@@ -11,6 +11,7 @@ namespace Divvy.Rpc.Client;
 /// Connections are made when calls need them, shared by all calls, and reopened after they were lost; a call that
 /// cannot be carried fails with <see cref="RpcStatusCode.Unavailable"/>. Thread-safe. Disposing the channel cancels its
 /// calls.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HttpChannel : IRpcChannel
 {
     private readonly GrpcChannel channel;

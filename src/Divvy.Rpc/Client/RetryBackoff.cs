@@ -2,6 +2,7 @@ namespace Divvy.Rpc.Client;
 
 /// <summary>Exponential backoff between rounds over the endpoints, with jitter over their upper half, so that clients
 /// that failed together do not return together.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RetryBackoff
 {
     /// <param name="round">How many rounds over all endpoints failed, from 1.</param>

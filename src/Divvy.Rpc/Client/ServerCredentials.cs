@@ -2,28 +2,28 @@ using Divvy.Rpc.Tls;
 
 namespace Divvy.Rpc.Client;
 
-/// <summary>What a client shows to servers, and whose certificates it trusts. Files are read again when they change.
+/// <summary>A client's credentials and the authorities that it trusts. Files are reloaded when they change.
 /// </summary>
 public sealed record ServerCredentials
 {
     /// <summary>A user's token, or a JSON web token.</summary>
     public string? Token { get; set; }
 
-    /// <summary>A file with the token, for one that is replaced now and then.</summary>
+    /// <summary>The path of a file that contains the token, which can be rotated.</summary>
     public string? TokenFile { get; set; }
 
-    /// <summary>The authorities of the servers' certificates (PEM). Default: those of the machine.</summary>
+    /// <summary>The path of the CAs that sign server certificates (PEM). Default: the machine's CAs.</summary>
     public string? AuthorityPath { get; set; }
 
-    /// <summary>The client's certificate (PEM).</summary>
+    /// <summary>The path of the client certificate (PEM).</summary>
     public string? CertificatePath { get; set; }
 
-    /// <summary>Its private key. Default: in the certificate's file.</summary>
+    /// <summary>The path of the client certificate's private key. Default: the certificate's file.</summary>
     public string? KeyPath { get; set; }
 
-    /// <summary>These, with the variables <c>DIVVY_TOKEN</c>, <c>DIVVY_TOKEN_FILE</c>, <c>DIVVY_CACERT</c>,
-    /// <c>DIVVY_CERT</c> and <c>DIVVY_KEY</c> for what they leave open.</summary>
-    /// <param name="variable">Reads one; those of the process when null.</param>
+    /// <summary>Returns a copy with unset values taken from <c>DIVVY_TOKEN</c>, <c>DIVVY_TOKEN_FILE</c>, <c>DIVVY_CACERT</c>,
+    /// <c>DIVVY_CERT</c> and <c>DIVVY_KEY</c>.</summary>
+    /// <param name="variable">Reads a variable. Default: the process environment.</param>
     public ServerCredentials OrVariables(Func<string, string?>? variable = null)
     {
         variable ??= Environment.GetEnvironmentVariable;
@@ -37,7 +37,7 @@ public sealed record ServerCredentials
         });
     }
 
-    /// <summary>These, with the token, the authority or the certificate of others where these have none.</summary>
+    /// <summary>Returns a copy with an unset token, authority or certificate taken from other credentials.</summary>
     public ServerCredentials Or(ServerCredentials others)
     {
         var named = (Said(Token) ?? Said(TokenFile)) is null ? others : this;
@@ -52,7 +52,7 @@ public sealed record ServerCredentials
         };
     }
 
-    /// <summary>The token as it is now; null: there is none.</summary>
+    /// <summary>Reads the current token, or returns null if there is none.</summary>
     /// <exception cref="InvalidOperationException">Its file cannot be read, or it cannot be a token.</exception>
     public string? ReadToken()
     {
@@ -81,7 +81,7 @@ public sealed record ServerCredentials
         }
     }
 
-    /// <summary>Without the token.</summary>
+    /// <summary>Returns the type name, and never the token.</summary>
     public override string ToString() => nameof(ServerCredentials);
 
     private static string? Said(string? text) => string.IsNullOrWhiteSpace(text) ? null : text;

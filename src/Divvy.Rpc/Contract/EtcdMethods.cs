@@ -3,6 +3,7 @@ using Divvy.Rpc.Etcd;
 namespace Divvy.Rpc;
 
 /// <summary>The methods of etcd's v3 API (as of 3.5), shared by the client and the embedded store.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class EtcdMethods
 {
     public static readonly RpcMethod<RangeRequest, RangeResponse> Range = new("etcdserverpb.KV", "Range");

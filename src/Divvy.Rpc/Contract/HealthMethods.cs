@@ -3,6 +3,7 @@ using Divvy.Rpc.Health;
 namespace Divvy.Rpc;
 
 /// <summary>gRPC's health checking protocol, which etcd serves too.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class HealthMethods
 {
     public static readonly RpcMethod<HealthCheckRequest, HealthCheckResponse> Check =

@@ -4,6 +4,7 @@ namespace Divvy.Rpc;
 
 /// <summary>A way to a server: HTTP/2 to an address, or straight into the handlers of this process. Thread-safe.
 /// Extension methods give the call shapes (<see cref="RpcChannelExtensions"/>).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRpcChannel : IAsyncDisposable
 {
     /// <summary>What the channel leads to, for messages to people: <c>http://127.0.0.1:2379</c>, <c>in-

@@ -2,6 +2,7 @@ namespace Divvy.Rpc;
 
 /// <summary>Is told what happens to the calls of one method, for metrics. It is called on the threads of the calls: it
 /// must be thread-safe and quick, and must not throw.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRpcMethodObserver
 {
     /// <summary>A call reached its handler.</summary>

@@ -1,6 +1,7 @@
 namespace Divvy.Rpc;
 
 /// <summary>The requests of a streaming call, in order. One reader at a time.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRpcReader<T>
     where T : class
 {

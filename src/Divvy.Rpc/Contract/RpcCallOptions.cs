@@ -1,6 +1,7 @@
 namespace Divvy.Rpc;
 
 /// <summary>Options for one call.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RpcCallOptions
 {
     public static readonly RpcCallOptions Default = new();

@@ -1,6 +1,7 @@
 namespace Divvy.Rpc;
 
 /// <summary>How many messages go each way in a call.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RpcCallType
 {
     /// <summary>One request, one response.</summary>

@@ -4,6 +4,7 @@ using Google.Protobuf;
 namespace Divvy.Rpc;
 
 /// <summary>The call shapes of gRPC on top of <see cref="IRpcChannel.Open"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RpcChannelExtensions
 {
     /// <summary>One request, one response.

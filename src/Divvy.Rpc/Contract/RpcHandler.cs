@@ -3,6 +3,7 @@ using Google.Protobuf;
 namespace Divvy.Rpc;
 
 /// <summary>A bound method. Transports visit it to learn the message types (<see cref="Accept"/>).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class RpcHandler
 {
     public abstract string Path { get; }
@@ -25,6 +26,7 @@ public abstract class RpcHandler
 }
 
 /// <summary>A bound method with its types.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RpcHandler<TRequest, TResponse>(
     RpcMethod<TRequest, TResponse> method,
     Func<IRpcReader<TRequest>, IRpcWriter<TResponse>, RpcServerContext, ValueTask> invoke) : RpcHandler
@@ -51,6 +53,7 @@ public sealed class RpcHandler<TRequest, TResponse>(
 }
 
 /// <summary>What a transport does with a handler whose message types it does not know at compile time.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRpcHandlerVisitor<out TResult>
 {
     TResult Visit<TRequest, TResponse>(RpcHandler<TRequest, TResponse> handler)

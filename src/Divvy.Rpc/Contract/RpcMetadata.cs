@@ -5,6 +5,7 @@ namespace Divvy.Rpc;
 /// <summary>Call metadata: ordered pairs of a lower-case name and a value. Names ending in <c>-bin</c> carry bytes,
 /// base64 on the wire (grpc/doc/PROTOCOL-HTTP2.md, Custom-Metadata). Immutable: <see cref="With(string, string)"/>
 /// returns a copy.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RpcMetadata : IReadOnlyList<KeyValuePair<string, string>>
 {
     public static readonly RpcMetadata Empty = new([]);

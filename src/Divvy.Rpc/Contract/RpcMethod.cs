@@ -5,6 +5,7 @@ namespace Divvy.Rpc;
 
 /// <summary>One method of a service: its path and the messages it carries. The same object serves the client, which
 /// opens calls on it, and the server, which binds a handler to it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RpcMethod<TRequest, TResponse>
     where TRequest : class, IMessage<TRequest>, new()
     where TResponse : class, IMessage<TResponse>, new()

@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Divvy.Rpc;
 
 /// <summary>One call as its handler sees it. Valid until the handler returns.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class RpcServerContext
 {
     /// <summary>Full method path, for example <c>/etcdserverpb.KV/Put</c>.</summary>

@@ -5,6 +5,7 @@ namespace Divvy.Rpc;
 /// <summary>The handlers of a server, by method path. Filled once at start, then only read: it is given to the Kestrel
 /// endpoint, to in-process channels, or to both. Handlers report errors by throwing <see cref="RpcException"/>; any
 /// other exception becomes <see cref="RpcStatusCode.Unknown"/> without its text.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RpcServices
 {
     /// <summary>What <see cref="CallEnded"/> gets for a method that has no handler. The path itself would let any

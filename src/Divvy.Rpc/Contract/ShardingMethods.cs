@@ -3,6 +3,7 @@ using Divvy.Rpc.Sharding;
 namespace Divvy.Rpc;
 
 /// <summary>The methods between instances, routers and Divvy servers (Protos/divvy/sharding.proto).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ShardingMethods
 {
     public static readonly RpcMethod<InstanceMessage, ServerMessage> Session = new("divvy.v1.Sharding", "Session");

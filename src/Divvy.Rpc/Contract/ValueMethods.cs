@@ -3,6 +3,7 @@ using Divvy.Rpc.Sharding;
 namespace Divvy.Rpc;
 
 /// <summary>The methods by which owners keep values (Protos/divvy/values.proto), and their limits.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ValueMethods
 {
     /// <summary>Changes in one write; etcd takes 128 operations.</summary>

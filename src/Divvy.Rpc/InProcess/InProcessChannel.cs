@@ -10,6 +10,7 @@ namespace Divvy.Rpc.InProcess;
 /// <param name="services">The handlers. May still be filled until the first call.</param>
 /// <param name="timeProvider">The clock of deadlines; the system's by default.</param>
 /// <param name="target">The target name that the channel reports, where there are several.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InProcessChannel(
     RpcServices services, TimeProvider? timeProvider = null, string target = InProcessChannel.Name) : IRpcChannel
 {

@@ -1,6 +1,7 @@
 namespace Divvy.Rpc.Runtime;
 
 /// <summary>The objects that a process makes while it starts, on either side of a session.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StartupHeap
 {
     /// <summary>Moves them to the oldest generation now, unless they are there. The first two collections copy

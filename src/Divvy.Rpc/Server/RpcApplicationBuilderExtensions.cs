@@ -11,6 +11,7 @@ using Microsoft.Extensions.Options;
 namespace Divvy.Rpc.Server;
 
 /// <summary>Gives a web application its gRPC handlers.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RpcApplicationBuilderExtensions
 {
     /// <summary>Serves gRPC calls from the handlers that <paramref name="services"/> has now: as endpoints of ASP.NET

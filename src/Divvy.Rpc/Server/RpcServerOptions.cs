@@ -1,6 +1,7 @@
 namespace Divvy.Rpc.Server;
 
 /// <summary>Options for how a server handles calls.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RpcServerOptions
 {
     /// <summary>The maximum request size in bytes. A larger request fails the call with

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Divvy.Rpc.Tls;
 
 /// <summary>Certificates from PEM files, with errors that name the file.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PemFiles
 {
     /// <summary>All certificates of a file, to be trusted as authorities.

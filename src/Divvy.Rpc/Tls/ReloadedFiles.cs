@@ -3,6 +3,7 @@ namespace Divvy.Rpc.Tls;
 /// <summary>A value loaded from small files and reloaded when their content changes. The files are checked on access,
 /// at most once a second. Content is compared, because times and links are unreliable in a mounted secret. While the
 /// files are incomplete or invalid, the last good value stays. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReloadedFiles<T>
     where T : class
 {

@@ -3,6 +3,7 @@ using System.Text;
 namespace Divvy.Rpc.Tls;
 
 /// <summary>Reads files of secrets and settings.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SmallFile
 {
     public const int MaxLength = 4 << 20;

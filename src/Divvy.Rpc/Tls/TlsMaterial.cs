@@ -7,6 +7,7 @@ namespace Divvy.Rpc.Tls;
 /// <param name="Certificate">With its key and the intermediate certificates; null: none.</param>
 /// <param name="Authorities">Of the other end's certificate; null: a client trusts those of its machine, and a server
 /// asks for none.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TlsMaterial(SslStreamCertificateContext? Certificate, X509Certificate2Collection? Authorities)
 {
     /// <summary>The public keys that the other end may have, as <see cref="X509Certificate.GetPublicKeyString"/>

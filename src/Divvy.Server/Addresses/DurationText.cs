@@ -3,6 +3,7 @@ using Divvy.Configuration;
 namespace Divvy.Server.Addresses;
 
 /// <summary>Parses durations such as <c>10s</c>, <c>500ms</c>, <c>1m30s</c> and <c>1.5h</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DurationText
 {
     /// <summary>The longest duration accepted. Longer values are likely typos and can exceed timer limits.</summary>

@@ -7,6 +7,7 @@ namespace Divvy.Store.Auth;
 
 /// <summary>JSON web tokens with etcd's claims: the user, the revision of users and roles at the login, and the expiry.
 /// Members keep nothing about them, so they outlive restarts. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SignedTokens
 {
     private const string UserClaim = "username";

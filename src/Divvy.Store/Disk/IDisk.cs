@@ -5,6 +5,7 @@ namespace Divvy.Store.Disk;
 /// <para>What survives a crash: the content of a file up to its last <see cref="IDiskFile.Flush"/>, and the names as
 /// of the last
 /// <see cref="SyncFolder"/>. Anything else may be there, or not, sector by sector.</para></summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IDisk : IDisposable
 {
     /// <summary>Where this is, for messages to people.</summary>

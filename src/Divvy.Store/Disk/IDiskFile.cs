@@ -4,6 +4,7 @@ namespace Divvy.Store.Disk;
 /// <exception cref="DiskException">Any call: the operating system reported an error, with the file named. After a
 /// failed <see cref="Flush"/> nothing is known about what the disk holds, and the caller must stop using the
 /// file.</exception></summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IDiskFile : IDisposable
 {
     string Name { get; }

@@ -4,6 +4,7 @@ namespace Divvy.Store.Disk;
 
 /// <summary>A directory of the file system, held by one process at a time: a second one is rejected by the file
 /// <c>lock</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PhysicalDisk : IDisk
 {
     /// <summary>What Unix always allows. Without it, Windows cannot rename or delete a file that is open.</summary>

@@ -4,6 +4,7 @@ namespace Divvy.Store.Failpoints;
 
 /// <summary>A named place in the store where a test or an operator can make something go wrong. While it is off,
 /// passing it costs one read of a field. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Failpoint
 {
     private readonly Lock changing = new();

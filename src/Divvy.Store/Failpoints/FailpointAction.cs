@@ -2,6 +2,7 @@ namespace Divvy.Store.Failpoints;
 
 /// <summary>What a failpoint does when it is reached (gofail's terms; <c>break</c>, which stops in a debugger, is
 /// taken as off).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum FailpointAction
 {
     Off,

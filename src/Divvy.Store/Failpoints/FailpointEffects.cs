@@ -4,6 +4,7 @@ namespace Divvy.Store.Failpoints;
 /// <param name="Sleep">Holds the calling thread for a time.</param>
 /// <param name="Panic">Terminates the process with a message; does not return.</param>
 /// <param name="Print">Prints a message.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FailpointEffects(Action<TimeSpan> Sleep, Action<string> Panic, Action<string> Print)
 {
     /// <summary>The real ones: the thread waits, the process fails fast, the message goes to standard error.</summary>

@@ -7,6 +7,7 @@ namespace Divvy.Store.Failpoints;
 /// <summary>gofail's HTTP protocol: <c>GET /</c> lists, <c>GET|PUT|DELETE /NAME</c> reads, sets and clears one, <c>GET
 /// /NAME/count</c> returns how often it acted, <c>PUT /failpoints</c> sets several. Meant for a port of its own.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FailpointEndpoint
 {
     private const string CountSuffix = "/count";

@@ -2,6 +2,7 @@ namespace Divvy.Store.Failpoints;
 
 /// <summary>The failpoints of one store member, by name. Names are etcd's where the same place exists. Thread-
 /// safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FailpointRegistry
 {
     private readonly SortedDictionary<string, Failpoint> points = new(StringComparer.Ordinal);

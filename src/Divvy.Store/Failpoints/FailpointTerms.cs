@@ -6,6 +6,7 @@ namespace Divvy.Store.Failpoints;
 
 /// <summary>gofail's terms: <c>term->term</c>, each <c>[N*][P%]action[(value)]</c> with the modifiers in any order. A
 /// probability must contain a point (<c>40.0%</c>): gofail rejects <c>40%</c>, and so does this.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class FailpointTerms
 {
     /// <summary>Reads terms; null when they are not to be read.</summary>

@@ -9,6 +9,7 @@ namespace Divvy.Store.Front;
 
 /// <summary>The HTTP endpoints of etcd's client port: the JSON gateway, <c>/health</c>, <c>/livez</c>, <c>/readyz</c>,
 /// <c>/version</c> and <c>/metrics</c>. Made by <see cref="EmbeddedStore.CreateFront"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EtcdFront
 {
     public const string MetricsPath = "/metrics";

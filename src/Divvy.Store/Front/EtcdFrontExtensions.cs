@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Http;
 namespace Divvy.Store.Front;
 
 /// <summary>Puts etcd's HTTP endpoints into an ASP.NET Core pipeline.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class EtcdFrontExtensions
 {
     /// <summary>Serves etcd's endpoints on one port, where they take precedence over other endpoints, and

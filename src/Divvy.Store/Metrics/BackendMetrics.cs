@@ -2,6 +2,7 @@ namespace Divvy.Store.Metrics;
 
 /// <summary>What happens to the records as a whole. etcd commits them to a file in batches; here a batch is what the
 /// state machine applies at a time, and defragmenting is writing a snapshot and dropping the log before it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BackendMetrics
 {
     private readonly Histogram committed = new(

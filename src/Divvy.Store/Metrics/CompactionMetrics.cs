@@ -1,6 +1,7 @@
 namespace Divvy.Store.Metrics;
 
 /// <summary>What compaction costs those who wait for the store meanwhile.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CompactionMetrics
 {
     private readonly Histogram total = new(

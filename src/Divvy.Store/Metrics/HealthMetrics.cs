@@ -1,6 +1,7 @@
 namespace Divvy.Store.Metrics;
 
 /// <summary>Health checks over HTTP.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HealthMetrics
 {
     private readonly Counter successes = new(

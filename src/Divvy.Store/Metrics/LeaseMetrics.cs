@@ -1,6 +1,7 @@
 namespace Divvy.Store.Metrics;
 
 /// <summary>What clients ask of leases. How many were granted, renewed and revoked is read, not recorded.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaseMetrics
 {
     private readonly Histogram ttls = new(

@@ -2,6 +2,7 @@ namespace Divvy.Store.Metrics;
 
 /// <summary>What has passed between this member and one other since the start; both directions of connection counted
 /// together. Thread-safe; each number is exact, a set of them is not one moment's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerCounters
 {
     private long sentBytes;

@@ -1,6 +1,7 @@
 namespace Divvy.Store.Metrics;
 
 /// <summary>What goes between members. Peers are named by their ids.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerMetrics
 {
     private readonly LabeledCounters sent = new(

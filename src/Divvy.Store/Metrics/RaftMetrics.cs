@@ -2,6 +2,7 @@ namespace Divvy.Store.Metrics;
 
 /// <summary>What happens to proposals, read barriers and leadership. Indexes and roles are read, not recorded.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RaftMetrics
 {
     private readonly Counter pending = new(

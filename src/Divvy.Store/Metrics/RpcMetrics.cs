@@ -5,6 +5,7 @@ namespace Divvy.Store.Metrics;
 
 /// <summary>The calls of clients, by method, as go-grpc-prometheus counts them for etcd, and the bytes of their
 /// messages. Calls inside the process count, but they have no bytes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RpcMetrics
 {
     /// <summary>Versions of clients that are told apart: the version is whatever a client says.</summary>

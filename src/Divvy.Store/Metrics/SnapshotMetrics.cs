@@ -2,6 +2,7 @@ namespace Divvy.Store.Metrics;
 
 /// <summary>Snapshot files: written by the member itself, or received from its leader (what etcd calls
 /// <c>snap_db</c>).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotMetrics
 {
     private readonly Histogram saved = new(

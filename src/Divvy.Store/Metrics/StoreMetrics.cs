@@ -8,6 +8,7 @@ namespace Divvy.Store.Metrics;
 /// <para>Names, types, help texts and buckets are those of etcd 3.4.23. What Divvy has no counterpart of (bbolt's
 /// phases, the v2 store, the gRPC proxy) is absent.</para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreMetrics
 {
     public WalMetrics Wal { get; } = new();

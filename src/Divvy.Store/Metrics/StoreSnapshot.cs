@@ -15,6 +15,7 @@ namespace Divvy.Store.Metrics;
 /// <param name="LeasesRenewed">Renewals since the start.</param>
 /// <param name="LeasesRevoked">Leases revoked since the start, expired ones included.</param>
 /// <param name="LeasesExpired">Leases that ended because they were not renewed.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreSnapshot(
     long Revision,
     long CompactedRevision,

@@ -1,6 +1,7 @@
 namespace Divvy.Store.Metrics;
 
 /// <summary>What the write-ahead log does.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WalMetrics
 {
     private readonly Histogram synced = new(

@@ -1,6 +1,7 @@
 namespace Divvy.Store.Metrics;
 
 /// <summary>What watchers were told. How many there are is read, not recorded.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WatchMetrics
 {
     private readonly Counter events = new(

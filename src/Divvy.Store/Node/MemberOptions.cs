@@ -7,6 +7,7 @@ using Divvy.Store.Metrics;
 namespace Divvy.Store.Node;
 
 /// <summary>Runtime options of a member, however it was started.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record MemberOptions
 {
     /// <summary>The most that <see cref="MaxRequestBytes"/> may be: a request travels between members in one

@@ -8,6 +8,7 @@ namespace Divvy.Store.Peers;
 /// <param name="ClusterId">The cluster's id.</param>
 /// <param name="AnsweredBy">The member that was asked.</param>
 /// <param name="Members">Everybody who belongs to the cluster, as far as that member has applied the log.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterInformation(ulong ClusterId, NodeId AnsweredBy, IReadOnlyList<MemberInformation> Members)
 {
     private const int SmallestMember = 5;

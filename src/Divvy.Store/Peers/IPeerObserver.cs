@@ -4,6 +4,7 @@ namespace Divvy.Store.Peers;
 
 /// <summary>Told what metrics and operators want to know. Called from the transport's threads; must not block.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerObserver
 {
     /// <summary>How long a ping took there and back.</summary>

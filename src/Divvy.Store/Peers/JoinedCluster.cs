@@ -8,6 +8,7 @@ namespace Divvy.Store.Peers;
 /// <param name="ClusterId">The cluster's id.</param>
 /// <param name="MemberId">The id under which the new member was added.</param>
 /// <param name="Members">All members, the new one included.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record JoinedCluster(ulong ClusterId, NodeId MemberId, IReadOnlyList<MemberRecord> Members)
 {
     /// <summary>Asks running members about their cluster, one after the other, until one responds. The new member was

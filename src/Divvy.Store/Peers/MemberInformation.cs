@@ -8,5 +8,6 @@ namespace Divvy.Store.Peers;
 /// <param name="PeerUrls">Where the other members reach it.</param>
 /// <param name="ClientUrls">Where clients reach it; empty until it has told them.</param>
 /// <param name="IsLearner">It has no vote yet.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberInformation(
     NodeId Id, string Name, IReadOnlyList<Uri> PeerUrls, IReadOnlyList<Uri> ClientUrls, bool IsLearner);

@@ -6,6 +6,7 @@ namespace Divvy.Store.Peers;
 
 /// <summary>For a process that listens in the place of its member, and finds the other members itself. Serves one
 /// member at a time. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerDoor
 {
     /// <summary>How many bytes <see cref="IsPeer"/> needs.</summary>

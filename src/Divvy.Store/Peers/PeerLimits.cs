@@ -1,6 +1,7 @@
 namespace Divvy.Store.Peers;
 
 /// <summary>How much one member keeps for, and takes from, another one.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerLimits
 {
     /// <summary>Bytes of one snapshot chunk.</summary>

@@ -1,6 +1,7 @@
 namespace Divvy.Store.Peers;
 
 /// <summary>How a member of a cluster reaches the others.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerOptions
 {
     /// <summary>The URLs on which to listen for other members. Use <c>http://host:port</c>, or <c>https://host:port</c>

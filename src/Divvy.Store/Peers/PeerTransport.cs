@@ -23,6 +23,7 @@ namespace Divvy.Store.Peers;
 /// <para><b>Damage.</b> Every frame has a checksum and every length a limit; what breaks either closes the connection,
 /// not the process. A snapshot has a SHA-256 over all of it besides, and is delivered only when that held.</para>
 /// Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerTransport : IPeerTransport
 {
     internal const string PartialSuffix = ".part";

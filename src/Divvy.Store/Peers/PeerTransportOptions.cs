@@ -3,6 +3,7 @@ using Divvy.Consensus.Raft;
 namespace Divvy.Store.Peers;
 
 /// <summary>How a member talks to the others.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerTransportOptions
 {
     /// <summary>The ID of this member.</summary>

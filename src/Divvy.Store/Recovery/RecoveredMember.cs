@@ -7,5 +7,6 @@ namespace Divvy.Store.Recovery;
 /// <param name="UnconfirmedEntries">Entries at the end of its log of which it did not know whether they had been
 /// committed; they count as committed now.</param>
 /// <param name="RemovedMembers">Names, or ids, of the members that do not belong any more.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecoveredMember(
     ulong ClusterId, ulong MemberId, long Revision, int UnconfirmedEntries, IReadOnlyList<string> RemovedMembers);

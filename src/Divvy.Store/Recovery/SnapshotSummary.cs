@@ -13,6 +13,7 @@ namespace Divvy.Store.Recovery;
 /// <param name="AuthEnabled">Whether authentication is on.</param>
 /// <param name="Members">Names, or ids, of the members.</param>
 /// <param name="Bytes">The file's length.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotSummary(
     ulong ClusterId,
     ulong RaftTerm,

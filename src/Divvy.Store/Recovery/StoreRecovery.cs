@@ -6,6 +6,7 @@ namespace Divvy.Store.Recovery;
 
 /// <summary>What an operator does to data directories while no server runs on them: look at a kept snapshot, make
 /// directories from it, and make a cluster of the one member that is left.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreRecovery
 {
     /// <summary>The most that the revision can be raised by at a time.</summary>

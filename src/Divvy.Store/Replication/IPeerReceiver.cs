@@ -4,6 +4,7 @@ namespace Divvy.Store.Replication;
 
 /// <summary>What a member does with what its peers send. Called from the transport's threads, at once from many; no
 /// call blocks but that for a snapshot.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerReceiver
 {
     void Receive(Message message);

@@ -6,6 +6,7 @@ namespace Divvy.Store.Replication;
 /// <summary>Carries messages between the members of a cluster. Raft retries, so a message may be lost, and what cannot
 /// be sent is dropped and reported to <see cref="IPeerReceiver.Unreachable"/>. Nothing here blocks; thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerTransport : IAsyncDisposable
 {
     /// <summary>Begins to receive. Once, before anything else.</summary>

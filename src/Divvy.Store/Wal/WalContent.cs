@@ -8,6 +8,7 @@ namespace Divvy.Store.Wal;
 /// <param name="Snapshots">The snapshots it speaks of, oldest first.</param>
 /// <param name="Entries">The entries in order; those that later ones replaced are gone.</param>
 /// <param name="Repair">What was cut from the end because a crash had torn it; null: nothing.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WalContent(
     WalIdentity Identity,
     HardState HardState,

@@ -17,6 +17,7 @@ namespace Divvy.Store.Wal;
 /// <para><b>Damage.</b> See <see cref="WalReader"/>: a torn end of the last segment is cut, anything else is
 /// rejected.</para>
 /// Not thread-safe, except that <see cref="PrepareNext"/> may run beside the others.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WriteAheadLog : IDisposable
 {
     private const string NextName = "next.tmp";

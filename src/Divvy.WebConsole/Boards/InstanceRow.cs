@@ -12,6 +12,7 @@ namespace Divvy.WebConsole.Boards;
 /// <param name="Health">The health of its handlers.</param>
 /// <param name="Shards">The number of shards it owns.</param>
 /// <param name="Demand">The total demand on its shards.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InstanceRow(
     string Id, MirroredInstance? Live, string Status, InstanceHealth Health, int Shards, ShardDemand Demand)
 {

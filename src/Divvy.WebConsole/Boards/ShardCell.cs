@@ -10,6 +10,7 @@ namespace Divvy.WebConsole.Boards;
 /// <param name="Owner">The 1-based index of its owner among the instances, or 0 if it has no live owner.</param>
 /// <param name="Phase">An index into <see cref="Phases"/>.</param>
 /// <param name="Demand">The demand on the shard.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ShardCell(ShardRecord Record, int Owner, byte Phase, ShardDemand Demand)
 {
     /// <summary>Those of <see cref="ShardPhase"/>, and one for a shard that nobody can serve.</summary>

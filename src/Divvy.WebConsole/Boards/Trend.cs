@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace Divvy.WebConsole.Boards;
 
 /// <summary>Named values sampled over the last five minutes while the console was open. Immutable.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Trend
 {
     /// <summary>As many as there are colours; the highest are shown.</summary>

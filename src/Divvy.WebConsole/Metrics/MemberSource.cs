@@ -3,6 +3,7 @@ using System.Net.Security;
 namespace Divvy.WebConsole.Metrics;
 
 /// <summary>How a server gets the metrics of its store's members.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberSource
 {
     /// <summary>The member in this process, and its metrics as text, or null if the store is etcd.</summary>

@@ -5,6 +5,7 @@ namespace Divvy.WebConsole.Parts;
 
 /// <summary>A page that shows live cluster state. It reloads when its URL changes and on each shell tick, always
 /// as the caller, so revoking a role also hides the data.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class LivePage : ComponentBase, IDisposable
 {
     /// <summary>The first paint waits no longer for a large plan or a slow store.</summary>

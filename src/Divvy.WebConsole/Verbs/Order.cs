@@ -4,6 +4,7 @@ using Divvy.Coordination.Layout;
 namespace Divvy.WebConsole.Verbs;
 
 /// <summary>A console command with its target and the form values entered so far.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Order
 {
     internal Order(Verb verb, string? space, string target = "") => (Verb, Namespace, Target) = (verb, space, target);

@@ -41,7 +41,7 @@ public sealed class OnCallTests(Chromium chromium)
     }
 
     /// <summary>Takes the pictures of docs/operate/console.md from a larger cluster.</summary>
-    [PicturesFact]
+    [PicturesFact, Trait("Category", "Manual")]
     public async Task Pictures_OfABadNight_ShowEveryScreen()
     {
         await using var night = await BadNight.StartAsync(3, 120);

@@ -12,6 +12,7 @@ namespace Divvy.Consensus.Mvcc.Export;
 /// them.</para>
 /// <para>The owner of the store serialises <see cref="Next"/> and <see cref="Release"/> with everything else.</para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MvccExport
 {
     /// <summary>Keys that are passed at most for one chunk, so that a store of many tiny ones is no slower.</summary>

@@ -9,6 +9,7 @@ namespace Divvy.Consensus.Mvcc.Export;
 /// <para>The bytes may come in pieces of any size. What is damaged, cut off or does not fit together is rejected with
 /// an <see cref="InvalidDataException"/> that describes what is wrong; the import is of no use after that. One owner
 /// serialises all calls.</para></summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MvccImport(MvccOptions options)
 {
     private readonly ImportedState state = new(options);

@@ -14,6 +14,7 @@ namespace Divvy.Consensus.Mvcc.Hashing;
 /// <para>The owner of the store serialises <see cref="Step"/> and <see cref="Release"/> with everything
 /// else.</para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HashCursor
 {
     private readonly KeySpace keys;

@@ -2,6 +2,7 @@ namespace Divvy.Consensus.Mvcc.Leases;
 
 /// <summary>A lease as the log made it: how long it lasts and the keys attached to it. Its expiry time is not here,
 /// because only a leader counts time (<see cref="LeaseDeadlines"/>).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Lease
 {
     private readonly SortedSet<byte[]> keys;

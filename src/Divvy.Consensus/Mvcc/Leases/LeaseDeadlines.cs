@@ -15,6 +15,7 @@ namespace Divvy.Consensus.Mvcc.Leases;
 /// in time never gets one.</para></summary>
 /// <param name="checkpointInterval">How long a lease goes on without a renewal or a checkpoint before it gets one;
 /// leases with no more than this left get none. Null: no lease does.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaseDeadlines(TimeSpan? checkpointInterval = null)
 {
     private readonly TimeSpan checkpointInterval = checkpointInterval ?? TimeSpan.MaxValue;

@@ -8,6 +8,7 @@ namespace Divvy.Consensus.Mvcc.Leases;
 /// </summary>
 /// <param name="memberId">The member's id.</param>
 /// <param name="salt">A number that no other start of this member draws.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaseIds(ulong memberId, ulong salt)
 {
     private ulong last = (memberId << 48) | (salt & 0xFFFF_FFFF_FFFF);

@@ -4,6 +4,7 @@ namespace Divvy.Consensus.Mvcc.Watching;
 
 /// <summary>Some changes, in order. Immutable, and shared by the messages of all watchers that are to hear the
 /// same.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EventList : IReadOnlyList<WatchEvent>
 {
     internal static readonly EventList Empty = new([], 0);

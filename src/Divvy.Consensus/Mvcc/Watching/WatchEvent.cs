@@ -1,4 +1,5 @@
 namespace Divvy.Consensus.Mvcc.Watching;
 
 /// <summary>One change; a tombstone is a deletion.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct WatchEvent(KeyRecord Record, KeyRecord? Previous);

@@ -17,6 +17,7 @@ namespace Divvy.Consensus.Mvcc.Watching;
 /// <para>Source: etcd's documentation of the Watch API and of its guarantees (ordered, unique, reliable, atomic,
 /// resumable, bookmarkable).</para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WatchHub
 {
     private readonly SortedDictionary<long, WatchStream> streams = [];

@@ -1,6 +1,7 @@
 namespace Divvy.Consensus.Mvcc.Watching;
 
 /// <summary>What bounds the memory and the work that watches may take.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WatchLimits
 {
     /// <summary>Messages waiting on a stream before its watchers fall behind; etcd's number.</summary>

@@ -1,6 +1,7 @@
 namespace Divvy.Consensus.Mvcc.Watching;
 
 /// <summary>Why a watch was not created.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum WatchRefusal
 {
     None,

@@ -2,6 +2,7 @@ namespace Divvy.Consensus.Mvcc.Watching;
 
 /// <summary>What a watcher wants to hear.</summary>
 /// <param name="Keys">The keys. An interval that holds none is rejected.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WatchSpec(KeyRange Keys)
 {
     /// <summary>The watcher's number on its stream; 0: the stream chooses.</summary>

@@ -6,6 +6,7 @@ namespace Divvy.Consensus.Raft.Membership;
 /// <summary>A change of membership as recorded in the log: steps that take effect together. One step that moves at most
 /// one voter is done at once (thesis section 4.3); more go through a joint configuration (paper section 6). No steps:
 /// leave the joint configuration. <see cref="Context"/> is the shell's: addresses, a request id.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MembershipChange(
     ImmutableArray<(MembershipOperation Operation, NodeId Node)> Steps,
     bool AutoLeave = true,

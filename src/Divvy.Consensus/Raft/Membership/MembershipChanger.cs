@@ -4,6 +4,7 @@ namespace Divvy.Consensus.Raft.Membership;
 
 /// <summary>Turns a membership and a change into the next membership, or reports why it cannot (paper section 6, thesis
 /// chapter 4). Pure: every member computes the same from the same log.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MembershipChanger
 {
     public static MembershipOutcome Apply(MembershipState state, MembershipChange change)

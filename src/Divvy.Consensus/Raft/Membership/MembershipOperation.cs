@@ -1,5 +1,6 @@
 namespace Divvy.Consensus.Raft.Membership;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MembershipOperation : byte
 {
     AddVoter,

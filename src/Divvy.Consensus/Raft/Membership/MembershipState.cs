@@ -5,6 +5,7 @@ namespace Divvy.Consensus.Raft.Membership;
 
 /// <summary>Who belongs to the cluster. <see cref="Outgoing"/> is not empty while a joint change is in progress;
 /// <see cref="LearnersNext"/> are outgoing voters that become learners when it ends.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MembershipState
 {
     public ImmutableSortedSet<NodeId> Voters { get; init; } = [];

@@ -1,6 +1,7 @@
 namespace Divvy.Consensus.Raft.Progress;
 
 /// <summary>How a leader feeds one follower.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ProgressState
 {
     /// <summary>Its log's end is not known: one message at a time.</summary>

@@ -4,6 +4,7 @@ namespace Divvy.Consensus.Raft.Quorum;
 
 /// <summary>Two sets of voters that must both agree while membership changes (paper section 6); the outgoing half is
 /// empty otherwise.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct JointConfig(MajorityConfig Incoming, MajorityConfig Outgoing)
 {
     public bool IsJoint => !Outgoing.IsEmpty;

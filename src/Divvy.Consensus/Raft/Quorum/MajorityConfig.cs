@@ -5,6 +5,7 @@ namespace Divvy.Consensus.Raft.Quorum;
 /// <summary>A set of voters that decides by majority. Empty: agrees with everything, which makes it the neutral half
 /// of a
 /// <see cref="JointConfig"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MajorityConfig(ImmutableSortedSet<NodeId> Voters)
 {
     public static readonly MajorityConfig Empty = new([]);

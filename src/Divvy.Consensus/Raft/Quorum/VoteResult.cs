@@ -1,5 +1,6 @@
 namespace Divvy.Consensus.Raft.Quorum;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum VoteResult
 {
     Pending,

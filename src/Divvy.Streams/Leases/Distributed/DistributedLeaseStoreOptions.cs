@@ -38,7 +38,7 @@ public sealed class DistributedLeaseStoreOptions
 
     /// <summary>
     /// How long a worker can go without a heartbeat before its leases are reassigned. Applies only when the namespace
-    /// is created. 1 second to 1 hour. Default: null (the servers' setting, which defaults to 10 seconds).
+    /// is created. 1 second to 1 hour. Default: null (the servers' setting, which defaults to 4 seconds).
     /// </summary>
     public TimeSpan? LeaseDuration { get; init; }
 

@@ -4,6 +4,7 @@ using Divvy.Client.Peers;
 using Divvy.Core.Hosting;
 using Divvy.Gateway.Admin;
 using Divvy.Gateway.Tests.Cluster;
+using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
 
 namespace Divvy.Gateway.Tests;
@@ -45,12 +46,8 @@ public sealed class ReadReplicaTests
         var shard = cluster.Table.Find("k")!.Shard;
         var owner = cluster.OwnerOf("k");
         var other = cluster.Instances.Single(app => app.GetHost().InstanceId.Value != owner);
-        using var late = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!other.GetHost().Shards.Any(held => held.Shard == shard && held.Held == HeldState.Prepared))
-        {
-            late.Token.ThrowIfCancellationRequested();
-            await Task.Yield();
-        }
+        await Eventually.Until(
+            () => other.GetHost().Shards.Any(held => held.Shard == shard && held.Held == HeldState.Prepared), "a prepared standby");
         using var straight = new HttpClient();
         (await SendAsync(HttpMethod.Get)).ShouldBe(expected);
         (await SendAsync(HttpMethod.Put)).ShouldBe(HttpStatusCode.BadRequest);

@@ -1,7 +1,7 @@
 using Divvy.Node.Network;
 using Divvy.Server;
+using Divvy.TestKit;
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Node.Tests;
 
@@ -55,11 +55,11 @@ public sealed class NodeSettingsTests
     public async Task Port_OnLoopback_IsReportedIfThatWasNotAskedFor(string settings, bool warns)
     {
         await using var port = NodePort.Take("127.0.0.1", 0, 1);
-        var log = new LogLines();
+        var log = new CollectedLog();
         Read(settings, null).WarnIfUnreachable(port, log);
 
-        log.Exists(line => line.Contains("node1 resolves to the loopback address 127.0.0.1")).ShouldBe(warns);
-        log.Count.ShouldBe(warns ? 1 : 0);
+        log.Lines.Any(line => line.Contains("node1 resolves to the loopback address 127.0.0.1")).ShouldBe(warns);
+        log.Lines.Count.ShouldBe(warns ? 1 : 0);
     }
 
     private static NodeSettings Read(string settings, string? pod)
@@ -68,15 +68,5 @@ public sealed class NodeSettingsTests
         string[] arguments = [.. settings.Split(' ').Select(setting => $"Divvy:Node:{setting}")];
         NodeSection.Bind(options, new ConfigurationBuilder().AddCommandLine(arguments).Build());
         return new NodeSettings("game", options, pod);
-    }
-
-    private sealed class LogLines : List<string>, ILogger
-    {
-        public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Add(formatter(state, exception));
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -6,7 +5,6 @@ using Divvy.Node.Network;
 using Divvy.Server;
 using Divvy.Store.Peers;
 using Divvy.TestKit;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Node.Tests;
 
@@ -31,7 +29,7 @@ public sealed class SecretTests
     [InlineData(Old, "file", "only one of")]
     public void Load_InvalidSettings_AreRejectedWithoutShowingTheSecret(string? secret, string? file, string expected)
     {
-        var failure = Should.Throw<ShardServerException>(() => SecuritySettings.Load(new() { Secret = secret, SecretFile = file }, time, new Log()));
+        var failure = Should.Throw<ShardServerException>(() => SecuritySettings.Load(new() { Secret = secret, SecretFile = file }, time, new CollectedLog()));
 
         failure.Message.ShouldContain(expected);
         failure.ToString().ShouldNotMatch($"hunter2|{Old}");
@@ -54,7 +52,7 @@ public sealed class SecretTests
     [InlineData(Old, null, "it may have neither the secret", "this node has neither")]
     public async Task Greeting_BetweenTwoSetups_SucceedsOrBothLogWhy(string? ofCaller, string? ofPort, string? callerLogs, string? portLogs)
     {
-        var (callerLog, portLog, served) = (new Log(), new Log(), 0);
+        var (callerLog, portLog, served) = (new CollectedLog(), new CollectedLog(), 0);
         await using var port = NodePort.Take("127.0.0.1", 0, 1);
         await port.ServeAsync(new PeerDoor(), Security(ofPort, portLog), _ => Task.Run(() => { served++; }), default);
         using var client = new GreetingClient(Security(ofCaller, callerLog));
@@ -63,7 +61,7 @@ public sealed class SecretTests
             await client.GreetAsync($"127.0.0.1:{port.Number}", new("caller", "127.0.0.1:1", 1, new("game", 1)), default);
 
         served.ShouldBe(portLogs is null ? 3 : 0);
-        await Eventually.Until(() => portLogs is null || !portLog.Lines.IsEmpty, "the port has logged");
+        await Eventually.Until(() => portLogs is null || portLog.Lines.Count > 0, "the port has logged");
         portLog.Lines.Count.ShouldBe(portLogs is null ? 0 : 1);
         string.Concat(portLog.Lines).ShouldContain(portLogs ?? "");
         string.Concat(callerLog.Lines).ShouldContain(callerLogs ?? "");
@@ -75,7 +73,7 @@ public sealed class SecretTests
     [InlineData(New, "different secret")]
     public async Task Client_ThatIgnoresThePortsKey_IsNotServed(string? secret, string logged)
     {
-        var log = new Log();
+        var log = new CollectedLog();
         await using var port = NodePort.Take("127.0.0.1", 0, 1);
         await port.ServeAsync(new PeerDoor(), Security(Old, log), _ => Task.CompletedTask, default);
         using var http = new HttpClient(new SocketsHttpHandler
@@ -119,7 +117,7 @@ public sealed class SecretTests
     public void SecretFile_Changed_IsUsedUnlessItIsInvalid()
     {
         using var directory = new TempDirectory();
-        var (path, log) = (directory.File("secret"), new Log());
+        var (path, log) = (directory.File("secret"), new CollectedLog());
         File.WriteAllText(path, Old);
         var tls = SecuritySettings.Load(new() { SecretFile = path }, time, log).Tls!;
 
@@ -133,18 +131,5 @@ public sealed class SecretTests
         log.Lines.ShouldHaveSingleItem().ShouldContain("previous secret stays");
     }
 
-    private NodeSecurity Security(string? secret, Log log) => SecuritySettings.Load(new() { Secret = secret }, time, log);
-
-    private sealed class Log : ILogger
-    {
-        public ConcurrentQueue<string> Lines { get; } = [];
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Lines.Enqueue(formatter(state, exception));
-    }
+    private NodeSecurity Security(string? secret, CollectedLog log) => SecuritySettings.Load(new() { Secret = secret }, time, log);
 }

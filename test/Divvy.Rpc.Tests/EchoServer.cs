@@ -1,9 +1,9 @@
 using System.Net;
 using Divvy.Rpc.Listening;
 using Divvy.Rpc.Server;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Rpc.Tests;
 
@@ -27,8 +27,7 @@ internal sealed class EchoServer : IAsyncDisposable
         RpcListenOptions? listen = null, RpcServerOptions? options = null, int port = 0)
     {
         var service = new EchoService();
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
+        var builder = TestApplication.CreateBuilder();
         builder.WebHost.ListenDual(new IPEndPoint(IPAddress.Loopback, port), listen);
         var app = builder.Build();
         app.UseRpc(service.Services, options);

@@ -3,6 +3,7 @@ using Divvy.Rpc.Etcd;
 using Divvy.Store.Peers;
 using Divvy.Store.Tests.Conformance;
 using Divvy.TestKit;
+using Divvy.TestKit.Stores;
 
 namespace Divvy.Store.Tests;
 
@@ -68,7 +69,7 @@ public sealed class ServedCluster : IAsyncDisposable
     public async Task<StoreHost> AddLearnerAsync(
         string name, Func<EmbeddedStoreOptions, EmbeddedStoreOptions>? change = null)
     {
-        var url = NewPeerUrl();
+        var url = StoreCluster.NewPeerUrl();
         var add = new MemberAddRequest { PeerURLs = { url }, IsLearner = true };
         await members[0].Channel.UnaryAsync(EtcdMethods.MemberAdd, add);
         var list = await members[0].Channel.UnaryAsync(EtcdMethods.MemberList, new MemberListRequest());
@@ -112,7 +113,7 @@ public sealed class ServedCluster : IAsyncDisposable
     private async Task FoundAsync(int size, Func<EmbeddedStoreOptions, EmbeddedStoreOptions> change)
     {
         var initial = Enumerable.Range(1, size)
-            .Select(number => new InitialMember($"n{number}", [NewPeerUrl()]))
+            .Select(number => new InitialMember($"n{number}", [StoreCluster.NewPeerUrl()]))
             .ToList();
         foreach (var member in initial)
         {
@@ -123,15 +124,6 @@ public sealed class ServedCluster : IAsyncDisposable
             await member.Store.Ready.WaitAsync(patience);
     }
 
-    private EmbeddedStoreOptions OptionsOf(string name, IReadOnlyList<string> peerUrls) => new()
-    {
-        Name = name,
-        DataDirectory = folder.File(name),
-        Peers = new PeerOptions { ListenUrls = [new Uri(peerUrls[0])] },
-        AdvertisePeerUrls = peerUrls,
-        HeartbeatInterval = TimeSpan.FromMilliseconds(50),
-        ElectionTimeout = TimeSpan.FromMilliseconds(500),
-    };
-
-    private static string NewPeerUrl() => $"http://127.0.0.1:{FreePort.Probe()}";
+    private EmbeddedStoreOptions OptionsOf(string name, IReadOnlyList<string> peerUrls) =>
+        StoreCluster.OptionsOf(name, folder.File(name), peerUrls);
 }

@@ -6,7 +6,6 @@ using Divvy.Rpc.Server;
 using Divvy.Store.Front;
 using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Store.Tests;
 
@@ -54,8 +53,7 @@ public sealed class StoreHost : IAsyncDisposable
         });
         var services = new RpcServices();
         store.MapTo(services);
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
+        var builder = TestApplication.CreateBuilder();
         builder.WebHost.ListenDual(new IPEndPoint(IPAddress.Loopback, port));
         var app = builder.Build();
         app.UseRpc(services, new() { IsDirect = _ => isDirect });

@@ -18,9 +18,8 @@ namespace Divvy.TestKit.Clusters;
 /// <summary>Starts a server, instances and routers in this process, and disposes of them in reverse order. A fixture
 /// derives from it and adds its application.</summary>
 /// <param name="space">The namespace.</param>
-public class LocalCluster(string space) : IAsyncDisposable
+public class LocalCluster(string space) : DisposableGroup
 {
-    private readonly List<object> parts = [];
     private readonly List<WebApplication> instances = [];
 
     /// <summary>Where the server listens. A fixture that starts a server of its own sets it.</summary>
@@ -90,14 +89,14 @@ public class LocalCluster(string space) : IAsyncDisposable
     public WebApplication AddInstance(WebApplication instance)
     {
         instances.Add(instance);
-        return parts.Contains(instance) ? instance : Own(instance);
+        return Parts.Contains(instance) ? instance : Own(instance);
     }
 
     /// <summary>Stops an instance gracefully, or as a crash does.</summary>
     public async Task EndInstanceAsync(WebApplication instance, bool isKilled)
     {
         instances.Remove(instance);
-        parts.Remove(instance);
+        Parts.Remove(instance);
         if (isKilled)
             instance.GetHost().Kill();
         else
@@ -109,23 +108,9 @@ public class LocalCluster(string space) : IAsyncDisposable
     public static Task SettledAsync(IReadOnlyCollection<WebApplication> among, int shards) =>
         Eventually.Until(() => among.All(app => app.CountOwned() == shards / among.Count), "an owner of every shard");
 
-    /// <summary>Disposes of something with the cluster, before everything that was started earlier.</summary>
-    public T Own<T>(T part)
-        where T : class
-    {
-        parts.Add(part);
-        return part;
-    }
-
-    public virtual async ValueTask DisposeAsync()
+    public override ValueTask DisposeAsync()
     {
         instances.ForEach(instance => instance.GetHost().Kill());
-        foreach (var part in Enumerable.Reverse(parts))
-        {
-            if (part is IAsyncDisposable asynchronous)
-                await asynchronous.DisposeAsync();
-            else
-                ((IDisposable)part).Dispose();
-        }
+        return base.DisposeAsync();
     }
 }

@@ -6,6 +6,8 @@ public sealed class StoreOptionsTests
 {
     private const string Three = "n1=http://127.0.0.1:1,n2=http://127.0.0.1:2,n3=http://127.0.0.1:3";
 
+    private readonly CapturedConsole console = new();
+
     [Theory]
     [InlineData("--peers needs --data-dir", "--peers", "default=http://127.0.0.1:1")]
     [InlineData("does not name 'default'", "--data-dir", "d", "--peers", Three)]
@@ -26,8 +28,6 @@ public sealed class StoreOptionsTests
     [InlineData("--data-dir applies to the embedded store", "--etcd", "127.0.0.1:1", "--data-dir", "d")]
     public async Task Server_OptionsThatCannotBe_AreRefusedByName(string said, params string[] arguments)
     {
-        var console = new CapturedConsole();
-
         (await console.RunAsync(["server", .. arguments])).ShouldBe(ExitCode.Usage);
 
         console.Error.ShouldContain(said);
@@ -36,8 +36,6 @@ public sealed class StoreOptionsTests
     [Fact]
     public async Task Server_ManyMistakes_AreAllNamed()
     {
-        var console = new CapturedConsole();
-
         await console.RunAsync("server", "--peers", Three, "--election-timeout", "10ms", "--key", "k");
 
         console.Error.ShouldContain("--peers needs --data-dir");
@@ -54,8 +52,6 @@ public sealed class StoreOptionsTests
     [InlineData("status --key k", "--cert and --key go together")]
     public async Task Store_OptionsThatCannotBe_AreRefusedByName(string line, string said)
     {
-        var console = new CapturedConsole();
-
         (await console.RunAsync(["store", .. line.Split(' ')])).ShouldBe(ExitCode.Usage);
 
         console.Error.ShouldContain(said);
@@ -64,8 +60,6 @@ public sealed class StoreOptionsTests
     [Fact]
     public async Task Store_SnapshotThatDoesNotExist_IsNotFound()
     {
-        var console = new CapturedConsole();
-
         (await console.RunAsync("store", "snapshot", "status", "/nowhere/at/all")).ShouldBe(ExitCode.NotFound);
     }
 
@@ -75,8 +69,6 @@ public sealed class StoreOptionsTests
     [InlineData("lab failover --nodes 2")]
     public async Task Nodes_WhereTheyCannotBe_AreRefused(string line)
     {
-        var console = new CapturedConsole();
-
         (await console.RunAsync(line.Split(' '))).ShouldBe(ExitCode.Usage);
 
         console.Error.ShouldContain("--nodes");

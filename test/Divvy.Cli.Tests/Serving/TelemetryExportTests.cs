@@ -3,7 +3,6 @@ using System.Text;
 using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Cli.Tests.Serving;
 
@@ -39,10 +38,8 @@ public sealed class TelemetryExportTests
 
     private static async Task<WebApplication> StartCollectorAsync(ConcurrentDictionary<string, string> received)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
+        var builder = TestApplication.CreateBuilder();
         var app = builder.Build();
-        app.Urls.Add("http://127.0.0.1:0");
         app.MapPost("/v1/{signal}", async (HttpContext http) =>
         {
             using var body = new MemoryStream();

@@ -3,8 +3,8 @@ using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
 using Divvy.Client.Tests.Hosting;
 using Divvy.Rpc.Listening;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Logging;
@@ -16,9 +16,9 @@ namespace Divvy.Client.Tests.AspNetCore;
 internal sealed class ServiceFixture : IAsyncDisposable
 {
     private readonly WebApplication app;
-    private readonly WarningLog log;
+    private readonly CollectedLog log;
 
-    private ServiceFixture(WebApplication app, HostFixture hosting, WarningLog log)
+    private ServiceFixture(WebApplication app, HostFixture hosting, CollectedLog log)
     {
         this.app = app;
         this.log = log;
@@ -43,13 +43,11 @@ internal sealed class ServiceFixture : IAsyncDisposable
     public static async Task<ServiceFixture> StartAsync(Action<ShardHostOptions>? configure = null, bool speaksHttp2 = false)
     {
         var hosting = new HostFixture(configure: configure);
-        var builder = WebApplication.CreateSlimBuilder();
-        var log = new WarningLog();
-        builder.Logging.ClearProviders().AddProvider(log);
+        var builder = TestApplication.CreateBuilder();
+        var log = new CollectedLog(LogLevel.Warning);
+        builder.Logging.AddProvider(log);
         if (speaksHttp2)
             builder.WebHost.ListenDual(new IPEndPoint(IPAddress.Loopback, 0));
-        else
-            builder.WebHost.UseUrls("http://127.0.0.1:0");
         var app = builder.Build();
         ServiceFixture? fixture = null;
         app.UseRouting();

@@ -10,7 +10,6 @@ using Divvy.Client.Tests.Routing;
 using Divvy.Rpc.Sharding;
 using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Client.Tests.Calls;
@@ -44,10 +43,8 @@ public sealed class BusyOwnerTests : IAsyncLifetime, IShardCallSerializer
             return add.Amount;
         });
         var door = new CallEndpoint(owner.Host, options, [new CallMethod<AddAgain, long>(handler)], NullLogger.Instance);
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
+        var builder = TestApplication.CreateBuilder();
         app = builder.Build();
-        app.Urls.Add("http://127.0.0.1:0");
         app.Run(context => new PeerMiddleware(_ => Task.CompletedTask, owner.Host, [door]).InvokeAsync(context));
         await app.StartAsync();
         lines = new CallConnectionPool("orders", options.ForConnections(), callerTime);

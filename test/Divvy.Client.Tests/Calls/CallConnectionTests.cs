@@ -12,7 +12,6 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Tests.Calls;
@@ -25,8 +24,7 @@ public sealed class CallConnectionTests
     [InlineData(HttpProtocols.Http1, "AddShardCallHandler")]
     public async Task ConnectAsync_PortTakesNoCalls_SaysWhy(HttpProtocols protocols, string reason)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
+        var builder = TestApplication.CreateBuilder();
         builder.WebHost.ConfigureKestrel(kestrel =>
             kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = protocols));
         await using var app = builder.Build();

@@ -1,3 +1,5 @@
+using Divvy.Client.Calls;
+using Divvy.Client.Tests.EndToEnd;
 using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
 
@@ -11,7 +13,7 @@ public sealed class MovingShardTests
     {
         await using var cluster = await CallCluster.StartAsync(instances: 3);
         // One outside of the cluster, and one in an instance that stays.
-        CallLoad[] loads = [new(cluster.Caller)];
+        CounterLoad[] loads = [Load(cluster.Caller)];
         await MoreAsync(loads);
         var leaving = cluster.Instances[0];
 
@@ -33,7 +35,7 @@ public sealed class MovingShardTests
     {
         await using var cluster = await CallCluster.StartAsync(instances: 2);
         var leaving = cluster.Instances[0];
-        CallLoad[] loads = [new(CallApplication.Caller(leaving))];
+        CounterLoad[] loads = [Load(CallApplication.Caller(leaving))];
         await MoreAsync(loads);
 
         (await leaving.GetHost().DrainAsync()).ShouldBeTrue();
@@ -43,7 +45,10 @@ public sealed class MovingShardTests
             (await load.StopAsync()).ShouldBeEmpty();
     }
 
-    private static async Task MoreAsync(CallLoad[] loads)
+    /// <summary>Calls that may not be repeated once they may have run.</summary>
+    private static CounterLoad Load(ShardCaller caller) => new(callers: 8, async key => $"{await caller.CallAsync<Add, long>(key, new Add(1))}");
+
+    private static async Task MoreAsync(CounterLoad[] loads)
     {
         foreach (var load in loads)
         {

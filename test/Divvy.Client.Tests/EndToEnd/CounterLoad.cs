@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Globalization;
+using Divvy.Client.Calls;
 using Divvy.Client.Http;
 
 namespace Divvy.Client.Tests.EndToEnd;
@@ -8,22 +10,45 @@ namespace Divvy.Client.Tests.EndToEnd;
 /// than the last.</summary>
 internal sealed class CounterLoad
 {
-    private const int Callers = 6;
-    private const int KeysPerCaller = 12;
-
     private readonly ConcurrentQueue<string> failures = [];
-    private readonly HttpClient client;
     private readonly CancellationTokenSource stopping = new();
+    private readonly Func<string, Task<string>> increment;
     private readonly Task running;
     private int answered;
 
     public CounterLoad(HttpClient client)
+        : this(callers: 6, key => PostAsync(client, key))
     {
-        this.client = client;
-        running = Task.WhenAll(Enumerable.Range(0, Callers).Select(caller => Task.Run(() => CallAsync(caller))));
+    }
+
+    /// <param name="callers">How many increment at once, without a pause.</param>
+    /// <param name="increment">Increments the counter of a key and returns the answer.</param>
+    /// <param name="keysPerCaller">How many counters each takes in turn.</param>
+    public CounterLoad(int callers, Func<string, Task<string>> increment, int keysPerCaller = 12)
+    {
+        this.increment = increment;
+        running = Task.WhenAll(Enumerable.Range(0, callers).Select(caller => Task.Run(() =>
+            CallAsync([.. Enumerable.Range(0, keysPerCaller).Select(key => $"caller-{caller}-key-{key}")], interval: null))));
+    }
+
+    /// <param name="client">Sends them.</param>
+    /// <param name="keys">The counters; each has a caller of its own.</param>
+    /// <param name="interval">Between two increments of one counter.</param>
+    public CounterLoad(HttpClient client, IEnumerable<string> keys, TimeSpan interval)
+    {
+        increment = key => PostAsync(client, key);
+        running = Task.WhenAll(keys.Select(key => Task.Run(() => CallAsync([key], interval))));
     }
 
     public int Answered => Volatile.Read(ref answered);
+
+    /// <summary>The body of a response, with the status if that is a failure.</summary>
+    public static async Task<string> AnswerOfAsync(Task<HttpResponseMessage> sending)
+    {
+        using var response = await sending;
+        var body = await response.Content.ReadAsStringAsync();
+        return response.IsSuccessStatusCode ? body : $"{(int)response.StatusCode} {body}";
+    }
 
     /// <summary>Stops, and tells what went wrong.</summary>
     public async Task<IReadOnlyCollection<string>> StopAsync()
@@ -33,26 +58,34 @@ internal sealed class CounterLoad
         return failures;
     }
 
-    private async Task CallAsync(int caller)
+    private static async Task<string> PostAsync(HttpClient client, string key)
     {
-        var counts = new long[KeysPerCaller];
-        for (var i = 0; !stopping.IsCancellationRequested; i++)
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"http://shards/count/{key}").SetShardKey(key);
+        return await AnswerOfAsync(client.SendAsync(request));
+    }
+
+    private async Task CallAsync(string[] keys, TimeSpan? interval)
+    {
+        using var timer = interval is { } period ? new PeriodicTimer(period) : null;
+        var counts = new long[keys.Length];
+        for (var i = 0; !stopping.IsCancellationRequested; i = (i + 1) % keys.Length)
         {
-            var key = $"caller-{caller}-key-{i % KeysPerCaller}";
-            using var request = new HttpRequestMessage(HttpMethod.Post, $"http://shards/count/{key}").SetShardKey(key);
+            var start = Stopwatch.GetTimestamp();
             try
             {
-                using var response = await client.SendAsync(request);
-                var body = await response.Content.ReadAsStringAsync();
-                var expected = ++counts[i % KeysPerCaller];
-                if (!response.IsSuccessStatusCode || body != expected.ToString(CultureInfo.InvariantCulture))
-                    failures.Enqueue($"{key}: expected {expected}, got {(int)response.StatusCode} {body}");
+                var answer = await increment(keys[i]);
+                if (answer != (++counts[i]).ToString(CultureInfo.InvariantCulture))
+                    failures.Enqueue($"{keys[i]}: expected {counts[i]}, got {answer}");
             }
-            catch (HttpRequestException failure)
+            catch (Exception failure) when (failure is HttpRequestException or ShardCallException)
             {
-                failures.Enqueue($"{key}: {failure.Message}");
+                failures.Enqueue($"{keys[i]}: {failure.Message} after {Stopwatch.GetElapsedTime(start)}");
             }
             Interlocked.Increment(ref answered);
+            if (timer is null)
+                await Task.Yield();
+            else
+                await timer.WaitForNextTickAsync(stopping.Token).AsTask().ContinueWith(_ => { }, TaskScheduler.Default);
         }
     }
 }

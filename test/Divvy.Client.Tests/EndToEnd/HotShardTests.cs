@@ -28,11 +28,11 @@ public sealed class HotShardTests(ITestOutputHelper output)
         await Eventually.Until(
             () => cluster.Records.Count(record => record is { Phase: ShardPhase.Stable, Owner: not null }) == Shards,
             "an owner of every shard");
-        var usual = new PacedLoad(cluster.Http, Range(Shards).SelectMany(shard => KeysOf(shard, "usual", Keys)), interval);
+        var usual = new CounterLoad(cluster.Http, Range(Shards).SelectMany(shard => KeysOf(shard, "usual", Keys)), interval);
         await Eventually.Until(() => usual.Answered > 300, "the usual load");
 
         var watch = Stopwatch.StartNew();
-        var hot = new PacedLoad(cluster.Http, KeysOf(5, "hot", HotKeys), interval);
+        var hot = new CounterLoad(cluster.Http, KeysOf(5, "hot", HotKeys), interval);
         await Eventually.Until(() => cluster.Records.Count > Shards, "the hot shard in parts");
         output.WriteLine($"split after {watch.Elapsed.TotalSeconds:0.0} s");
         await Eventually.Until(() => OwnersOf(cluster, 5).Count > 1, "the hot shard at several instances");

@@ -1,5 +1,4 @@
-using System.Collections.Concurrent;
-using System.Globalization;
+using Divvy.Client.Tests.EndToEnd;
 using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
 
@@ -18,72 +17,34 @@ public sealed class DrainTests
     {
         await using var cluster = await ScoreCluster.StartAsync(instances: 3);
         await using var proxy = await RoundRobinProxy.StartAsync(cluster.Instances.Select(app => app.Urls.First()));
-        var load = new Load(proxy.Address);
-        await load.ContinueAsync();
+        using var client = new HttpClient { BaseAddress = new Uri(proxy.Address) };
+        var load = new CounterLoad(
+            Callers, key => CounterLoad.AnswerOfAsync(client.PostAsync($"/players/{key}/score", null)), KeysPerCaller);
+        await ContinueAsync(load);
 
         var leaving = cluster.Instances[0];
         (await leaving.GetHost().DrainAsync()).ShouldBeTrue();
         leaving.CountOwned().ShouldBe(0);
-        await load.ContinueAsync();
+        await ContinueAsync(load);
         await leaving.GetHost().StopAsync();
-        await load.ContinueAsync();
+        await ContinueAsync(load);
         proxy.Remove(leaving.Urls.First());
         await leaving.StopAsync();
-        await load.ContinueAsync();
+        await ContinueAsync(load);
 
         // Called from its first moment on, before it has a session.
         var joining = await cluster.AddInstanceAsync("late");
         proxy.Add(joining.Urls.First());
         await Eventually.Until(() => joining.CountOwned() > 0, "shards at the new instance");
-        await load.ContinueAsync();
+        await ContinueAsync(load);
 
         (await load.StopAsync()).ShouldBeEmpty();
         load.Answered.ShouldBeGreaterThan(3 * AnswersBetweenSteps);
     }
 
-    private sealed class Load
+    private static Task ContinueAsync(CounterLoad load)
     {
-        private readonly ConcurrentQueue<string> failures = [];
-        private readonly CancellationTokenSource stopping = new();
-        private readonly HttpClient client;
-        private readonly Task running;
-        private int answered;
-
-        public Load(string address)
-        {
-            client = new HttpClient { BaseAddress = new Uri(address) };
-            running = Task.WhenAll(Enumerable.Range(0, Callers).Select(caller => Task.Run(() => CallAsync(caller))));
-        }
-
-        public int Answered => Volatile.Read(ref answered);
-
-        public Task ContinueAsync()
-        {
-            var enough = Answered + AnswersBetweenSteps;
-            return Eventually.Until(() => Answered > enough, "more answers");
-        }
-
-        public async Task<IReadOnlyCollection<string>> StopAsync()
-        {
-            await stopping.CancelAsync();
-            await running;
-            client.Dispose();
-            return failures;
-        }
-
-        private async Task CallAsync(int caller)
-        {
-            var counts = new long[KeysPerCaller];
-            for (var i = 0; !stopping.IsCancellationRequested; i = (i + 1) % KeysPerCaller)
-            {
-                var path = $"/players/caller-{caller}-{i}/score";
-                using var response = await client.PostAsync(path, null);
-                var body = await response.Content.ReadAsStringAsync();
-                var expected = (++counts[i]).ToString(CultureInfo.InvariantCulture);
-                if (!response.IsSuccessStatusCode || body != expected)
-                    failures.Enqueue($"{path}: expected {expected}, got {(int)response.StatusCode} {body}");
-                Interlocked.Increment(ref answered);
-            }
-        }
+        var enough = load.Answered + AnswersBetweenSteps;
+        return Eventually.Until(() => load.Answered > enough, "more answers");
     }
 }

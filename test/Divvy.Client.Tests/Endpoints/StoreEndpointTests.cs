@@ -3,12 +3,10 @@ using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls;
 using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
-using Divvy.Client.Tests.AspNetCore;
 using Divvy.Client.Tests.EndToEnd;
 using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Mvc.Filters;
@@ -22,7 +20,7 @@ public sealed class StoreEndpointTests : IAsyncLifetime
 {
     private const int Shards = 8;
 
-    private readonly WarningLog log = new();
+    private readonly CollectedLog log = new(LogLevel.Warning);
     private readonly HttpClient http = new();
     private LocalCluster server = null!;
     private WebApplication app = null!;
@@ -116,9 +114,8 @@ public sealed class StoreEndpointTests : IAsyncLifetime
 
     private async Task StartAsync(bool rejects = false, Action<IApplicationBuilder>? use = null)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders().AddProvider(log).AddFilter((category, _) => category == typeof(ShardStore).FullName);
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        var builder = TestApplication.CreateBuilder();
+        builder.Logging.AddProvider(log).AddFilter((category, _) => category == typeof(ShardStore).FullName);
         builder.Services.AddProblemDetails();
         builder.Services.AddControllers().AddApplicationPart(typeof(LargeValuesController).Assembly);
         builder.Services.AddShardHost<CounterHandler>("counters", options => options.Servers = [server.Address]);

@@ -18,7 +18,7 @@ public sealed class EtcdClientRetryTests
         await using var client = Client(channel);
 
         var failure = await Should.ThrowAsync<EtcdException>(
-            client.PutAsync("a", Bytes("1")).OrTimeout("the failure of the put"));
+            client.PutAsync("a", Bytes("1")).Within("the failure of the put"));
 
         (failure.OutcomeUnknown, channel.Calls).ShouldBe((true, 1));
     }
@@ -66,7 +66,7 @@ public sealed class EtcdClientRetryTests
             time.Advance(TimeSpan.FromMilliseconds(100));
         }
 
-        (await put.OrTimeout("the put")).ShouldBe(7);
+        (await put.Within("the put")).ShouldBe(7);
         channel.Calls.ShouldBe(3);
     }
 
@@ -97,8 +97,8 @@ public sealed class EtcdClientRetryTests
         var good = Failing(_ => null, "good");
         await using var client = Client(dead, good);
 
-        await client.PutAsync("a", Bytes("1")).OrTimeout("the put");
-        await client.PutAsync("a", Bytes("2")).OrTimeout("the second put");
+        await client.PutAsync("a", Bytes("1")).Within("the put");
+        await client.PutAsync("a", Bytes("2")).Within("the second put");
 
         (dead.Calls, good.Calls).ShouldBe((1, 2));
     }
@@ -116,7 +116,7 @@ public sealed class EtcdClientRetryTests
         await time.WaitForTimerAsync(_ => true, "the pause after the failure");
         time.Advance(TimeSpan.FromMilliseconds(50));
 
-        (await read.OrTimeout("the read")).Revision.ShouldBe(7);
+        (await read.Within("the read")).Revision.ShouldBe(7);
     }
 
     [Fact]

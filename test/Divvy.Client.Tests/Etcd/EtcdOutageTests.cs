@@ -103,7 +103,7 @@ public sealed class EtcdOutageTests
         var put = client.PutAsync("a", Bytes("1"));
         await etcd.StartAsync();
 
-        (await put.OrTimeout("the put that waited for etcd")).ShouldBeGreaterThan(1);
+        (await put.Within("the put that waited for etcd")).ShouldBeGreaterThan(1);
     }
 
     [Fact]
@@ -166,7 +166,7 @@ public sealed class EtcdOutageTests
         var read = client.GetAsync(EtcdRange.Key("a"));
         await etcd.RestartAsync();
 
-        (await read.OrTimeout("the read that outlived etcd")).First!.Text.ShouldBe("1");
+        (await read.Within("the read that outlived etcd")).First!.Text.ShouldBe("1");
     }
 
     [EtcdFact]
@@ -210,7 +210,7 @@ public sealed class EtcdOutageTests
 
         etcd.Pause();
 
-        await lost.Task.OrTimeout("the keeper gives the lease up");
+        await lost.Task.Within("the keeper gives the lease up");
         keeper.IsAlive.ShouldBeFalse();
         etcd.Resume();
     }

@@ -1,4 +1,5 @@
 using Divvy.Client.Etcd;
+using Divvy.TestKit.Clusters;
 using static Divvy.Client.Tests.Etcd.TestClients;
 
 namespace Divvy.Client.Tests.Etcd;

@@ -1,4 +1,6 @@
 using Divvy.Client.Etcd;
+using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using static Divvy.Client.Tests.Etcd.TestClients;
 
 namespace Divvy.Client.Tests.Etcd;
@@ -22,13 +24,13 @@ public sealed class LeaderElectionTests(StoreFixture stores) : IClassFixture<Sto
             await EnteredAsync(client, election, lease);
         }
 
-        var first = await campaigns[0].OrTimeout("the first contender leads");
+        var first = await campaigns[0].Within("the first contender leads");
         campaigns[1].IsCompleted.ShouldBeFalse();
         await client.RevokeAsync(leases[0]);
-        var second = await campaigns[1].OrTimeout("the second contender leads");
+        var second = await campaigns[1].Within("the second contender leads");
         campaigns[2].IsCompleted.ShouldBeFalse();
         await client.RevokeAsync(leases[1]);
-        var third = await campaigns[2].OrTimeout("the third contender leads");
+        var third = await campaigns[2].Within("the third contender leads");
 
         third.CreateRevision.ShouldBeGreaterThan(second.CreateRevision);
         second.CreateRevision.ShouldBeGreaterThan(first.CreateRevision);
@@ -54,9 +56,9 @@ public sealed class LeaderElectionTests(StoreFixture stores) : IClassFixture<Sto
 
         last.IsCompleted.ShouldBeFalse();
         await election.ResignAsync(leader);
-        await last.OrTimeout("the last contender leads after the resignation");
+        await last.Within("the last contender leads after the resignation");
         await client.RevokeAsync(leases[2]);
-        await middle.OrTimeout("the withdrawn contender, which entered again at the end, leads");
+        await middle.Within("the withdrawn contender, which entered again at the end, leads");
     }
 
     [Theory, MemberData(nameof(Stores))]
@@ -117,7 +119,7 @@ public sealed class LeaderElectionTests(StoreFixture stores) : IClassFixture<Sto
         await EnteredAsync(client, election, leases[1]);
         await client.RevokeAsync(leases[0]);
         (await SeenAsync(seen))!.Text.ShouldBe("b");
-        await election.ProclaimAsync(await next.OrTimeout("b leads"), Bytes("c"));
+        await election.ProclaimAsync(await next.Within("b leads"), Bytes("c"));
         (await SeenAsync(seen))!.Text.ShouldBe("c");
         await client.RevokeAsync(leases[1]);
         (await SeenAsync(seen)).ShouldBeNull();
@@ -125,7 +127,7 @@ public sealed class LeaderElectionTests(StoreFixture stores) : IClassFixture<Sto
 
     private static async Task<Kv?> SeenAsync(IAsyncEnumerator<Kv?> observed)
     {
-        await observed.MoveNextAsync().AsTask().OrTimeout("the next leader is observed");
+        await observed.MoveNextAsync().AsTask().Within("the next leader is observed");
         return observed.Current;
     }
 
@@ -141,6 +143,6 @@ public sealed class LeaderElectionTests(StoreFixture stores) : IClassFixture<Sto
             return;
         var watch = new WatchOptions { StartRevision = read.Revision + 1, NoDelete = true };
         await client.WatchAsync(EtcdRange.Key(election.KeyOf(lease)), watch)
-            .FirstAsync().AsTask().OrTimeout($"contender {lease:x} enters");
+            .FirstAsync().AsTask().Within($"contender {lease:x} enters");
     }
 }

@@ -30,9 +30,9 @@ public sealed class LeaseRenewalTests
         await stream.AnswerAsync(1, 11);
         await stream.AnswerAsync(1, 0);
 
-        (await other.OrTimeout("lease 2")).ShouldBe(TimeSpan.FromSeconds(20));
-        (await first.OrTimeout("lease 1")).ShouldBe(TimeSpan.FromSeconds(11));
-        (await second.OrTimeout("lease 1 again")).ShouldBeNull();
+        (await other.Within("lease 2")).ShouldBe(TimeSpan.FromSeconds(20));
+        (await first.Within("lease 1")).ShouldBe(TimeSpan.FromSeconds(11));
+        (await second.Within("lease 1 again")).ShouldBeNull();
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class LeaseRenewalTests
         await stream.AnswerAsync(1, 99);
         await stream.AnswerAsync(1, 7);
 
-        (await later.OrTimeout("the later renewal")).ShouldBe(TimeSpan.FromSeconds(7));
+        (await later.Within("the later renewal")).ShouldBe(TimeSpan.FromSeconds(7));
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class LeaseRenewalTests
         (await next.NextRequestAsync()).ShouldBe(1);
         await next.AnswerAsync(1, 9);
 
-        (await renewal.OrTimeout("the renewal on the second stream")).ShouldBe(ttl);
+        (await renewal.Within("the renewal on the second stream")).ShouldBe(ttl);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class LeaseRenewalTests
         var stream = await NextStreamAsync();
         await stream.NextRequestAsync();
         await stream.AnswerAsync(1, 9);
-        (await next.OrTimeout("the renewal on the second stream")).ShouldBe(ttl);
+        (await next.Within("the renewal on the second stream")).ShouldBe(ttl);
     }
 
     [Fact]
@@ -147,12 +147,12 @@ public sealed class LeaseRenewalTests
 
         await stream.AnswerAsync(keeper.LeaseId, 0);
 
-        await lost.Task.OrTimeout("the keeper says the lease is lost");
+        await lost.Task.Within("the keeper says the lease is lost");
         keeper.TimeLeft.ShouldBe(TimeSpan.Zero);
     }
 
     private async Task<Stream> NextStreamAsync() =>
-        await streams.Reader.ReadAsync().AsTask().OrTimeout("the next keepalive stream");
+        await streams.Reader.ReadAsync().AsTask().Within("the next keepalive stream");
 
     private EtcdClient Client()
     {
@@ -178,7 +178,7 @@ public sealed class LeaseRenewalTests
         public Task Ended => ended.Task;
 
         public async Task<long> NextRequestAsync() =>
-            (await requests.ReadAsync().AsTask().OrTimeout("the next renewal")).ID;
+            (await requests.ReadAsync().AsTask().Within("the next renewal")).ID;
 
         public ValueTask AnswerAsync(long id, long seconds) =>
             responses.WriteAsync(new LeaseKeepAliveResponse { ID = id, TTL = seconds });

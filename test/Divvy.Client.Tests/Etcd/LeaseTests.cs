@@ -1,4 +1,6 @@
 using Divvy.Client.Etcd;
+using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using static Divvy.Client.Tests.Etcd.TestClients;
 
 namespace Divvy.Client.Tests.Etcd;
@@ -58,7 +60,7 @@ public sealed class LeaseTests(StoreFixture stores) : IClassFixture<StoreFixture
         var put = await client.PutAsync(key, Bytes("1"), lease.Id);
 
         var batch = await client.WatchAsync(EtcdRange.Key(key), new WatchOptions { StartRevision = put + 1 })
-            .FirstAsync().AsTask().OrTimeout("the delete of the expired lease's key");
+            .FirstAsync().AsTask().Within("the delete of the expired lease's key");
 
         batch.Events.ShouldHaveSingleItem().IsDelete.ShouldBeTrue();
         (await client.KeepAliveOnceAsync(lease.Id)).ShouldBeNull();

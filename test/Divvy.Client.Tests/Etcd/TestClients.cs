@@ -22,18 +22,5 @@ internal static class TestClients
     /// <summary>A prefix no other test uses.</summary>
     public static string NewPrefix() => $"/t{Interlocked.Increment(ref lastPrefix)}";
 
-    /// <summary>Awaits a task with a limit that names what was missing.</summary>
-    public static async Task<T> OrTimeout<T>(this Task<T> task, string what)
-    {
-        try
-        {
-            return await task.WaitAsync(TimeSpan.FromSeconds(60));
-        }
-        catch (TimeoutException)
-        {
-            throw new TimeoutException($"did not happen within a minute: {what}");
-        }
-    }
-
     private static int lastPrefix;
 }

@@ -1,5 +1,6 @@
 using Divvy.Client.Etcd;
 using Divvy.Rpc;
+using Divvy.TestKit.Clusters;
 using static Divvy.Client.Tests.Etcd.TestClients;
 
 namespace Divvy.Client.Tests.Etcd;

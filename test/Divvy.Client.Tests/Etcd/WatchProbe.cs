@@ -1,4 +1,5 @@
 using Divvy.Client.Etcd;
+using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.Etcd;
 
@@ -9,7 +10,7 @@ internal sealed class WatchProbe(IAsyncEnumerable<WatchBatch> watch) : IAsyncDis
 
     public async Task<WatchBatch> NextAsync()
     {
-        (await batches.MoveNextAsync().AsTask().OrTimeout("the next batch of the watch")).ShouldBeTrue();
+        (await batches.MoveNextAsync().AsTask().Within("the next batch of the watch")).ShouldBeTrue();
         return batches.Current;
     }
 
@@ -23,7 +24,7 @@ internal sealed class WatchProbe(IAsyncEnumerable<WatchBatch> watch) : IAsyncDis
         return events;
     }
 
-    public async Task<bool> EndsAsync() => !await batches.MoveNextAsync().AsTask().OrTimeout("the end of the watch");
+    public async Task<bool> EndsAsync() => !await batches.MoveNextAsync().AsTask().Within("the end of the watch");
 
     public ValueTask DisposeAsync() => batches.DisposeAsync();
 }

@@ -8,7 +8,7 @@ using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.Http;
 
-public sealed class ShardRoutingHandlerTests
+public sealed class ShardRoutingHandlerTests : IAsyncLifetime
 {
     private static readonly ShardRoutingOptions Quick = new()
     {
@@ -17,10 +17,15 @@ public sealed class ShardRoutingHandlerTests
         MaxAttempts = 6,
     };
 
+    private readonly RouterFixture fixture = new();
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await fixture.DisposeAsync();
+
     [Fact]
     public async Task Send_WithKey_GoesToTheOwnerAndSaysWhatTheTableKnew()
     {
-        await using var fixture = new RouterFixture();
         await fixture.StartAsync("http://a:81");
         HttpRequestMessage? seen = null;
         var network = new StubHandler((request, _) =>
@@ -28,7 +33,7 @@ public sealed class ShardRoutingHandlerTests
             seen = request;
             return new HttpResponseMessage(HttpStatusCode.OK);
         });
-        using var client = Client(fixture, network);
+        using var client = Client(network);
         await client.SendAsync(Request("GET"));
 
         network.Sent.Single().Uri.ShouldBe("http://a:81/orders/7");
@@ -41,11 +46,10 @@ public sealed class ShardRoutingHandlerTests
     [Fact]
     public async Task Send_ToTheOwnShardWhileItIsSplit_GoesToWhereItStillIs()
     {
-        await using var fixture = new RouterFixture();
         await fixture.StartAsync("http://a:81");
         var owner = fixture.Router.Table.Entries.Single().Owner!.Value;
         var network = new StubHandler((_, _) => new HttpResponseMessage(HttpStatusCode.OK));
-        using var client = Client(fixture, network);
+        using var client = Client(network);
         // The handler runs in a shard that the table does not name any more.
         ShardScope.Enter(null, ShardScope.Name("orders", new ShardId("s0"), owner.Session), new ShardId("s0"), null);
 
@@ -57,7 +61,6 @@ public sealed class ShardRoutingHandlerTests
     [Fact]
     public async Task Send_MoreThanTheInstanceTakes_WaitsForAPlace()
     {
-        await using var fixture = new RouterFixture();
         await fixture.StartAsync("http://a:81");
         var answer = new TaskCompletionSource();
         using var busy = new BusyHandler(answer.Task);
@@ -74,8 +77,7 @@ public sealed class ShardRoutingHandlerTests
     [Fact]
     public async Task Send_NoKeyAndNoShard_SaysWhatIsMissing()
     {
-        await using var fixture = new RouterFixture();
-        using var client = Client(fixture, new StubHandler((_, _) => new HttpResponseMessage(HttpStatusCode.OK)));
+        using var client = Client(new StubHandler((_, _) => new HttpResponseMessage(HttpStatusCode.OK)));
         var failure = await Should.ThrowAsync<InvalidOperationException>(client.GetAsync("http://shards/orders/7"));
         failure.Message.ShouldContain(nameof(ShardRequestExtensions.SetShardKey));
         (await client.GetAsync("http://elsewhere/")).StatusCode.ShouldBe(HttpStatusCode.OK);
@@ -84,12 +86,11 @@ public sealed class ShardRoutingHandlerTests
     [Fact]
     public async Task Send_WithKeyToAListedNamespace_SaysToNameTheShard()
     {
-        await using var fixture = new RouterFixture();
         var stream = await fixture.StartAsync(address: null);
         var listed = Wire.Route("s1", 12, "http://a:81");
         await stream.SendSnapshotAsync(20, ShardingLayout.Listed, listed);
         var network = new StubHandler((_, _) => new HttpResponseMessage(HttpStatusCode.OK));
-        using var client = Client(fixture, network);
+        using var client = Client(network);
 
         var failure = await Should.ThrowAsync<HttpRequestException>(client.SendAsync(Request("GET")));
         failure.Message.ShouldContain("SetShard");
@@ -102,11 +103,10 @@ public sealed class ShardRoutingHandlerTests
     [Fact]
     public async Task Misdirected_WithNewerHint_IsFollowedWithTheBody()
     {
-        await using var fixture = new RouterFixture();
         await fixture.StartAsync("http://a");
         var network = new StubHandler((_, attempt) =>
             attempt == 1 ? Misdirected("http://b", 9) : StubHandler.Answer(HttpStatusCode.OK));
-        using var client = Client(fixture, network);
+        using var client = Client(network);
         (await client.SendAsync(Request("POST", "body"))).StatusCode.ShouldBe(HttpStatusCode.OK);
 
         network.Sent.ShouldBe([("http://a/orders/7", "body"), ("http://b/orders/7", "body")]);
@@ -116,11 +116,10 @@ public sealed class ShardRoutingHandlerTests
     [Fact]
     public async Task Misdirected_BackAndForth_EndsAfterTheAttemptsAllowed()
     {
-        await using var fixture = new RouterFixture();
         await fixture.StartAsync("http://a");
         var network = new StubHandler((request, attempt) =>
             Misdirected(request.RequestUri!.Host == "a" ? "http://b" : "http://a", 9 + attempt));
-        using var client = Client(fixture, network);
+        using var client = Client(network);
 
         (await client.SendAsync(Request("GET"))).StatusCode.ShouldBe(HttpStatusCode.MisdirectedRequest);
         network.Sent.Count.ShouldBe(Quick.MaxAttempts);
@@ -136,11 +135,10 @@ public sealed class ShardRoutingHandlerTests
     public async Task ConnectionFailed_Request_IsRepeatedOnlyWhereThatDoesNoHarm(
         string method, HttpRequestError error, bool isMarked, bool isRepeated)
     {
-        await using var fixture = new RouterFixture();
         await fixture.StartAsync("http://a");
         var network = new StubHandler((_, attempt) =>
             attempt == 1 ? throw new HttpRequestException(error) : StubHandler.Answer(HttpStatusCode.OK));
-        using var client = Client(fixture, network);
+        using var client = Client(network);
         var request = Request(method);
         if (isMarked)
             request.MarkIdempotent();
@@ -159,12 +157,11 @@ public sealed class ShardRoutingHandlerTests
     [InlineData("GET", null, 1)]
     public async Task Unavailable_Request_IsRepeatedAsTheHostSays(string method, string? notExecuted, int attempts)
     {
-        await using var fixture = new RouterFixture();
         await fixture.StartAsync("http://a");
         var network = new StubHandler((_, attempt) => attempt > 1 ? StubHandler.Answer(HttpStatusCode.OK)
             : notExecuted is null ? StubHandler.Answer(HttpStatusCode.ServiceUnavailable)
             : StubHandler.Answer(HttpStatusCode.ServiceUnavailable, (ShardHeaders.NotExecuted, notExecuted)));
-        using var client = Client(fixture, network);
+        using var client = Client(network);
         await client.SendAsync(Request(method));
         network.Sent.Count.ShouldBe(attempts);
     }
@@ -172,10 +169,9 @@ public sealed class ShardRoutingHandlerTests
     [Fact]
     public async Task Misdirected_BodyTooLargeToKeep_IsTheCallersAnswer()
     {
-        await using var fixture = new RouterFixture();
         await fixture.StartAsync("http://a");
         var network = new StubHandler((_, _) => Misdirected("http://b", 9));
-        using var client = Client(fixture, network, new ShardRoutingOptions { MaxBufferedBytes = 3 });
+        using var client = Client(network, new ShardRoutingOptions { MaxBufferedBytes = 3 });
         (await client.SendAsync(Request("POST", "four"))).StatusCode.ShouldBe(HttpStatusCode.MisdirectedRequest);
         network.Sent.Count.ShouldBe(1);
     }
@@ -183,10 +179,9 @@ public sealed class ShardRoutingHandlerTests
     [Fact]
     public async Task NoOwner_ThenOne_IsWaitedFor()
     {
-        await using var fixture = new RouterFixture();
         var stream = await fixture.StartAsync(address: null);
         var network = new StubHandler((_, _) => StubHandler.Answer(HttpStatusCode.OK));
-        using var client = Client(fixture, network);
+        using var client = Client(network);
         var sending = client.SendAsync(Request("GET"));
         network.Sent.ShouldBeEmpty();
 
@@ -199,9 +194,8 @@ public sealed class ShardRoutingHandlerTests
     public async Task NoOwner_UntilTheDeadline_FailsNamingTheShard()
     {
         var time = new ManualTimeProvider();
-        await using var fixture = new RouterFixture();
         await fixture.StartAsync(address: null);
-        using var client = Client(fixture, new StubHandler((_, _) => StubHandler.Answer(HttpStatusCode.OK)), Quick, time);
+        using var client = Client(new StubHandler((_, _) => StubHandler.Answer(HttpStatusCode.OK)), Quick, time);
         var sending = client.SendAsync(Request("GET").SetShardDeadline(TimeSpan.FromSeconds(3)));
         await time.WaitForTimerAsync(TimeSpan.FromSeconds(3));
         time.Advance(TimeSpan.FromSeconds(3));
@@ -211,8 +205,7 @@ public sealed class ShardRoutingHandlerTests
         failure.Message.ShouldContain("no owner");
     }
 
-    private static HttpClient Client(
-        RouterFixture fixture, StubHandler network, ShardRoutingOptions? options = null, TimeProvider? time = null) =>
+    private HttpClient Client(StubHandler network, ShardRoutingOptions? options = null, TimeProvider? time = null) =>
         new(new ShardRoutingHandler(fixture.Router, options ?? Quick, time) { InnerHandler = network });
 
     private static HttpRequestMessage Request(string method, string? body = null) =>

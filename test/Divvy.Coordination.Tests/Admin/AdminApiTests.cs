@@ -6,6 +6,7 @@ using Divvy.Coordination.Admin;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Coordination.Tests.Admin;
 
@@ -143,9 +144,7 @@ public sealed class AdminApiTests(StoreFixture stores) : IClassFixture<StoreFixt
     {
         await using var cluster = await StartAsync();
         using var http = await cluster.First.ServeAsync();
-        var a = await cluster.JoinAsync("a");
-        var b = await cluster.JoinAsync("b");
-        await a.UntilAsync(self => self.Active == 2, "half of the shards");
+        var (a, b) = await JoinTwoAsync(cluster);
         await cluster.SettledAsync(4);
         var say = await http.PostAsync($"{Root}/instances/a/cordon", null);
         (await say.Content.ReadFromJsonAsync(AdminJson.Default.InstanceView))!.Status.ShouldBe("cordoned");
@@ -165,9 +164,7 @@ public sealed class AdminApiTests(StoreFixture stores) : IClassFixture<StoreFixt
     {
         await using var cluster = await StartAsync();
         using var http = await cluster.First.ServeAsync();
-        var a = await cluster.JoinAsync("a");
-        var b = await cluster.JoinAsync("b");
-        await a.UntilAsync(self => self.Active == 2, "half of the shards");
+        var (a, b) = await JoinTwoAsync(cluster);
 
         await http.PostAsync($"{Root}/instances/a/drain", null);
 
@@ -181,9 +178,7 @@ public sealed class AdminApiTests(StoreFixture stores) : IClassFixture<StoreFixt
     {
         await using var cluster = await StartAsync();
         using var http = await cluster.First.ServeAsync();
-        var a = await cluster.JoinAsync("a");
-        await cluster.JoinAsync("b");
-        await a.UntilAsync(self => self.Active == 2, "half of the shards");
+        var (a, _) = await JoinTwoAsync(cluster);
         var shard = a.Owned[0];
 
         var pinned = await http.PostAsync($"{Root}/shards/{shard}/pin", Json("""{"instance":"b"}"""));
@@ -204,9 +199,7 @@ public sealed class AdminApiTests(StoreFixture stores) : IClassFixture<StoreFixt
     {
         await using var cluster = await StartAsync();
         using var http = await cluster.First.ServeAsync();
-        var a = await cluster.JoinAsync("a");
-        var b = await cluster.JoinAsync("b");
-        await a.UntilAsync(self => self.Active == 2, "half of the shards");
+        var (a, b) = await JoinTwoAsync(cluster);
         await cluster.SettledAsync(4);
         b.Answers = role => role.Kind == RoleKind.RoleActive;
         var shard = a.Owned[0];
@@ -261,6 +254,13 @@ public sealed class AdminApiTests(StoreFixture stores) : IClassFixture<StoreFixt
 
     private Task<TestCluster> StartAsync() =>
         TestCluster.StartAsync(stores, StoreKind.Embedded, new NamespaceConfig { Shards = 4 });
+
+    private static async Task<(ScriptedInstance A, ScriptedInstance B)> JoinTwoAsync(TestCluster cluster)
+    {
+        var (a, b) = (await cluster.JoinAsync("a"), await cluster.JoinAsync("b"));
+        await a.UntilAsync(self => self.Active == 2, "half of the shards");
+        return (a, b);
+    }
 
     private static StringContent Json(string text) => new(text, Encoding.UTF8, "application/json");
 }

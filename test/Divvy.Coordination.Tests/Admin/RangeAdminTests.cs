@@ -5,6 +5,7 @@ using Divvy.Coordination.Admin;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Core.Keys;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Coordination.Tests.Admin;
 

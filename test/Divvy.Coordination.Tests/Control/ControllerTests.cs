@@ -4,6 +4,7 @@ using Divvy.Coordination.Layout;
 using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Coordination.Tests.Control;
 

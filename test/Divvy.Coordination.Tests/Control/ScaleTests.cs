@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit.Clusters;
 using Xunit.Abstractions;
 
 namespace Divvy.Coordination.Tests.Control;

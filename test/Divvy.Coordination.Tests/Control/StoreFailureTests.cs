@@ -3,6 +3,7 @@ using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Tests.Fixtures;
 using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Divvy.TestKit.Etcd;
 
 namespace Divvy.Coordination.Tests.Control;

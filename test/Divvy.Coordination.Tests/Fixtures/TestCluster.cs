@@ -2,6 +2,7 @@ using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
 using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Coordination.Tests.Fixtures;
 

@@ -3,7 +3,9 @@ using Divvy.Coordination.Admin;
 using Divvy.Rpc;
 using Divvy.Rpc.InProcess;
 using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Logging;
 
 namespace Divvy.Coordination.Tests.Fixtures;
 
@@ -29,7 +31,7 @@ internal sealed class TestServer : IAsyncDisposable
 
     public IEtcdClient Store { get; }
 
-    public LogCollector Log { get; } = new();
+    public CollectedLog Log { get; } = new(LogLevel.Information);
 
     public CoordinationServer Server { get; }
 

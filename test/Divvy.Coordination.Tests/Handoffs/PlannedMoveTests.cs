@@ -3,6 +3,7 @@ using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Coordination.Tests.Handoffs;
 

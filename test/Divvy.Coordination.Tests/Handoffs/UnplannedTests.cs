@@ -1,6 +1,7 @@
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Coordination.Tests.Handoffs;
 
@@ -69,7 +70,7 @@ public sealed class UnplannedTests(StoreFixture stores) : IClassFixture<StoreFix
 
         await b.UntilAsync(self => self.Ended is not null, "the end of the session");
         await cluster.First.Log.WaitForAsync("has left namespace");
-        cluster.First.Log.Lines.ShouldNotContain(line => line.Contains("unhealthy"));
+        cluster.First.Log.Details.ShouldNotContain(line => line.Contains("unhealthy"));
     }
 
     [Theory, MemberData(nameof(Stores))]

@@ -6,6 +6,7 @@ using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
 using Divvy.Rpc.Sharding;
 using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Coordination.Tests.Listing;
 

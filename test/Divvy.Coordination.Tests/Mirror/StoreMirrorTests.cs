@@ -4,6 +4,7 @@ using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Core.Identity;
 using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Coordination.Tests.Mirror;
@@ -21,7 +22,7 @@ public sealed class StoreMirrorTests(StoreFixture stores) : IClassFixture<StoreF
         var (store, layout) = (connection.Client, new StoreLayout($"/compacted-{kind}"));
         await SayAsync(store, layout, "before");
         await using var held = new HeldWatchClient(store);
-        using var log = new LogCollector();
+        using var log = new CollectedLog(LogLevel.Information);
         using var stop = new CancellationTokenSource();
         var mirror = new StoreMirror(held, layout, TimeProvider.System, new Logger<StoreMirror>(log));
         var told = new List<NamespaceDelta>();
@@ -55,7 +56,7 @@ public sealed class StoreMirrorTests(StoreFixture stores) : IClassFixture<StoreF
             await store.TxnAsync(EtcdTxn.If().Then(
                 chunk.Select(number => EtcdOp.Put(layout.Status(Space, new InstanceId($"i{number}")), value))));
         }
-        using var log = new LogCollector();
+        using var log = new CollectedLog(LogLevel.Information);
         using var stop = new CancellationTokenSource();
         var mirror = new StoreMirror(store, layout, TimeProvider.System, new Logger<StoreMirror>(log));
         var running = mirror.RunAsync(stop.Token);

@@ -3,6 +3,7 @@ using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Coordination.Tests.Routing;
 

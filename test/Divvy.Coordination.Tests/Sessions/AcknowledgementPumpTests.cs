@@ -8,6 +8,7 @@ using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
 using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Coordination.Tests.Sessions;

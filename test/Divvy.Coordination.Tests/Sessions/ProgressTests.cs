@@ -2,6 +2,7 @@ using System.Text;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Rpc.Sharding;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Coordination.Tests.Sessions;
 

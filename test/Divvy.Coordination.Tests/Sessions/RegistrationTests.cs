@@ -1,6 +1,7 @@
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Rpc;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Coordination.Tests.Sessions;
 

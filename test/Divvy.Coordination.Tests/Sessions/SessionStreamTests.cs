@@ -4,6 +4,7 @@ using Divvy.Core.Identity;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Coordination.Tests.Sessions;
 

@@ -1,10 +1,10 @@
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Steps;
-using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Coordination.Tests.Steps;
 

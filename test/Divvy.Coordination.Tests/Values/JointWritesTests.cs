@@ -3,6 +3,7 @@ using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Coordination.Values;
 using Divvy.Rpc;
 using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
 
 namespace Divvy.Coordination.Tests.Values;
 

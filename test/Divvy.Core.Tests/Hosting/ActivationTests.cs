@@ -82,7 +82,7 @@ public sealed class ActivationTests
     [Fact]
     public void Yielded_AndGivenBack_AddsWhatItKept()
     {
-        Serve();
+        host.Activate();
         host.Give(ShardRole.Yielding, 7);
         host.FinishNext(HandlerKind.PrepareDrop, HandlerResult.SuccessWithHandOver);
         host.Give(ShardRole.Yielding, 8, servedIn: 3);
@@ -96,7 +96,7 @@ public sealed class ActivationTests
     [Fact]
     public void Yielding_PrepareDropThrows_ServesOnOnceTheMoveIsCalledOff()
     {
-        Serve();
+        host.Activate();
         host.Give(ShardRole.Yielding, 7);
         host.FinishNext(HandlerKind.PrepareDrop, HandlerResult.Failure("disk full"));
         host.Acks[^1].Kind.ShouldBe(AckKind.Failed);
@@ -109,7 +109,7 @@ public sealed class ActivationTests
     [Fact]
     public void Yielding_PrepareDropThrowsAndTheHostLeaves_GoesWithoutItAfterSomeTries()
     {
-        Serve();
+        host.Activate();
         host.Machine.Leave();
         host.Give(ShardRole.Yielding, 7);
         for (var attempt = 0; attempt < new HostMachineOptions().YieldAttempts; attempt++)
@@ -138,12 +138,5 @@ public sealed class ActivationTests
         host.FinishNext(HandlerKind.Add);
         host.FinishNext(HandlerKind.Drop);
         host.Machine.IsEmpty.ShouldBeTrue();
-    }
-
-    private void Serve()
-    {
-        host.Give(ShardRole.Active, 5);
-        host.FinishNext(HandlerKind.PrepareAdd);
-        host.FinishNext(HandlerKind.Add);
     }
 }

@@ -74,6 +74,14 @@ internal sealed class HostDriver
         Take();
     }
 
+    /// <summary>Makes it the active owner of the shard, as of revision 5.</summary>
+    public void Activate()
+    {
+        Give(ShardRole.Active, 5);
+        FinishNext(HandlerKind.PrepareAdd);
+        FinishNext(HandlerKind.Add);
+    }
+
     public void GiveSet(long revision, params RoleAssignment[] roles)
     {
         Machine.RolesReceived(Session, new Revision(revision), true, roles, NowMs);

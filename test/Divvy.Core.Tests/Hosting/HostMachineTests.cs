@@ -47,7 +47,7 @@ public sealed class HostMachineTests
     [Fact]
     public void Yielding_RunsPrepareDropAndNamesTheHandOver()
     {
-        Activate();
+        host.Activate();
         host.Give(ShardRole.Yielding, 7);
         host.IsServing().ShouldBeFalse();
         host.Running.ShouldHaveSingleItem().Revision.ShouldBe(new Revision(7));
@@ -68,7 +68,7 @@ public sealed class HostMachineTests
     [Fact]
     public void Active_OfALaterGenerationAfterYielding_DropsAndPreparesAnew()
     {
-        Activate();
+        host.Activate();
         host.Give(ShardRole.Yielding, 7);
         host.FinishNext(HandlerKind.PrepareDrop);
         host.Give(ShardRole.Active, 9, generation: 5);
@@ -81,7 +81,7 @@ public sealed class HostMachineTests
     [Fact]
     public void Yielding_CalledOffBeforeTheHandOver_ServesOnInTheSameTenure()
     {
-        Activate();
+        host.Activate();
         var inside = host.Enter();
         host.Give(ShardRole.Yielding, 7);
         host.Give(ShardRole.Active, 8);
@@ -94,7 +94,7 @@ public sealed class HostMachineTests
     [Fact]
     public void Yielding_CalledOffAfterTheHandOver_AddsAgainInANewTenure()
     {
-        Activate();
+        host.Activate();
         var former = host.Tenure();
         host.Give(ShardRole.Yielding, 7);
         host.FinishNext(HandlerKind.PrepareDrop);
@@ -108,7 +108,7 @@ public sealed class HostMachineTests
     [Fact]
     public void None_AfterYielding_Drops()
     {
-        Activate();
+        host.Activate();
         host.Give(ShardRole.Yielding, 7);
         host.FinishNext(HandlerKind.PrepareDrop);
         host.Give(ShardRole.None, 8);
@@ -181,7 +181,7 @@ public sealed class HostMachineTests
     [Fact]
     public void PrepareDrop_NeverReturns_NeverYieldsAndIsWarnedOf()
     {
-        Activate();
+        host.Activate();
         host.Give(ShardRole.Yielding, 7);
         for (var i = 1; i <= 3; i++)
         {
@@ -221,7 +221,7 @@ public sealed class HostMachineTests
     [Fact]
     public void FullSet_DropsWhatItDoesNotName_OlderOneDoesNot()
     {
-        Activate();
+        host.Activate();
         host.GiveSet(4);
         host.IsServing().ShouldBeTrue("a set older than what was seen says nothing about absence");
         host.GiveSet(9);
@@ -272,7 +272,7 @@ public sealed class HostMachineTests
     [Fact]
     public void NewSession_StartsWithNoRoleAndWaitsForTheOldDrop()
     {
-        Activate();
+        host.Activate();
         host.NewSession();
         host.IsServing().ShouldBeFalse();
         host.Give(ShardRole.Active, 3);
@@ -281,12 +281,5 @@ public sealed class HostMachineTests
         host.FinishNext(HandlerKind.PrepareAdd);
         host.FinishNext(HandlerKind.Add);
         host.IsServing().ShouldBeTrue();
-    }
-
-    private void Activate()
-    {
-        host.Give(ShardRole.Active, 5);
-        host.FinishNext(HandlerKind.PrepareAdd);
-        host.FinishNext(HandlerKind.Add);
     }
 }

@@ -191,9 +191,7 @@ public sealed class InheritanceTests
 
     private void Serve()
     {
-        host.Give(ShardRole.Active, 5);
-        host.FinishNext(HandlerKind.PrepareAdd);
-        host.FinishNext(HandlerKind.Add);
+        host.Activate();
         host.IsServing().ShouldBeTrue();
         host.Acks.Clear();
     }

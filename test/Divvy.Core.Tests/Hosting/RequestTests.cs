@@ -121,9 +121,7 @@ public sealed class RequestTests
 
     private void Yielded(bool finish = true)
     {
-        host.Give(ShardRole.Active, 5);
-        host.FinishNext(HandlerKind.PrepareAdd);
-        host.FinishNext(HandlerKind.Add);
+        host.Activate();
         host.Give(ShardRole.Yielding, 6);
         if (finish)
         {

@@ -62,7 +62,7 @@ public sealed class SessionTimeTests
     [Fact]
     public void DeadlinePassed_EverythingIsDroppedAndTheJournalNamesTheDeadline()
     {
-        Activate();
+        host.Activate();
         var deadline = host.Machine.DeadlineMs;
         var inside = host.Enter();
         host.LoseTime();
@@ -78,7 +78,7 @@ public sealed class SessionTimeTests
     [Fact]
     public void DeadlinePassed_StuckRequest_DelaysTheDropOnlySoLong()
     {
-        Activate();
+        host.Activate();
         host.Enter();
         host.LoseTime();
         host.NowMs += host.Options.DropGraceMs;
@@ -90,7 +90,7 @@ public sealed class SessionTimeTests
     [Fact]
     public void DeadlinePassed_TheGateIsShutBeforeAnybodyNotices()
     {
-        Activate();
+        host.Activate();
         host.NowMs = host.Machine.DeadlineMs;
         host.IsServing().ShouldBeFalse();
     }
@@ -98,7 +98,7 @@ public sealed class SessionTimeTests
     [Fact]
     public void LateHeartbeatAck_BeforeTheLapseIsNoticed_LosesNothing()
     {
-        Activate();
+        host.Activate();
         host.NowMs = host.Machine.DeadlineMs - 1;
         var number = host.Machine.HeartbeatSent(host.NowMs);
         host.NowMs += 500;
@@ -111,7 +111,7 @@ public sealed class SessionTimeTests
     [Fact]
     public void EndSession_ZeroesTheDeadlineAtOnceAndIsEmptyWhenHandlersEnded()
     {
-        Activate();
+        host.Activate();
         host.Machine.EndSession(host.NowMs);
         host.Take();
         host.Machine.DeadlineMs.ShouldBe(long.MinValue);
@@ -124,17 +124,10 @@ public sealed class SessionTimeTests
     [Fact]
     public void SessionEnded_ByTheServer_OnlyForTheCurrentSession()
     {
-        Activate();
+        host.Activate();
         host.Machine.SessionEnded(new SessionId(77), host.NowMs);
         host.IsServing().ShouldBeTrue();
         host.Machine.SessionEnded(host.Session, host.NowMs);
         host.IsServing().ShouldBeFalse();
-    }
-
-    private void Activate()
-    {
-        host.Give(ShardRole.Active, 5);
-        host.FinishNext(HandlerKind.PrepareAdd);
-        host.FinishNext(HandlerKind.Add);
     }
 }

@@ -7,12 +7,7 @@ public sealed class StampTests
 {
     private readonly HostDriver host = new();
 
-    public StampTests()
-    {
-        host.Give(ShardRole.Active, 5);
-        host.FinishNext(HandlerKind.PrepareAdd);
-        host.FinishNext(HandlerKind.Add);
-    }
+    public StampTests() => host.Activate();
 
     private ShardGate Gate => host.Machine.FindGate(HostDriver.Shard)!;
 

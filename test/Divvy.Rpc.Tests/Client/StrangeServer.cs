@@ -1,8 +1,8 @@
 using System.Net;
 using Divvy.Rpc.Listening;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Rpc.Tests.Client;
 
@@ -17,8 +17,7 @@ internal sealed class StrangeServer : IAsyncDisposable
 
     public static async Task<StrangeServer> StartAsync(RequestDelegate answer)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
+        var builder = TestApplication.CreateBuilder();
         builder.WebHost.ListenDual(new IPEndPoint(IPAddress.Loopback, 0));
         var app = builder.Build();
         app.Run(answer);

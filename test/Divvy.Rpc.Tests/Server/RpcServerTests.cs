@@ -3,8 +3,8 @@ using Divvy.Rpc.Client;
 using Divvy.Rpc.Listening;
 using Divvy.Rpc.Server;
 using Divvy.Rpc.Tests.Messages;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.Extensions.Logging;
 
 namespace Divvy.Rpc.Tests.Server;
 
@@ -43,8 +43,7 @@ public sealed class RpcServerTests
 
     private static WebApplication Build(int ports)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
+        var builder = TestApplication.CreateBuilder();
         for (var i = 0; i < ports; i++)
             builder.WebHost.ListenDual(new IPEndPoint(IPAddress.Loopback, 0));
         return builder.Build();

@@ -33,7 +33,7 @@ internal sealed class DoorBench : IDisposable
 
     public ManualTimeProvider Time { get; } = new();
 
-    public KeptLog Log { get; } = new();
+    public CollectedLog Log { get; } = new();
 
     public AccessDoor Door { get; }
 

@@ -11,7 +11,7 @@ internal sealed class GuardedServer : IAsyncDisposable
 
     public TempDirectory Folder { get; } = new();
 
-    public KeptLog Log { get; } = new();
+    public CollectedLog Log { get; } = new();
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false, UseCookies = false });
 
@@ -60,6 +60,6 @@ internal sealed class GuardedServer : IAsyncDisposable
         Http.Dispose();
         await Server.DisposeAsync();
         Folder.Dispose();
-        Log.Lines.Where(line => line.Contains(TokenOf(""))).ShouldBeEmpty("a token was logged");
+        Log.Details.Where(line => line.Contains(TokenOf(""))).ShouldBeEmpty("a token was logged");
     }
 }

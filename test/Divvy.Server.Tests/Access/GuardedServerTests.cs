@@ -167,7 +167,7 @@ public sealed class GuardedServerTests
     [InlineData("host", "Anyone who can reach this server has the roles host")]
     public void Describe_BeyondLoopback_SaysWhatIsOpen(string? anonymous, string expected)
     {
-        using var log = new KeptLog();
+        using var log = new CollectedLog();
         var settings = new ShardServerOptions { Listen = new ListenAddress(System.Net.IPAddress.Any, 2379) };
 
         new ServerAccess(ServerAccess.Load(new() { Anonymous = anonymous }, log), settings, store: null).Describe(log);
@@ -178,7 +178,7 @@ public sealed class GuardedServerTests
     [Fact]
     public async Task Start_ItsEtcdIsAway_IsNotReadyBeforeItIsBack()
     {
-        using var log = new KeptLog();
+        using var log = new CollectedLog();
         var port = ListenAddress.Loopback(FreePort.Probe());
         var starting = ShardServer.StartAsync(
             new() { Listen = ListenAddress.Loopback(0), HasHttp = false, Etcd = new([new($"http://{port}")]) }, log, default);

@@ -139,7 +139,7 @@ public sealed class IssuerTests : IAsyncLifetime
         http.Response.StatusCode.ShouldBe(503);
         grpc.Response.Headers.GrpcStatus.ToString().ShouldBe("14");
         Uri.UnescapeDataString(grpc.Response.Headers.GrpcMessage!).ShouldContain($"cannot fetch the keys of its issuer {url}");
-        bench.Log.Lines.Where(line => line.StartsWith("Failed to fetch")).ShouldHaveSingleItem().ShouldContain("refused");
+        bench.Log.Details.Where(line => line.StartsWith("Failed to fetch")).ShouldHaveSingleItem().ShouldContain("refused");
     }
 
     [Fact]

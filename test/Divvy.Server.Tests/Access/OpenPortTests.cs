@@ -59,7 +59,7 @@ public sealed class OpenPortTests
     public async Task Warning_OfTheServerThatIsAsked_IsInTheVerdictWithoutANamespace()
     {
         var options = new ShardServerOptions { Id = "a", Listen = ListenAddress.Loopback(FreePort.Probe()), HasHttp = false, OpenNodePort = "192.0.2.1:7400" };
-        await using var server = await ShardServer.StartAsync(options, new KeptLog(), default);
+        await using var server = await ShardServer.StartAsync(options, new CollectedLog(), default);
         using var http = new HttpClient();
 
         (await http.GetStringAsync($"{options.ClientUrl}/api/v1/safety")).ShouldContain("the server a lets everybody join");

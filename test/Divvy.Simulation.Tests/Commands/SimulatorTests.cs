@@ -12,36 +12,19 @@ public sealed class SimulatorTests : IDisposable
     public void Dispose() => folder.Dispose();
 
     /// <summary>Each seed twice: no rule is broken, and both runs are the same run.</summary>
-    [Fact, Trait("Category", "Slow")]
-    public async Task Seeds_ThreeHundred_BreakNoRuleAndRepeat()
+    [Theory, Trait("Category", "Slow")]
+    [InlineData(300)]
+    [InlineData(500, "--workload", "streams")] // Workers that share a lease table: a seed is short, so there are more of them.
+    [InlineData(60, "--workload", "nodes")]
+    [InlineData(40, "--workload", "restores")]
+    [InlineData(100, "--workload", "chains")]
+    public async Task Seeds_Many_BreakNoRuleAndRepeat(int count, params string[] workload)
     {
         var (exitCode, output) = await SimulatorProcess.RunAsync(
-            TimeSpan.FromMinutes(30), "seeds", "1..300", "--jobs", "2", "--twice", "--keep-going");
+            TimeSpan.FromMinutes(30), ["seeds", $"1..{count}", .. workload, "--jobs", "2", "--twice", "--keep-going"]);
 
         exitCode.ShouldBe(0, output);
-        output.ShouldContain("300 of 300 seeds");
-    }
-
-    /// <summary>Workers that share a stream through a lease table: a seed is short, so there are more of them.</summary>
-    [Fact, Trait("Category", "Slow")]
-    public async Task Seeds_FiveHundredOfStreams_BreakNoRuleAndRepeat()
-    {
-        var (exitCode, output) = await SimulatorProcess.RunAsync(
-            TimeSpan.FromMinutes(30),
-            "seeds", "1..500", "--workload", "streams", "--jobs", "2", "--twice", "--keep-going");
-
-        exitCode.ShouldBe(0, output);
-        output.ShouldContain("500 of 500 seeds");
-    }
-
-    [Fact, Trait("Category", "Slow")]
-    public async Task Seeds_SixtyOfNodes_BreakNoRuleAndRepeat()
-    {
-        var (exitCode, output) = await SimulatorProcess.RunAsync(
-            TimeSpan.FromMinutes(30), "seeds", "1..60", "--workload", "nodes", "--jobs", "2", "--twice", "--keep-going");
-
-        exitCode.ShouldBe(0, output);
-        output.ShouldContain("60 of 60 seeds");
+        output.ShouldContain($"{count} of {count} seeds");
     }
 
     [Theory, InlineData("store"), InlineData("distributor"), InlineData("nodes"), InlineData("streams"), InlineData("restores")]
@@ -53,26 +36,6 @@ public sealed class SimulatorTests : IDisposable
         exitCode.ShouldBe(0, output);
         output.ShouldContain("seed 7: " + workload);
         output.ShouldContain(" s simulated in ");
-    }
-
-    [Fact, Trait("Category", "Slow")]
-    public async Task Seeds_FortyOfRestores_BreakNoRuleAndRepeat()
-    {
-        var (exitCode, output) = await SimulatorProcess.RunAsync(
-            TimeSpan.FromMinutes(30), "seeds", "1..40", "--workload", "restores", "--jobs", "2", "--twice", "--keep-going");
-
-        exitCode.ShouldBe(0, output);
-        output.ShouldContain("40 of 40 seeds");
-    }
-
-    [Fact, Trait("Category", "Slow")]
-    public async Task Seeds_HundredOfChains_FailNoRequestAndRepeat()
-    {
-        var (exitCode, output) = await SimulatorProcess.RunAsync(
-            TimeSpan.FromMinutes(30), "seeds", "1..100", "--workload", "chains", "--jobs", "2", "--twice", "--keep-going");
-
-        exitCode.ShouldBe(0, output);
-        output.ShouldContain("100 of 100 seeds");
     }
 
     [Fact]

@@ -15,24 +15,8 @@ public sealed class AuthOnMemberTests : IDisposable
 
     public void Dispose() => folder.Dispose();
 
-    [Fact]
-    public async Task Open_AfterClose_StillKnowsUsersRolesAndThatTheyCount()
-    {
-        await using (var store = Open())
-        {
-            await using var channel = store.Connect();
-            var anyone = new AuthApi(channel);
-            await anyone.AddUserAsync("u", "r", Allow(Readwrite, "a"));
-            await anyone.EnableAsync();
-        }
-
-        await using var again = Open();
-        await using var after = again.Connect();
-        await ShouldKnowItsUsersAsync(new AuthApi(after));
-    }
-
-    [Fact]
-    public async Task Open_FromASnapshot_StillKnowsUsersRolesAndThatTheyCount()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Open_AfterClose_StillKnowsUsersRolesAndThatTheyCount(bool fromSnapshot)
     {
         await using (var store = Open())
         {
@@ -40,7 +24,8 @@ public sealed class AuthOnMemberTests : IDisposable
             var anyone = new AuthApi(channel);
             await anyone.AddUserAsync("u", "r", Allow(Readwrite, "a"));
             var root = await anyone.EnableAsync();
-            await root.CallAsync(EtcdMethods.Defragment, new DefragmentRequest());
+            if (fromSnapshot)
+                await root.CallAsync(EtcdMethods.Defragment, new DefragmentRequest());
         }
 
         await using var again = Open();

@@ -71,10 +71,9 @@ public abstract class UpkeepConformance<TServer> : ControlTests<TServer>
     [EtcdFact]
     public async Task Members_AddedUpdatedRemoved_AreListed()
     {
-        var members = await RunAsync("member", "list");
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (members.Contains(", , ", StringComparison.Ordinal) && !limit.IsCancellationRequested)
-            members = await RunAsync("member", "list"); // a member that has just begun has yet to say its URLs
+        var members = "";
+        // A member that has just begun has yet to say its URLs.
+        await Eventually.HoldsAsync(async () => (members = await RunAsync("member", "list")).ShouldNotContain(", , "));
         members.Split('\n').Length.ShouldBe(Server.Members.Count);
         foreach (var member in Server.Members)
             members.ShouldContain($", {member.Endpoint}, false");

@@ -12,8 +12,6 @@ namespace Divvy.Store.Tests.Failpoints;
 /// keep the member from going on and from stopping.</summary>
 public sealed partial class MemberFailpointsTests : IDisposable
 {
-    private static readonly TimeSpan patience = TimeSpan.FromSeconds(30);
-
     private readonly TempDirectory folder = new();
     private readonly FailpointRegistry registry = new();
 
@@ -105,15 +103,7 @@ public sealed partial class MemberFailpointsTests : IDisposable
 
     private void Arm(string point, string terms) => registry.Define(point).TrySet(terms).ShouldBeTrue();
 
-    private async Task ReachedAsync(string point)
-    {
-        using var limit = new CancellationTokenSource(patience);
-        while (registry.Find(point)!.Count == 0)
-        {
-            limit.IsCancellationRequested.ShouldBeFalse($"{point} was never reached");
-            await Task.Yield();
-        }
-    }
+    private Task ReachedAsync(string point) => Eventually.Until(() => registry.Find(point)!.Count > 0, $"a pass of {point}");
 
     [GeneratedRegex(@"^\| `(\w+)` \|", RegexOptions.Multiline)]
     private static partial Regex Row();

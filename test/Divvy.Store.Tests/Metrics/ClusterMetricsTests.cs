@@ -2,6 +2,7 @@ using Divvy.Rpc;
 using Divvy.Rpc.Etcd;
 using Divvy.Store.Failpoints;
 using Divvy.Store.Tests.Conformance;
+using Divvy.TestKit;
 
 namespace Divvy.Store.Tests.Metrics;
 
@@ -197,15 +198,8 @@ public sealed class ClusterMetricsTests : IAsyncLifetime
     private static async Task<Exposition> HavingAsync(
         StoreHost member, Func<Exposition, IEnumerable<string>> missing)
     {
-        using var limit = new CancellationTokenSource(patience);
-        while (true)
-        {
-            var now = await Exposition.ReadAsync(member.Address);
-            var left = missing(now).ToList();
-            if (left.Count == 0)
-                return now;
-            limit.IsCancellationRequested.ShouldBeFalse($"never came: {string.Join(", ", left)}");
-            await Task.Yield();
-        }
+        Exposition now = null!;
+        await Eventually.HoldsAsync(async () => missing(now = await Exposition.ReadAsync(member.Address)).ShouldBeEmpty());
+        return now;
     }
 }

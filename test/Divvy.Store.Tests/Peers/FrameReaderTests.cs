@@ -1,4 +1,5 @@
 using Divvy.Store.Peers;
+using Divvy.TestKit;
 using FsCheck;
 using FsCheck.Fluent;
 
@@ -71,11 +72,5 @@ public sealed class FrameReaderTests
         for (var i = 0; i < sizes.Length; i++)
             buffer.Append(OutgoingFrame.Of(FrameKind.Request, (ulong)i, 0, PeerMessages.Bytes(i, sizes[i])));
         return buffer.Written.ToArray();
-    }
-
-    private sealed class PiecewiseStream(byte[] bytes, int piece) : MemoryStream(bytes)
-    {
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-            base.ReadAsync(buffer[..Math.Min(piece, buffer.Length)], cancellationToken);
     }
 }

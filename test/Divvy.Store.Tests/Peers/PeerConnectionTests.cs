@@ -44,8 +44,8 @@ public sealed class PeerConnectionTests
             time.Advance(longestBackoff);
         }
 
-        here.Log.All.Count(line => line.Contains("No connection")).ShouldBe(1);
-        (await here.Log.ContainingAsync("No connection")).ShouldContain($"cannot connect to the peer at {url}");
+        here.Log.Lines.Count(line => line.Contains("No connection")).ShouldBe(1);
+        (await here.Log.WaitForAsync("No connection")).ShouldContain($"cannot connect to the peer at {url}");
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class PeerConnectionTests
     {
         await using var here = new PeerHost(1);
         here.Transport.SetPeers([new PeerAddress(new NodeId(2), "two", [new Uri("http://no-such-host.invalid:1")])]);
-        await here.Log.ContainingAsync("the host no-such-host.invalid of the peer URL");
+        await here.Log.WaitForAsync("the host no-such-host.invalid of the peer URL");
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class PeerConnectionTests
         first.Transport.Send([PeerMessages.Append(second.Id, 1, 1, 200_001), PeerMessages.Heartbeat(second.Id, 4)]);
         (await second.Receiver.NextMessageAsync()).Context.ShouldBe(4UL);
         (await first.Receiver.NextUnreachableAsync()).ShouldBe(second.Id);
-        await first.Log.ContainingAsync("more than a frame may (200000)");
+        await first.Log.WaitForAsync("more than a frame may (200000)");
     }
 
     [Fact]
@@ -165,7 +165,7 @@ public sealed class PeerConnectionTests
         await using var host = new PeerHost(1);
         using var raw = await RawPeer.IntroduceAsync(host, new NodeId(2));
         await raw.Stream.WriteAsync(new byte[] { 0xFF, 0xFF, 0xFF, 0x7F, 0, 0, 0, 0, (byte)FrameKind.Log });
-        (await host.Log.ContainingAsync("ended:")).ShouldContain("a frame of 2147483647 bytes, at most");
+        (await host.Log.WaitForAsync("ended:")).ShouldContain("a frame of 2147483647 bytes, at most");
         await raw.ClosedAsync();
     }
 
@@ -180,7 +180,7 @@ public sealed class PeerConnectionTests
             await raw.Stream.WriteAsync(buffer.Written[..^1]);
         }
 
-        (await host.Log.ContainingAsync("ended:")).ShouldContain("bytes into a frame");
+        (await host.Log.WaitForAsync("ended:")).ShouldContain("bytes into a frame");
         host.Receiver.HasMessages.ShouldBeFalse();
     }
 
@@ -190,7 +190,7 @@ public sealed class PeerConnectionTests
         await using var host = new PeerHost(1);
         using var raw = await RawPeer.IntroduceAsync(host, new NodeId(2));
         await raw.SendAsync(OutgoingFrame.Raft(PeerMessages.Install(host.Id), 500));
-        await host.Log.ContainingAsync("an InstallSnapshot message without the snapshot");
+        await host.Log.WaitForAsync("an InstallSnapshot message without the snapshot");
         host.Receiver.HasMessages.ShouldBeFalse();
     }
 

@@ -13,10 +13,10 @@ public sealed class PeerHelloTests
         await using var there = new PeerHost(2, options => options with { ClusterId = 0xC2 });
         here.Transport.SetPeers([there.Address]);
 
-        (await here.Log.ContainingAsync("No connection")).ShouldContain(
+        (await here.Log.WaitForAsync("No connection")).ShouldContain(
             $"the peer at {there.Transport.ListenUrls[0]} identifies as member 2 of cluster c2,"
             + " expected member m2 (2) of cluster c1");
-        (await there.Log.ContainingAsync("Rejected")).ShouldContain(
+        (await there.Log.WaitForAsync("Rejected")).ShouldContain(
             "it claims to be member m1 (1) of cluster c1, and looks for 2: this is a member of cluster c2");
         here.Transport.Send([PeerMessages.Heartbeat(there.Id)]);
         (await here.Receiver.NextUnreachableAsync()).ShouldBe(there.Id);
@@ -30,9 +30,9 @@ public sealed class PeerHelloTests
         await using var there = new PeerHost(2);
         here.Transport.SetPeers([new PeerAddress(new NodeId(0x77), "seven", there.Address.Urls)]);
 
-        (await here.Log.ContainingAsync("No connection")).ShouldContain(
+        (await here.Log.WaitForAsync("No connection")).ShouldContain(
             "identifies as member 2 of cluster c1, expected member seven (77) of cluster c1");
-        (await there.Log.ContainingAsync("Rejected")).ShouldContain("this is member 2, not 77");
+        (await there.Log.WaitForAsync("Rejected")).ShouldContain("this is member 2, not 77");
     }
 
     [Fact]
@@ -45,8 +45,8 @@ public sealed class PeerHelloTests
         first.Transport.SetPeers([]);
 
         (await second.Observer.NextRemovedAsync()).ShouldBe(first.Id);
-        (await second.Log.ContainingAsync("rejected the hello: ")).ShouldContain("member 2 was removed from the cluster");
-        (await first.Log.ContainingAsync("Rejected")).ShouldContain("member 2 was removed from the cluster");
+        (await second.Log.WaitForAsync("rejected the hello: ")).ShouldContain("member 2 was removed from the cluster");
+        (await first.Log.WaitForAsync("Rejected")).ShouldContain("member 2 was removed from the cluster");
         first.Transport.Send([PeerMessages.Heartbeat(second.Id)]);
         second.Receiver.HasMessages.ShouldBeFalse();
     }
@@ -74,7 +74,7 @@ public sealed class PeerHelloTests
         using var first = await RawPeer.IntroduceAsync(host, new NodeId(2));
         using var second = await RawPeer.IntroduceAsync(host, new NodeId(3));
         await second.ClosedAsync();
-        await host.Log.ContainingAsync("1 members that it does not know are connected");
+        await host.Log.WaitForAsync("1 members that it does not know are connected");
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class PeerHelloTests
         using var raw = await RawPeer.IntroduceAsync(
             host, new NodeId(2), new Hello { ProtocolVersion = 9, ClusterId = PeerHost.Cluster, To = host.Id });
         await raw.ClosedAsync();
-        await host.Log.ContainingAsync("it speaks version 1 of the peer protocol, not 9");
+        await host.Log.WaitForAsync("it speaks version 1 of the peer protocol, not 9");
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class PeerHelloTests
         await using var host = new PeerHost(1);
         using var raw = await RawPeer.ConnectAsync(host);
         await raw.Stream.WriteAsync("GET / HTTP/1.1\r\nHost: here\r\n\r\n"u8.ToArray());
-        await host.Log.ContainingAsync("it sent something other than a hello");
+        await host.Log.WaitForAsync("it sent something other than a hello");
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using Divvy.Store.Metrics;
 using Divvy.Store.Peers;
 using Divvy.Store.Replication;
 using Divvy.TestKit;
+using Microsoft.Extensions.Logging;
 
 namespace Divvy.Store.Tests.Peers;
 
@@ -32,7 +33,7 @@ internal sealed class PeerHost : IAsyncDisposable
         options = configure?.Invoke(options) ?? options;
         Id = options.Self;
         Name = options.Name;
-        Transport = new PeerTransport(options, Log, time, Observer);
+        Transport = new PeerTransport(options, Log.CreateLogger<PeerTransport>(), time, Observer);
         Transport.Start(Receiver);
     }
 
@@ -40,7 +41,7 @@ internal sealed class PeerHost : IAsyncDisposable
 
     public RecordingObserver Observer { get; } = new();
 
-    public LogLines Log { get; } = new();
+    public CollectedLog Log { get; } = new();
 
     public PeerTransport Transport { get; }
 

@@ -130,11 +130,11 @@ public sealed class PeerSnapshotTests
         time.Advance(TimeSpan.FromSeconds(11));
 
         (await first.Receiver.NextSentAsync()).Succeeded.ShouldBeFalse();
-        await second.Log.ContainingAsync("did not arrive");
+        await second.Log.WaitForAsync("did not arrive");
         Directory.GetFiles(second.Folder).ShouldBeEmpty();
         second.Receiver.HasSnapshots.ShouldBeFalse();
         // Both sides' times end at one instant, and the sender names the reason that it hears of first.
-        (await first.Log.ContainingAsync("did not take the snapshot"))
+        (await first.Log.WaitForAsync("did not take the snapshot"))
             .ShouldMatch("(did not move|nothing of it came) for 10 s");
         (await first.Transport.RequestAsync(second.Id, new byte[] { 1 }, default)).Length
             .ShouldBe(1, "the connection itself is sound");
@@ -153,7 +153,7 @@ public sealed class PeerSnapshotTests
         first.Transport.SetPeers([]);
 
         (await first.Receiver.NextSentAsync()).Succeeded.ShouldBeFalse();
-        (await second.Log.ContainingAsync("did not arrive")).ShouldContain("the connection ended");
+        (await second.Log.WaitForAsync("did not arrive")).ShouldContain("the connection ended");
         Directory.GetFiles(second.Folder).ShouldBeEmpty();
     }
 
@@ -176,40 +176,27 @@ public sealed class PeerSnapshotTests
         first.Transport.SendSnapshot(PeerMessages.Install(second.Id), new SnapshotBytes(content));
 
         (await first.Receiver.NextSentAsync()).Succeeded.ShouldBeFalse();
-        await second.Log.ContainingAsync("does not match its checksum");
-        await second.Log.ContainingAsync("did not arrive");
+        await second.Log.WaitForAsync("does not match its checksum");
+        await second.Log.WaitForAsync("did not arrive");
         Directory.GetFiles(second.Folder).ShouldBeEmpty();
         second.Receiver.HasSnapshots.ShouldBeFalse();
     }
 
-    [Fact]
-    public async Task Receive_WrongSha256_IsRefusedWithTheReason()
+    [Theory]
+    [InlineData(5, "do not match the SHA-256")]
+    [InlineData(6, "5 bytes came, 6 were sent")]
+    public async Task Receive_WrongSha256OrTooFewBytes_IsRefusedWithTheReason(byte length, string reason)
     {
         await using var host = new PeerHost(1);
         using var raw = await RawPeer.IntroduceAsync(host, new NodeId(2));
         var wrong = new byte[sizeof(long) + SHA256.HashSizeInBytes];
-        wrong[0] = 5;
+        wrong[0] = length;
         await raw.SendAsync(OutgoingFrame.Begin(1, PeerMessages.Install(host.Id)));
         await raw.SendAsync(OutgoingFrame.Of(FrameKind.SnapshotChunk, 1, 0, new byte[5]));
         await raw.SendAsync(OutgoingFrame.Of(FrameKind.SnapshotEnd, 1, 0, wrong));
 
-        (await host.Log.ContainingAsync("did not arrive")).ShouldContain("do not match the SHA-256");
+        (await host.Log.WaitForAsync("did not arrive")).ShouldContain(reason);
         (await raw.ReceiveAsync(FrameKind.SnapshotResult)).Extra.ShouldBe(1UL);
-        Directory.GetFiles(host.Folder).ShouldBeEmpty();
-    }
-
-    [Fact]
-    public async Task Receive_TooFewBytes_IsRefusedWithTheReason()
-    {
-        await using var host = new PeerHost(1);
-        using var raw = await RawPeer.IntroduceAsync(host, new NodeId(2));
-        var trailer = new byte[sizeof(long) + SHA256.HashSizeInBytes];
-        trailer[0] = 6;
-        await raw.SendAsync(OutgoingFrame.Begin(1, PeerMessages.Install(host.Id)));
-        await raw.SendAsync(OutgoingFrame.Of(FrameKind.SnapshotChunk, 1, 0, new byte[5]));
-        await raw.SendAsync(OutgoingFrame.Of(FrameKind.SnapshotEnd, 1, 0, trailer));
-
-        (await host.Log.ContainingAsync("did not arrive")).ShouldContain("5 bytes came, 6 were sent");
         Directory.GetFiles(host.Folder).ShouldBeEmpty();
     }
 
@@ -221,7 +208,7 @@ public sealed class PeerSnapshotTests
         await raw.SendAsync(OutgoingFrame.Begin(1, PeerMessages.Install(host.Id)));
         for (var i = 0; i < new PeerLimits().SnapshotWindow + 2; i++)
             await raw.SendAsync(OutgoingFrame.Of(FrameKind.SnapshotChunk, 1, 0, new byte[5]));
-        await host.Log.ContainingAsync("a snapshot chunk without credit");
+        await host.Log.WaitForAsync("a snapshot chunk without credit");
     }
 
     [Fact]

@@ -30,8 +30,8 @@ public sealed class PeerTlsTests : IDisposable
         await using var first = Host(1, authority);
         await using var stranger = Host(2, foreign, trusted: authority);
         stranger.Transport.SetPeers([first.Address]);
-        (await first.Log.ContainingAsync("Rejected")).ShouldContain("its certificate CN=m2 is not trusted");
-        await stranger.Log.ContainingAsync("No connection to member m1 (1)");
+        (await first.Log.WaitForAsync("Rejected")).ShouldContain("its certificate CN=m2 is not trusted");
+        await stranger.Log.WaitForAsync("No connection to member m1 (1)");
         first.Receiver.HasMessages.ShouldBeFalse();
     }
 
@@ -41,7 +41,7 @@ public sealed class PeerTlsTests : IDisposable
         await using var first = Host(1, authority);
         await using var stranger = Host(2, foreign);
         first.Transport.SetPeers([stranger.Address]);
-        (await first.Log.ContainingAsync("No connection")).ShouldContain(
+        (await first.Log.WaitForAsync("No connection")).ShouldContain(
             $"the peer at {stranger.Transport.ListenUrls[0]} is not trusted: its certificate CN=m2 is not trusted");
     }
 
@@ -60,7 +60,7 @@ public sealed class PeerTlsTests : IDisposable
             // Whether the refusal arrives inside the handshake depends on the version of TLS.
         }
 
-        (await host.Log.ContainingAsync("Rejected")).ShouldContain("it showed no certificate");
+        (await host.Log.WaitForAsync("Rejected")).ShouldContain("it showed no certificate");
     }
 
     [Fact]
@@ -70,8 +70,8 @@ public sealed class PeerTlsTests : IDisposable
         await using var clear = new PeerHost(2);
         var url = new UriBuilder(secure.Transport.ListenUrls[0]) { Scheme = "http" }.Uri;
         clear.Transport.SetPeers([secure.AddressAt(url)]);
-        await secure.Log.ContainingAsync("Rejected");
-        (await clear.Log.ContainingAsync("No connection")).ShouldContain($"the peer at {url}");
+        await secure.Log.WaitForAsync("Rejected");
+        (await clear.Log.WaitForAsync("No connection")).ShouldContain($"the peer at {url}");
     }
 
     [Fact]

@@ -11,17 +11,11 @@ namespace Divvy.Streams.Tests.Consuming;
 [Collection(FaithfulCollection.Name)]
 public sealed class ChangedStreamsTests(FaithfulFixture services)
 {
-    [EmulatorFact]
-    public Task Start_KeysAsFound_RepeatsNothing() => ChangeAsync(LeaseStoreKind.Table, default, default);
-
-    [EmulatorFact]
-    public Task Start_WithDivvysLeases_RepeatsNothing() => ChangeAsync(LeaseStoreKind.Distributor, default, default);
-
-    [EmulatorFact]
-    public Task Start_KeysMovedThereAndBack_RepeatsNothing() =>
-        ChangeAsync(LeaseStoreKind.Table, LeaseKeyFormat.MultiStream, LeaseKeyFormat.SingleStream);
-
-    private async Task ChangeAsync(LeaseStoreKind store, LeaseKeyFormat ofTwo, LeaseKeyFormat ofOne)
+    [EmulatorTheory]
+    [InlineData(LeaseStoreKind.Table, default(LeaseKeyFormat), default(LeaseKeyFormat))]
+    [InlineData(LeaseStoreKind.Distributor, default(LeaseKeyFormat), default(LeaseKeyFormat))]
+    [InlineData(LeaseStoreKind.Table, LeaseKeyFormat.MultiStream, LeaseKeyFormat.SingleStream)] // Keys move there and back.
+    public async Task Start_StreamAddedAndRemoved_RepeatsNothing(LeaseStoreKind store, LeaseKeyFormat ofTwo, LeaseKeyFormat ofOne)
     {
         await using var application = await StreamApplication.CreateAsync(services, store);
         await ReadAsync("a");

@@ -10,36 +10,8 @@ namespace Divvy.Streams.Tests.Consuming;
 /// stores.</summary>
 public abstract class UnreadRecordsTests(EmulatorFixture emulators)
 {
-    [EmulatorFact]
-    public Task Latest_SplitBeforeTheFirstCheckpoint_ReadsTheChildrenFromTheirBeginning() =>
-        SplitAsync(LeaseStoreKind.Table);
-
-    [EmulatorFact]
-    public Task Latest_SplitBeforeTheFirstCheckpointWithDivvysLeases_ReadsTheChildrenFromTheirBeginning() =>
-        SplitAsync(LeaseStoreKind.Distributor);
-
-    [EmulatorFact]
-    public Task Latest_MergedBeforeTheFirstCheckpoint_ReadsTheChildFromItsBeginning() =>
-        MergeAsync(LeaseStoreKind.Table);
-
-    [EmulatorFact]
-    public Task Latest_MergedBeforeTheFirstCheckpointWithDivvysLeases_ReadsTheChildFromItsBeginning() =>
-        MergeAsync(LeaseStoreKind.Distributor);
-
-    [EmulatorFact]
-    public Task Start_StreamWasMadeAgain_ReadsTheNewOne() => MadeAgainAsync(LeaseStoreKind.Table);
-
-    [EmulatorFact]
-    public Task Start_StreamWasMadeAgainWithDivvysLeases_ReadsTheNewOne() => MadeAgainAsync(LeaseStoreKind.Distributor);
-
-    [EmulatorFact]
-    public Task Start_StreamWasMadeAgainAndThatIsRefused_SaysSo() => RefuseAsync(LeaseStoreKind.Table);
-
-    [EmulatorFact]
-    public Task Start_StreamWasMadeAgainAndThatIsRefusedWithDivvysLeases_SaysSo() =>
-        RefuseAsync(LeaseStoreKind.Distributor);
-
-    private async Task SplitAsync(LeaseStoreKind store)
+    [EmulatorTheory, InlineData(LeaseStoreKind.Table), InlineData(LeaseStoreKind.Distributor)]
+    public async Task Latest_SplitBeforeTheFirstCheckpoint_ReadsTheChildrenFromTheirBeginning(LeaseStoreKind store)
     {
         await using var application = await StreamApplication.CreateAsync(emulators, store);
         application.InitialPosition = StreamStart.Latest;
@@ -57,7 +29,8 @@ public abstract class UnreadRecordsTests(EmulatorFixture emulators)
         await application.Log.WaitForAsync("record high");
     }
 
-    private async Task MergeAsync(LeaseStoreKind store)
+    [EmulatorTheory, InlineData(LeaseStoreKind.Table), InlineData(LeaseStoreKind.Distributor)]
+    public async Task Latest_MergedBeforeTheFirstCheckpoint_ReadsTheChildFromItsBeginning(LeaseStoreKind store)
     {
         await using var application = await StreamApplication.CreateAsync(emulators, store, shards: 2);
         application.InitialPosition = StreamStart.Latest;
@@ -76,7 +49,8 @@ public abstract class UnreadRecordsTests(EmulatorFixture emulators)
 
     /// <summary>The stream had been split: the one open shard of the new stream has a lease that says it is finished.
     /// </summary>
-    private async Task MadeAgainAsync(LeaseStoreKind store)
+    [EmulatorTheory, InlineData(LeaseStoreKind.Table), InlineData(LeaseStoreKind.Distributor)]
+    public async Task Start_StreamWasMadeAgain_ReadsTheNewOne(LeaseStoreKind store)
     {
         await using var application = await StreamApplication.CreateAsync(emulators, store);
         await ReadAndMakeAgainAsync(application);
@@ -89,7 +63,8 @@ public abstract class UnreadRecordsTests(EmulatorFixture emulators)
         await application.Log.WaitForAsync("record newer");
     }
 
-    private async Task RefuseAsync(LeaseStoreKind store)
+    [EmulatorTheory, InlineData(LeaseStoreKind.Table), InlineData(LeaseStoreKind.Distributor)]
+    public async Task Start_StreamWasMadeAgainAndThatIsRefused_SaysSo(LeaseStoreKind store)
     {
         await using var application = await StreamApplication.CreateAsync(emulators, store);
         application.RecreatedStream = RecreatedStreamAction.Refuse;

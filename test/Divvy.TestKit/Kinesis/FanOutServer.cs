@@ -4,10 +4,7 @@ using System.Text.Json.Nodes;
 using Divvy.Rpc.Listening;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.TestKit.Kinesis;
 
@@ -53,8 +50,7 @@ public sealed class FanOutServer : IAsyncDisposable
         var server = new FanOutServer(application);
         application.Run(server.HandleAsync);
         await application.StartAsync();
-        var addresses = application.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>();
-        server.Address = new Uri(addresses!.Addresses.First());
+        server.Address = new Uri(application.Urls.First());
         return server;
     }
 

@@ -2,11 +2,8 @@ using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.TestKit.Kinesis;
 
@@ -51,8 +48,7 @@ public sealed class FaultProxy : IAsyncDisposable
         var proxy = new FaultProxy(target, application);
         application.Run(proxy.HandleAsync);
         await application.StartAsync();
-        var addresses = application.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>();
-        proxy.Address = new Uri(addresses!.Addresses.Single());
+        proxy.Address = new Uri(application.Urls.Single());
         return proxy;
     }
 

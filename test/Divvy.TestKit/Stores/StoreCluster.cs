@@ -18,12 +18,25 @@ public sealed class StoreCluster : IAsyncDisposable
     public StoreCluster(int size = 3)
     {
         for (var i = 1; i <= size; i++)
-            members.Add(new InitialMember($"n{i}", [$"http://127.0.0.1:{FreePort.Probe()}"]));
+            members.Add(new InitialMember($"n{i}", [NewPeerUrl()]));
         foreach (var member in members)
             Start(member.Name);
     }
 
     public IReadOnlyList<string> Names => members.ConvertAll(member => member.Name);
+
+    public static string NewPeerUrl() => $"http://127.0.0.1:{FreePort.Probe()}";
+
+    /// <summary>A member that elects quickly.</summary>
+    public static EmbeddedStoreOptions OptionsOf(string name, string dataDirectory, IReadOnlyList<string> peerUrls) => new()
+    {
+        Name = name,
+        DataDirectory = dataDirectory,
+        Peers = new PeerOptions { ListenUrls = [new Uri(peerUrls[0])] },
+        AdvertisePeerUrls = peerUrls,
+        HeartbeatInterval = TimeSpan.FromMilliseconds(50),
+        ElectionTimeout = TimeSpan.FromMilliseconds(500),
+    };
 
     public string FolderOf(string name) => Path.Combine(folder.Path, name);
 
@@ -41,16 +54,10 @@ public sealed class StoreCluster : IAsyncDisposable
     public void Start(string name)
     {
         var self = members.Find(member => member.Name == name)!;
-        var store = EmbeddedStore.Open(new EmbeddedStoreOptions
+        var store = EmbeddedStore.Open(OptionsOf(name, FolderOf(name), self.PeerUrls) with
         {
-            Name = name,
-            DataDirectory = FolderOf(name),
             InitialCluster = members,
-            Peers = new PeerOptions { ListenUrls = [new Uri(self.PeerUrls[0])] },
-            AdvertisePeerUrls = self.PeerUrls,
             AdvertiseClientUrls = [$"http://{name}:2379"],
-            HeartbeatInterval = TimeSpan.FromMilliseconds(50),
-            ElectionTimeout = TimeSpan.FromMilliseconds(500),
             Wal = new WalOptions { SegmentSize = 1 << 20 },
         });
         var services = new RpcServices();

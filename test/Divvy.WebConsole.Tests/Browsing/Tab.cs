@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Deque.AxeCore.Commons;
 using Divvy.TestKit;
-using Divvy.WebConsole.Tests.Clusters;
 using Microsoft.Playwright;
 
 namespace Divvy.WebConsole.Tests.Browsing;
@@ -13,9 +12,9 @@ internal sealed class Tab : IAsyncDisposable
 {
     private readonly ConcurrentQueue<string> requests = new();
     private readonly ConcurrentQueue<string> errors = new();
-    private readonly ErrorLog log;
+    private readonly CollectedLog log;
 
-    public Tab(IPage page, string root, ErrorLog log)
+    public Tab(IPage page, string root, CollectedLog log)
     {
         (Page, Root, this.log) = (page, root, log);
         page.Context.Request += (_, request) => requests.Enqueue(request.Url);
@@ -109,7 +108,7 @@ internal sealed class Tab : IAsyncDisposable
     {
         // Blazor's script complains of what it was sending when its connection ends.
         var seen = errors.Where(error => !Regex.IsMatch(error, "connection|circuit|websocket", RegexOptions.IgnoreCase))
-            .Concat(log.Lines.Where(line => !line.Contains("JSDisconnectedException"))).ToList();
+            .Concat(log.Details.Where(line => !line.Contains("JSDisconnectedException"))).ToList();
         await Page.Context.DisposeAsync();
         seen.ShouldBeEmpty();
         requests.Select(url => new Uri(url).Authority).Distinct().ShouldBe([new Uri(Root).Authority]);

@@ -12,6 +12,7 @@ using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace Divvy.WebConsole.Tests.Clusters;
 
@@ -26,7 +27,8 @@ internal sealed class TestCluster() : LocalCluster("")
     private readonly List<ShardServerOptions> settings = [];
     private readonly List<ShardServer?> servers = [];
 
-    public ErrorLog Log { get; } = new();
+    /// <summary>What ASP.NET Core logs as an error: a page that has thrown.</summary>
+    public CollectedLog Log { get; } = new(LogLevel.Error, "Microsoft.AspNetCore.");
 
     public HttpClient Api { get; private set; } = null!;
 

@@ -3,7 +3,6 @@ using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls;
 using Divvy.Client.Hosting;
 using Divvy.Client.Hosting.WarmUp;
-using Divvy.Client.Tests.AspNetCore;
 using Divvy.Client.Tests.Calls;
 using Divvy.Client.Tests.EndToEnd;
 using Divvy.TestKit;
@@ -17,7 +16,7 @@ namespace Divvy.Client.Tests.Hosting.WarmUp;
 public sealed class WarmStartTests : IAsyncLifetime
 {
     private readonly ConcurrentQueue<string> happened = [];
-    private readonly WarningLog log = new();
+    private readonly CollectedLog log = new(LogLevel.Warning);
     private LocalCluster server = null!;
 
     public async Task InitializeAsync()
@@ -74,13 +73,12 @@ public sealed class WarmStartTests : IAsyncLifetime
 
     private async Task RegisterAsync(Action<ShardHostOptions> configure)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders().AddProvider(log);
+        var builder = TestApplication.CreateBuilder();
+        builder.Logging.AddProvider(log);
         builder.Services.AddShardHost<CounterHandler>("counters", configure + (options => options.Servers = [server.Address]));
         builder.Services.AddShardCalls("counters", options => options.AcceptConnection = _ => new(Note("connection")));
         builder.Services.AddShardCallHandler<Add, bool>((_, _, _) => new(Note("call")));
         await using var app = builder.Build();
-        app.Urls.Add("http://127.0.0.1:0");
         app.Use((context, next) =>
         {
             Note($"{context.Request.Method} {context.Request.Path}");

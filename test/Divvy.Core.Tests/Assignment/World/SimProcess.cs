@@ -22,8 +22,6 @@ internal sealed class SimProcess(string name, InstanceId instance, HostMachineOp
 
     public bool Registering { get; set; }
 
-    public bool Leaving { get; set; }
-
     public List<HandlerCall> Running { get; } = [];
 
     public List<(ShardId Shard, Admission Admission)> Inside { get; } = [];

@@ -7,6 +7,8 @@ public sealed class KeyValueCheckerTests
 {
     private const int Long = 10_000;
 
+    private readonly HistoryWriter store = new();
+
     [Fact]
     public void Check_LongHistoryWithItsLog_IsProvenByRevisions()
     {
@@ -71,7 +73,6 @@ public sealed class KeyValueCheckerTests
     [Fact]
     public void Check_ReadOfAnEarlierRevisionAfterALaterOne_IsIllegal()
     {
-        var store = new HistoryWriter();
         store.Put(1, "a", "1", revision: 2).Put(1, "a", "2", revision: 3).Get(2, "a", store.Record("a", "1", 2, 2, 1), revision: 2);
         store.Check().Outcome.ShouldBe(CheckOutcome.Illegal);
     }
@@ -79,7 +80,6 @@ public sealed class KeyValueCheckerTests
     [Fact]
     public void Check_AcknowledgedWriteThatIsNotThere_IsIllegal()
     {
-        var store = new HistoryWriter();
         store.Put(1, "a", "1", revision: 2).Get(2, "a", null, revision: 1);
         store.Check().Outcome.ShouldBe(CheckOutcome.Illegal);
     }
@@ -87,7 +87,6 @@ public sealed class KeyValueCheckerTests
     [Fact]
     public void Check_LostWriteThatHappenedTwice_IsIllegal()
     {
-        var store = new HistoryWriter();
         store.Lost(1, new PutRequest("a", "1")).Get(2, "a", store.Record("a", "1", 2, 2, 1), revision: 2)
             .Get(2, "a", store.Record("a", "1", 2, 3, 2), revision: 3);
         store.Check().Outcome.ShouldBe(CheckOutcome.Illegal);
@@ -96,7 +95,6 @@ public sealed class KeyValueCheckerTests
     [Fact]
     public void Check_RevisionTwiceGiven_IsIllegal()
     {
-        var store = new HistoryWriter();
         store.Put(1, "a", "1", revision: 2).Put(2, "b", "1", revision: 2);
         store.Check().Outcome.ShouldBe(CheckOutcome.Illegal);
     }
@@ -104,7 +102,6 @@ public sealed class KeyValueCheckerTests
     [Fact]
     public void Check_TransactionWhoseCompareCannotHold_IsIllegal()
     {
-        var store = new HistoryWriter();
         var txn = new TxnRequest([KeyCompare.Missing("a")], [new PutRequest("a", "2")], []);
         store.Put(1, "a", "1", revision: 2).Add(2, txn, new TxnResponse(3, true, [new PutResponse(0)]));
         store.Check().Outcome.ShouldBe(CheckOutcome.Illegal);
@@ -113,7 +110,6 @@ public sealed class KeyValueCheckerTests
     [Fact]
     public void Check_LostWriteNotInTheLog_IsDropped()
     {
-        var store = new HistoryWriter();
         store.Lost(1, new PutRequest("a", "1")).Put(2, "b", "1", revision: 2);
         store.Log.Append(2, [StoreEvent.Put(store.Record("b", "1", 2, 2, 1))]);
         store.Check().Checked.ShouldHaveSingleItem().Input.ShouldBe(new PutRequest("b", "1"));
@@ -122,7 +118,6 @@ public sealed class KeyValueCheckerTests
     [Fact]
     public void Check_LostWriteInTheLog_TakesItsRevision()
     {
-        var store = new HistoryWriter();
         store.Lost(1, new PutRequest("a", "1")).Put(2, "b", "1", revision: 3);
         store.Log.Append(2, [StoreEvent.Put(store.Record("a", "1", 2, 2, 1))]);
         store.Log.Append(3, [StoreEvent.Put(store.Record("b", "1", 3, 3, 1))]);
@@ -135,7 +130,6 @@ public sealed class KeyValueCheckerTests
     [Fact]
     public void Check_LostWritesThatLookAlike_StayUnknown()
     {
-        var store = new HistoryWriter();
         store.Put(1, "a", "1", revision: 2);
         store.Lost(1, new DeleteRequest(new KeyRange("a"))).Lost(2, new DeleteRequest(new KeyRange("a")));
         store.Get(3, "a", null, revision: 3);
@@ -148,7 +142,6 @@ public sealed class KeyValueCheckerTests
     [Fact]
     public void Check_RevocationInTheLog_TakesItsRevision()
     {
-        var store = new HistoryWriter();
         store.Add(1, new PutRequest("a", "1", 7), new PutResponse(2));
         store.Add(1, new RevokeRequest(7), new RevokeResponse(0)).Put(2, "b", "1", revision: 4);
         store.Log.Append(2, [StoreEvent.Put(new KeyRecord("a", "1", 2, 2, 1, 7))]);
@@ -162,7 +155,6 @@ public sealed class KeyValueCheckerTests
     [Fact]
     public void Check_LeasesThatEnd_TakeTheirKeysAtOneRevision()
     {
-        var store = new HistoryWriter();
         store.Add(1, new PutRequest("a", "1", 7), new PutResponse(2)).Add(1, new PutRequest("b", "1", 7), new PutResponse(3));
         store.Add(1, new PutRequest("c", "1", 8), new PutResponse(4));
         store.Add(1, new RevokeRequest(7), new RevokeResponse(0)).Lost(-1, new RevokeRequest(8));

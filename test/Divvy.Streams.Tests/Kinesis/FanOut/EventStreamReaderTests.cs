@@ -1,5 +1,6 @@
 using System.Text;
 using Divvy.Streams.Kinesis.FanOut;
+using Divvy.TestKit;
 using Divvy.TestKit.Kinesis;
 
 namespace Divvy.Streams.Tests.Kinesis.FanOut;
@@ -17,7 +18,7 @@ public sealed class EventStreamReaderTests
     public async Task Read_MessagesOfTheSdkInPieces_AreTheSame(int pieceLength)
     {
         byte[] bytes = [.. FanOutEvents.Encode("event", "A", "{}"), .. FanOutEvents.Encode("exception", "B", "[1]")];
-        await using var reader = new EventStreamReader(new PieceStream(bytes, pieceLength));
+        await using var reader = new EventStreamReader(new PiecewiseStream(bytes, pieceLength));
 
         var first = (await reader.ReadAsync(default))!;
         (first.Kind, first.Name, Encoding.UTF8.GetString(first.Payload)).ShouldBe(("event", "A", "{}"));
@@ -47,12 +48,5 @@ public sealed class EventStreamReaderTests
         await using var reader = new EventStreamReader(new MemoryStream(bytes[..^1]));
 
         await Should.ThrowAsync<IOException>(reader.ReadAsync(default).AsTask());
-    }
-
-    /// <summary>Gives a few bytes with each read.</summary>
-    private sealed class PieceStream(byte[] bytes, int pieceLength) : MemoryStream(bytes)
-    {
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-            base.ReadAsync(buffer[..Math.Min(pieceLength, buffer.Length)], cancellationToken);
     }
 }

@@ -1,10 +1,10 @@
 using Divvy.Client.Etcd;
 using Divvy.Rpc;
 
-namespace Divvy.Coordination.Tests.Fixtures;
+namespace Divvy.TestKit.Clusters;
 
 /// <summary>A client and its way to the store.</summary>
-internal sealed record StoreConnection(EtcdClient Client, IRpcChannel? Channel) : IAsyncDisposable
+public sealed record StoreConnection(EtcdClient Client, IRpcChannel? Channel) : IAsyncDisposable
 {
     public async ValueTask DisposeAsync()
     {

@@ -1,4 +1,4 @@
-namespace Divvy.Coordination.Tests.Fixtures;
+namespace Divvy.TestKit.Clusters;
 
 /// <summary>The stores that the suite runs against.</summary>
 public enum StoreKind

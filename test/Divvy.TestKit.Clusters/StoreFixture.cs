@@ -1,20 +1,26 @@
+using System.Collections.Concurrent;
 using Divvy.Client.Etcd;
 using Divvy.Rpc;
 using Divvy.Rpc.InProcess;
 using Divvy.Store;
 using Divvy.TestKit.Etcd;
 using Divvy.TestKit.Stores;
+using Xunit;
 
-namespace Divvy.Coordination.Tests.Fixtures;
+namespace Divvy.TestKit.Clusters;
 
 /// <summary>The stores of one test class, each started when first used. Tests keep apart by key prefixes; each server gets
 /// a client of its own, so that one can lose the store without the others.</summary>
-public sealed class StoreFixture : IAsyncLifetime
+public sealed class StoreFixture : DisposableGroup, IAsyncLifetime
 {
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PatientTimeout = TimeSpan.FromSeconds(30);
+
     private readonly SemaphoreSlim starting = new(1, 1);
     private readonly RpcServices services = new();
-    private EtcdProcess? etcd;
     private readonly Dictionary<StoreKind, StoreCluster> clusters = [];
+    private readonly ConcurrentDictionary<StoreKind, Lazy<Task<IEtcdClient>>> shared = [];
+    private EtcdProcess? etcd;
     private EmbeddedStore? embedded;
     private int connections;
 
@@ -30,33 +36,37 @@ public sealed class StoreFixture : IAsyncLifetime
         }
     }
 
-    public static EtcdClient Connect(string endpoint) => new(new EtcdClientOptions
+    public static EtcdClient Connect(string endpoint, TimeSpan? timeout = null) => new(new EtcdClientOptions
     {
         Endpoints = EtcdEndpoints.Parse(endpoint),
-        Timeout = TimeSpan.FromSeconds(5),
+        Timeout = timeout ?? DefaultTimeout,
         BackoffMax = TimeSpan.FromMilliseconds(200),
     });
 
+    /// <summary>The one patient client that the tests of the class share.</summary>
+    public Task<IEtcdClient> ClientAsync(StoreKind kind) =>
+        shared.GetOrAdd(kind, new Lazy<Task<IEtcdClient>>(async () => Own(await ConnectAsync(kind, PatientTimeout)).Client)).Value;
+
     /// <summary>A new client, and what cuts it off from its store.</summary>
-    internal async Task<StoreConnection> ConnectAsync(StoreKind kind)
+    public async Task<StoreConnection> ConnectAsync(StoreKind kind, TimeSpan? timeout = null)
     {
         await starting.WaitAsync();
         try
         {
             if (kind == StoreKind.Etcd)
             {
-                etcd ??= await EtcdProcess.StartNewAsync();
-                return new StoreConnection(Connect(etcd.Endpoint), null);
+                etcd ??= Own(await EtcdProcess.StartNewAsync());
+                return new StoreConnection(Connect(etcd.Endpoint, timeout), null);
             }
             if (kind is StoreKind.Durable or StoreKind.Members)
-                return new StoreConnection(Connect(await ClusterAsync(kind)), null);
+                return new StoreConnection(Connect(await ClusterAsync(kind), timeout), null);
             if (embedded is null)
             {
-                embedded = new EmbeddedStore(new EmbeddedStoreOptions { PollInterval = TimeSpan.FromMilliseconds(20) });
+                embedded = Own(new EmbeddedStore(new EmbeddedStoreOptions { PollInterval = TimeSpan.FromMilliseconds(20) }));
                 embedded.MapTo(services);
             }
             var channel = new InProcessChannel(services);
-            return new StoreConnection(EtcdClient.InProcess(channel), channel);
+            return new StoreConnection(EtcdClient.InProcess(channel, timeout), channel);
         }
         finally
         {
@@ -66,32 +76,28 @@ public sealed class StoreFixture : IAsyncLifetime
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public async Task DisposeAsync()
+    async Task IAsyncLifetime.DisposeAsync()
     {
-        if (embedded is not null)
-            await embedded.DisposeAsync();
-        foreach (var cluster in clusters.Values)
-            await cluster.DisposeAsync();
-        if (etcd is not null)
-            await etcd.DisposeAsync();
+        await DisposeAsync();
         starting.Dispose();
     }
 
     private async Task<StoreCluster> ClusterAsync(StoreKind kind)
     {
         if (!clusters.TryGetValue(kind, out var cluster))
-            clusters.Add(kind, cluster = new StoreCluster(kind == StoreKind.Durable ? 1 : 3));
+            clusters.Add(kind, cluster = Own(new StoreCluster(kind == StoreKind.Durable ? 1 : 3)));
         await cluster.ReadyAsync();
         return cluster;
     }
 
-    private EtcdClient Connect(StoreCluster cluster)
+    private EtcdClient Connect(StoreCluster cluster, TimeSpan? timeout)
     {
         var first = connections++ % cluster.Endpoints.Count;
         return new EtcdClient(new EtcdClientOptions
         {
             Endpoints = [.. cluster.Endpoints.Skip(first), .. cluster.Endpoints.Take(first)],
             Channels = cluster.Open,
+            Timeout = timeout ?? DefaultTimeout,
             BackoffMax = TimeSpan.FromMilliseconds(200),
         });
     }

@@ -1,0 +1,8 @@
+namespace Divvy.TestKit;
+
+/// <summary>Gives a few bytes with each read.</summary>
+public sealed class PiecewiseStream(byte[] bytes, int piece) : MemoryStream(bytes)
+{
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+        base.ReadAsync(buffer[..Math.Min(piece, buffer.Length)], cancellationToken);
+}

@@ -60,15 +60,13 @@ public sealed class ShardGateway : IDisposable
         ArgumentNullException.ThrowIfNull(router);
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(forwarder);
-        if (ShardGatewayOptionsValidator.Errors(options).ToList() is { Count: > 0 } errors)
-            throw new ArgumentException(string.Join(' ', errors), nameof(options));
+        OptionErrors.ThrowIfAny(ShardGatewayOptionsValidator.Errors(options));
         this.router = router;
         // Copies of answers end by it, also while the machine sleeps.
         this.time = time ??= BootTimeProvider.Instance;
         keyLimit = options.KeyLimit;
         var standings = new InstanceStandings(time);
-        var limits = new ForwardingLimits(
-            options.Deadline, options.MaxConnectionsPerInstance, options.MaxRequestsPerInstance);
+        var limits = new ForwardingLimits(options.Deadline, options.MaxConnectionsPerInstance);
         owners = OwnerInvoker.Create(router, limits, standings, time);
         direct = new DirectLane(router, limits, standings);
         var load = new InstanceLoad(options.MaxRequestsPerInstance);

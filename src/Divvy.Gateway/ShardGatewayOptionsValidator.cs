@@ -1,3 +1,4 @@
+using Divvy.Configuration;
 using Microsoft.Extensions.Options;
 
 namespace Divvy.Gateway;
@@ -21,7 +22,5 @@ internal sealed class ShardGatewayOptionsValidator : IValidateOptions<ShardGatew
     }
 
     public ValidateOptionsResult Validate(string? name, ShardGatewayOptions options) =>
-        Errors(options).ToList() is { Count: > 0 } errors
-            ? ValidateOptionsResult.Fail(errors)
-            : ValidateOptionsResult.Success;
+        ValidationResults.Of(Errors(options));
 }

@@ -13,8 +13,5 @@ public sealed record StoreEvent(bool IsDelete, KeyRecord Record)
 
     public static StoreEvent Delete(string key, long revision) => new(true, new KeyRecord(key, "", 0, revision, 0));
 
-    /// <summary>A put that is the first of its key, or the first after a delete.</summary>
-    public bool IsCreate => !IsDelete && Record.Version == 1;
-
     public override string ToString() => IsDelete ? $"delete {Key} at {Revision}" : $"put {Record}";
 }

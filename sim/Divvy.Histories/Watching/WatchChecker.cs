@@ -16,8 +16,6 @@ public sealed class WatchChecker
     private readonly List<WatchHistory> watches = [];
     private long compacted;
 
-    public IReadOnlyList<WatchHistory> Watches => watches;
-
     /// <summary>A watch was asked for. The caller fills what is returned.</summary>
     public WatchHistory Observe(string name, WatchRequest request)
     {

@@ -17,7 +17,7 @@ internal static class MutantsCommand
         {
             Description = "The most seeds for each. Default: as many as the mutant itself allows.",
         };
-        var jobs = new Option<int>("--jobs") { Description = "Seeds at a time.", DefaultValueFactory = static _ => 1 };
+        var jobs = SeedsCommand.Jobs(1, "Seeds at a time.");
         var check = new Option<bool>("--check") { Description = "Only apply and build each." };
         var report = new Option<string?>("--report")
         {
@@ -28,11 +28,6 @@ internal static class MutantsCommand
             Description = "The command to build with.",
             DefaultValueFactory = static _ => Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet",
         };
-        jobs.Validators.Add(static result =>
-        {
-            if (result.GetValueOrDefault<int>() is < 1 or > 256)
-                result.AddError($"--jobs {result.Tokens[0].Value}: must be from 1 to 256");
-        });
         seeds.Validators.Add(static result =>
         {
             if (result.GetValueOrDefault<int?>() is < 1 or > 100_000)

@@ -112,24 +112,14 @@ internal sealed class RunOptions
     private static WorkloadKind? ParseWorkload(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
-        switch (text)
+        foreach (var kind in Enum.GetValues<WorkloadKind>())
         {
-            case "store":
-                return WorkloadKind.Store;
-            case "distributor":
-                return WorkloadKind.Distributor;
-            case "nodes":
-                return WorkloadKind.Nodes;
-            case "restores":
-                return WorkloadKind.Restores;
-            case "chains":
-                return WorkloadKind.Chains;
-            case "streams":
-                return WorkloadKind.Streams;
-            default:
-                result.AddError($"--workload {text}: must be store, distributor, chains, restores, nodes or streams");
-                return null;
+            if (kind.ToString().ToLowerInvariant() == text)
+                return kind;
         }
+
+        result.AddError($"--workload {text}: must be store, distributor, chains, restores, nodes or streams");
+        return null;
     }
 
     private static void Require(OptionResult result, bool holds)

@@ -6,8 +6,7 @@ namespace Divvy.Simulation.Commands;
 /// <param name="Seed">The seed.</param>
 /// <param name="ExitCode">0 if no rule was broken.</param>
 /// <param name="Output">What it printed.</param>
-/// <param name="Took">How long it took.</param>
-internal sealed record SeedOutcome(ulong Seed, int ExitCode, string Output, TimeSpan Took)
+internal sealed record SeedOutcome(ulong Seed, int ExitCode, string Output)
 {
     /// <summary>What the run took, if it came to its end.</summary>
     public Effort Effort { get; init; }

@@ -20,7 +20,6 @@ internal sealed class SeedWorker(IReadOnlyList<string> options, string? program 
     /// <exception cref="OperationCanceledException">It was called off.</exception></summary>
     public async Task<SeedOutcome> RunAsync(ulong seed, CancellationToken cancellationToken)
     {
-        var began = Stopwatch.GetTimestamp();
         process ??= Start();
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         over.CancelAfter(limit);
@@ -34,7 +33,7 @@ internal sealed class SeedWorker(IReadOnlyList<string> options, string? program 
             {
                 if (WorkCommand.ReadEnd(line) is var (exitCode, effort))
                 {
-                    return new SeedOutcome(seed, exitCode, output.ToString(), Stopwatch.GetElapsedTime(began))
+                    return new SeedOutcome(seed, exitCode, output.ToString())
                     {
                         Effort = effort,
                     };
@@ -55,7 +54,7 @@ internal sealed class SeedWorker(IReadOnlyList<string> options, string? program 
         }
 
         Dispose();
-        return new SeedOutcome(seed, SimulatorCommand.Violated, output.ToString(), Stopwatch.GetElapsedTime(began));
+        return new SeedOutcome(seed, SimulatorCommand.Violated, output.ToString());
     }
 
     public void Dispose()

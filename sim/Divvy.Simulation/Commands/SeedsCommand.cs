@@ -32,13 +32,9 @@ internal static class SeedsCommand
         return command;
     }
 
-    public static Option<int> Jobs()
+    public static Option<int> Jobs(int standard = 2, string description = "Processes at a time, of one core each.")
     {
-        var jobs = new Option<int>("--jobs")
-        {
-            Description = "Processes at a time, of one core each.",
-            DefaultValueFactory = static _ => 2,
-        };
+        var jobs = new Option<int>("--jobs") { Description = description, DefaultValueFactory = _ => standard };
         jobs.Validators.Add(static result =>
         {
             if (result.GetValueOrDefault<int>() is < 1 or > 256)

@@ -1,9 +1,10 @@
 using System.Threading.Channels;
+using Divvy.Client.Http;
 
 namespace Divvy.Simulation.Network;
 
 /// <summary>One end of a connection as a stream of bytes. Its buffers have no limit: a write never waits.</summary>
-internal sealed class SimByteStream : Stream
+internal sealed class SimByteStream : SequentialStream
 {
     private readonly ConnectionEnd end;
     private readonly Channel<byte[]> arrived = Channel.CreateUnbounded<byte[]>();
@@ -19,19 +20,7 @@ internal sealed class SimByteStream : Stream
         end.Broken += _ => arrived.Writer.TryComplete();
     }
 
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -49,18 +38,6 @@ internal sealed class SimByteStream : Stream
         end.Send(bytes.Length, _ => other!.arrived.Writer.TryWrite(bytes));
         return ValueTask.CompletedTask;
     }
-
-    public override void Flush()
-    {
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -32,8 +32,6 @@ internal sealed class StoreRun
 
     public RunReport Report => report;
 
-    public SimulationOptions Options => options;
-
     public StoreShape Shape { get; }
 
     public SimNetwork Network { get; }

@@ -46,29 +46,10 @@ internal sealed class SimProcess
         world.Schedule(delay, () => Take(action, dueTimers), this);
 
     /// <summary>Ends the process where it stands (kill -9, power cut). Nothing is told to the code in it.</summary>
-    public void Crash()
-    {
-        if (!IsAlive)
-            return;
-        IsAlive = false;
-        Forget();
-        world.CancelTimers(this);
-        world.Trace.Add(TraceKind.Process, Name, "crashes");
-        Crashed?.Invoke();
-    }
+    public void Crash() => End(hasExited: false);
 
     /// <summary>Ends the process after its code has stopped by itself.</summary>
-    public void Exit()
-    {
-        if (!IsAlive)
-            return;
-        IsAlive = false;
-        HasExited = true;
-        Forget();
-        world.CancelTimers(this);
-        world.Trace.Add(TraceKind.Process, Name, "exits");
-        Crashed?.Invoke();
-    }
+    public void Exit() => End(hasExited: true);
 
     /// <summary>Stops everything in the process (SIGSTOP, a pause of the collector or the hypervisor) while the world
     /// goes on.</summary>
@@ -106,6 +87,17 @@ internal sealed class SimProcess
             later.Add(action);
         else
             action();
+    }
+
+    private void End(bool hasExited)
+    {
+        if (!IsAlive)
+            return;
+        (IsAlive, HasExited) = (false, hasExited);
+        Forget();
+        world.CancelTimers(this);
+        world.Trace.Add(TraceKind.Process, Name, hasExited ? "exits" : "crashes");
+        Crashed?.Invoke();
     }
 
     private void Forget()

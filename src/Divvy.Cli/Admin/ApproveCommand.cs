@@ -22,10 +22,7 @@ internal static class ApproveCommand
                 var after = call.Parsed.GetValue(yes) && shown.Waiting.Count > 0
                     ? await call.Client.PostAsync<ApprovalView>(path, new ApproveRequest(shown.Waiting), cancel)
                     : shown;
-                if (call.Format == OutputFormat.Json)
-                    call.Console.WriteJson(after);
-                else
-                    Print(call.Console.Output, shown, after);
+                call.Console.Write(call.Format, after, (writer, _) => Print(writer, shown, after));
             });
     }
 

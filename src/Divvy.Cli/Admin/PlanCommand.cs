@@ -11,10 +11,7 @@ internal static class PlanCommand
         "plan", "Show what the controller would do now, without doing it.", [], async (call, cancel) =>
         {
             var plan = await call.Client.GetAsync<PlanView>(call.Path("plan"), cancel);
-            if (call.Format == OutputFormat.Json)
-                call.Console.WriteJson(plan);
-            else
-                Print(call.Console.Output, plan);
+            call.Console.Write(call.Format, plan, Print);
         });
 
     private static void Print(TextWriter writer, PlanView plan)

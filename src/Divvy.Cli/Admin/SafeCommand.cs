@@ -17,10 +17,7 @@ internal static class SafeCommand
                 ? (call with { Namespace = name }).Path("safety")
                 : "safety";
             var verdict = await call.Client.GetAsync<DeployVerdict>(path, cancel);
-            if (call.Format == OutputFormat.Json)
-                call.Console.WriteJson(verdict);
-            else
-                Print(call.Console.Output, verdict);
+            call.Console.Write(call.Format, verdict, Print);
             if (verdict.Answer != DeployVerdict.Yes)
                 throw new CommandException(ExitCode.Failed, SafeText.Visible(verdict.Sentence));
         });

@@ -37,12 +37,8 @@ internal sealed class GatewayCommand
     private readonly Option<KeyPlace?> key = TypedOption.Of<KeyPlace>(
         "--key", "PLACE", "Where to find the key of a request: /players/{player}, header:NAME or query:NAME.",
         KeyPlace.TryParse);
-    private readonly Option<CacheMode> cache = new("--cache")
-    {
-        Description = "Which reads are cached: auto (hot keys), on (all) or off (none).",
-        HelpName = "auto|on|off",
-        DefaultValueFactory = _ => CacheMode.Auto,
-    };
+    private readonly Option<CacheMode> cache = TypedOption.Value(
+        "--cache", CacheMode.Auto, "auto|on|off", "Which reads are cached: auto (hot keys), on (all) or off (none).");
     private readonly Option<Duration> cacheTtl = TypedOption.Duration(
         "--cache-ttl", Duration.Seconds(1), "How long a response is cached, unless its headers specify otherwise.");
     private readonly Option<int> cacheEntries = TypedOption.Number(

@@ -38,7 +38,7 @@ internal static class HotCommand
             {
                 Advice = "Start one with 'divvy gateway', or specify its operator address with --gateway.",
             };
-            var call = new HotCall(console, parsed, parsed.GetValue(format));
+            var call = new CommandCall(console, parsed, parsed.GetValue(format));
             GatewayView? changed = null;
             if (parsed.GetValue(cache) is { } mode)
                 changed = await client.PostAsync<GatewayView>($"{Path}/cache", new CacheChange(mode, null), stop.Token);
@@ -76,7 +76,7 @@ internal static class HotCommand
             }
         });
 
-    private static void Print(HotCall call, GatewayView view)
+    private static void Print(CommandCall call, GatewayView view)
     {
         if (call.Format == OutputFormat.Json)
         {
@@ -88,7 +88,4 @@ internal static class HotCommand
         call.Note("");
         call.Show(view, HotView.Shards, "No request has come through this gateway lately.");
     }
-
-    private sealed record HotCall(CommandConsole Console, ParseResult Parsed, OutputFormat Format)
-        : CommandCall(Console, Parsed, Format);
 }

@@ -86,15 +86,9 @@ internal sealed class ServerCommand
             server.listen, server.alsoListen, server.http, server.noHttp, server.certificate, server.key,
             server.authority, server.namesUsers, server.httpTls.All, server.access.All, server.etcd,
             server.etcdAuthority, server.etcdCertificate, server.etcdKey,
+            server.store.All, server.api.All, server.grpc.All, server.name, server.settings.ForServer,
+            server.sessionTtl, server.controllerTtl, server.prefix, server.id, server.logLevel, server.supervised,
         };
-        foreach (var option in server.store.All.Concat(server.api.All).Concat(server.grpc.All))
-            command.Add(option);
-        command.Add(server.name);
-        foreach (var option in server.settings.ForServer)
-            command.Add(option);
-        foreach (Option option in new Option[]
-            { server.sessionTtl, server.controllerTtl, server.prefix, server.id, server.logLevel, server.supervised })
-            command.Add(option);
         command.Validators.Add(server.CheckStore);
         command.Validators.Add(result =>
         {

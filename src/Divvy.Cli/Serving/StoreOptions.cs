@@ -73,15 +73,9 @@ internal sealed class StoreOptions
             return isRead;
         });
 
-    public StoreOptions()
-    {
-        failpoints.Validators.Add(result =>
-        {
-            if (!result.Errors.Any() && result.GetValueOrDefault<ListenAddress?>() is { } address
-                && !IPAddress.IsLoopback(address.Address))
-                result.AddError("--failpoints listens on loopback only: any caller can stop the process.");
-        });
-    }
+    public StoreOptions() => failpoints.Require(
+        given => given is not { } address || IPAddress.IsLoopback(address.Address),
+        "--failpoints listens on loopback only: any caller can stop the process.");
 
     public IReadOnlyList<Option> All =>
     [

@@ -40,10 +40,7 @@ internal sealed class StoreVerb(CommandConsole console)
         command.SetAction(parsed =>
         {
             var result = Guarded(() => run(parsed));
-            if (parsed.GetValue(format) == OutputFormat.Json)
-                console.WriteJson(result);
-            else
-                console.Output.WriteLine(sentence(result));
+            console.Write(parsed.GetValue(format), result, (writer, done) => writer.WriteLine(sentence(done)));
             return (int)ExitCode.Ok;
         });
         return command;

@@ -34,11 +34,9 @@ internal static class UpCommand
         foreach (var address in new[] { listen, http })
         {
             // The instances, the table and the hints have to know the port before it is bound.
-            address.Validators.Add(result =>
-            {
-                if (!result.Errors.Any() && result.GetValueOrDefault<ListenAddress>() is { Port: 0 })
-                    result.AddError($"{address.Name} needs a fixed port here: instances cannot connect to port 0.");
-            });
+            address.Require(
+                given => given.Port != 0,
+                $"{address.Name} needs a fixed port here: instances cannot connect to port 0.");
         }
         var supervised = SupervisedOption.Create();
         var command = new Command("up", "Run one server or three, and instances that share their shards.")
@@ -65,20 +63,13 @@ internal static class UpCommand
         return command;
     }
 
-    private static string Folder(string? given)
-    {
-        try
+    private static string Folder(string? given) =>
+        CommandException.Writing($"cannot write to --data-dir '{given}'", () =>
         {
             if (given is null)
                 return Directory.CreateTempSubdirectory("divvy-up-").FullName;
             var folder = Directory.CreateDirectory(given).FullName;
             File.WriteAllText(Path.Combine(folder, UpRun.InstancesLog), "");
             return folder;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            throw new CommandException(
-                ExitCode.Failed, $"cannot write to --data-dir '{given}': {failure.Message}", failure);
-        }
-    }
+        });
 }

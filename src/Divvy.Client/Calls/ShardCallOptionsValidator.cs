@@ -1,3 +1,4 @@
+using Divvy.Configuration;
 using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Calls;
@@ -5,9 +6,6 @@ namespace Divvy.Client.Calls;
 /// <summary>Reports everything that is wrong at once.</summary>
 internal sealed class ShardCallOptionsValidator : IValidateOptions<ShardCallOptions>
 {
-    public ValidateOptionsResult Validate(string? name, ShardCallOptions options)
-    {
-        var errors = options.Errors().ToList();
-        return errors.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(errors);
-    }
+    public ValidateOptionsResult Validate(string? name, ShardCallOptions options) =>
+        ValidationResults.Of(options.Errors());
 }

@@ -40,8 +40,7 @@ public sealed class ShardCaller : IDisposable
     internal ShardCaller(ShardRouter router, ShardCallOptions options, CallEndpoint? here)
     {
         ArgumentNullException.ThrowIfNull(router);
-        if (options.Errors().ToList() is { Count: > 0 } errors)
-            throw new ArgumentException(string.Join(' ', errors), nameof(options));
+        OptionErrors.ThrowIfAny(options.Errors());
         (this.router, this.options, door) = (router, options, here);
         lines = new CallConnectionPool(router.Namespace, options.ForConnections(), router.Time)
         {

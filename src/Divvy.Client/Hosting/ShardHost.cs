@@ -57,8 +57,7 @@ public sealed class ShardHost : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(handler);
         ArgumentNullException.ThrowIfNull(servers);
         ArgumentNullException.ThrowIfNull(options);
-        if (ShardHostOptionsValidator.ErrorsButServers(options).ToList() is { Count: > 0 } errors)
-            throw new ArgumentException(string.Join(' ', errors), nameof(options));
+        OptionErrors.ThrowIfAny(ShardHostOptionsValidator.ErrorsButServers(options));
         this.options = options;
         this.servers = servers;
         this.logger = logger ?? NullLogger<ShardHost>.Instance;

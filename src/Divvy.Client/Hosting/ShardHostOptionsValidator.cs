@@ -1,4 +1,5 @@
 using Divvy.Client.Servers;
+using Divvy.Configuration;
 using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Hosting;
@@ -10,11 +11,8 @@ public sealed class ShardHostOptionsValidator : IValidateOptions<ShardHostOption
     private const int MaxLabels = 64;
     private const int MostRepeatedBytes = 1024 * 1024 * 1024;
 
-    public ValidateOptionsResult Validate(string? name, ShardHostOptions options)
-    {
-        var errors = Errors(options).ToList();
-        return errors.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(errors);
-    }
+    public ValidateOptionsResult Validate(string? name, ShardHostOptions options) =>
+        ValidationResults.Of(Errors(options));
 
     /// <summary>Returns the validation errors, or an empty sequence if the options are valid.</summary>
     public static IEnumerable<string> Errors(ShardHostOptions options)

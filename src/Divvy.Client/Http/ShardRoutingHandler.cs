@@ -30,8 +30,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         this.options = options ?? new ShardRoutingOptions();
         this.time = time ?? TimeProvider.System;
         this.dice = dice ?? Random.Shared;
-        if (ShardRoutingOptionsValidator.Errors(this.options).ToList() is { Count: > 0 } errors)
-            throw new ArgumentException(string.Join(' ', errors), nameof(options));
+        OptionErrors.ThrowIfAny(ShardRoutingOptionsValidator.Errors(this.options));
     }
 
     /// <exception cref="ShardDeadlineException">No attempt succeeded before the deadline. The message names the shard,

@@ -1,3 +1,4 @@
+using Divvy.Configuration;
 using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Http;
@@ -6,11 +7,8 @@ namespace Divvy.Client.Http;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShardRoutingOptionsValidator : IValidateOptions<ShardRoutingOptions>
 {
-    public ValidateOptionsResult Validate(string? name, ShardRoutingOptions options)
-    {
-        var errors = Errors(options).ToList();
-        return errors.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(errors);
-    }
+    public ValidateOptionsResult Validate(string? name, ShardRoutingOptions options) =>
+        ValidationResults.Of(Errors(options));
 
     /// <summary>Returns the validation errors, or an empty sequence if the options are valid.</summary>
     public static IEnumerable<string> Errors(ShardRoutingOptions options)

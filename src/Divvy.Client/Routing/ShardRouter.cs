@@ -48,8 +48,7 @@ public sealed class ShardRouter : IAsyncDisposable
         Random? dice = null)
     {
         ArgumentNullException.ThrowIfNull(servers);
-        if (ShardRouterOptionsValidator.Errors(options).ToList() is { Count: > 0 } errors)
-            throw new ArgumentException(string.Join(' ', errors), nameof(options));
+        OptionErrors.ThrowIfAny(ShardRouterOptionsValidator.Errors(options));
         this.options = options;
         this.servers = servers;
         this.time = time ?? TimeProvider.System;

@@ -1,4 +1,5 @@
 using Divvy.Client.Servers;
+using Divvy.Configuration;
 using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Routing;
@@ -7,11 +8,8 @@ namespace Divvy.Client.Routing;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShardRouterOptionsValidator : IValidateOptions<ShardRouterOptions>
 {
-    public ValidateOptionsResult Validate(string? name, ShardRouterOptions options)
-    {
-        var errors = Errors(options).ToList();
-        return errors.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(errors);
-    }
+    public ValidateOptionsResult Validate(string? name, ShardRouterOptions options) =>
+        ValidationResults.Of(Errors(options));
 
     /// <summary>Returns the validation errors, or an empty sequence if the options are valid.</summary>
     public static IEnumerable<string> Errors(ShardRouterOptions options)

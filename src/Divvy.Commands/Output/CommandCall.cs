@@ -4,7 +4,7 @@ using Divvy.Access.Text;
 namespace Divvy.Commands.Output;
 
 /// <summary>One use of a command: what was typed, and how to show the answer.</summary>
-internal abstract record CommandCall(CommandConsole Console, ParseResult Parsed, OutputFormat Format)
+internal record CommandCall(CommandConsole Console, ParseResult Parsed, OutputFormat Format)
 {
     /// <summary>Prints an answer: as it came, or as a table. Why that is empty goes to the standard error, where no
     /// script takes it for a row.</summary>

@@ -38,7 +38,16 @@ internal sealed record CommandConsole(
 
     public void WriteJson<T>(T value) => Output.WriteLine(JsonSerializer.Serialize(value, json));
 
-    /// <summary>The same into a file.</summary>
+    /// <summary>Prints a result: as JSON, or as text for people.</summary>
+    public void Write<T>(OutputFormat format, T value, Action<TextWriter, T> print)
+    {
+        if (format == OutputFormat.Json)
+            WriteJson(value);
+        else
+            print(Output, value);
+    }
+
+    /// <summary>Writes a value as JSON into a file.</summary>
     public static void WriteJson<T>(string path, T value) =>
         File.WriteAllText(path, JsonSerializer.Serialize(value, json));
 }

@@ -14,16 +14,14 @@ internal static class TypedOption
         new(name) { Description = description, HelpName = helpName };
 
     public static Option<string> Text(string name, string standard, string helpName, string description) =>
+        Value(name, standard, helpName, description);
+
+    /// <summary>An option of a type that the parser knows.</summary>
+    public static Option<T> Value<T>(string name, T standard, string helpName, string description) =>
         new(name) { Description = description, HelpName = helpName, DefaultValueFactory = _ => standard };
 
     public static Option<Duration> Duration(string name, Duration standard, string description) =>
-        new(name)
-        {
-            Description = description,
-            HelpName = "DURATION",
-            DefaultValueFactory = _ => standard,
-            CustomParser = result => Read<Duration>(result, Parsing.Duration.TryParse),
-        };
+        Of(name, standard, "DURATION", description, Parsing.Duration.TryParse);
 
     public static Option<Duration?> OptionalDuration(string name, string description) =>
         new(name)
@@ -34,21 +32,10 @@ internal static class TypedOption
         };
 
     public static Option<ListenAddress> Listen(string name, ListenAddress standard, string description) =>
-        new(name)
-        {
-            Description = description,
-            HelpName = "ADDR",
-            DefaultValueFactory = _ => standard,
-            CustomParser = result => Read<ListenAddress>(result, ListenAddress.TryParse),
-        };
+        Of(name, standard, "ADDR", description, ListenAddress.TryParse);
 
     public static Option<ServerList?> Servers(string name, string description) =>
-        new(name)
-        {
-            Description = description,
-            HelpName = "ADDR[,ADDR]",
-            CustomParser = result => Read<ServerList>(result, ServerList.TryParse),
-        };
+        Of<ServerList>(name, "ADDR[,ADDR]", description, ServerList.TryParse);
 
     /// <summary>An option that is null when it was not given.</summary>
     public static Option<T?> Of<T>(string name, string helpName, string description, TryParse<T> parse) =>
@@ -59,22 +46,29 @@ internal static class TypedOption
             CustomParser = result => Read<T>(result, parse),
         };
 
-    /// <summary>A positive number of bytes.</summary>
-    public static Option<long> Bytes(string name, long standard, string description)
+    /// <summary>An option that has a default.</summary>
+    public static Option<T> Of<T>(string name, T standard, string helpName, string description, TryParse<T> parse)
+        where T : struct
     {
-        var option = new Option<long>(name)
-        {
-            Description = description,
-            HelpName = "BYTES",
-            DefaultValueFactory = _ => standard,
-        };
+        var option = Value(name, standard, helpName, description);
+        option.CustomParser = result => Read(result, parse);
+        return option;
+    }
+
+    /// <summary>Rejects values that could be parsed but are not allowed.</summary>
+    public static Option<T> Require<T>(this Option<T> option, Func<T, bool> isAllowed, string error)
+    {
         option.Validators.Add(result =>
         {
-            if (!result.Errors.Any() && result.GetValueOrDefault<long>() < 1)
-                result.AddError($"{name} must be at least 1.");
+            if (!result.Errors.Any() && !isAllowed(result.GetValueOrDefault<T>()))
+                result.AddError(error);
         });
         return option;
     }
+
+    /// <summary>A positive number of bytes.</summary>
+    public static Option<long> Bytes(string name, long standard, string description) =>
+        Value(name, standard, "BYTES", description).Require(bytes => bytes >= 1, $"{name} must be at least 1.");
 
     /// <summary>Endpoints of an etcd; without a port it is 2379.</summary>
     public static Option<ServerList?> Etcd(string name, string description) =>
@@ -99,12 +93,7 @@ internal static class TypedOption
     /// <summary>A whole number within limits.</summary>
     public static Option<int> Number(string name, int standard, int least, int most, string description)
     {
-        var option = new Option<int>(name)
-        {
-            Description = description,
-            HelpName = "N",
-            DefaultValueFactory = _ => standard,
-        };
+        var option = Value(name, standard, "N", description);
         option.Validators.Add(InRange(name, least, most));
         return option;
     }

@@ -6,9 +6,8 @@ namespace Divvy.Commands.Processes;
 /// <summary>One of several servers on this machine that are members of one embedded store.</summary>
 /// <param name="Name">Its name in the store's cluster.</param>
 /// <param name="Folder">Its data folder.</param>
-/// <param name="PeerPort">Where it listens to the others.</param>
 /// <param name="Peers">All of them, as <c>--peers</c> takes it.</param>
-internal sealed record NodePlan(string Name, string Folder, int PeerPort, string Peers)
+internal sealed record NodePlan(string Name, string Folder, string Peers)
 {
     private const string ListName = "peers";
 
@@ -23,7 +22,7 @@ internal sealed record NodePlan(string Name, string Folder, int PeerPort, string
             .Select(number => string.Create(CultureInfo.InvariantCulture, $"{prefix}{number}")).ToList();
         var ports = PortsIn(folder, count) ?? Choose(folder, count);
         var peers = string.Join(',', names.Zip(ports, (name, port) => $"{name}=http://127.0.0.1:{port}"));
-        return [.. names.Zip(ports, (name, port) => new NodePlan(name, Path.Combine(folder, name), port, peers))];
+        return [.. names.Select(name => new NodePlan(name, Path.Combine(folder, name), peers))];
     }
 
     private static List<int> Choose(string folder, int count)

@@ -12,10 +12,6 @@ internal sealed class InflightWindow(int maxCount, ulong maxBytes)
     private ulong bytes;
     private int narrowedBy;
 
-    public int Count => messages.Count;
-
-    public ulong Bytes => bytes;
-
     public bool IsFull => messages.Count >= maxCount - narrowedBy || (messages.Count > 0 && bytes >= maxBytes);
 
     public void Add(LogIndex last, ulong size)

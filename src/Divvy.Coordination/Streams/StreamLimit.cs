@@ -8,8 +8,6 @@ internal sealed class StreamLimit(int most) : IDisposable
     private readonly CancellationTokenSource stopping = new();
     private int count;
 
-    public int Count => Volatile.Read(ref count);
-
     public CancellationToken Stopping => stopping.Token;
 
     /// <summary>Takes a place; disposing what is returned gives it back.

@@ -13,8 +13,6 @@ internal sealed class GateOpening(Generation generation, Revision revision, long
 
     public long Tenure { get; } = tenure;
 
-    public bool Ended => ended;
-
     public bool Covers(long nowMs) => !ended && deadline.Covers(nowMs);
 
     public void End() => ended = true;

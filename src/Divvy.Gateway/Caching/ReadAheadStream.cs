@@ -1,10 +1,11 @@
 using System.Buffers;
+using Divvy.Client.Http;
 
 namespace Divvy.Gateway.Caching;
 
 /// <summary>A response body that is read into memory if it is small and ends soon. Otherwise it can still be read
 /// from its first byte, so the request does not have to be sent again.</summary>
-internal sealed class ReadAheadStream : Stream
+internal sealed class ReadAheadStream : SequentialStream
 {
     private const int FirstBytes = 1_024;
 
@@ -19,20 +20,6 @@ internal sealed class ReadAheadStream : Stream
     {
         (this.content, this.source) = (content, source);
         ahead = new ArrayBufferWriter<byte>((int)(content.Headers.ContentLength ?? FirstBytes) + 1);
-    }
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
     }
 
     /// <summary>The whole body; null if it is too large or too slow, in which case the response's content still has
@@ -78,21 +65,6 @@ internal sealed class ReadAheadStream : Stream
         ahead.WrittenMemory.Slice(position, count).CopyTo(buffer);
         position += count;
         return count;
-    }
-
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Flush()
-    {
     }
 
     protected override void Dispose(bool disposing)

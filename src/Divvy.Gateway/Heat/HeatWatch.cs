@@ -45,9 +45,6 @@ internal sealed class HeatWatch : IDisposable
 
     public IReadOnlyDictionary<ShardId, ShardRate> Rates => Volatile.Read(ref rates);
 
-    /// <summary>What keys were asked for of late.</summary>
-    public KeyReport Demand => meter.Read();
-
     public void Count(string key, ulong hash) => meter.Record(key, hash);
 
     /// <summary>The key, if it is hot.</summary>

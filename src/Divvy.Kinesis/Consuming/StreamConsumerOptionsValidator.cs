@@ -1,3 +1,4 @@
+using Divvy.Configuration;
 using Divvy.Core.Streams;
 using Microsoft.Extensions.Options;
 
@@ -13,11 +14,8 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
     private const int LongestName = 128;
 
     /// <inheritdoc/>
-    public ValidateOptionsResult Validate(string? name, StreamConsumerOptions options)
-    {
-        var errors = Errors(options).ToList();
-        return errors.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(errors);
-    }
+    public ValidateOptionsResult Validate(string? name, StreamConsumerOptions options) =>
+        ValidationResults.Of(Errors(options));
 
     /// <summary>Returns the validation errors. Empty if the options are valid.</summary>
     public static IEnumerable<string> Errors(StreamConsumerOptions options)

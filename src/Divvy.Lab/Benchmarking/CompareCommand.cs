@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Divvy.Commands.Output;
+using Divvy.Commands.Parsing;
 using Divvy.Commands.Processes;
 using Divvy.Lab.Benchmarking.Comparison;
 
@@ -15,8 +16,7 @@ internal static class CompareCommand
         var options = new CompareOptions();
         var command = new Command(
             "compare", "Measure the embedded store against etcd. Starts both, alternates runs, and prints a table.");
-        foreach (var option in options.All)
-            command.Options.Add(option);
+        command.Add(options.All);
         command.SetAction((parsed, cancellationToken) =>
         {
             if (others.Given(parsed).FirstOrDefault() is { } stray)

@@ -44,17 +44,4 @@ internal static class LoadOptions
         if (isWrong)
             throw new CommandException(ExitCode.Usage, why);
     }
-
-    /// <summary>Turns what contradicts itself into a usage error.</summary>
-    public static T Checked<T>(Func<T> make)
-    {
-        try
-        {
-            return make();
-        }
-        catch (ArgumentException failure)
-        {
-            throw new CommandException(ExitCode.Usage, failure.Message, failure);
-        }
-    }
 }

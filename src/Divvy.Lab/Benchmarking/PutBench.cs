@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Lab.Benchmarking.Loads;
 using Divvy.Lab.Benchmarking.Reports;
@@ -33,7 +34,7 @@ internal static class PutBench
         };
         runner.Attach(command, parsed =>
         {
-            var keys = LoadOptions.Checked(() => new KeySpace(
+            var keys = CommandException.Checked(() => new KeySpace(
                 parsed.GetValue(keySize), parsed.GetValue(keySpace), parsed.GetValue(sequential)));
             var value = RandomNumberGenerator.GetBytes(parsed.GetValue(valueSize));
             var operation = new LoadOperation(

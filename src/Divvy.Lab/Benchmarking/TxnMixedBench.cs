@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Lab.Benchmarking.Loads;
 using Divvy.Lab.Options;
@@ -34,7 +35,7 @@ internal static class TxnMixedBench
         };
         runner.Attach(command, parsed =>
         {
-            var keys = LoadOptions.Checked(() => new KeySpace(
+            var keys = CommandException.Checked(() => new KeySpace(
                 parsed.GetValue(keySize), parsed.GetValue(keySpace), isSequential: true));
             var value = RandomNumberGenerator.GetBytes(parsed.GetValue(valueSize));
             var range = new RangeRequest

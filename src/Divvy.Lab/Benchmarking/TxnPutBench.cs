@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Lab.Benchmarking.Loads;
 using Divvy.Rpc;
@@ -26,11 +27,11 @@ internal static class TxnPutBench
         };
         runner.Attach(command, parsed =>
         {
-            var keys = LoadOptions.Checked(() => new KeySpace(
+            var keys = CommandException.Checked(() => new KeySpace(
                 parsed.GetValue(keySize), parsed.GetValue(keySpace), isSequential: true));
             var value = RandomNumberGenerator.GetBytes(parsed.GetValue(valueSize));
             TxnPutMessage Message(int client) => new(keys, value, parsed.GetValue(operations));
-            LoadOptions.Checked(() => Message(0));
+            CommandException.Checked(() => Message(0));
             var operation = new LoadOperation(EtcdMethods.Txn.Path, Message);
             return async (session, stop) =>
                 [await session.LoadAsync("Txn", operation, parsed.GetValue(total), parsed.GetValue(rate), stop)];

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Lab.Benchmarking.Loads;
 using Divvy.Lab.Benchmarking.Watching;
@@ -33,7 +34,7 @@ internal static class WatchBench
         runner.Attach(command, parsed =>
         {
             var count = parsed.GetValue(watched);
-            var space = LoadOptions.Checked(() => new KeySpace(
+            var space = CommandException.Checked(() => new KeySpace(
                 parsed.GetValue(keySize), Math.Max(count, parsed.GetValue(keySpace)), isSequential: true));
             var settings = new WatchSettings
             {
@@ -69,7 +70,7 @@ internal static class WatchBench
         };
         runner.Attach(command, parsed =>
         {
-            var space = LoadOptions.Checked(() => new KeySpace(parsed.GetValue(keySize), 1, isSequential: true));
+            var space = CommandException.Checked(() => new KeySpace(parsed.GetValue(keySize), 1, isSequential: true));
             var settings = new WatchSettings
             {
                 Streams = parsed.GetValue(streams),

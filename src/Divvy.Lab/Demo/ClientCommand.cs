@@ -18,12 +18,9 @@ internal sealed class ClientCommand
     private readonly Option<string> id = TypedOption.Text(
         "--id", "instance", "ID", "The instance IDs: ID-1 and up, or just ID for a single instance.");
     private readonly Option<int> clients = TypedOption.Number("--clients", 3, 1, 1_000, "The number of instances.");
-    private readonly Option<double> capacity = new("--capacity")
-    {
-        Description = "The capacity of each instance, relative to other instances.",
-        HelpName = "N",
-        DefaultValueFactory = _ => 1,
-    };
+    private readonly Option<double> capacity = TypedOption.Value(
+        "--capacity", 1.0, "N", "The capacity of each instance, relative to other instances.")
+        .Require(capacity => capacity is > 0 and < double.PositiveInfinity, "--capacity must be above 0.");
     private readonly Option<string> zone = TypedOption.Text("--zone", "", "Z", "The failure domain.");
     private readonly Option<Duration> duration = TypedOption.Duration(
         "--duration", Duration.Seconds(60), "How long to run before draining; 0s: until stopped.");
@@ -61,11 +58,6 @@ internal sealed class ClientCommand
             var last = first + result.GetValue(client.clients) - 1;
             if (last is > ushort.MaxValue and < 2 * ushort.MaxValue)
                 result.AddError($"--http {first} is too high: the last instance would have port {last}.");
-        });
-        client.capacity.Validators.Add(result =>
-        {
-            if (!result.Errors.Any() && result.GetValueOrDefault<double>() is not (> 0 and < double.PositiveInfinity))
-                result.AddError("--capacity must be above 0.");
         });
         client.failover.Validators.Add(result =>
         {

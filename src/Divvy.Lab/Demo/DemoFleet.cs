@@ -30,18 +30,10 @@ internal sealed class DemoFleet : IAsyncDisposable
         ownership = new OwnershipLog(Logger, TimeProvider.System);
         servers = ServerChannels.Connect(settings.Servers, new() { Credentials = settings.Credentials });
         var handler = new DemoHandler(settings.PrepareDelay, settings.YieldDelay);
-        try
-        {
-            instances =
-            [
-                .. settings.InstanceIds.Select((id, index) =>
-                    new DemoInstance(settings, id, settings.FirstPort + index, servers, handler, loggers)),
-            ];
-        }
-        catch (ArgumentException failure)
-        {
-            throw new CommandException(ExitCode.Usage, failure.Message, failure);
-        }
+        instances = CommandException.Checked(() => settings.InstanceIds
+            .Select((id, index) =>
+                new DemoInstance(settings, id, settings.FirstPort + index, servers, handler, loggers))
+            .ToList());
         foreach (var instance in instances)
         {
             if (journal is not null)

@@ -7,11 +7,8 @@ namespace Divvy.Lab.EtcdLab;
 /// <summary>The options that <c>up</c> and <c>run</c> share.</summary>
 internal sealed class ClusterOptions(long quota, string aboutQuota)
 {
-    public Option<string?> Etcd { get; } = new("--etcd")
-    {
-        Description = "Use this etcd program instead of the embedded store: 'etcd' for the one on the PATH.",
-        HelpName = "PROGRAM",
-    };
+    public Option<string?> Etcd { get; } = TypedOption.Text(
+        "--etcd", "PROGRAM", "Use this etcd program instead of the embedded store: 'etcd' for the one on the PATH.");
 
     public Option<long> Quota { get; } = TypedOption.Bytes("--quota-bytes", quota, aboutQuota);
 

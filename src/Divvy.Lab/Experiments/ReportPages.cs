@@ -23,18 +23,8 @@ internal sealed class ReportPages(
     private string Title => $"{title}: {Verdict(scenarios.Count > 0 && scenarios.All(scenario => scenario.Passed))}";
 
     /// <summary>Makes the folder that <c>--report</c> names, if it names one.</summary>
-    public static string? FolderOf(string? given)
-    {
-        try
-        {
-            return given is null ? null : Directory.CreateDirectory(given).FullName;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            throw new CommandException(
-                ExitCode.Failed, $"cannot write to --report '{given}': {failure.Message}", failure);
-        }
-    }
+    public static string? FolderOf(string? given) => given is null ? null : CommandException.Writing(
+        $"cannot write to --report '{given}'", () => Directory.CreateDirectory(given).FullName);
 
     public void Write<T>(string folder, T json)
     {

@@ -63,21 +63,12 @@ internal static class FailoverCommand
         return command;
     }
 
-    private static Option<int> Nodes()
+    private static Option<int> Nodes() => new Option<int>("--nodes")
     {
-        var nodes = new Option<int>("--nodes")
-        {
-            Description = "Run on this many durable members of the embedded store, so that a server that is killed "
-                + "takes its part of the store with it; by default the store is one in-memory member.",
-            HelpName = "1|3",
-        };
-        nodes.Validators.Add(result =>
-        {
-            if (!result.Errors.Any() && result.GetValueOrDefault<int>() is not (1 or 3))
-                result.AddError("--nodes is 1 or 3.");
-        });
-        return nodes;
-    }
+        Description = "Run on this many durable members of the embedded store, so that a server that is killed "
+            + "takes its part of the store with it; by default the store is one in-memory member.",
+        HelpName = "1|3",
+    }.Require(nodes => nodes is 1 or 3, "--nodes is 1 or 3.");
 
     private static async Task<int> RunAsync(
         CommandConsole console,
@@ -87,30 +78,18 @@ internal static class FailoverCommand
         CancellationToken cancellationToken)
     {
         using var stop = new StopSignal(isSupervised: false, cancellationToken);
-        var lab = new FailoverLab(settings, console.Error, Finished);
         try
         {
-            var report = await lab.RunAsync(keep, stop.Token);
-            if (format == OutputFormat.Json)
-                console.WriteJson(report);
-            else
-                PrintSummary(console.Output, report);
+            var report = await LabRun.RunAsync(
+                console, format,
+                finished => new FailoverLab(settings, console.Error, finished).RunAsync(keep, stop.Token),
+                PrintSummary, stop.Token);
             return (int)(report.Passed ? ExitCode.Ok : ExitCode.Failed);
-        }
-        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
-        {
-            throw new CommandException(ExitCode.Failed, "the lab was stopped before it finished");
         }
         finally
         {
             if (!keep)
                 Directory.Delete(settings.Folder, recursive: true);
-        }
-
-        void Finished(ScenarioReport scenario)
-        {
-            if (format == OutputFormat.Table)
-                LabPrinter.Print(console.Output, scenario);
         }
     }
 

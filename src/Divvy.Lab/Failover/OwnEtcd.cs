@@ -15,23 +15,21 @@ internal static class OwnEtcd
         var client = $"http://127.0.0.1:{FreePort.Find()}";
         var peer = $"http://127.0.0.1:{FreePort.Find()}";
         var metrics = $"http://127.0.0.1:{FreePort.Find()}";
-        var log = processes.Log("etcd");
         ChildProcess etcd;
         try
         {
-            etcd = ChildProcess.Start("etcd", "etcd", [
+            etcd = processes.StartOther("etcd", "etcd", [
                 "--name=lab", $"--data-dir={Path.Combine(processes.Folder, "etcd")}", "--logger=zap",
                 $"--listen-client-urls={client}", $"--advertise-client-urls={client}",
                 $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}", $"--initial-cluster=lab={peer}",
                 $"--listen-metrics-urls={metrics}",
-            ], log, log);
+            ]);
         }
         catch (System.ComponentModel.Win32Exception failure)
         {
             throw new CommandException(
                 ExitCode.NotFound, "there is no etcd on the PATH (Debian: apt-get install etcd-server)", failure);
         }
-        processes.Adopt(etcd);
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(2) };
         for (var waited = TimeSpan.Zero; waited < LabProcesses.StartTimeout && !etcd.HasExited; waited += Probe)
         {

@@ -3,7 +3,6 @@ using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Commands.Processes;
 using Divvy.Lab.Experiments;
-using Divvy.Lab.HotPartition.Reports;
 using Divvy.Lab.HotPartition.Stages;
 
 namespace Divvy.Lab.HotPartition;
@@ -14,12 +13,9 @@ internal static class RunHotPartitionCommand
     public static Command Create(CommandConsole console)
     {
         var options = new HotOptions(usesKnownPorts: false);
-        var duration = TypedOption.Duration("--duration", Duration.Seconds(15), "How long each load runs.");
-        duration.Validators.Add(result =>
-        {
-            if (!result.Errors.Any() && result.GetValueOrDefault<Duration>().Value < TimeSpan.FromSeconds(5))
-                result.AddError("--duration must be at least 5s: heat takes a while to show.");
-        });
+        var duration = TypedOption.Duration("--duration", Duration.Seconds(15), "How long each load runs.").Require(
+            given => given.Value >= TimeSpan.FromSeconds(5),
+            "--duration must be at least 5s: heat takes a while to show.");
         var only = OnlyOption.Create("Only these scenarios", HotPartitionLab.Names);
         var report = TypedOption.Text(
             "--report", "DIR", "Write report.html, report.md with pictures, and report.json there.");
@@ -38,24 +34,15 @@ internal static class RunHotPartitionCommand
             };
             try
             {
-                var lab = new HotPartitionLab(
-                    settings,
-                    parsed.GetValue(duration).Value,
-                    TypedOption.Split(parsed.GetValue(only)),
-                    ReportPages.FolderOf(parsed.GetValue(report)),
-                    console.Error,
-                    scenario =>
-                    {
-                        if (parsed.GetValue(format) == OutputFormat.Table)
-                            LabPrinter.Print(console.Output, scenario);
-                    });
-                var result = await lab.RunAsync(stop.Token);
-                Print(console, result, parsed.GetValue(format));
+                var result = await LabRun.RunAsync(
+                    console,
+                    parsed.GetValue(format),
+                    finished => new HotPartitionLab(
+                        settings, parsed.GetValue(duration).Value, TypedOption.Split(parsed.GetValue(only)),
+                        ReportPages.FolderOf(parsed.GetValue(report)), console.Error, finished).RunAsync(stop.Token),
+                    (writer, done) => LabPrinter.PrintSum(writer, done.Scenarios, done.Passed, done.Folder),
+                    stop.Token);
                 return (int)(result.Passed ? ExitCode.Ok : ExitCode.Failed);
-            }
-            catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
-            {
-                throw new CommandException(ExitCode.Failed, "the lab was stopped before it finished");
             }
             finally
             {
@@ -63,15 +50,5 @@ internal static class RunHotPartitionCommand
             }
         });
         return command;
-    }
-
-    private static void Print(CommandConsole console, HotReport report, OutputFormat format)
-    {
-        if (format == OutputFormat.Json)
-        {
-            console.WriteJson(report);
-            return;
-        }
-        LabPrinter.PrintSum(console.Output, report.Scenarios, report.Passed, report.Folder);
     }
 }

@@ -46,10 +46,7 @@ internal static class JournalCommand
     private static int Run(CommandConsole console, string[] files, Death[] deaths, OutputFormat format)
     {
         var report = OwnershipAudit.Check([.. files.SelectMany(ReadFile)], deaths);
-        if (format == OutputFormat.Json)
-            console.WriteJson(report);
-        else
-            Print(console.Output, report);
+        console.Write(format, report, Print);
         return (int)(report.IsClean ? ExitCode.Ok : ExitCode.Failed);
     }
 

@@ -11,7 +11,6 @@ internal sealed class JournalWriter : IDisposable
     /// it.</exception></summary>
     public JournalWriter(string path)
     {
-        Path = path;
         file = new FileStream(path, new FileStreamOptions
         {
             Mode = FileMode.Append,
@@ -31,8 +30,6 @@ internal sealed class JournalWriter : IDisposable
             throw;
         }
     }
-
-    public string Path { get; }
 
     public void Append(JournalEntry entry)
     {

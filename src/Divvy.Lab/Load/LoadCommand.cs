@@ -69,10 +69,7 @@ internal static class LoadCommand
             var routing = new ShardRouterOptions { Namespace = parsed.GetRequiredValue(space), Servers = [.. asked] };
             routing.Credentials = credentials.Read(parsed, console, asked);
             var report = await RunAsync(console, settings, routing, parsed.GetValue(format), stop.Token);
-            if (parsed.GetValue(format) == OutputFormat.Json)
-                console.WriteJson(report);
-            else
-                LoadPrinter.Print(console.Output, report);
+            console.Write(parsed.GetValue(format), report, LoadPrinter.Print);
             return (int)(report.Failed == 0 ? ExitCode.Ok : ExitCode.Failed);
 
             T? Given<T>(Option<T> option)
@@ -108,7 +105,7 @@ internal static class LoadCommand
         ThreadPool.GetMinThreads(out var workers, out var ports);
         ThreadPool.SetMinThreads(Math.Max(workers, 32), ports);
         await using var channels = ServerChannels.Connect(routing.Servers, new() { Credentials = routing.Credentials });
-        await using var router = Router(routing, channels);
+        await using var router = CommandException.Checked(() => new ShardRouter(routing, channels));
         router.Start();
         await WaitForTableAsync(router, routing.Servers, stop);
         using var client = new HttpClient(new ShardRoutingHandler(router) { InnerHandler = OpenLoop.Connections() })
@@ -132,18 +129,6 @@ internal static class LoadCommand
         router.Find(key) is { Owner: { } owner } route
             ? $"{route.Shard} is at {owner.Instance}, {route.Address}"
             : $"no instance serves it: see 'divvy instances -n {router.Namespace}'";
-
-    private static ShardRouter Router(ShardRouterOptions options, ServerChannels channels)
-    {
-        try
-        {
-            return new ShardRouter(options, channels);
-        }
-        catch (ArgumentException failure)
-        {
-            throw new CommandException(ExitCode.Usage, failure.Message, failure);
-        }
-    }
 
     private static async Task WaitForTableAsync(ShardRouter router, IList<Uri> servers, CancellationToken stop)
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Divvy.Lab.Pictures;
 using Divvy.Lab.Rebalancing.Stages;
 
 namespace Divvy.Lab.Rebalancing;
@@ -33,10 +34,10 @@ internal static class HoldPicture
         for (var index = 0; index < workers.Count; index++)
         {
             Line($"<rect x=\"{Left + (index * 120)}\" y=\"8\" width=\"10\" height=\"10\" fill=\"{Color(index)}\"/>");
-            Line($"<text x=\"{Left + (index * 120) + 14}\" y=\"17\">{Escape(workers[index])}</text>");
+            Line($"<text x=\"{Left + (index * 120) + 14}\" y=\"17\">{Svg.Escape(workers[index])}</text>");
         }
         for (var index = 0; index < shards.Count; index++)
-            Line($"<text x=\"8\" y=\"{Top + (index * Lane) + 10}\">{Escape(shards[index])}</text>");
+            Line($"<text x=\"8\" y=\"{Top + (index * Lane) + 10}\">{Svg.Escape(shards[index])}</text>");
         foreach (var hold in holds)
         {
             var (from, to) = (At(hold.FromMs), At(hold.ToMs ?? endMs));
@@ -47,7 +48,7 @@ internal static class HoldPicture
         foreach (var (at, what) in marks)
         {
             Line($"<line x1=\"{At(at):0.#}\" x2=\"{At(at):0.#}\" y1=\"36\" y2=\"{height - 25}\" stroke=\"black\"/>");
-            Line($"<text x=\"{At(at) + 2:0.#}\" y=\"44\">{Escape(what)}</text>");
+            Line($"<text x=\"{At(at) + 2:0.#}\" y=\"44\">{Svg.Escape(what)}</text>");
         }
         Line($"<text x=\"{Left}\" y=\"{height - 8}\">0 s</text>");
         Line($"<text x=\"{Left + Width - 30}\" y=\"{height - 8}\">{(endMs - start) / 1000:0.0} s</text>");
@@ -58,13 +59,10 @@ internal static class HoldPicture
 
         string Title(ShardHold hold) => string.Create(
             CultureInfo.InvariantCulture,
-            $"{Escape(hold.Shard)}: {Escape(hold.Worker)} from {(hold.FromMs - start) / 1000:0.00} s");
+            $"{Svg.Escape(hold.Shard)}: {Svg.Escape(hold.Worker)} from {(hold.FromMs - start) / 1000:0.00} s");
 
         void Line(FormattableString text) => svg.Append(text.ToString(CultureInfo.InvariantCulture)).Append('\n');
     }
 
     private static string Color(int worker) => colors[worker % colors.Length];
-
-    private static string Escape(string text) =>
-        text.Replace("&", "&amp;", StringComparison.Ordinal).Replace("<", "&lt;", StringComparison.Ordinal);
 }

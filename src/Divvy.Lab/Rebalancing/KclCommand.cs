@@ -54,41 +54,22 @@ internal static class KclCommand
                     parsed.GetValue(report) ?? Directory.CreateTempSubdirectory("divvy-kcl-").FullName),
             };
             using var stop = new StopSignal(parsed.GetValue(supervised), cancellationToken);
-            return (int)await RunAsync(settings, console, parsed.GetValue(format), stop.Token);
+            Directory.CreateDirectory(settings.Folder);
+            var result = await LabRun.RunAsync(
+                console, parsed.GetValue(format),
+                finished => new KclLab(settings, console, console.Error, finished).RunAsync(stop.Token),
+                PrintSummary, stop.Token);
+            return (int)(result.Passed ? ExitCode.Ok : ExitCode.Failed);
         });
         return command;
     }
 
-    private static async Task<ExitCode> RunAsync(
-        KclSettings settings, CommandConsole console, OutputFormat format, CancellationToken stop)
+    private static void PrintSummary(TextWriter writer, KclReport report)
     {
-        var lab = new KclLab(settings, console, console.Error, Finished);
-        KclReport report;
-        try
-        {
-            Directory.CreateDirectory(settings.Folder);
-            report = await lab.RunAsync(stop);
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            throw new CommandException(ExitCode.Failed, "the lab was stopped before it finished");
-        }
-        if (format == OutputFormat.Json)
-            console.WriteJson(report);
-        else
-        {
-            var passed = report.Scenarios.Count(scenario => scenario.Passed);
-            console.Output.WriteLine();
-            console.Output.WriteLine(
-                $"{(report.Passed ? "PASS" : "FAIL")}: {passed} of {report.Scenarios.Count} scenarios; leases in "
-                + $"{report.LeaseStore}; report: {Path.Combine(report.Folder, "report.md")}");
-        }
-        return report.Passed ? ExitCode.Ok : ExitCode.Failed;
-
-        void Finished(ScenarioReport scenario)
-        {
-            if (format == OutputFormat.Table)
-                LabPrinter.Print(console.Output, scenario);
-        }
+        var passed = report.Scenarios.Count(scenario => scenario.Passed);
+        writer.WriteLine();
+        writer.WriteLine(
+            $"{(report.Passed ? "PASS" : "FAIL")}: {passed} of {report.Scenarios.Count} scenarios; leases in "
+            + $"{report.LeaseStore}; report: {Path.Combine(report.Folder, "report.md")}");
     }
 }

@@ -153,12 +153,7 @@ internal sealed class KclLab(
         }
     }
 
-    private string Folder(string name)
-    {
-        var folder = Path.Combine(settings.Folder, name);
-        Directory.CreateDirectory(folder);
-        return folder;
-    }
+    private string Folder(string name) => Directory.CreateDirectory(Path.Combine(settings.Folder, name)).FullName;
 
     private bool IsWanted(string name) => settings.Only.Count == 0 || settings.Only.Contains(name);
 }

@@ -10,9 +10,6 @@ public abstract class RpcHandler
 
     public RpcCallType Type { get; init; } = RpcCallType.Duplex;
 
-    /// <summary>One request, one response, and a handler that says so.</summary>
-    internal abstract bool IsUnary { get; }
-
     /// <summary>The name of the service that the method belongs to.</summary>
     public abstract string Service { get; }
 
@@ -34,8 +31,6 @@ public sealed class RpcHandler<TRequest, TResponse>(
     where TResponse : class, IMessage<TResponse>, new()
 {
     public override string Path => Method.Path;
-
-    internal override bool IsUnary => Unary is not null;
 
     public override string Service => Method.Service;
 

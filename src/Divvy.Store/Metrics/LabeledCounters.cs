@@ -11,8 +11,6 @@ internal sealed class LabeledCounters(
     public IEnumerable<ulong> AboveZero =>
         cells.Where(cell => Volatile.Read(ref cell.Value.Value) > 0).Select(cell => cell.Key);
 
-    public void Add(ulong key, long amount = 1) => Interlocked.Add(ref CellOf(key).Value, amount);
-
     public void Set(ulong key, long now) => Volatile.Write(ref CellOf(key).Value, now);
 
     /// <summary>Forgets all series but these: those whose subjects are gone.</summary>

@@ -1,27 +1,14 @@
+using Divvy.Client.Http;
+
 namespace Divvy.Testing.Transport;
 
 /// <summary>The client's end of an <see cref="InMemoryConnection"/>.</summary>
-internal sealed class ClientStream(InMemoryConnection connection) : Stream
+internal sealed class ClientStream(InMemoryConnection connection) : SequentialStream
 {
-    public override bool CanRead => true;
-
     public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         connection.ReceiveAsync(buffer, cancellationToken);
-
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
     public override int Read(byte[] buffer, int offset, int count) =>
         throw new NotSupportedException("A test cluster's clients support only asynchronous reads.");
@@ -35,14 +22,6 @@ internal sealed class ClientStream(InMemoryConnection connection) : Stream
     public override void Write(byte[] buffer, int offset, int count) => connection.Send(buffer.AsSpan(offset, count));
 
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public override void Flush()
-    {
-    }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing) => connection.Abort();
 }

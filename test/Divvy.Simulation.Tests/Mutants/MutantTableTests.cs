@@ -36,7 +36,7 @@ public sealed class MutantTableTests
     [InlineData("HUNG: seed 1 did not end within 5 minutes\n", "end of the run")]
     [InlineData("Unhandled exception. System.Exception\n", MutantHunt.Crash)]
     public void CheckerIn_OutputOfARun_IsTheFirstNamed(string output, string expected) =>
-        MutantHunt.CheckerIn(new SeedOutcome(1, 1, output, TimeSpan.Zero)).ShouldBe(expected);
+        MutantHunt.CheckerIn(new SeedOutcome(1, 1, output)).ShouldBe(expected);
 
     [Fact]
     public void IsCaughtByAnother_IsAboutTheExpectedCheckers()

@@ -80,15 +80,11 @@ internal static class LookCommands
                 var items = LeaseDistribution.Of(await read()).All.Select(LeaseItem.Of).ToList();
                 var stamp = DateTime.UtcNow.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
                 var path = Path.Combine(call.Parsed.GetRequiredValue(folder), $"lease-data-{stamp}.json");
-                try
+                var size = CommandException.Writing($"cannot write {path}", () =>
                 {
                     CommandConsole.WriteJson(path, items);
-                }
-                catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-                {
-                    throw new CommandException(ExitCode.Failed, $"cannot write {path}: {failure.Message}", failure);
-                }
-                var size = new FileInfo(path).Length;
+                    return new FileInfo(path).Length;
+                });
                 call.Say(
                     new { Path = path, Items = items.Count, Bytes = size },
                     $"Exported {items.Count} leases to {path} ({size} bytes)");

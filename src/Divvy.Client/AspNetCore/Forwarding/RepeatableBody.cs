@@ -1,10 +1,12 @@
+using Divvy.Client.Http;
+
 namespace Divvy.Client.AspNetCore.Forwarding;
 
 /// <summary>The body of a request that may have to be read again: what was read is kept up to a limit. Streams as it
 /// comes; nothing is read ahead. One reader at a time.</summary>
 /// <param name="source">The body as the server gives it.</param>
 /// <param name="limit">How many bytes are kept. Beyond them nothing is, and the body cannot be read again.</param>
-internal sealed class RepeatableBody(Stream source, int limit) : Stream
+internal sealed class RepeatableBody(Stream source, int limit) : SequentialStream
 {
     private MemoryStream? kept = new();
     private int replayed;
@@ -14,20 +16,6 @@ internal sealed class RepeatableBody(Stream source, int limit) : Stream
 
     /// <summary>Whether the body can be read from its beginning.</summary>
     public bool IsComplete => kept is not null;
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     /// <summary>The next read begins at the beginning again.</summary>
     public void Rewind() => replayed = 0;
@@ -47,22 +35,9 @@ internal sealed class RepeatableBody(Stream source, int limit) : Stream
         return count;
     }
 
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
     /// <summary>Refused, as the server's own body does: it would block a thread.</summary>
     public override int Read(byte[] buffer, int offset, int count) =>
         throw new InvalidOperationException("the request body must be read with ReadAsync");
-
-    public override void Flush()
-    {
-    }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     private void Keep(ReadOnlySpan<byte> read)
     {

@@ -13,7 +13,6 @@ internal sealed class LeaseMetrics : IDisposable
     private readonly Counter<long> changes;
     private readonly Histogram<double> handoffs;
     private readonly Lock gate = new();
-    private readonly long began;
     private double leaseSeconds;
     private long written;
     private long seenAt;
@@ -22,7 +21,7 @@ internal sealed class LeaseMetrics : IDisposable
     public LeaseMetrics(TimeProvider time, string worker)
     {
         this.time = time;
-        seenAt = began = time.GetTimestamp();
+        seenAt = time.GetTimestamp();
         KeyValuePair<string, object?>[] tags = [new("worker", worker)];
         writes = meter.CreateCounter<long>("divvy.streams.lease.writes", "writes", "Conditional writes of leases.");
         reads = meter.CreateCounter<long>("divvy.streams.lease.rows_read", "rows", "Rows of leases read by scans.");

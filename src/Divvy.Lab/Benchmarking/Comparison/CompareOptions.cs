@@ -13,12 +13,10 @@ internal sealed class CompareOptions
     private const int QuickShorter = 5;
     private const int QuickWarmUp = 20_000;
 
-    private readonly Option<string?> cells = new("--cells")
-    {
-        Description = "Only cells whose names begin with one of these: "
-            + $"{string.Join(", ", ComparisonCell.All.Select(cell => cell.Name))}.",
-        HelpName = "NAME[,NAME]",
-    };
+    private readonly Option<string?> cells = TypedOption.Text(
+        "--cells", "NAME[,NAME]",
+        "Only cells whose names begin with one of these: "
+        + $"{string.Join(", ", ComparisonCell.All.Select(cell => cell.Name))}.");
 
     private readonly Option<int> repetitions = TypedOption.Number(
         "--repetitions", 5, 1, 100, "Runs of each cell against each server.");
@@ -54,11 +52,7 @@ internal sealed class CompareOptions
     });
 
     /// <summary>Where every run is written to as well.</summary>
-    public Option<string?> Json { get; } = new("--json")
-    {
-        Description = "Also write every run here.",
-        HelpName = "FILE",
-    };
+    public Option<string?> Json { get; } = TypedOption.Text("--json", "FILE", "Also write every run here.");
 
     public IEnumerable<Option> All => [cells, repetitions, quick, Json, folder, etcd, before, idleRate, calibrate];
 

@@ -14,9 +14,6 @@ internal sealed class MessageAssembler
 
     public MessageAssembler(int maxMessageSize) => this.maxMessageSize = maxMessageSize;
 
-    /// <summary>True between messages.</summary>
-    public bool IsEmpty => keptLength == 0;
-
     public void Clear() => keptLength = 0;
 
     /// <exception cref="Http2Exception">A message is compressed or larger than the limit.</exception>

@@ -10,15 +10,8 @@ internal static class PerfdashFile
     public static string Folder(CommandConsole console)
     {
         var folder = console.Variable("ARTIFACTS") is { Length: > 0 } named ? named : "_artifacts";
-        try
-        {
-            return Directory.CreateDirectory(folder).FullName;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            throw new CommandException(
-                ExitCode.Failed, $"--report-perfdash cannot write to '{folder}': {failure.Message}", failure);
-        }
+        return CommandException.Writing(
+            $"--report-perfdash cannot write to '{folder}'", () => Directory.CreateDirectory(folder).FullName);
     }
 
     /// <returns>The file's path.</returns>

@@ -1,4 +1,5 @@
 using Divvy.Lab.Benchmarking.Http2;
+using Divvy.Streams.Aggregation;
 
 namespace Divvy.Lab.Benchmarking.Watching;
 
@@ -13,25 +14,25 @@ internal ref struct WatchResponseReader
     private const int EventKvField = 2;
     private const int KvValueField = 5;
 
-    private ProtoReader events;
+    private ProtobufReader events;
 
     /// <exception cref="Http2Exception">It is no WatchResponse.</exception>
     public WatchResponseReader(ReadOnlySpan<byte> message)
     {
-        events = new ProtoReader(message);
-        var fields = new ProtoReader(message);
-        while (fields.Next())
+        events = new ProtobufReader(message);
+        var fields = new ProtobufReader(message);
+        while (Next(ref fields, out var field, out var number, out var bytes))
         {
-            switch (fields.Field)
+            switch (field)
             {
                 case CreatedField:
-                    IsCreated = fields.Number != 0;
+                    IsCreated = number != 0;
                     break;
                 case CanceledField:
-                    IsCanceled = fields.Number != 0;
+                    IsCanceled = number != 0;
                     break;
                 case ReasonField:
-                    CancelReason = System.Text.Encoding.UTF8.GetString(fields.Octets);
+                    CancelReason = System.Text.Encoding.UTF8.GetString(bytes);
                     break;
             }
         }
@@ -49,11 +50,11 @@ internal ref struct WatchResponseReader
     /// <summary>Goes to the next event; false at the end.</summary>
     public bool NextEvent()
     {
-        while (events.Next())
+        while (Next(ref events, out var field, out _, out var bytes))
         {
-            if (events.Field != EventsField)
+            if (field != EventsField)
                 continue;
-            Value = Find(Find(events.Octets, EventKvField), KvValueField);
+            Value = Find(Find(bytes, EventKvField), KvValueField);
             return true;
         }
 
@@ -62,13 +63,18 @@ internal ref struct WatchResponseReader
 
     private static ReadOnlySpan<byte> Find(ReadOnlySpan<byte> message, int field)
     {
-        var fields = new ProtoReader(message);
-        while (fields.Next())
+        var fields = new ProtobufReader(message);
+        while (Next(ref fields, out var found, out _, out var bytes))
         {
-            if (fields.Field == field)
-                return fields.Octets;
+            if (found == field)
+                return bytes;
         }
 
         return [];
     }
+
+    private static bool Next(
+        scoped ref ProtobufReader reader, out int field, out ulong number, out ReadOnlySpan<byte> bytes) =>
+        reader.TryReadField(out field, out number, out bytes)
+        || (reader.IsMalformed ? throw new Http2Exception("a response is not a protobuf message") : false);
 }

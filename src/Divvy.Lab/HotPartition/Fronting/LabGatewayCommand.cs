@@ -25,12 +25,9 @@ internal static class LabGatewayCommand
         var servers = ServerListOption.Create();
         var space = TypedOption.Text("--namespace", "data", "NAME", "The namespace of the data shards.");
         var port = TypedOption.Number("--port", DefaultPort, 1, ushort.MaxValue, "Its port on loopback.");
-        var cache = new Option<CacheMode>("--cache")
-        {
-            Description = "Which reads are cached: auto (hot keys), on (all) or off (none).",
-            HelpName = "auto|on|off",
-            DefaultValueFactory = _ => CacheMode.Auto,
-        };
+        var cache = TypedOption.Value(
+            "--cache", CacheMode.Auto, "auto|on|off",
+            "Which reads are cached: auto (hot keys), on (all) or off (none).");
         var ttl = TypedOption.Duration(
             "--cache-ttl", Duration.Seconds(60), "How long a response is cached.");
         var supervised = SupervisedOption.Create();

@@ -59,19 +59,11 @@ internal static class DataShardCommand
         return command;
     }
 
-    public static Option<Duration> ServiceTime()
-    {
-        var option = TypedOption.Duration(
-            "--service-time", new Duration(DataShardSettings.DefaultServiceTime),
-            "How long a shard works on a request, give or take a fifth.");
-        option.Validators.Add(result =>
-        {
-            if (!result.Errors.Any() && result.GetValueOrDefault<Duration>().Value is var time
-                && (time <= TimeSpan.Zero || time > TimeSpan.FromMinutes(1)))
-                result.AddError("--service-time must be above 0 and at most 1m.");
-        });
-        return option;
-    }
+    public static Option<Duration> ServiceTime() => TypedOption.Duration(
+        "--service-time", new Duration(DataShardSettings.DefaultServiceTime),
+        "How long a shard works on a request, give or take a fifth.").Require(
+        time => time.Value > TimeSpan.Zero && time.Value <= TimeSpan.FromMinutes(1),
+        "--service-time must be above 0 and at most 1m.");
 
     public static Option<int> Slots() =>
         TypedOption.Number("--slots", 1, 1, 10_000, "How many requests a shard works on at a time.");

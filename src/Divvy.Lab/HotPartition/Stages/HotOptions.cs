@@ -32,12 +32,8 @@ internal sealed class HotOptions(bool usesKnownPorts)
     private readonly Option<int> slots = DataShardCommand.Slots();
     private readonly Option<int> queue = DataShardCommand.Queue();
 
-    public void AddTo(Command command)
-    {
-        foreach (var option in new Option[]
-            { port, shardPort, listen, http, prometheus, traces, otlp, serviceTime, slots, queue })
-            command.Options.Add(option);
-    }
+    public void AddTo(Command command) =>
+        command.Add([port, shardPort, listen, http, prometheus, traces, otlp, serviceTime, slots, queue]);
 
     /// <summary>Reads them; the folder is still to be said. <exception cref="CommandException">A port is
     /// taken.</exception></summary>

@@ -11,7 +11,7 @@ internal sealed class ProfileRecorder(LoadProfile profile)
     private readonly Sum all = new();
     private readonly Sum[] streams = [.. profile.Streams.Select(_ => new Sum())];
     private readonly Dictionary<string, long> keys = new(StringComparer.Ordinal);
-    private readonly List<Second> seconds = [];
+    private readonly List<ProfileSecond> seconds = [];
     private readonly Dictionary<string, long> causes = [];
     private long hits;
 
@@ -35,8 +35,8 @@ internal sealed class ProfileRecorder(LoadProfile profile)
             hits += sample.IsHit ? 1 : 0;
             var second = (int)sample.Due.TotalSeconds;
             while (seconds.Count <= second)
-                seconds.Add(new Second());
-            seconds[second].Add(sample);
+                seconds.Add(new(0, 0));
+            seconds[second] = new(seconds[second].Count + 1, seconds[second].Hits + (sample.IsHit ? 1 : 0));
         }
     }
 
@@ -66,7 +66,7 @@ internal sealed class ProfileRecorder(LoadProfile profile)
                         .Take(TopKeys).Select(key => (key.Key, key.Value)),
                 ],
                 Elapsed = elapsed,
-                Seconds = [.. seconds.Select(second => second.Summary)],
+                Seconds = [.. seconds],
             };
         }
     }
@@ -89,25 +89,6 @@ internal sealed class ProfileRecorder(LoadProfile profile)
             histogram.Record(sample.Latency.Ticks);
             ticks += sample.Latency.Ticks;
             Failed += sample.IsOk ? 0 : 1;
-        }
-    }
-
-    private sealed class Second
-    {
-        private long count;
-        private long failed;
-        private long hits;
-        private TimeSpan sum;
-
-        public ProfileSecond Summary =>
-            new(count == 0 ? 0 : Math.Round(sum.TotalMilliseconds / count, 2), count, failed, hits);
-
-        public void Add(in ProfileSample sample)
-        {
-            count++;
-            failed += sample.IsOk ? 0 : 1;
-            hits += sample.IsHit ? 1 : 0;
-            sum += sample.Latency;
         }
     }
 }

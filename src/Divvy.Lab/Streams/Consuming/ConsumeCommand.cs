@@ -29,13 +29,10 @@ internal sealed class ConsumeCommand
         DefaultValueFactory = _ => string.Create(
             CultureInfo.InvariantCulture, $"{Environment.MachineName.ToLowerInvariant()}-{Environment.ProcessId}"),
     };
-    private readonly Option<bool> parentsFirst = new("--process-parents-first")
-    {
-        Description = "Make a shard wait until its parents are processed; false starts at once and can break the "
-            + "order of a key's records.",
-        HelpName = "true|false",
-        DefaultValueFactory = _ => true,
-    };
+    private readonly Option<bool> parentsFirst = TypedOption.Value(
+        "--process-parents-first", true, "true|false",
+        "Make a shard wait until its parents are processed; false starts at once and can break the order of a key's "
+        + "records.");
     private readonly Option<string> recreated = TypedOption.Text(
         "--recreated-stream", BeginAnew, $"{BeginAnew}|{Refuse}",
         "If the stream was deleted and re-created with the same name: read the new one from its oldest "

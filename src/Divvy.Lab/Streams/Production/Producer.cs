@@ -36,23 +36,11 @@ internal sealed class Producer(
             if (IsEnough(settings, report, due))
                 break;
             if (due > elapsed)
-                await PauseAsync(due - elapsed, stop);
+                await Task.Delay(due - elapsed, clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         return report;
     }
 
     private static bool IsEnough(ProduceSettings settings, ProduceReport report, TimeSpan elapsed) =>
         report.Records >= settings.Count || elapsed >= settings.Duration;
-
-    private async Task PauseAsync(TimeSpan delay, CancellationToken stop)
-    {
-        try
-        {
-            await Task.Delay(delay, clock, stop);
-        }
-        catch (OperationCanceledException)
-        {
-            // Asked to stop: the loop sees it.
-        }
-    }
 }

@@ -1,5 +1,5 @@
 using System.Threading.Channels;
-using Divvy.Client.Http;
+using Divvy.Client.IO;
 
 namespace Divvy.Simulation.Network;
 

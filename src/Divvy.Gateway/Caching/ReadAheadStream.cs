@@ -1,5 +1,5 @@
 using System.Buffers;
-using Divvy.Client.Http;
+using Divvy.Client.IO;
 
 namespace Divvy.Gateway.Caching;
 

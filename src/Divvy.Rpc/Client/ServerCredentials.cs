@@ -21,8 +21,8 @@ public sealed record ServerCredentials
     /// <summary>The path of the client certificate's private key. Default: the certificate's file.</summary>
     public string? KeyPath { get; set; }
 
-    /// <summary>Returns a copy with unset values taken from <c>DIVVY_TOKEN</c>, <c>DIVVY_TOKEN_FILE</c>, <c>DIVVY_CACERT</c>,
-    /// <c>DIVVY_CERT</c> and <c>DIVVY_KEY</c>.</summary>
+    /// <summary>Returns a copy with unset values taken from <c>DIVVY_TOKEN</c>, <c>DIVVY_TOKEN_FILE</c>,
+    /// <c>DIVVY_CACERT</c>, <c>DIVVY_CERT</c> and <c>DIVVY_KEY</c>.</summary>
     /// <param name="variable">Reads a variable. Default: the process environment.</param>
     public ServerCredentials OrVariables(Func<string, string?>? variable = null)
     {

@@ -1,4 +1,4 @@
-using Divvy.Client.Http;
+using Divvy.Client.IO;
 
 namespace Divvy.Testing.Transport;
 

@@ -1,4 +1,4 @@
-namespace Divvy.Client.Http;
+namespace Divvy.Client.IO;
 
 /// <summary>A stream that is read asynchronously from start to end. It cannot seek, and is read-only unless a subclass
 /// overrides that.</summary>

@@ -11,6 +11,17 @@ public sealed class FolderTests
     /// </summary>
     private static readonly (string From, string To)[] HeldByPublicTypes =
     [
+        // ShardHost runs the session and the state transfers, which take ShardHostOptions and HandOver.
+        ("Divvy.Client.Hosting", "Divvy.Client.Hosting.Session"),
+        ("Divvy.Client.Hosting", "Divvy.Client.Hosting.StateTransfer"),
+        // RequireShard and UseShardHost add middleware that uses Shard, ShardKey and SharedResponseAttribute.
+        ("Divvy.Client.AspNetCore", "Divvy.Client.AspNetCore.Admission"),
+        ("Divvy.Client.AspNetCore", "Divvy.Client.AspNetCore.CacheLeases"),
+        // AddShardHost and AddShardRouter compose the other namespaces, which use ShardHost and ShardRouter.
+        ("Divvy.Client.Hosting", "Divvy.Client.AspNetCore"),
+        ("Divvy.Client.Routing", "Divvy.Client.Hosting"),
+        // AddShardCallHandler registers the server, which calls IShardCallHandler.
+        ("Divvy.Client.Calls", "Divvy.Client.Calls.Server"),
         // MvccStore.BeginExport returns MvccExport; MvccImport takes MvccOptions and returns MvccStore.
         ("Divvy.Consensus.Mvcc", "Divvy.Consensus.Mvcc.Export"),
         // MvccStore.BeginHash returns HashCursor, whose Outcome is MvccOutcome.

@@ -4,7 +4,7 @@ using Divvy.Coordination.Safety;
 
 namespace Divvy.Coordination.Admin;
 
-/// <summary>The JSON of the admin API: camelCase; unknown members of a request are refused, since they are misspelt
+/// <summary>The JSON of the admin API: camelCase; unknown members of a request are rejected, since they are typos
 /// settings.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,

@@ -37,7 +37,7 @@ public sealed record PlanningShard(
     /// instead.</summary>
     public ShardDemand Demand { get; init; }
 
-    /// <summary>It is to be merged with a neighbour, and its pin says where.</summary>
+    /// <summary>It is to be merged with a neighbour, and its pin specifies where.</summary>
     public bool IsJoining { get; init; }
 
     /// <summary>Whether its owner is activating it in place of shards that it served. It can move shortly

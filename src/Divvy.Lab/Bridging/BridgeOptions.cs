@@ -20,7 +20,7 @@ internal sealed class BridgeOptions
     private readonly ShapeOptions rx = new("--rx-", "to the client");
     private readonly FaultOptions faults = new();
     private readonly Option<int?> seed = TypedOption.OptionalNumber(
-        "--seed", 0, int.MaxValue, "Repeat the faults of the run that printed this seed.");
+        "--seed", 0, int.MaxValue, "Reproduce the faults of the run that printed this seed.");
 
     /// <summary>Each option is taken with one dash as well, as Go's programs take them.</summary>
     public void AddTo(Command command)

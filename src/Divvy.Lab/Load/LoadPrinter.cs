@@ -20,7 +20,7 @@ internal static class LoadPrinter
         writer.WriteLine($"latency: p50 {report.P50Ms:0.0} ms, p99 {report.P99Ms:0.0} ms, max {report.MaxMs:0.0} ms");
         Print(writer, "of all shards", report.Shards);
         Print(writer, "of moved shards", report.Moved);
-        writer.WriteLine($"answers of a former owner: {report.StaleAnswers}");
+        writer.WriteLine($"responses from a former owner: {report.StaleAnswers}");
         if (report.LongestGaps.Count == 0)
             return;
         writer.WriteLine();

@@ -70,7 +70,7 @@ public sealed class PeerTransport : IPeerTransport
         registry ?? throw new InvalidOperationException("the transport between members was not started");
 
     /// <inheritdoc/>
-    /// <exception cref="IOException">It cannot listen, or the snapshot folder cannot be made; says why.</exception>
+    /// <exception cref="IOException">It cannot listen, or the snapshot directory cannot be created.</exception>
     public void Start(IPeerReceiver receiver)
     {
         if (registry is not null)

@@ -40,7 +40,7 @@ internal sealed class PauseInstance()
             disturbance.Since(lost.Max(entry => entry.UnixNs)).TotalMilliseconds,
             LabSettings.SessionTtl.TotalMilliseconds,
             "ms"));
-        report.Add(Bar.None("answers of a former owner", seen.StaleAnswers));
+        report.Add(Bar.None("responses from a former owner", seen.StaleAnswers));
         report.RequireNoOverlap(stage, disturbance);
         report.Describe(seen);
         var changes = disturbance.Changes(stage.Entries).Where(change => change.From == paused.Id);

@@ -36,7 +36,7 @@ internal sealed class RandomRounds() : Scenario<LabStage>("random", "random roun
         var seen = await load.StopAsync(cancellationToken);
 
         report.Add(Bar.None("lost shards", stage.Shards - stage.Board.Counts(stage.InstanceIds).Values.Sum()));
-        report.Add(Bar.None("answers of a former owner", seen.StaleAnswers));
+        report.Add(Bar.None("responses from a former owner", seen.StaleAnswers));
         var chosen = string.Join(", ", counts.Select(count => $"{count.Value} x {count.Key}"));
         report.Fact($"{stage.Settings.Rounds} rounds: {chosen}");
         report.RequireNoOverlap(stage, disturbance);

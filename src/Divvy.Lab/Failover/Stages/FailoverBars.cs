@@ -27,7 +27,7 @@ internal static class FailoverBars
     {
         report.Add(Bar.None("failed requests", load.Failed));
         report.Add(Bar.AtMost("longest gap of a moved shard, p99", load.Moved.P99Ms, longestGapMs, "ms"));
-        report.Add(Bar.None("answers of a former owner", load.StaleAnswers));
+        report.Add(Bar.None("responses from a former owner", load.StaleAnswers));
         report.Describe(load);
     }
 

@@ -68,6 +68,9 @@ public sealed class DefaultSettingsTests : IAsyncLifetime
         log.Problems.ShouldBeEmpty();
         var console = entries.Single(entry => entry.Contains("The console is at http://127.0.0.1:")).Split(' ')[^1];
         (await http.GetStringAsync(console)).ShouldContain("game");
+
+        await node.StopAsync();
+        log.Problems.ShouldBeEmpty("a graceful stop warns of nothing");
     }
 
     [Fact]

@@ -193,10 +193,9 @@ public sealed class ShardRouter : IAsyncDisposable
             }
             catch (RpcException failure)
             {
-                // The server in a node comes after the application's services, and the node logs what it waits for.
-                var isStarting = channel is not HttpChannel && failure.Code == RpcStatusCode.Unavailable
-                    && Table.Revision == Revision.None;
-                if (LastFailure?.Detail != failure.Detail && !isStarting)
+                // The server in a node starts after the router and stops before it, and the node logs why it is away.
+                var isOwnServer = channel is not HttpChannel && failure.Code == RpcStatusCode.Unavailable;
+                if (LastFailure?.Detail != failure.Detail && !isOwnServer)
                     logger.StreamLost(options.Namespace, channel.Target, Table.Revision.Value, failure.Message);
                 LastFailure = failure;
             }

@@ -9,8 +9,12 @@ internal static partial class NodeLog
     [LoggerMessage("Node {Node} at {Address} looks for its cluster: {Reason}")]
     public static partial void Seeks(this ILogger logger, LogLevel level, string node, string address, string reason);
 
-    [LoggerMessage(LogLevel.Information, "Node {Node} waits for most of its cluster: {Members}")]
-    public static partial void WaitsForMembers(this ILogger logger, string node, IEnumerable<string> members);
+    [LoggerMessage(
+        LogLevel.Information,
+        "Node {Node} waits for most of its cluster: {Members}."
+            + " It needs a majority of the last known voters: {Voters}")]
+    public static partial void WaitsForMembers(
+        this ILogger logger, string node, IEnumerable<string> members, IEnumerable<string> voters);
 
     [LoggerMessage(LogLevel.Information, "Node is ready: {Node} at {Address} in cluster {Cluster:x}, data in {Folder}")]
     public static partial void Ready(this ILogger logger, string node, string address, ulong cluster, string folder);

@@ -177,7 +177,12 @@ internal sealed class NodeLoop
     private async Task ServeAsync(NodeServer opened, bool hasFounded, CancellationToken cancellationToken)
     {
         if (opened.Members.Count > 1)
-            world.Logger.WaitsForMembers(config.Name, opened.Members.Select(member => member.Name));
+        {
+            world.Logger.WaitsForMembers(
+                config.Name,
+                opened.Members.Select(member => member.Name),
+                opened.Members.Where(member => member.IsVoter).Select(member => member.Name));
+        }
         await opened.Store.Ready.WaitAsync(cancellationToken);
         // A new cluster of several acknowledges nothing that is on its founder's disk alone.
         while (opened.Members.Where(member => member.IsVoter).ToList() is [var only]

@@ -207,6 +207,9 @@ public sealed partial class RaftNode
             SendEntries(message.From, progress, term, []);
         else if (progress.Match < log.LastIndex || progress.State == ProgressState.Probe)
             SendAppend(message.From, progress, evenIfEmpty: true);
+        // The order may have been lost, or ignored while the target had not yet applied a membership change.
+        if (message.From == transferTarget && progress.Match == log.LastIndex)
+            SendTimeoutNow(message.From);
         ReleaseReads();
     }
 

@@ -161,6 +161,18 @@ public sealed class MembershipTests
         cluster.Leader!.Id.ShouldBe(new NodeId(3));
     }
 
+    /// <summary>The message may be lost, and a target ignores it until it has applied a committed membership change.</summary>
+    [Fact]
+    public void TransferLeadership_TargetMissesTheOrder_IsToldAgainAfterAHeartbeat()
+    {
+        var cluster = new SimulatedCluster(3);
+        cluster.Elect(1);
+        cluster.Act(cluster[1], member => member.Node.TransferLeadership(new NodeId(3)));
+        cluster.Network.RemoveAll(message => message.Kind == MessageKind.TimeoutNow).ShouldBe(1);
+        cluster.TickAll(2);
+        cluster.Leader!.Id.ShouldBe(new NodeId(3));
+    }
+
     [Fact]
     public void TransferLeadership_TargetDead_RefusesProposalsThenGivesUp()
     {

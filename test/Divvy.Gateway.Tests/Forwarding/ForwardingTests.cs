@@ -37,6 +37,18 @@ public sealed class ForwardingTests(ScriptedCluster cluster) : IClassFixture<Scr
     }
 
     [Theory]
+    [InlineData("http://a/tenant/..%2F../admin")]
+    [InlineData("http://a/tenant/100%/%2e%2e/./calls")]
+    public async Task Target_InAbsoluteFormWithEscapedDotSegments_IsRejected(string target)
+    {
+        var script = cluster.Add("200", GatewayPath.Yarp);
+        var response = await script.GetAsync(target: target);
+        response.Status.ShouldBe(400);
+        response.Body.ShouldContain("origin form");
+        script.Seen.ShouldBeEmpty();
+    }
+
+    [Theory]
     [MemberData(nameof(Paths))]
     public async Task RequestHeaders_ReachTheOwner_ExceptThoseOfTheConnection(GatewayPath path)
     {

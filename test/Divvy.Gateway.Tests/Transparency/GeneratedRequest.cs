@@ -57,8 +57,8 @@ internal sealed record GeneratedRequest(string Method, string Target, List<strin
 
         target += string.Concat(dice.GetItems(Segments, dice.Next(4)).Select(segment => $"/{segment}"))
             + (dice.Next(2) == 0 ? Pick(dice, Queries) : "");
-        // Dots before an escaped slash, and NUL, exist in a path only in absolute form.
-        if (dice.Next(20) == 0 && !target.Contains("..%2F", StringComparison.Ordinal) && !target.Contains("%00", StringComparison.Ordinal))
+        // NUL exists in a path only in absolute form.
+        if (dice.Next(20) == 0 && !target.Contains("%00", StringComparison.Ordinal))
             (target, headers[0]) = ($"http://shop.example{target}", "Host: shop.example");
         var method = dice.Next(3) == 0 ? "GET" : Pick(dice, Methods);
         if (dice.Next(method is "GET" or "HEAD" ? 20 : 2) != 0)

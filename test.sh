@@ -68,7 +68,14 @@ only_computes() { case "$1" in Divvy.Consensus.Tests|Divvy.Core.Tests|Divvy.Simu
 echo "== test"
 trap 'kill $(jobs -p) 2>/dev/null' EXIT
 for name in "${names[@]}"; do only_computes "$name" && run "$name" nice -n 19; done &
-for name in "${names[@]}"; do only_computes "$name" || [ "$name" = Divvy.Packages.Tests ] || run "$name"; done
+# A quick run has two lanes of the others. Each takes the next project that no lane has claimed.
+lane() {
+  for name in "${names[@]}"; do
+    only_computes "$name" || [ "$name" = Divvy.Packages.Tests ] || ! mkdir "$results/$name.claim" 2>/dev/null || run "$name"
+  done
+}
+$quick && lane &
+lane
 wait
 for name in "${names[@]}"; do [ "$name" != Divvy.Packages.Tests ] || run "$name"; done
 

@@ -32,6 +32,7 @@ public sealed class ConsistencyTests(ITestOutputHelper output) : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Slow")]
     public async Task Reads_WhileEverythingMoves_AreNeverOld(bool kills)
     {
         await using var cluster = await ValueCluster.StartAsync(instances: 3, Configure, NamespaceLayout.Ranges);

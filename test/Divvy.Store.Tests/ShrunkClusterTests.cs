@@ -6,6 +6,7 @@ namespace Divvy.Store.Tests;
 public sealed class ShrunkClusterTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Restart_RightAfterTheOtherVoterWasRemoved_LeadsAlone()
     {
         List<EmbeddedStoreOptions> settings = [];

@@ -10,6 +10,7 @@ public sealed class TortureRunTests
     [EtcdTheory]
     [InlineData(1)]
     [InlineData(3)]
+    [Trait("Category", "Slow")]
     public async Task RunAsync_RealEtcd_KeepsItsPromises(int members)
     {
         using var directory = new TempDirectory("torture");

@@ -77,6 +77,7 @@ public sealed class ConsoleSiteTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Safety_MembersOfTheStoreStop_TurnsToNo()
     {
         await using var cluster = await TestCluster.StartAsync(members: 3);

@@ -184,6 +184,7 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task OwnServer_TakesTheSameLoads()
     {
         var (server, address) = await DivvyProcess.StartServerAsync("--shards", "4");

@@ -7,6 +7,7 @@ namespace Divvy.Cli.Tests.Demo;
 public sealed class ClientCommandTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Client_ForAWhile_HoldsEveryShardDrainsAndLeavesAJournal()
     {
         using var directory = new TempDirectory();
@@ -25,6 +26,7 @@ public sealed class ClientCommandTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Client_OneKilledHalfway_ItsShardsMoveToTheOthers()
     {
         using var directory = new TempDirectory();
@@ -54,6 +56,7 @@ public sealed class ClientCommandTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Client_IdInUse_IsRefusedAndNamesTheHolder()
     {
         var (server, address) = await DivvyProcess.StartServerAsync();
@@ -70,6 +73,7 @@ public sealed class ClientCommandTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Client_UnknownNamespace_SaysWhich()
     {
         var (server, address) = await DivvyProcess.StartServerAsync();

@@ -8,6 +8,7 @@ namespace Divvy.Cli.Tests.Gateways;
 public sealed class GatewayCommandTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task HotKey_AtARealGateway_IsNamedCooledAndLeftAloneWhenToldSo()
     {
         var (server, address) = await DivvyProcess.StartServerAsync("--shards", "4");

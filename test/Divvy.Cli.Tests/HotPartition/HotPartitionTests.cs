@@ -10,6 +10,7 @@ namespace Divvy.Cli.Tests.HotPartition;
 public sealed class HotPartitionTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Up_AskedAsTheRunbookAsks_AnswersAndEndsWithZero()
     {
         var (gateway, shards, server) = (Ports.Find(), Ports.Find(4), Ports.Find());

@@ -14,6 +14,7 @@ public sealed class DurableServerTests : IDisposable
     public void Dispose() => folder.Dispose();
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Server_KilledWithADataFolder_HasItsDataAfterwards()
     {
         var node = new Node("single", folder.Path);
@@ -30,6 +31,7 @@ public sealed class DurableServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Server_DataFolderInUse_NamesItAndEnds()
     {
         var node = new Node("single", folder.Path);
@@ -42,6 +44,7 @@ public sealed class DurableServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Server_DataIsDamaged_NamesTheFileAndEnds()
     {
         var node = new Node("single", folder.Path);
@@ -62,6 +65,7 @@ public sealed class DurableServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Server_DiskFails_EndsWithTheReason()
     {
         var node = new Node("single", folder.Path);
@@ -79,6 +83,7 @@ public sealed class DurableServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Servers_ThreeStartedOneByOneAndOneKilled_GoOnAndTakeItBack()
     {
         Node[] nodes = [new("n1", folder.Path), new("n2", folder.Path), new("n3", folder.Path)];
@@ -180,6 +185,7 @@ public sealed class DurableServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Server_JoinsWithoutBeingAdded_IsToldHowAndJoinsAfterwards()
     {
         var old = new Node("n1", folder.Path);
@@ -202,6 +208,7 @@ public sealed class DurableServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Server_AuthenticationIsOn_StillLooksAfterItsShards()
     {
         var node = new Node("single", folder.Path);

@@ -18,6 +18,7 @@ public sealed class EtcdMemberTests : IDisposable
     public void Dispose() => folder.Dispose();
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Members_OneByFlagsAndOneByVariables_AreACluster()
     {
         var (peerA, peerB, clientA, clientB) = (NewUrl(), NewUrl(), NewUrl(), NewUrl());
@@ -48,6 +49,7 @@ public sealed class EtcdMemberTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Member_WithEtcdsSettings_GoesByThem()
     {
         var (client, other, metrics) = (NewUrl(), NewUrl(), NewUrl());

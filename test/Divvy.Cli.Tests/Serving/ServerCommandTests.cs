@@ -8,6 +8,7 @@ namespace Divvy.Cli.Tests.Serving;
 public sealed class ServerCommandTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Server_Terminated_ExitsWithZero()
     {
         var (server, _) = await DivvyProcess.StartServerAsync("--shards", "4");
@@ -20,6 +21,7 @@ public sealed class ServerCommandTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Server_PortInUse_NamesThePortAndSaysWhatToDo()
     {
         using var holder = new TcpListener(IPAddress.Loopback, 0);
@@ -34,6 +36,7 @@ public sealed class ServerCommandTests
     }
 
     [EtcdFact]
+    [Trait("Category", "Slow")]
     public async Task Server_EtcdDownAtStart_SaysSoAndServesWhenItComes()
     {
         await using var etcd = EtcdProcess.Create();
@@ -50,6 +53,7 @@ public sealed class ServerCommandTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Server_EtcdNeverThere_StopsWhenTold()
     {
         await using var server = DivvyProcess.Start(

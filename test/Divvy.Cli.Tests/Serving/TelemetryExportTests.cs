@@ -9,6 +9,7 @@ namespace Divvy.Cli.Tests.Serving;
 public sealed class TelemetryExportTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Server_CollectorInTheEnvironment_GetsMetricsTracesAndLogs()
     {
         var received = new ConcurrentDictionary<string, string>();

@@ -10,6 +10,7 @@ public sealed class EmulatorCommandTests
     private readonly CapturedConsole console = new();
 
     [EmulatorFact]
+    [Trait("Category", "Slow")]
     public async Task Emulator_FreePorts_ServesUntilStoppedThenFreesThem()
     {
         using var directory = new TempDirectory("emulators");

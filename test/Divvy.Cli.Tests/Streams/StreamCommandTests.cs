@@ -17,6 +17,7 @@ public sealed class StreamCommandTests(EmulatorFixture emulator)
     private readonly string stream = EmulatorFixture.NewName("cli");
 
     [EmulatorFact]
+    [Trait("Category", "Slow")]
     public async Task CreateSplitMergeVerifyDelete_TwentyShards_CountAsTheGuideSays()
     {
         (await RunAsync("create", "--shards", "20")).ShouldBe(ExitCode.Ok);

@@ -6,6 +6,7 @@ namespace Divvy.Cli.Tests.Up;
 public sealed class UpCommandTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Up_StartedAskedAndTerminated_ExitsWithZeroAndLeavesCleanJournals()
     {
         using var directory = new TempDirectory();
@@ -30,6 +31,7 @@ public sealed class UpCommandTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Up_AnInstanceIsKilled_SaysSoAndGoesOn()
     {
         var http = $"127.0.0.1:{FreePort.Probe()}";

@@ -12,6 +12,7 @@ public sealed class UserCommandTests : IDisposable
     public void Dispose() => home.Dispose();
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task EveryKindOfVerb_AtAServerWithUsersAndTls_NeedsItsRole()
     {
         using var authority = new TestAuthority();

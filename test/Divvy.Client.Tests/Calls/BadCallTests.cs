@@ -52,6 +52,7 @@ public sealed class BadCallTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Category", "Slow")]
     public async Task CallAsync_HandlerNeverAnswers_EndsAtTheDeadlineWithItsToken(bool isLocal)
     {
         var (cancelled, never) = (new TaskCompletionSource(), new TaskCompletionSource<string>());
@@ -69,6 +70,7 @@ public sealed class BadCallTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Category", "Slow")]
     public async Task CallAsync_HandlerGivesUpAtTheDeadline_SaysThatItWasLate(bool isLocal)
     {
         cluster.Work = async (_, work, cancellationToken) =>

@@ -36,6 +36,7 @@ public sealed class CallConnectionTests
 
     /// <summary>As a frozen process is, or one behind a broken network: connections stand, and nobody says a word.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task SendAsync_InstanceFallsSilent_EndsBeforeTheDeadline()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);

@@ -9,6 +9,7 @@ public sealed class CallCostTests(Xunit.Abstractions.ITestOutputHelper output)
 
     /// <summary>Caller and owner together, with keys, serialized requests and answers.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task CallAsync_OverALine_AllocatesUnder1000Bytes()
     {
         await using var cluster = await CallCluster.StartAsync(instances: 1);

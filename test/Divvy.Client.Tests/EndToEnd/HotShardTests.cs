@@ -21,6 +21,7 @@ public sealed class HotShardTests(ITestOutputHelper output)
     private static readonly TimeSpan interval = TimeSpan.FromMilliseconds(200);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task ShardAtFiveTimesTheMean_IsSplitAndSpreadWithinTenSeconds_AndMergedAfterwards()
     {
         var config = new NamespaceConfig { Layout = NamespaceLayout.Ranges, Shards = Shards, MergeAfterMs = 2_000 };

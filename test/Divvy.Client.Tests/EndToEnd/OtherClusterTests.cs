@@ -17,6 +17,7 @@ public sealed class OtherClusterTests
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(3);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Requests_ForwardedOrRouted_AreRejectedThere()
     {
         await using var other = await ScoreCluster.StartAsync(1);

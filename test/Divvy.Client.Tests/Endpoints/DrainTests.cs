@@ -13,6 +13,7 @@ public sealed class DrainTests
     private const int AnswersBetweenSteps = 2_000;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task DrainAndJoin_BehindAPlainLoadBalancer_FailNothingAndRunEachRequestOnce()
     {
         await using var cluster = await ScoreCluster.StartAsync(instances: 3);

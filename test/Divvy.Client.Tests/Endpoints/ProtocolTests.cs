@@ -33,6 +33,7 @@ public sealed class ProtocolTests
     [Theory]
     [InlineData(1)]
     [InlineData(1_000_000)]
+    [Trait("Category", "Slow")]
     public async Task Http2Only_Move_HandsTheStateOver(int keyLength)
     {
         await using var cluster = await ScoreCluster.StartAsync(instances: 0);

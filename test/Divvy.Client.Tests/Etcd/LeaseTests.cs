@@ -53,6 +53,7 @@ public sealed class LeaseTests(StoreFixture stores) : IClassFixture<StoreFixture
     }
 
     [Theory, MemberData(nameof(Stores))]
+    [Trait("Category", "Slow")]
     public async Task Lease_NotRenewed_ExpiresAndItsKeyGoesAndKeepAliveSaysSo(StoreKind kind)
     {
         var client = await stores.ClientAsync(kind);

@@ -91,6 +91,7 @@ public sealed class WatchTests(StoreFixture stores) : IClassFixture<StoreFixture
     }
 
     [Theory, MemberData(nameof(Stores))]
+    [Trait("Category", "Slow")]
     public async Task WatchAsync_ConsumerReadsLate_MissesNothing(StoreKind kind)
     {
         var client = await stores.ClientAsync(kind);

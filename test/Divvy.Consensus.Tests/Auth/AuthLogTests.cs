@@ -17,6 +17,7 @@ public sealed class AuthLogTests
     private static readonly Arbitrary<int> seeds = Gen.Choose(0, int.MaxValue - 1).ToArbitrary();
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Apply_SameLogOnTwoMembers_GivesTheSameStateAndAnswers() => Prop.ForAll(seeds, seed =>
     {
         var dice = new Random(seed);

@@ -28,6 +28,7 @@ public sealed class KeyRangeSetTests
     private static readonly Gen<KeyRange> bounded = ranges.Where(range => range.Kind != KeyRangeKind.From);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Covers_AnyRange_HoldsExactlyIfEveryKeyOfItIsInSomeMember() => Prop.ForAll(
         Gen.OneOf(bounded, bounded, ranges).ListOf().Select(list => list.Take(6).ToArray()).ToArbitrary(),
         ranges.ToArbitrary(),

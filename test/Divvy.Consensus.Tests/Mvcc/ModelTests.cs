@@ -18,6 +18,7 @@ public sealed class ModelTests
     [InlineData(6)]
     [InlineData(7)]
     [InlineData(8)]
+    [Trait("Category", "Slow")]
     public void Apply_RandomHistory_AnswersAsTheNaiveStoreDoes(int seed)
     {
         var generator = new CommandGenerator(seed);

@@ -13,6 +13,7 @@ public sealed class ExplorerTests
     [InlineData(0, 60)]
     [InlineData(1000, 60)]
     [InlineData(2000, 60)]
+    [Trait("Category", "Slow")]
     public void RandomSchedules_AnySeed_StaySafeAndRecover(int firstSeed, int count)
     {
         for (var seed = firstSeed; seed < firstSeed + count; seed++)

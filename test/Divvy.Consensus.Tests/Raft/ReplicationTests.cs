@@ -122,6 +122,7 @@ public sealed class ReplicationTests
     [InlineData(1ul)]
     [InlineData(2ul)]
     [InlineData(3ul)]
+    [Trait("Category", "Slow")]
     public void Send_MessagesArriveInAnyOrder_AnswersBreedNoMessages(ulong seed)
     {
         const int Missed = 400;

@@ -71,6 +71,7 @@ public sealed class AdminApiTests(StoreFixture stores) : IClassFixture<StoreFixt
     [InlineData("POST", Root + "/shards", """{"shards":[{"id":"x"}]}""", 409, "fixed layout of 4 shards")]
     [InlineData("POST", Root + "/shards", """{"shards":[]}""", 400, "must name the shards")]
     [InlineData("POST", Root + "/shards/0/finish", null, 409, "fixed layout")]
+    [Trait("Category", "Slow")]
     public async Task Request_ThatCannotBeDone_IsAProblemThatSaysWhy(
         string method, string path, string? body, int status, string mentions)
     {

@@ -31,6 +31,7 @@ public sealed class ControllerTests(StoreFixture stores) : IClassFixture<StoreFi
     }
 
     [Theory, MemberData(nameof(Stores))]
+    [Trait("Category", "Slow")]
     public async Task LeaderDies_NoShardMoves_AndTheNextLeads(StoreKind kind)
     {
         await using var cluster = await TestCluster.StartAsync(stores, kind, new NamespaceConfig { Shards = 8 });
@@ -126,6 +127,7 @@ public sealed class ControllerTests(StoreFixture stores) : IClassFixture<StoreFi
     }
 
     [Theory, MemberData(nameof(Stores))]
+    [Trait("Category", "Slow")]
     public async Task Delete_ThenCreateAgain_GenerationsGoOnAboveTheOldOnes(StoreKind kind)
     {
         await using var cluster = await TestCluster.StartAsync(stores, kind, new NamespaceConfig { Shards = 1 });

@@ -16,6 +16,7 @@ public sealed class ScaleTests(StoreFixture stores, ITestOutputHelper output) : 
     public static TheoryData<StoreKind> Stores => StoreFixture.Stores;
 
     [Theory, MemberData(nameof(Stores))]
+    [Trait("Category", "Slow")]
     public async Task FirstAssignment_OfTenThousandShards_ReachesEveryInstance(StoreKind kind)
     {
         await using var cluster = new TestCluster(stores, kind);
@@ -36,6 +37,7 @@ public sealed class ScaleTests(StoreFixture stores, ITestOutputHelper output) : 
     }
 
     [Theory, MemberData(nameof(Stores))]
+    [Trait("Category", "Slow")]
     public async Task Drain_OfOneOfTenInstances_MovesItsHundredShards(StoreKind kind)
     {
         await using var cluster = await TestCluster.StartAsync(stores, kind, new NamespaceConfig { Shards = 1_000 });

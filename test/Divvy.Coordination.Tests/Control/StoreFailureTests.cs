@@ -38,6 +38,7 @@ public sealed class StoreFailureTests
     }
 
     [EtcdFact]
+    [Trait("Category", "Slow")]
     public async Task StoreGoesAwayAndReturns_SessionsAndShardsStay()
     {
         await using var etcd = await EtcdProcess.StartNewAsync();

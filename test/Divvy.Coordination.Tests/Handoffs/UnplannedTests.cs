@@ -11,6 +11,7 @@ public sealed class UnplannedTests(StoreFixture stores) : IClassFixture<StoreFix
     public static TheoryData<StoreKind> Stores => StoreFixture.Stores;
 
     [Theory, MemberData(nameof(Stores))]
+    [Trait("Category", "Slow")]
     public async Task SessionExpires_OwnerIsReplaced_InAHigherGeneration(StoreKind kind)
     {
         await using var cluster = await TestCluster.StartAsync(
@@ -30,6 +31,7 @@ public sealed class UnplannedTests(StoreFixture stores) : IClassFixture<StoreFix
     }
 
     [Theory, MemberData(nameof(Stores))]
+    [Trait("Category", "Slow")]
     public async Task SessionExpires_WithStandby_ActivatesTheStandby(StoreKind kind)
     {
         await using var cluster = await TestCluster.StartAsync(

@@ -153,6 +153,7 @@ public sealed class ListedShardsTests(StoreFixture stores) : IClassFixture<Store
     }
 
     [Theory, MemberData(nameof(Stores))]
+    [Trait("Category", "Slow")]
     public async Task Forget_AFinishedShard_LetsItsNameComeBackAboveItsGenerations(StoreKind kind)
     {
         await using var cluster = await TestCluster.StartAsync(stores, kind, NamespaceConfig.Listed);

@@ -164,6 +164,7 @@ public sealed class SessionStreamTests(StoreFixture stores) : IClassFixture<Stor
     }
 
     [Theory, MemberData(nameof(Stores))]
+    [Trait("Category", "Slow")]
     public async Task Deregister_OfAnEarlierSession_DoesNotEndTheLaterOne(StoreKind kind)
     {
         await using var cluster = await TestCluster.StartAsync(stores, kind, config);

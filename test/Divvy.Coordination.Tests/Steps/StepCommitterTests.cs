@@ -79,6 +79,7 @@ public sealed class StepCommitterTests(StoreFixture stores) : IClassFixture<Stor
     }
 
     [Theory, MemberData(nameof(Stores))]
+    [Trait("Category", "Slow")]
     public async Task Commit_Steps_LeavesOneEventKeyForEachTransaction(StoreKind kind)
     {
         await using var store = await stores.ConnectAsync(kind);

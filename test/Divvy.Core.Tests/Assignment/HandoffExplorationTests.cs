@@ -14,6 +14,7 @@ public sealed class HandoffExplorationTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Category", "Slow")]
     public void Exclusive_RandomSchedules_KeepThePromisesAndComeToRest(int block)
     {
         for (var seed = block * 2_500; seed < (block + 1) * 2_500; seed++)
@@ -46,6 +47,7 @@ public sealed class HandoffExplorationTests
     [InlineData(nameof(Mutant.NoMargin))]
     [InlineData(nameof(Mutant.ServeBeforeItIsSaid))]
     [InlineData(nameof(Mutant.FormerForgets))]
+    [Trait("Category", "Slow")]
     public void ABrokenReading_RandomSchedules_AreCaught(string name)
     {
         var mutant = Enum.Parse<Mutant>(name);

@@ -49,6 +49,7 @@ public sealed class KeyWindowTests
     [InlineData(0.99, 2)]
     [InlineData(1.2, 1)]
     [InlineData(1.2, 2)]
+    [Trait("Category", "Slow")]
     public void Read_AMillionKeysByZipf_FindsTheTop32AndWhoHasOnePercent(double skew, int seed)
     {
         var window = NewWindow((ulong)seed);
@@ -69,6 +70,7 @@ public sealed class KeyWindowTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Read_ARareButExpensiveKey_ListsItAmongAMillion()
     {
         var window = NewWindow(seed: 3);

@@ -66,6 +66,7 @@ public sealed class LoadPlacementTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Plan_LoadsThatWaverByTenPercent_MovesNothing()
     {
         var dice = new Random(1);

@@ -42,6 +42,7 @@ public sealed class PlannerPropertyTests
         }).Check(many);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Plan_CarriedOutAgainAndAgain_ComesToRest() =>
         Prop.ForAll(RandomClusters.Any, input =>
         {
@@ -57,6 +58,7 @@ public sealed class PlannerPropertyTests
         }).Check(many);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Plan_BalancedEqualCapacities_ReachesADifferenceOfOneWithTheMovesItAnnounced() =>
         Prop.ForAll(RandomClusters.Plain, Gen.Choose(0, 1000).ToArbitrary(), (input, seed) =>
         {

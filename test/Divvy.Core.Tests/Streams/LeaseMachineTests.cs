@@ -220,6 +220,7 @@ public sealed class LeaseMachineTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Run_AnyLivesOfWorkers_EndsBalancedWithEveryLeaseOwnedOnce() =>
         Prop.ForAll(Lives.ToArbitrary(), static lives =>
         {

@@ -10,6 +10,7 @@ public sealed class AnswerStoreTests
     [InlineData(0.99, 200_000, 1_000)]
     [InlineData(1.2, 200_000, 1_000)]
     [InlineData(1.5, 1_000, 100)]
+    [Trait("Category", "Slow")]
     public void Put_SkewedTraffic_HitsWithinAPointOfTheOptimum(double skew, int keys, int places)
     {
         var sums = new double[keys];

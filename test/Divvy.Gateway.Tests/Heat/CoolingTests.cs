@@ -14,6 +14,7 @@ public sealed class CoolingTests
     [InlineData("", "Cookie", "uncacheable", "the requests have an Authorization or Cookie header")]
     [InlineData("Cache-Control=public", "Cookie", "cache", null)]
     [InlineData("Cache-Control=private", "User-Agent", "uncacheable", "the responses are private, no-store or no-cache")]
+    [Trait("Category", "Slow")]
     public async Task HotKey_IsCooled_OrTheViewSaysWhyNot(string query, string varying, string mitigation, string? why)
     {
         await using var cluster = await ValueCluster.StartAsync(instances: 1);

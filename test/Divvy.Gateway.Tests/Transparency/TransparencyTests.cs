@@ -25,6 +25,7 @@ public sealed partial class TransparencyTests(ITestOutputHelper output)
         ["date", "connection", "transfer-encoding", "content-length", "age", "cache-status", "divvy-generation", "divvy-instance"];
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task GeneratedRequests_OnEveryWay_AreSeenAndAnsweredAlike()
     {
         await using var cluster = await ValueCluster.StartAsync(configure: options => options.Cache = CacheMode.Auto, endpoints: Map);

@@ -140,6 +140,7 @@ public sealed class ShardStoreTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Write_StoreSilent_TimesOutAndTooManyAreRefusedAtOnce()
     {
         var store = await bench.OwnAsync(1);

@@ -86,6 +86,7 @@ public sealed class DualListenerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task KeepAlive_ClientAnswersNoPing_IsClosed()
     {
         await using var strict = await EchoServer.StartAsync(new()

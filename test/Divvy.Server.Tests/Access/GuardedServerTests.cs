@@ -108,6 +108,7 @@ public sealed class GuardedServerTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Host_WhoseTokenIsWithdrawn_LosesItsSessionUntilItsFileHasAnother()
     {
         await using var server = await GuardedServer.StartAsync(options => options.Namespace = "game");
@@ -134,6 +135,7 @@ public sealed class GuardedServerTests
     [Theory]
     [InlineData(true, "host:game")]
     [InlineData(false, "admin")]
+    [Trait("Category", "Slow")]
     public async Task Certificates_NameUsersAndFollowTheirFiles(bool hasUsers, string role)
     {
         using TestAuthority first = new(), second = new();
@@ -176,6 +178,7 @@ public sealed class GuardedServerTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Start_ItsEtcdIsAway_IsNotReadyBeforeItIsBack()
     {
         using var log = new CollectedLog();

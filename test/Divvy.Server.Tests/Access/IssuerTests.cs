@@ -49,6 +49,7 @@ public sealed class IssuerTests : IAsyncLifetime
     // Kubernetes
     [InlineData("kubernetes.io.serviceaccount.name", """ "kubernetes.io":{"namespace":"shop","serviceaccount":{"name":"on-call"}} """, 200)]
     [InlineData("kubernetes.io.namespace.name", """ "kubernetes.io":{"namespace":"on-call"} """, 403)]
+    [Trait("Category", "Slow")]
     public async Task RoleClaim_InAnIssuersFormat_GrantsOnlyItsValues(string roleClaim, string claims, int status)
     {
         Trust($""" "roleClaim":"{roleClaim}" """);

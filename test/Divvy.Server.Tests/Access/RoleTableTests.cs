@@ -35,6 +35,7 @@ public sealed class RoleTableTests
     ];
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task EveryRoute_AsEveryRole_IsAsTheTableSays()
     {
         var (metrics, failpoints) = (ListenAddress.Loopback(FreePort.Probe()), ListenAddress.Loopback(FreePort.Probe()));

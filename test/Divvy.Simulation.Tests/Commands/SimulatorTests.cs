@@ -28,6 +28,7 @@ public sealed class SimulatorTests : IDisposable
     }
 
     [Theory, InlineData("store"), InlineData("distributor"), InlineData("nodes"), InlineData("streams"), InlineData("restores")]
+    [Trait("Category", "Slow")]
     public async Task Run_OneSeed_DoesSomethingAndRepeats(string workload)
     {
         var (exitCode, output) = await SimulatorProcess.RunAsync(
@@ -39,6 +40,7 @@ public sealed class SimulatorTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Random_GivenStart_PrintsItAndCoversEveryWorkload()
     {
         var workloads = Enum.GetNames<Runs.WorkloadKind>();
@@ -53,6 +55,7 @@ public sealed class SimulatorTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Seeds_Few_SayHowManySimulatedSecondsASecondOfOneCoreGave()
     {
         var (exitCode, output) = await SimulatorProcess.RunAsync(
@@ -64,6 +67,7 @@ public sealed class SimulatorTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Run_Timeline_IsWrittenAsTextAndAsSwimLanes()
     {
         foreach (var name in (string[])["run.txt", "run.html"])
@@ -90,6 +94,7 @@ public sealed class SimulatorTests : IDisposable
     [InlineData("5..2: must be seeds as FIRST..LAST", "seeds", "5..2")]
     [InlineData("--jobs 0: must be from 1 to 256", "seeds", "1..2", "--jobs", "0")]
     [InlineData("timeline could not be written", "run", "--seed", "1", "--seconds", "1", "--timeline", "/nowhere/x.html")]
+    [Trait("Category", "Slow")]
     public async Task BadInput_OneSentenceAndExitCode2(string expected, params string[] arguments)
     {
         var (exitCode, output) = await SimulatorProcess.RunAsync(patience, arguments);

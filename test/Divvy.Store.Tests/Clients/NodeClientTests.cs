@@ -12,6 +12,7 @@ public sealed class NodeClientTests
         ["put", "txn", "watch", "lease", "lock", "election", "auth", "maintenance", "grpc"];
 
     [NodeFact]
+    [Trait("Category", "Slow")]
     public async Task Clients_OfADurableMember_EveryCheckPasses()
     {
         using var folder = new TempDirectory();
@@ -20,6 +21,7 @@ public sealed class NodeClientTests
     }
 
     [NodeFact]
+    [Trait("Category", "Slow")]
     public async Task Clients_OfThreeMembers_EveryCheckPasses()
     {
         await using var cluster = await ServedCluster.StartAsync();

@@ -258,6 +258,7 @@ public abstract class AuthConformance<TServer> : IAsyncLifetime
     }
 
     [ConformanceFact]
+    [Trait("Category", "Slow")]
     public async Task Lease_ThatIsOver_TakesItsKeysWithoutAnyUser()
     {
         var root = await Anyone.EnableAsync();

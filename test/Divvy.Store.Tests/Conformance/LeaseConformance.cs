@@ -129,6 +129,7 @@ public abstract class LeaseConformance(IServer server)
     }
 
     [ConformanceFact]
+    [Trait("Category", "Slow")]
     public async Task Expiry_NotRenewed_DeletesTheKeysAndTellsWatchers()
     {
         await using var watch = await WatchClient.OpenAsync(api.Channel);

@@ -178,6 +178,7 @@ public abstract class WatchConformance(IServer server)
     }
 
     [ConformanceFact]
+    [Trait("Category", "Slow")]
     public async Task Watch_LongPast_IsHeardInOrderWithoutGaps()
     {
         var first = await api.RevisionAsync() + 1;

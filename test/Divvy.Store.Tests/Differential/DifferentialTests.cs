@@ -29,6 +29,7 @@ public sealed class DifferentialTests(ITestOutputHelper output)
     private readonly SortedDictionary<string, int> outcomes = new(StringComparer.Ordinal);
 
     [EtcdFact]
+    [Trait("Category", "Slow")]
     public async Task RandomRequests_ToStoreAndEtcd_AreAnsweredAlike()
     {
         var (wanted, limit) = (Number("DIVVY_DIFFERENTIAL"), TimeSpan.MaxValue);

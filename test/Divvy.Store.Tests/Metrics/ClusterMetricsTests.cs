@@ -96,6 +96,7 @@ public sealed class ClusterMetricsTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Trouble_OfEachKind_MovesWhatCountsIt()
     {
         var leader = await cluster.LeaderAsync();

@@ -15,6 +15,7 @@ public sealed class ChangedStreamsTests(FaithfulFixture services)
     [InlineData(LeaseStoreKind.Table, default(LeaseKeyFormat), default(LeaseKeyFormat))]
     [InlineData(LeaseStoreKind.Distributor, default(LeaseKeyFormat), default(LeaseKeyFormat))]
     [InlineData(LeaseStoreKind.Table, LeaseKeyFormat.MultiStream, LeaseKeyFormat.SingleStream)] // Keys move there and back.
+    [Trait("Category", "Slow")]
     public async Task Start_StreamAddedAndRemoved_RepeatsNothing(LeaseStoreKind store, LeaseKeyFormat ofTwo, LeaseKeyFormat ofOne)
     {
         await using var application = await StreamApplication.CreateAsync(services, store);

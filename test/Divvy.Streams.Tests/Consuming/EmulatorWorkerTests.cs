@@ -67,6 +67,7 @@ public abstract class EmulatorWorkerTests(EmulatorFixture emulator)
     }
 
     [EmulatorFact]
+    [Trait("Category", "Slow")]
     public async Task Read_ThroughBurstsOfEveryFault_ProcessesEachRecordOnceInOrder()
     {
         const int records = 300;

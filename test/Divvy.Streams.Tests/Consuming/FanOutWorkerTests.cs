@@ -77,6 +77,7 @@ public sealed class FanOutWorkerTests : IAsyncLifetime
     [InlineData("cut")]
     [InlineData("broken off")]
     [InlineData("damaged")]
+    [Trait("Category", "Slow")]
     public async Task Pushed_SubscriptionDisturbed_LosesAndRepeatsNothing(string disturbance)
     {
         server.Disturb(events =>

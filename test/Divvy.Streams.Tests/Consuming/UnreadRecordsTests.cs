@@ -11,6 +11,7 @@ namespace Divvy.Streams.Tests.Consuming;
 public abstract class UnreadRecordsTests(EmulatorFixture emulators)
 {
     [EmulatorTheory, InlineData(LeaseStoreKind.Table), InlineData(LeaseStoreKind.Distributor)]
+    [Trait("Category", "Slow")]
     public async Task Latest_SplitBeforeTheFirstCheckpoint_ReadsTheChildrenFromTheirBeginning(LeaseStoreKind store)
     {
         await using var application = await StreamApplication.CreateAsync(emulators, store);
@@ -30,6 +31,7 @@ public abstract class UnreadRecordsTests(EmulatorFixture emulators)
     }
 
     [EmulatorTheory, InlineData(LeaseStoreKind.Table), InlineData(LeaseStoreKind.Distributor)]
+    [Trait("Category", "Slow")]
     public async Task Latest_MergedBeforeTheFirstCheckpoint_ReadsTheChildFromItsBeginning(LeaseStoreKind store)
     {
         await using var application = await StreamApplication.CreateAsync(emulators, store, shards: 2);
@@ -50,6 +52,7 @@ public abstract class UnreadRecordsTests(EmulatorFixture emulators)
     /// <summary>The stream had been split: the one open shard of the new stream has a lease that says it is finished.
     /// </summary>
     [EmulatorTheory, InlineData(LeaseStoreKind.Table), InlineData(LeaseStoreKind.Distributor)]
+    [Trait("Category", "Slow")]
     public async Task Start_StreamWasMadeAgain_ReadsTheNewOne(LeaseStoreKind store)
     {
         await using var application = await StreamApplication.CreateAsync(emulators, store);
@@ -64,6 +67,7 @@ public abstract class UnreadRecordsTests(EmulatorFixture emulators)
     }
 
     [EmulatorTheory, InlineData(LeaseStoreKind.Table), InlineData(LeaseStoreKind.Distributor)]
+    [Trait("Category", "Slow")]
     public async Task Start_StreamWasMadeAgainAndThatIsRefused_SaysSo(LeaseStoreKind store)
     {
         await using var application = await StreamApplication.CreateAsync(emulators, store);

@@ -16,6 +16,7 @@ public sealed class TypeShapeTests
     [Theory]
     [InlineData(1, OptimizationLevel.Release)]
     [InlineData(2, OptimizationLevel.Debug)]
+    [Trait("Category", "Slow")]
     public void AnyType_RoundTripsOrIsRejectedByName(int seed, OptimizationLevel level)
     {
         var generator = new TypeGenerator(new Random(seed));

@@ -6,6 +6,7 @@ public sealed class FrameBufferTests
 {
     /// <summary>Frames of all sizes, which come in parts of all sizes.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void Next_HoweverTheBytesCome_GivesTheFramesThatWereSent()
     {
         for (var seed = 0; seed < 200; seed++)

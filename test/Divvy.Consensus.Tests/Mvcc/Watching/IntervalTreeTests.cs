@@ -9,6 +9,7 @@ public sealed class IntervalTreeTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Category", "Slow")]
     public void Find_AfterRandomChanges_FindsWhatAskingAllFinds(int seed)
     {
         var dice = new Random(seed);

@@ -17,6 +17,7 @@ public sealed class ChangeoverTests
 
     [Theory]
     [MemberData(nameof(Waits))]
+    [Trait("Category", "Slow")]
     public void FromKcl3_OneAtATime_AsksForItsShare(int wait) =>
         From(3, wait).World.Trace.ShouldContain(line => line.Contains("asks java"));
 
@@ -39,6 +40,7 @@ public sealed class ChangeoverTests
 
     [Theory]
     [MemberData(nameof(Waits))]
+    [Trait("Category", "Slow")]
     public void ToKcl2_OneAtATimeAndTheLastStoppedFirst_LeavesNoLeaseUnread(int wait)
     {
         var fleet = Ours();

@@ -36,6 +36,7 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
     }
 
     [EmulatorFact]
+    [Trait("Category", "Slow")]
     public async Task Start_TwoMoreWorkers_BalancesInTheFewestMoves()
     {
         foreach (var name in (string[])["a", "b", "c"])
@@ -58,6 +59,7 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
     }
 
     [EmulatorFact]
+    [Trait("Category", "Slow")]
     public async Task Dispose_WithoutStopping_OthersTakeTheLeasesWhenTheirTimeIsOver()
     {
         await StartAsync("a", 6);
@@ -105,6 +107,7 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
     }
 
     [EmulatorFact]
+    [Trait("Category", "Slow")]
     public async Task Start_TableOfJavaWorkers_TakesOverAndLeavesItReadable()
     {
         var key = "shardId-000000000003";

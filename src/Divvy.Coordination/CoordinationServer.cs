@@ -157,6 +157,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         .Unary(ShardingMethods.ReportGateway, new GatewayService(reports, mirror).ReportAsync)
         .Unary(ShardingMethods.ReportProbes, probes.ReportAsync)
         .Unary(ValueMethods.Write, values.WriteAsync)
+        .Unary(ValueMethods.Release, values.ReleaseAsync)
         .Unary(ValueMethods.Read, values.ReadAsync)
         .Unary(ShardingMethods.AddShards, listing.AddAsync)
         .Unary(ShardingMethods.ReadShards, listing.ReadAsync)

@@ -22,6 +22,7 @@ public static class MethodRules
         ForgetShardsRequest request => (AccessRole.Host, request.Namespace),
         ReadValuesRequest request => (AccessRole.Host, request.Namespace),
         WriteValuesRequest request => (AccessRole.Host, request.Namespace),
+        ReleaseValuesRequest request => (AccessRole.Host, request.Namespace),
         _ => (AccessRole.Admin, null),
     };
 }

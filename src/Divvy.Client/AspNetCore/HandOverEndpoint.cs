@@ -21,6 +21,7 @@ internal sealed class HandOverEndpoint(ShardHost host) : IPeerEndpoint
     public async Task HandleAsync(HttpContext context, string? path)
     {
         var request = context.Request;
+        var isNote = HandOverPath.TryRemoveStoreNote(ref path);
         if (!HttpMethods.IsPost(request.Method)
             || !HandOverPath.TryParse(path, out var space, out var shard) || space != host.Namespace
             || !TryRead(request.Headers, out var yielding, out var session))
@@ -37,7 +38,11 @@ internal sealed class HandOverEndpoint(ShardHost host) : IPeerEndpoint
             context.Response.StatusCode = StatusCodes.Status413PayloadTooLarge;
             return;
         }
-        if (host.Receive(shard, session, yielding, new HandOver(state)) is { } refusal)
+        if (isNote)
+        {
+            host.Options.ReceiveStoreNote?.Invoke(shard, state);
+        }
+        else if (host.Receive(shard, session, yielding, new HandOver(state)) is { } refusal)
         {
             context.Response.StatusCode = StatusCodes.Status409Conflict;
             await context.Response.WriteAsync(refusal, context.RequestAborted).ConfigureAwait(false);

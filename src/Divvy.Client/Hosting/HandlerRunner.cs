@@ -123,6 +123,10 @@ internal sealed class HandlerRunner(
         Reason = call.Reason,
         OwnershipEnded = ownershipEnded,
         Progress = status => Reporter.Progress.Report(call, status),
+        SendStoreNote = call is { Kind: HandlerKind.PrepareDrop, Next: { } next, NextAddress: [_, ..] address }
+            ? note => sender.SendAsync(call.Shard, call.Revision, next, address, new(note), HandOverPath.StoreNote)
+                .AsTask()
+            : null,
     };
 
     private static string Describe(Exception failure)

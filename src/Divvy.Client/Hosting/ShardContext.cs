@@ -33,6 +33,9 @@ public sealed class ShardContext
 
     internal Action<string?>? Progress { get; init; }
 
+    /// <summary>Sends the ShardStore's note to the next owner, and never fails; null: there is no next owner.</summary>
+    internal Func<byte[], Task>? SendStoreNote { get; init; }
+
     /// <summary>Reports that <see cref="IShardHandler.PrepareAddAsync"/>, <see cref="IShardHandler.AddAsync"/> or
     /// <see cref="IShardHandler.InheritAsync"/> is making progress. This restarts its timeout, so it is cancelled only
     /// if it stalls. Inexpensive and thread-safe. It has no effect in other methods.</summary>

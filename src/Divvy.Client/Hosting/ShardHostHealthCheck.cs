@@ -30,6 +30,9 @@ internal sealed class ShardHostHealthCheck(params ShardHost[] hosts) : IHealthCh
     {
         if (Absence(host) is { } reason)
             return new HealthCheckResult(failureStatus, reason);
+        // Not a failure: the database fails for all instances alike, and they still serve what is in memory.
+        if (host.Options.DatabaseProblem?.Invoke() is { } problem)
+            return HealthCheckResult.Degraded($"{host.InstanceId} cannot use its database: {problem}");
         var owned = host.Shards.Where(shard => shard.Role == ShardRole.Active).ToList();
         var missing = owned.Where(shard => shard.Held != HeldState.Added).ToList();
         return missing.Count == 0

@@ -135,7 +135,13 @@ public sealed class ShardHostOptions
     public HttpMessageHandler? PeerHandler { get; set; }
 
     /// <summary>Whether a key of a shard that is served here has stored values; null: there is no store.</summary>
-    internal Func<string, bool>? HasValues { get; set; }
+    internal Func<string, ValueTask<bool>>? HasValues { get; set; }
+
+    /// <summary>Takes the note that a shard's former owner has left for its ShardStore.</summary>
+    internal Action<Core.Identity.ShardId, byte[]>? ReceiveStoreNote { get; set; }
+
+    /// <summary>Why the ShardStore cannot use its database; null: it can, or there is none.</summary>
+    internal Func<string?>? DatabaseProblem { get; set; }
 
     /// <summary>On a node: why its store cannot write, for the health check; null from it: it can.</summary>
     internal Func<string?>? StoreProblem { get; set; }

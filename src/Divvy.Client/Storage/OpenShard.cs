@@ -1,21 +1,54 @@
+using System.Globalization;
 using Divvy.Client.Hosting;
+using Divvy.Rpc.Sharding;
 
 namespace Divvy.Client.Storage;
 
 /// <summary>One stay of a shard's values in this instance: gives <see cref="ShardValues"/> a lock, a clock and the
-/// servers. Thread-safe.</summary>
-internal sealed class OpenShard(
-    ShardContext shard, ShardValues values, ValueClient client, ShardStoreOptions options, TimeProvider time)
+/// engine. Thread-safe.</summary>
+internal sealed class OpenShard
 {
+    /// <summary>A smaller shard is loaded again as quickly as its recent writes are.</summary>
+    private const int MinValuesForNote = 500;
+
+    private const int MaxWarmKeys = 32_768;
+    private const int HashDigits = 16;
+
     private readonly Lock gate = new();
     private readonly Dictionary<StateKey, Action?> watchers = [];
+    private readonly ShardClaim claim;
+    private readonly ShardValues values;
+    private readonly IShardKeeper keeper;
+    private readonly ExpirySweep? sweep;
 
     // Not disposed: it has no timer, and a write may still hold its token.
     private readonly CancellationTokenSource closed = new();
 
-    public ShardContext Shard => shard;
+    private RecentWrites? recent;
 
-    public bool IsOpen => !closed.IsCancellationRequested && !shard.OwnershipEnded.IsCancellationRequested;
+    /// <summary>That of the last stored batch, or of the claim.</summary>
+    private long sequence;
+
+    /// <summary>When the batch in flight was sent; 0: there is none.</summary>
+    private long sentAt;
+
+    public OpenShard(ShardContext shard, ShardValues values, long claimed, IShardKeeper keeper)
+    {
+        (Shard, claim, this.values, sequence, this.keeper) = (shard, ShardClaim.Of(shard), values, claimed, keeper);
+        if (values.Cache is not { } cache)
+            return;
+        Loader = new(
+            gate, values, cache, keys => ReadAsync((engine, _, token) => engine.ReadAsync(claim, keys, token)),
+            keeper.Trim);
+        sweep = new(this, Loader, keeper.Time);
+    }
+
+    public ShardContext Shard { get; }
+
+    /// <summary>Null: all values are resident.</summary>
+    public KeyLoader? Loader { get; }
+
+    public bool IsOpen => !closed.IsCancellationRequested && !Shard.OwnershipEnded.IsCancellationRequested;
 
     /// <summary>Completes when the writes made so far have ended, however.</summary>
     public Task Written
@@ -28,7 +61,7 @@ internal sealed class OpenShard(
     }
 
     /// <summary>Read under the lock.</summary>
-    private long NowMs => values.Observe(time.GetUtcNow().ToUnixTimeMilliseconds());
+    private long NowMs => values.Observe(keeper.Time.GetUtcNow().ToUnixTimeMilliseconds());
 
     public StoredValue? Read(StateKey key)
     {
@@ -42,9 +75,165 @@ internal sealed class OpenShard(
             return values.List(key, NowMs);
     }
 
-    /// <summary>Runs a transaction. Its result counts once the batch is stored: also that of one which only read, for
-    /// it saw what is not stored yet.</summary>
-    public (T Result, WriteBatch? Batch) Run<T>(Func<ShardTransaction, T> body)
+    /// <summary>Looks at a key's values, after loading them if need be.</summary>
+    public async ValueTask<T> UseAsync<TState, T>(
+        string key, TState state, Func<OpenShard, TState, T> look, CancellationToken cancellationToken)
+    {
+        if (Loader is null)
+            return look(this, state);
+        var hold = Loader.Take([key]);
+        try
+        {
+            await hold.Loaded.WaitAsync(cancellationToken).ConfigureAwait(false);
+            return look(this, state);
+        }
+        finally
+        {
+            Loader.Release(hold);
+        }
+    }
+
+    /// <summary>A page of the stored values that have not expired.</summary>
+    public async ValueTask<StatePage> ScanAsync(string from, CancellationToken cancellationToken)
+    {
+        // The cursor can come from a shard that was split since.
+        var hash = 0UL;
+        if (from.Length > 0 && (from.Length < HashDigits
+            || !ulong.TryParse(from.AsSpan(0, HashDigits), NumberStyles.AllowHexSpecifier, null, out hash)))
+            throw new ArgumentException("This is not the cursor of a page.", nameof(from));
+        if (hash > claim.Range.Last)
+            return new([], "", null);
+        from = hash < claim.Range.Start ? "" : from;
+        var page = await ReadAsync((engine, _, token) => engine.ScanAsync(claim, from, token)).AsTask()
+            .WaitAsync(cancellationToken).ConfigureAwait(false);
+        var nowMs = keeper.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        return page with { Entries = [.. page.Entries.Where(one => one.ExpiresMs == 0 || nowMs < one.ExpiresMs)] };
+    }
+
+    /// <summary>Reads from the engine, and checks that the result includes every acknowledged write.</summary>
+    public async ValueTask<StatePage> ReadAsync(
+        Func<IStateEngine, ShardClaim, CancellationToken, ValueTask<StatePage>> read)
+    {
+        var (client, own) = (keeper.Client, new WriteStamp(claim.Generation.Value, Volatile.Read(ref sequence)));
+        try
+        {
+            var page = await client.ReadAsync(token => read(client.Engine, claim, token), closed.Token)
+                .ConfigureAwait(false);
+            if (page.Stamp?.Includes(own) != false)
+                return page;
+        }
+        catch (OperationCanceledException)
+        {
+            throw Left(wasSent: false);
+        }
+
+        keeper.Fence(this, null);
+        throw client.IsDatabase
+            ? new(ShardStoreFailure.Unavailable, $"{Shard} has a later owner, or the database has lost writes.")
+            : Left(wasSent: false);
+    }
+
+    /// <summary>Runs a transaction, and waits until its changes and all that it has read are stored.</summary>
+    public async Task<T> TransactAsync<T>(
+        string key, Func<ShardTransaction, T> body, CancellationToken cancellationToken)
+    {
+        var run = Loader is null ? new(Run(null, body)) : RunLoadedAsync(key, body);
+        var (result, batch) = run.IsCompleted
+            ? await run.ConfigureAwait(false)
+            : await run.AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (batch is null)
+            return result;
+        var timeout = keeper.Options.WriteTimeout;
+        try
+        {
+            var refusal = await batch.Outcome.Task.WaitAsync(timeout, keeper.Time, cancellationToken)
+                .ConfigureAwait(false);
+            return refusal is null ? result : throw new ShardStoreException(refusal.Failure, refusal.Message);
+        }
+        catch (TimeoutException)
+        {
+            throw new ShardStoreException(
+                ShardStoreFailure.OutcomeUnknown,
+                $"The store has not confirmed the write of '{key}' in {timeout.TotalSeconds} s. {keeper.Client.Problem}"
+                    .TrimEnd());
+        }
+    }
+
+    /// <summary>Call it once a second.</summary>
+    public void Tick()
+    {
+        Expire();
+        lock (gate)
+            recent?.Tick(sequence);
+        if (IsOpen)
+            sweep?.Tick();
+    }
+
+    public void Expire()
+    {
+        WriteBatch? ready;
+        lock (gate)
+        {
+            if (!IsOpen)
+                return;
+            values.Expire(NowMs);
+            ready = values.TakeReady();
+        }
+
+        _ = SendAsync(ready);
+    }
+
+    /// <summary>What helps the next owner to start; null: nothing.</summary>
+    public StoreNote? WriteNote()
+    {
+        var note = new StoreNote();
+        note.Keys.AddRange(Loader?.Warmest(MaxWarmKeys) ?? []);
+        lock (gate)
+        {
+            recent?.AddTo(note);
+            if (recent is not null)
+                note.Last = new() { Generation = claim.Generation.Value, Sequence = sequence };
+        }
+
+        return note.Keys.Count > 0 ? note : null;
+    }
+
+    /// <summary>Has <paramref name="wake"/> called, under the lock, when the value changes or the stay ends.</summary>
+    public void Watch(StateKey key, Action wake)
+    {
+        lock (gate)
+            watchers[key] = watchers.GetValueOrDefault(key) + wake;
+    }
+
+    public void Unwatch(StateKey key, Action wake)
+    {
+        lock (gate)
+        {
+            if ((watchers[key] -= wake) is null)
+                watchers.Remove(key);
+        }
+    }
+
+    /// <param name="verdict">How the batch in flight has failed, if that is known.</param>
+    public void Close(ShardStoreException? verdict = null)
+    {
+        closed.Cancel();
+        lock (gate)
+        {
+            foreach (var batch in values.Abandon())
+                batch.Outcome.TrySetResult(batch.IsSent ? verdict ?? Left(wasSent: true) : Left(wasSent: false));
+            Loader?.Close(Left(wasSent: false));
+            foreach (var wake in watchers.Values)
+                wake!();
+        }
+    }
+
+    private ValueTask<(T Result, WriteBatch? Batch)> RunLoadedAsync<T>(string key, Func<ShardTransaction, T> body) =>
+        Loader!.RunAsync(key, () => Run(key, body));
+
+    /// <summary>A transaction's result counts once the batch is stored: also that of one which only read, for it saw
+    /// what is not stored yet.</summary>
+    private (T Result, WriteBatch? Batch) Run<T>(string? onlyKey, Func<ShardTransaction, T> body)
     {
         (T, WriteBatch?) outcome;
         WriteBatch? ready;
@@ -52,7 +241,8 @@ internal sealed class OpenShard(
         {
             if (!IsOpen)
                 throw Left(wasSent: false);
-            var transaction = new ShardTransaction(shard, values, options, NowMs);
+            RejectIfStalled();
+            var transaction = new ShardTransaction(Shard, onlyKey, values, keeper.Options, NowMs);
             try
             {
                 var result = body(transaction);
@@ -72,51 +262,20 @@ internal sealed class OpenShard(
         return outcome;
     }
 
-    public void Expire()
+    /// <summary>A write behind a batch that is in doubt would only time out, with an unknown outcome.</summary>
+    private void RejectIfStalled()
     {
-        WriteBatch? ready;
-        lock (gate)
+        var (client, since) = (keeper.Client, Volatile.Read(ref sentAt));
+        if (since != 0 && keeper.Time.GetElapsedTime(since - 1) > client.Patience)
         {
-            if (!IsOpen)
-                return;
-            values.Expire(NowMs);
-            ready = values.TakeReady();
-        }
-
-        _ = SendAsync(ready);
-    }
-
-    /// <summary>Has <paramref name="wake"/> called, under the lock, when the value changes or the stay ends.</summary>
-    public void Watch(StateKey key, Action wake)
-    {
-        lock (gate)
-            watchers[key] = watchers.GetValueOrDefault(key) + wake;
-    }
-
-    public void Unwatch(StateKey key, Action wake)
-    {
-        lock (gate)
-        {
-            if ((watchers[key] -= wake) is null)
-                watchers.Remove(key);
-        }
-    }
-
-    public void Close()
-    {
-        closed.Cancel();
-        lock (gate)
-        {
-            foreach (var batch in values.Abandon())
-                batch.Outcome.TrySetResult(Left(batch.IsSent));
-            foreach (var wake in watchers.Values)
-                wake!();
+            throw new ShardStoreException(
+                ShardStoreFailure.Unavailable, client.Problem ?? "The database has not confirmed an earlier write.");
         }
     }
 
     private ShardStoreException Left(bool wasSent) => wasSent
-        ? new(ShardStoreFailure.OutcomeUnknown, $"{shard} left this instance while a write was in flight.")
-        : new(ShardStoreFailure.NotOwner, $"{shard} has left this instance.");
+        ? new(ShardStoreFailure.OutcomeUnknown, $"{Shard} left this instance while a write was in flight.")
+        : new(ShardStoreFailure.NotOwner, $"{Shard} has left this instance.");
 
     private async Task SendAsync(WriteBatch? batch)
     {
@@ -124,28 +283,33 @@ internal sealed class OpenShard(
         {
             try
             {
-                await client.WriteAsync(shard, batch.Changes, closed.Token).ConfigureAwait(false);
-                batch = Commit(batch);
+                Volatile.Write(ref sentAt, keeper.Client.IsDatabase ? keeper.Time.GetTimestamp() + 1 : 0);
+                var stored = await keeper.Client.CommitAsync(claim, sequence, batch.ToEntries(), closed.Token)
+                    .ConfigureAwait(false);
+                batch = Commit(batch, stored);
+                keeper.Trim();
             }
             catch (ShardStoreException refusal)
-                when (refusal.Failure is ShardStoreFailure.Full or ShardStoreFailure.Refused)
+                when (refusal.Failure is not (ShardStoreFailure.NotOwner or ShardStoreFailure.OutcomeUnknown))
             {
                 lock (gate)
+                {
+                    sentAt = 0;
                     values.Abandon().ForEach(one => one.Outcome.TrySetResult(refusal));
+                }
+
                 return;
             }
             catch (Exception end)
             {
-                // Fenced, closed, or the channels are gone: memory no longer says what is stored.
-                closed.Cancel();
-                batch!.Outcome.TrySetResult(end as ShardStoreException ?? Left(wasSent: true));
-                Close();
+                // Fenced, closed, or the engine is gone: memory no longer says what is stored.
+                keeper.Fence(this, end as ShardStoreException);
                 return;
             }
         }
     }
 
-    private WriteBatch? Commit(WriteBatch batch)
+    private WriteBatch? Commit(WriteBatch batch, long stored)
     {
         lock (gate)
         {
@@ -153,6 +317,10 @@ internal sealed class OpenShard(
             if (closed.IsCancellationRequested)
                 return null;
             values.Commit();
+            if (Loader is null && values.Count > MinValuesForNote)
+                recent ??= new(sequence);
+            recent?.Add(batch.Changes.Keys, stored);
+            (sequence, sentAt) = (stored, 0);
             foreach (var key in batch.Changes.Keys)
                 watchers.GetValueOrDefault(key)?.Invoke();
             return values.TakeReady();

@@ -7,8 +7,8 @@ using Divvy.Core.Keys;
 namespace Divvy.Client.Storage;
 
 /// <summary>A durable key-value store for the shards that this instance owns. Reads come from memory. A write completes
-/// when a majority of store members have it on disk; writes from a former owner are rejected. Failures throw
-/// <see cref="ShardStoreException"/>. Cancelling a write stops the wait, not the write. A thread-safe
+/// when a majority of store members, or the database, has it on disk; writes from a former owner are rejected. Failures
+/// throw <see cref="ShardStoreException"/>. Cancelling a write stops the wait, not the write. A thread-safe
 /// singleton.</summary>
 public sealed class ShardStore
 {
@@ -21,26 +21,48 @@ public sealed class ShardStore
     internal ShardStore(OpenShards shards, Func<bool> hasSession) =>
         (this.shards, this.hasSession) = (shards, hasSession);
 
+    /// <summary>Gets a copy of the stored value, or the type's default if there is none. Values must be resident.
+    /// </summary>
+    public T? Get<T>(StateKey key) => Read<T>(Resident().ShardOf(key.Key), key.Resolve());
+
     /// <summary>Gets a copy of the stored value, or the type's default if there is none.</summary>
-    public T? Get<T>(StateKey key) => Read<T>(ShardOf(key.Key), key.Resolve());
+    public async ValueTask<T?> GetAsync<T>(StateKey key, CancellationToken cancellationToken = default) =>
+        ValueReader.Read<T>(key, await FindAsync(key, cancellationToken).ConfigureAwait(false), shards.Options);
+
+    /// <summary>Whether a value is stored. Values must be resident.</summary>
+    public bool Contains(StateKey key) => Resident().ShardOf(key.Key).Read(key.Resolve()) is not null;
 
     /// <summary>Whether a value is stored.</summary>
-    public bool Contains(StateKey key) => ShardOf(key.Key).Read(key.Resolve()) is not null;
+    public async ValueTask<bool> ContainsAsync(StateKey key, CancellationToken cancellationToken = default) =>
+        await FindAsync(key, cancellationToken).ConfigureAwait(false) is not null;
+
+    /// <summary>Lists the values stored under a key, ordered by name. Values must be resident.</summary>
+    public IReadOnlyList<StateKey> List(string key) => Resident().ShardOf(key).List(RequestKey.Resolve(key));
 
     /// <summary>Lists the values stored under a key, ordered by name.</summary>
-    public IReadOnlyList<StateKey> List(string key) => ShardOf(key).List(RequestKey.Resolve(key));
+    public async ValueTask<IReadOnlyList<StateKey>> ListAsync(
+        string key, CancellationToken cancellationToken = default) =>
+        await ShardOf(key).UseAsync(
+            key = RequestKey.Resolve(key), key, static (shard, key) => shard.List(key), cancellationToken)
+            .ConfigureAwait(false);
 
-    /// <summary>Lists the values in one shard, for example in the handler of a call to all shards.</summary>
-    public IReadOnlyList<StateKey> ListShard(ShardId shard) =>
-        (MayAnswer() ? shards.All.FirstOrDefault(open => open.Shard.Shard == shard) : null)?.List(null)
-        ?? throw new ShardStoreException(ShardStoreFailure.NotOwner, $"This instance does not own shard {shard}.");
+    /// <summary>Lists the values in one shard, for example in the handler of a call to all shards. Values must be
+    /// resident.</summary>
+    public IReadOnlyList<StateKey> ListShard(ShardId shard) => Resident().ShardOf(shard).List(null);
 
-    /// <summary>Lists the values in all shards that this instance owns, grouped by shard.</summary>
-    public IReadOnlyList<StateKey> ListOwned()
-    {
-        RequestKey.Current?.HasListedOwned = true;
-        return MayAnswer() ? [.. shards.All.SelectMany(shard => shard.List(null))] : [];
-    }
+    /// <summary>Lists the values in one shard, in no particular order. On demand, it reads them page by page without
+    /// keeping them, and may or may not see concurrent writes.</summary>
+    public IAsyncEnumerable<StateKey> ListShardAsync(ShardId shard, CancellationToken cancellationToken = default) =>
+        ListPagesAsync([ShardOf(shard)], cancellationToken);
+
+    /// <summary>Lists the values in all shards that this instance owns, grouped by shard. Values must be resident.
+    /// </summary>
+    public IReadOnlyList<StateKey> ListOwned() => [.. Resident().Owned().SelectMany(shard => shard.List(null))];
+
+    /// <summary>Lists the values in all shards that this instance owns now, as <see cref="ListShardAsync"/> does. On
+    /// demand, it fails if one of them moves away meanwhile.</summary>
+    public IAsyncEnumerable<StateKey> ListOwnedAsync(CancellationToken cancellationToken = default) =>
+        ListPagesAsync(Owned(), cancellationToken);
 
     /// <summary>Stores a value. It expires after <paramref name="expiresIn"/>, or never if that is null.</summary>
     public Task SetAsync<T>(
@@ -66,21 +88,9 @@ public sealed class ShardStore
     {
         ArgumentNullException.ThrowIfNull(body);
         cancellationToken.ThrowIfCancellationRequested();
-        var (result, batch) = ShardOf(key).Run(transaction => Guarded(body, transaction));
-        if (batch is null)
-            return result;
-        try
-        {
-            var refusal = await batch.Outcome.Task
-                .WaitAsync(shards.Options.WriteTimeout, shards.Time, cancellationToken).ConfigureAwait(false);
-            return refusal is null ? result : throw new ShardStoreException(refusal.Failure, refusal.Message);
-        }
-        catch (TimeoutException)
-        {
-            throw new ShardStoreException(
-                ShardStoreFailure.OutcomeUnknown,
-                $"The store has not confirmed the write of '{key}' in {shards.Options.WriteTimeout.TotalSeconds} s.");
-        }
+        return await ShardOf(key)
+            .TransactAsync(RequestKey.Resolve(key), transaction => Guarded(body, transaction), cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Yields the current value, then the latest value after each change. A slow reader skips values.
@@ -94,9 +104,14 @@ public sealed class ShardStore
         var changed = Channel.CreateBounded<bool>(1);
         Action wake = () => changed.Writer.TryWrite(true);
         using var cancelled = cancellationToken.Register(wake);
+        var hold = shard.Loader?.Take([key.Key]);
         shard.Watch(key, wake);
         try
         {
+            await (hold?.Loaded ?? Task.CompletedTask).WaitAsync(cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (hold?.Loaded is { IsFaulted: true } failed && shard.IsOpen)
+                await failed.ConfigureAwait(false);
             while (shard.IsOpen && !cancellationToken.IsCancellationRequested)
             {
                 yield return Read<T>(shard, key);
@@ -106,6 +121,27 @@ public sealed class ShardStore
         finally
         {
             shard.Unwatch(key, wake);
+            if (hold is { } held)
+                shard.Loader!.Release(held);
+        }
+    }
+
+    private static async IAsyncEnumerable<StateKey> ListPagesAsync(
+        IEnumerable<OpenShard> owned, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        foreach (var shard in owned)
+        {
+            var from = "";
+            do
+            {
+                var page = shard.Loader is null
+                    ? null
+                    : await shard.ScanAsync(from, cancellationToken).ConfigureAwait(false);
+                foreach (var key in page?.Entries.Select(entry => entry.Key) ?? shard.List(null))
+                    yield return key;
+                from = page?.Next ?? "";
+            }
+            while (from.Length > 0);
         }
     }
 
@@ -130,6 +166,32 @@ public sealed class ShardStore
 
     private T? Read<T>(OpenShard shard, StateKey key) => ValueReader.Read<T>(key, shard.Read(key), shards.Options);
 
+    private ValueTask<StoredValue?> FindAsync(StateKey key, CancellationToken cancellationToken) =>
+        ShardOf(key.Key).UseAsync(
+            RequestKey.Resolve(key.Key), key.Resolve(), static (shard, key) => shard.Read(key), cancellationToken);
+
+    // Also for a key that happens to be in memory, so that such code fails on its first run.
+    private ShardStore Resident([CallerMemberName] string method = "") => shards.Budget is null
+        ? this
+        : throw new InvalidOperationException($"Values are loaded on demand: use {method}Async instead of {method}.");
+
+    private List<OpenShard> Owned()
+    {
+        RequestKey.Current?.HasListedOwned = true;
+        if (!MayAnswer())
+            return [];
+        shards.RejectIfReloading(_ => true);
+        return [.. shards.All];
+    }
+
+    private OpenShard ShardOf(ShardId id)
+    {
+        if (MayAnswer() && shards.All.FirstOrDefault(open => open.Shard.Shard == id) is { } found)
+            return found;
+        shards.RejectIfReloading(shard => shard.Shard == id);
+        throw new ShardStoreException(ShardStoreFailure.NotOwner, $"This instance does not own shard {id}.");
+    }
+
     // Two transactions that looked into each other's shards would wait for each other for ever.
     private bool MayAnswer() => isInTransaction
         ? throw new InvalidOperationException("Inside an update or transaction use the transaction, not the store.")
@@ -146,6 +208,7 @@ public sealed class ShardStore
 
     private ShardStoreException NotOwner(string key)
     {
+        shards.RejectIfReloading(shard => shard.Range.Contains(KeyHash.Of(key)));
         // If the request's own shard is gone too, the key may be right.
         var remedy = RequestKey.Current is { } request && hasSession()
             && shards.All.Any(own => request.IsIn(own.Shard))

@@ -10,8 +10,8 @@ public sealed class ShardStoreException : Exception, IStoreFailure
     {
     }
 
-    internal ShardStoreException(ShardStoreFailure failure, string message, Exception? inner)
-        : base(message, inner) => Failure = failure;
+    public ShardStoreException(ShardStoreFailure failure, string message, Exception? innerException)
+        : base(message, innerException) => Failure = failure;
 
     public ShardStoreFailure Failure { get; }
 

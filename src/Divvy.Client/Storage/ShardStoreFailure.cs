@@ -16,7 +16,7 @@ public enum ShardStoreFailure
     /// <summary>Too many writes are queued for the shard.</summary>
     Overloaded,
 
-    /// <summary>The servers rejected the operation. The message contains the reason.</summary>
+    /// <summary>The servers or the database rejected the operation. The message contains the reason.</summary>
     Refused,
 
     /// <summary>The write may have been applied, or may still be applied, at most once.</summary>
@@ -24,4 +24,7 @@ public enum ShardStoreFailure
 
     /// <summary>The stored value does not match the requested type, and no migration applies.</summary>
     Unreadable,
+
+    /// <summary>The database or the servers cannot be reached. The message contains the reason.</summary>
+    Unavailable,
 }

@@ -13,10 +13,28 @@ public sealed class ShardStoreOptions
     /// <summary>The maximum size of a value, in bytes. At most 1,000,000. Default: 256 KiB.</summary>
     public int MaxValueBytes { get; set; } = 256 * 1024;
 
-    /// <summary>The maximum total size of the namespace's values, in bytes. At least 1 MiB. Each shard gets a share
-    /// proportional to its range, and at least 1 MiB. Default: 512 MiB (a quarter of the store's default quota), or
-    /// half of the process's available memory if that is less, because one instance might own every shard.</summary>
+    /// <summary>The maximum total size of the namespace's resident values, in bytes. At least 1 MiB. Each shard gets a
+    /// share proportional to its range, and at least 1 MiB. Default: 512 MiB (a quarter of the store's default quota),
+    /// or half of the process's available memory if that is less, because one instance might own every shard.</summary>
     public long MaxBytes { get; set; } = Math.Min(512L << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2);
+
+    /// <summary>Whether values are <c>Resident</c> or loaded <c>OnDemand</c>. Default: <c>Resident</c>.</summary>
+    public ValueLoading Loading { get; set; }
+
+    /// <summary>The memory for values that are loaded on demand, in bytes per instance. At least 64 KiB. Default: 128
+    /// MiB, or a quarter of the process's available memory if that is less.</summary>
+    public long CacheBytes { get; set; } = Math.Min(128L << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4);
+
+    /// <summary>The PostgreSQL database for the values: a connection string, or the name of one. It needs the package
+    /// <c>Divvy.PostgreSql</c>. Default: none; the servers keep the values.</summary>
+    public string? ConnectionString { get; set; }
+
+    /// <summary>The schema in the database. Default: <c>divvy</c>.</summary>
+    public string Schema { get; set; } = "divvy";
+
+    /// <summary>Creates the engine that keeps the values, and overrides <see cref="ConnectionString"/>. The store
+    /// disposes an engine that is <see cref="IDisposable"/>.</summary>
+    public Func<IServiceProvider, IStateEngine>? Engine { get; set; }
 
     /// <summary>How long a write waits for the store. At most one hour. Default: 10 seconds.</summary>
     public TimeSpan WriteTimeout { get; set; } = TimeSpan.FromSeconds(10);
@@ -47,6 +65,8 @@ public sealed class ShardStoreOptions
         var errors = new OptionErrors();
         errors.InRange(MaxValueBytes, 1, 1_000_000);
         errors.AtLeast(MaxBytes, ValueMethods.MaxBytes);
+        errors.AtLeast(CacheBytes, 64 * 1024);
+        errors.Check(Loading, Enum.IsDefined(Loading), "Resident or OnDemand");
         errors.Check(
             WriteTimeout,
             WriteTimeout > TimeSpan.Zero && WriteTimeout <= TimeSpan.FromHours(1),

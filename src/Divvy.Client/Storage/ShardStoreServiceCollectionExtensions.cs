@@ -3,6 +3,7 @@ using Divvy.Client.Servers;
 using Divvy.Configuration;
 using Divvy.Core.Keys;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -47,14 +48,26 @@ public static class ShardStoreServiceCollectionExtensions
                 provider.GetRequiredKeyedService<OpenShards>(space),
                 () => (host ??= provider.GetRequiredKeyedService<ShardHost>(space)).HasSession);
         });
-        services.AddOptions<ShardHostOptions>(space).Configure<IServiceProvider>((host, provider) => host.HasValues =
-            key => provider.GetRequiredKeyedService<OpenShards>(space).Find(KeyHash.Of(key))?.List(key).Count > 0);
+        services.AddOptions<ShardHostOptions>(space).Configure<IServiceProvider>((host, provider) =>
+        {
+            host.HasValues = key => HasValuesAsync(Shards(provider), key);
+            host.ReceiveStoreNote = (shard, note) => Shards(provider).Receive(shard, note);
+            host.DatabaseProblem = () => Shards(provider).Client is { IsDatabase: true } client ? client.Problem : null;
+        });
+        services.AddSingleton<IHostedService>(provider =>
+            new EngineStartService(() => Shards(provider).Client.Engine, provider.GetService<ILogger<ShardStore>>()));
         HostedNamespaces.Of(services).AddDefault<ShardStore>(services, space);
         services.AddKeyedSingleton<HandlerDecorator>(space, (provider, _) => inner => new StoringHandler(
             inner,
             provider.GetRequiredKeyedService<OpenShards>(space),
             () => provider.GetRequiredKeyedService<ShardHost>(space).IsListed));
+
+        OpenShards Shards(IServiceProvider provider) => provider.GetRequiredKeyedService<OpenShards>(space);
     }
+
+    private static async ValueTask<bool> HasValuesAsync(OpenShards shards, string key) =>
+        shards.Find(KeyHash.Of(key)) is { } open && await open
+            .UseAsync(key, key, static (shard, key) => shard.List(key).Count > 0, default).ConfigureAwait(false);
 
     private static OpenShards ShardsOf(IServiceProvider provider, string space)
     {
@@ -67,6 +80,9 @@ public static class ShardStoreServiceCollectionExtensions
         var clock = TestEnvironment.IsTest(provider) && provider.GetService<TimeProvider>() is { } test
             ? new ExpiryClock(test)
             : TimeProvider.System;
-        return new OpenShards(servers, options, clock, provider.GetService<ILogger<ShardStore>>());
+        var engine = options.Engine?.Invoke(provider) ?? (string.IsNullOrWhiteSpace(options.ConnectionString)
+            ? null
+            : IStateEngineFactory.Find().Create(provider, options));
+        return new OpenShards(servers, options, clock, provider.GetService<ILogger<ShardStore>>(), engine);
     }
 }

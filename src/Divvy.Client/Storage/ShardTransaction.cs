@@ -12,12 +12,17 @@ public sealed class ShardTransaction
     private const int MaxKeyBytes = 1024;
 
     private readonly ShardContext shard;
+
+    /// <summary>The key that is loaded for it; null: all keys are.</summary>
+    private readonly string? onlyKey;
+
     private readonly ShardValues values;
     private readonly ShardStoreOptions options;
     private readonly long nowMs;
 
-    internal ShardTransaction(ShardContext shard, ShardValues values, ShardStoreOptions options, long nowMs) =>
-        (this.shard, this.values, this.options, this.nowMs) = (shard, values, options, nowMs);
+    internal ShardTransaction(
+        ShardContext shard, string? onlyKey, ShardValues values, ShardStoreOptions options, long nowMs) =>
+        (this.shard, this.onlyKey, this.values, this.options, this.nowMs) = (shard, onlyKey, values, options, nowMs);
 
     internal Dictionary<StateKey, StoredValue?> Changes { get; } = [];
 
@@ -37,14 +42,7 @@ public sealed class ShardTransaction
             throw new ArgumentOutOfRangeException(nameof(expiresIn), expiresIn, "The expiration must be positive.");
         var output = new ArrayBufferWriter<byte>();
         options.Serializer.Write(output, value);
-        if (output.WrittenCount > options.MaxValueBytes)
-        {
-            throw new ShardStoreException(
-                ShardStoreFailure.TooLarge,
-                $"The value of '{key}' has {output.WrittenCount} bytes; Divvy:Store:MaxValueBytes is"
-                + $" {options.MaxValueBytes}.");
-        }
-
+        CheckSize(key, output.WrittenCount);
         var expires = expiresIn is { } life ? nowMs + (long)Math.Ceiling(life.TotalMilliseconds) : 0;
         Changes[key] = new StoredValue(output.WrittenSpan.ToArray(), expires) { Fits = typeof(T) };
     }
@@ -56,6 +54,25 @@ public sealed class ShardTransaction
             return false;
         Changes[key.Resolve()] = null;
         return true;
+    }
+
+    /// <summary>Sets a value that is already serialized.</summary>
+    internal void Store(StateKey key, StoredValue value)
+    {
+        Check(key);
+        CheckSize(key, value.Bytes.Length);
+        ArgumentOutOfRangeException.ThrowIfNegative(value.ExpiresMs);
+        Changes[key] = value;
+    }
+
+    private void CheckSize(StateKey key, int bytes)
+    {
+        if (bytes > options.MaxValueBytes)
+        {
+            throw new ShardStoreException(
+                ShardStoreFailure.TooLarge,
+                $"The value of '{key}' has {bytes} bytes; Divvy:Store:MaxValueBytes is {options.MaxValueBytes}.");
+        }
     }
 
     private StoredValue? Find(StateKey key)
@@ -71,6 +88,14 @@ public sealed class ShardTransaction
             throw new InvalidOperationException("The transaction has ended with its function, which must not await.");
         CheckText(key.Key);
         CheckText(key.Name);
+        if (onlyKey is not null && key.Key != onlyKey)
+        {
+            throw new ArgumentException(
+                $"Values are loaded on demand, so a transaction for '{onlyKey}' cannot use '{key}'. Give values that"
+                + " change together one key and several names.",
+                nameof(key));
+        }
+
         if (!shard.Range.Contains(KeyHash.Of(key.Key)))
         {
             throw new ArgumentException(
@@ -79,7 +104,9 @@ public sealed class ShardTransaction
         }
     }
 
-    private static void CheckText(string key)
+    /// <exception cref="ShardStoreException">It is too long.</exception>
+    /// <exception cref="ArgumentException">It is not valid text.</exception>
+    internal static void CheckText(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
         var status = Utf8.FromUtf16(key, stackalloc byte[MaxKeyBytes], out _, out _, replaceInvalidSequences: false);

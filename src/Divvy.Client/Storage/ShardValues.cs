@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Divvy.Rpc;
 
 namespace Divvy.Client.Storage;
@@ -5,7 +6,10 @@ namespace Divvy.Client.Storage;
 /// <summary>The values of one shard: what is stored, and the batches that are to be. Readers see the first alone.
 /// Writers see both, so that many updates of one key share one write; in return a batch that fails takes all later ones
 /// with it. Reads no clock, sends nothing, not thread-safe.</summary>
-internal sealed class ShardValues(string shard, long maxBytes)
+/// <param name="shard">Its name, for messages.</param>
+/// <param name="maxBytes">How much it may hold.</param>
+/// <param name="cache">The keys that are loaded, which alone may be used; null: all are.</param>
+internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache = null)
 {
     public const int MaxBatches = 64;
 
@@ -19,6 +23,12 @@ internal sealed class ShardValues(string shard, long maxBytes)
     private long comingBytes;
 
     private long lastNowMs;
+
+    public KeyCache? Cache => cache;
+
+    public int Count => stored.Count;
+
+    public long Bytes => storedBytes;
 
     public WriteBatch? Newest => batches.Count > 0 ? batches[^1] : null;
 
@@ -86,12 +96,25 @@ internal sealed class ShardValues(string shard, long maxBytes)
             throw new ShardStoreException(
                 ShardStoreFailure.Full,
                 $"Shard {shard} would hold more than {maxBytes} bytes, its share of Divvy:Store:MaxBytes: delete"
-                + " values, or raise the limit.");
+                + " values, raise the limit, or set Divvy:Store:Loading to OnDemand.");
+        }
+
+        if (growth > 0 && cache?.Find(changes.First().Key.Key) is { } loaded
+            && loaded.Bytes + growth > KeyCache.MaxKeyBytes)
+        {
+            throw new ShardStoreException(
+                ShardStoreFailure.Full,
+                $"The values of '{loaded.Key}' would have more than {KeyCache.MaxKeyBytes} bytes. They are loaded"
+                + " together, so spread them over several keys.");
         }
 
         var batch = BatchFor(changes.Count, bytes);
         foreach (var (key, value) in changes)
+        {
             batch.Changes[key] = value;
+            cache?.Find(key.Key)!.Written = batch.Outcome.Task;
+        }
+
         batch.Bytes += bytes;
         comingBytes += growth;
     }
@@ -136,12 +159,28 @@ internal sealed class ShardValues(string shard, long maxBytes)
         return all;
     }
 
-    /// <summary>Notes what the store has.</summary>
-    public void Store(StateKey key, StoredValue? value)
+    /// <summary>Notes what the engine has.</summary>
+    public void Store(StateEntry entry)
+    {
+        var bytes = entry.Value.GetValueOrDefault();
+        var isWholeArray = MemoryMarshal.TryGetArray(bytes, out var array) && array.Count == array.Array!.Length;
+        Store(entry.Key, new StoredValue(isWholeArray ? array.Array! : bytes.ToArray(), entry.ExpiresMs));
+    }
+
+    /// <summary>Removes the values of a key from memory. No batch may change them.</summary>
+    public void Forget(string key)
+    {
+        foreach (var one in order.GetViewBetween(key, key + '\0').Where(one => one.Key == key).ToList())
+            Store(one, null);
+    }
+
+    private void Store(StateKey key, StoredValue? value)
     {
         if (stored.Remove(key, out var former) && former.ExpiresMs != 0)
             expiries.Remove((former.ExpiresMs, key));
-        storedBytes += RoomOf(key, value) - RoomOf(key, former);
+        var growth = RoomOf(key, value) - RoomOf(key, former);
+        storedBytes += growth;
+        cache?.Resize(key.Key, growth);
         if (value is null)
         {
             order.Remove(key);

@@ -19,6 +19,7 @@ internal sealed class StoreStatusPolicy
         ShardStoreFailure.Full => StatusCodes.Status507InsufficientStorage,
         ShardStoreFailure.Overloaded => StatusCodes.Status429TooManyRequests,
         ShardStoreFailure.OutcomeUnknown => StatusCodes.Status504GatewayTimeout,
+        ShardStoreFailure.Unavailable => StatusCodes.Status503ServiceUnavailable,
         // Not 503, which invites a retry: the endpoint has run, and may have written before.
         _ => StatusCodes.Status500InternalServerError,
     };

@@ -6,10 +6,18 @@ namespace Divvy.Client.Storage;
 /// away.</summary>
 internal sealed class StoringHandler(IShardHandler inner, OpenShards shards, Func<bool> isListed) : IShardHandler
 {
-    public ValueTask PrepareAddAsync(ShardContext shard, CancellationToken cancellationToken) => isListed()
-        ? throw new InvalidOperationException(
-            $"A ShardStore finds shards by keys, but namespace {shard.Namespace} lists its shards by name.")
-        : inner.PrepareAddAsync(shard, cancellationToken);
+    public async ValueTask PrepareAddAsync(ShardContext shard, CancellationToken cancellationToken)
+    {
+        if (isListed())
+        {
+            throw new InvalidOperationException(
+                $"A ShardStore finds shards by keys, but namespace {shard.Namespace} lists its shards by name.");
+        }
+
+        await inner.PrepareAddAsync(shard, cancellationToken).ConfigureAwait(false);
+        // Last, so that the fewest values change before the switch.
+        await shards.PrepareAsync(shard, cancellationToken).ConfigureAwait(false);
+    }
 
     public async ValueTask AddAsync(ShardContext shard, HandOver? state, CancellationToken cancellationToken)
     {
@@ -27,14 +35,13 @@ internal sealed class StoringHandler(IShardHandler inner, OpenShards shards, Fun
     public async ValueTask<HandOver?> PrepareDropAsync(ShardContext shard, CancellationToken cancellationToken)
     {
         var state = await inner.PrepareDropAsync(shard, cancellationToken).ConfigureAwait(false);
-        await shards.FlushAsync(shard, cancellationToken).ConfigureAwait(false);
-        shards.Close(shard);
+        await shards.HandOffAsync(shard, cancellationToken).ConfigureAwait(false);
         return state;
     }
 
     public ValueTask DropAsync(ShardContext shard, CancellationToken cancellationToken)
     {
-        shards.Close(shard);
+        shards.Drop(shard);
         return inner.DropAsync(shard, cancellationToken);
     }
 }

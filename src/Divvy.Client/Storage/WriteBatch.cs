@@ -15,4 +15,11 @@ internal sealed class WriteBatch
     /// <summary>Null: stored.</summary>
     public TaskCompletionSource<ShardStoreException?> Outcome { get; } =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public StateEntry[] ToEntries() =>
+    [
+        .. Changes.Select(change => change.Value is { } value
+            ? new StateEntry(change.Key, value.Bytes, value.ExpiresMs)
+            : new StateEntry(change.Key, null)),
+    ];
 }

@@ -103,6 +103,9 @@ public sealed class StoreLayout
     /// <summary>Each shard's last write of values.</summary>
     public string StampPrefix(string name) => $"{Prefix}/stamps/{name}/";
 
+    /// <summary>Exists if a database has the namespace's values. No shard can have this name.</summary>
+    internal string DatabaseMark(string name) => StampPrefix(name) + "@database";
+
     /// <summary>Who did what; outside the range.</summary>
     public string AuditPrefix => $"{Prefix}/divvy-audit/";
 

@@ -20,6 +20,14 @@ internal static class ValueCodec
     public static byte[] StampOf(long generation, long sequence) =>
         Encoding.ASCII.GetBytes($"{generation:d19}/{sequence:d19}");
 
+    /// <summary>Zero for anything that is not a stamp.</summary>
+    public static ValueStamp ReadStamp(ReadOnlySpan<byte> stamp) =>
+        stamp.IndexOf((byte)'/') is > 0 and var slash
+        && long.TryParse(stamp[..slash], NumberStyles.None, CultureInfo.InvariantCulture, out var generation)
+        && long.TryParse(stamp[(slash + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var sequence)
+            ? new() { Generation = generation, Sequence = sequence }
+            : new();
+
     /// <summary>Null: somebody else has put it there.</summary>
     public static KeyedValue? Read(string path, ReadOnlySpan<byte> content)
     {

@@ -39,8 +39,7 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
 
         try
         {
-            var isWritten = await TryWriteAsync(request, context.CancellationToken).ConfigureAwait(false);
-            return new WriteValuesResponse { Fenced = !isWritten };
+            return await TryWriteAsync(request, context.CancellationToken).ConfigureAwait(false);
         }
         catch (EtcdException failure)
         {
@@ -51,15 +50,93 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
     public async ValueTask<ReadValuesResponse> ReadAsync(ReadValuesRequest request, RpcServerContext context)
     {
         Require(StoreLayout.IsName(request.Namespace), "a namespace");
+        Require(request.Hashes.Count <= ValueMethods.MaxChanges, $"at most {ValueMethods.MaxChanges} hashes");
         var prefix = layout.ValuePrefix(request.Namespace);
-        var from = request.From.Length > 0 ? request.From : $"{request.FirstHash:x16}";
+        var ranges = RangesOf(request, prefix).ToList();
+        var limit = new GetOptions { Limit = PageSize };
+        var read = EtcdTxn.If().Then(
+        [
+            EtcdOp.Get(layout.DatabaseMark(request.Namespace)),
+            EtcdOp.Get(layout.StampPrefix(request.Namespace) + request.Shard),
+            .. ranges.Select(range => EtcdOp.Get(range, limit)),
+        ]);
+        var result = await RunAsync(read, context).ConfigureAwait(false);
+        if (result.Range(0).First is not null)
+        {
+            throw new RpcException(
+                RpcStatusCode.InvalidArgument,
+                $"Namespace {request.Namespace} keeps its values in a database, but this instance has none: set"
+                    + " Divvy:Store:ConnectionString.");
+        }
+
+        var page = PageOf(Enumerable.Range(2, ranges.Count).Select(result.Range), prefix);
+        if (request.Shard.Length > 0)
+            page.Stamp = ValueCodec.ReadStamp(result.Range(1).First is { } stamp ? stamp.Value.Span : default);
+        return page;
+    }
+
+    /// <summary>Keeps instances with and without a database from serving one namespace, each with its own values.
+    /// </summary>
+    public async ValueTask<ReleaseValuesResponse> ReleaseAsync(ReleaseValuesRequest request, RpcServerContext context)
+    {
+        Require(StoreLayout.IsName(request.Namespace), "a namespace");
+        var (mark, values) = (layout.DatabaseMark(request.Namespace), layout.ValuePrefix(request.Namespace));
+        var look = EtcdTxn.If().Then(
+            EtcdOp.Get(mark), EtcdOp.Get(EtcdRange.Prefix(values), new GetOptions { Limit = 1, KeysOnly = true }));
+        var found = await RunAsync(look, context).ConfigureAwait(false);
+        if (found.Range(1).First is not null)
+        {
+            throw new RpcException(
+                RpcStatusCode.InvalidArgument,
+                $"Namespace {request.Namespace} has values in the servers' store. To move them to the database, export"
+                    + " them with `divvy values export`, delete the namespace, and import them.");
+        }
+
+        if (found.Range(0).First is null)
+            await RunAsync(EtcdTxn.If().Then(EtcdOp.Put(mark, "")), context).ConfigureAwait(false);
+        return new();
+    }
+
+    /// <summary>'0' follows the '/' behind a hash.</summary>
+    private static IEnumerable<EtcdRange> RangesOf(ReadValuesRequest request, string prefix) =>
+        from span in request.Hashes.Count > 0
+            ? request.Hashes.Select(hash => (First: hash, Last: hash))
+            : [(First: request.FirstHash, Last: request.LastHash)]
+        let first = $"{span.First:x16}"
+        let end = $"{span.Last:x16}0"
+        where string.CompareOrdinal(request.From, end) < 0
+        let start = string.CompareOrdinal(request.From, first) > 0 ? request.From : first
+        select EtcdRange.Between(prefix + start, prefix + end);
+
+    private static ReadValuesResponse PageOf(IEnumerable<RangeResult> ranges, string prefix)
+    {
+        var (page, bytes, last) = (new ReadValuesResponse(), 0, "");
+        foreach (var found in ranges)
+        {
+            var before = page.Values.Count;
+            foreach (var item in found.Items.TakeWhile(_ => bytes < ValueMethods.MaxBytes))
+            {
+                page.Values.Add(ValueCodec.Read(last = item.Key[prefix.Length..], item.Value.Span)
+                    ?? throw new RpcException(
+                        RpcStatusCode.DataLoss, $"{item.Key} was not written by a ShardStore: delete it"));
+                bytes += page.Values[^1].CalculateSize();
+            }
+
+            if (found.More || page.Values.Count - before < found.Items.Count)
+            {
+                page.Next = last + '\0';
+                break;
+            }
+        }
+
+        return page;
+    }
+
+    private async Task<TxnResult> RunAsync(EtcdTxn txn, RpcServerContext context)
+    {
         try
         {
-            // '0' follows the '/' behind a hash.
-            var range = EtcdRange.Between(prefix + from, $"{prefix}{request.LastHash:x16}0");
-            var found = await store.GetAsync(range, new GetOptions { Limit = PageSize }, context.CancellationToken)
-                .ConfigureAwait(false);
-            return PageOf(found, prefix);
+            return await store.TxnAsync(txn, context.CancellationToken).ConfigureAwait(false);
         }
         catch (EtcdException failure)
         {
@@ -67,22 +144,8 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
         }
     }
 
-    private static ReadValuesResponse PageOf(RangeResult found, string prefix)
-    {
-        var (page, bytes) = (new ReadValuesResponse(), 0);
-        foreach (var item in found.Items.TakeWhile(_ => bytes < ValueMethods.MaxBytes))
-        {
-            page.Values.Add(ValueCodec.Read(item.Key[prefix.Length..], item.Value.Span) ?? throw new RpcException(
-                RpcStatusCode.DataLoss, $"{item.Key} was not written by a ShardStore: delete it"));
-            bytes += page.Values[^1].CalculateSize();
-        }
-
-        if (found.More || page.Values.Count < found.Items.Count)
-            page.Next = found.Items[page.Values.Count - 1].Key[prefix.Length..] + '\0';
-        return page;
-    }
-
-    private async Task<bool> TryWriteAsync(WriteValuesRequest request, CancellationToken cancellationToken)
+    private async Task<WriteValuesResponse> TryWriteAsync(
+        WriteValuesRequest request, CancellationToken cancellationToken)
     {
         var shard = new ShardId(request.Shard);
         var (recordKey, stamps) = (layout.Shard(request.Namespace, shard), layout.StampPrefix(request.Namespace));
@@ -92,7 +155,7 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
         // The write before a load has no changes, and is often the first of its shard.
         if (request.Changes.Count > 0 && IsOwner(request, known.Record)
             && await joint.TryAsync(Write(), bytes).ConfigureAwait(false) is { } revision)
-            return Wrote(revision);
+            return Wrote(revision, null);
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             EtcdOp[] look = [EtcdOp.Get(recordKey), EtcdOp.Get(stampKey)];
@@ -102,14 +165,14 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
                 txn = txn.Then(known.Record.Parents.Select(parent => EtcdOp.Delete(stamps + parent)));
             var result = await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
             if (writes && result.Succeeded)
-                return Wrote(result.Revision);
+                return Wrote(result.Revision, request.Changes.Count > 0 ? null : result.Range(0));
 
             var last = result.Range(1).First;
             if (last?.Value.Span.SequenceCompareTo(stamp) is >= 0 and var order)
-                return order == 0;
+                return new() { Fenced = order != 0 };
             if (result.Range(0).First is not { } stored
                 || !StoreCodec.TryDecode(stored.Value.Span, shard, out var record, out _) || !IsOwner(request, record))
-                return false;
+                return new() { Fenced = true };
             (known, isFirst) = (new VersionedShard(record, new Revision(stored.ModRevision)), last is null);
         }
 
@@ -119,12 +182,14 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
             .If(
                 EtcdCompare.ModRevision(recordKey).Equal(known.Revision.Value),
                 isFirst ? EtcdCompare.Missing(stampKey) : EtcdCompare.Value(stampKey).Less(stamp))
-            .Then([EtcdOp.Put(stampKey, stamp), .. ChangesOf(request, known.Record)]);
+            .Then(request.Changes.Count > 0
+                ? [EtcdOp.Put(stampKey, stamp), .. ChangesOf(request, known.Record)]
+                : [EtcdOp.Get(stampKey), EtcdOp.Put(stampKey, stamp)]);
 
-        bool Wrote(long at)
+        WriteValuesResponse Wrote(long at, RangeResult? before)
         {
             history.Wrote(request.Changes.Count + 1, bytes, at);
-            return true;
+            return new() { Previous = before?.First is { } former ? ValueCodec.ReadStamp(former.Value.Span) : null };
         }
     }
 

@@ -34,6 +34,7 @@ internal sealed class OwnChannel(TimeProvider time) : IRpcChannel
         .Duplex(ShardingMethods.Session, (_, _, _) => throw NoCluster())
         .ServerStream(ShardingMethods.WatchRouting, (_, _, _) => throw NoCluster())
         .Unary(ValueMethods.Write, (_, _) => throw NoCluster())
+        .Unary(ValueMethods.Release, (_, _) => throw NoCluster())
         .Unary(ValueMethods.Read, (_, _) => throw NoCluster());
 
     private static RpcException NoCluster() => new(RpcStatusCode.Unavailable, "this node is not in its cluster yet");

@@ -17,4 +17,7 @@ public static class ValueMethods
 
     public static readonly RpcMethod<ReadValuesRequest, ReadValuesResponse> Read =
         new("divvy.v1.Values", "ReadValues");
+
+    public static readonly RpcMethod<ReleaseValuesRequest, ReleaseValuesResponse> Release =
+        new("divvy.v1.Values", "ReleaseValues");
 }

@@ -149,11 +149,8 @@ internal sealed class AdmissionMiddleware(ShardHost host, ShardRouter? router = 
             await ShardProblems.InvalidAsync(context, host, refusal).ConfigureAwait(false);
             return;
         }
-        if (headers.Divert?.Invoke(admission) is { } elsewhere)
-        {
-            await elsewhere.ConfigureAwait(false);
+        if (headers.Divert is { } divert && await divert(admission).ConfigureAwait(false))
             return;
-        }
         if ((key ?? headers.Key) is { } noted)
             admission.Note(noted);
         Stamp(context.Response.Headers, admission);

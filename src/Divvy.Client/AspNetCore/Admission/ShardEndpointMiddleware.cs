@@ -84,7 +84,7 @@ internal sealed class ShardEndpointMiddleware
             return (headers with { WrittenKey = written }, seen);
         if (host.Options.HasValues is null && !headers.IsRouted && (headers.Key ?? written) == written)
             return (Reroute(), seen);
-        return (headers with { Divert = Divert }, written);
+        return (headers with { Divert = DivertAsync }, written);
 
         ShardRequestHeaders Reroute()
         {
@@ -92,12 +92,14 @@ internal sealed class ShardEndpointMiddleware
             return new(null, headers.Namespace, default, default, false, headers.Within, seen) { WrittenKey = written };
         }
 
-        Task? Divert(ShardAdmission admission)
+        async Task<bool> DivertAsync(ShardAdmission admission)
         {
-            if (!admission.IsReplica && host.Options.HasValues?.Invoke(written) == true)
-                return null;
+            if (!admission.IsReplica && host.Options.HasValues is { } hasValues
+                && await hasValues(written).ConfigureAwait(false))
+                return false;
             admission.Dispose();
-            return SearchAsync(context, Reroute(), FindShard(KeyHash.Of(seen)), seen, next);
+            await SearchAsync(context, Reroute(), FindShard(KeyHash.Of(seen)), seen, next).ConfigureAwait(false);
+            return true;
         }
     }
 

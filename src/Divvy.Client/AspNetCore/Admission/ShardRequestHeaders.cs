@@ -26,9 +26,9 @@ internal sealed record ShardRequestHeaders(
     /// <summary>The key as the path spells it, if that is not the request's key.</summary>
     public string? WrittenKey { get; init; }
 
-    /// <summary>Asked when the request has been let in. A task: the request belongs elsewhere, and this sends it there.
-    /// </summary>
-    public Func<ShardAdmission, Task?>? Divert { get; init; }
+    /// <summary>Asked when the request has been let in. True: the request belongs elsewhere, and this has sent it
+    /// there.</summary>
+    public Func<ShardAdmission, Task<bool>>? Divert { get; init; }
 
     /// <summary>A router sent it: somebody who knows the way and wants to hear when it is wrong.</summary>
     public bool IsRouted => Shard is not null || Forwarded || Revision != Revision.None;

@@ -13,15 +13,16 @@ internal sealed class HandOverSender(
 {
     /// <summary>Null: the next owner has it. Otherwise why not; the move goes on without it.</summary>
     public async ValueTask<string?> SendAsync(
-        ShardId shard, Revision yielding, SessionRef next, string address, HandOver handOver)
+        ShardId shard, Revision yielding, SessionRef next, string address, HandOver handOver, string suffix = "")
     {
         if (handOver.State.Length > options.MaxHandOverBytes)
             return $"it has {handOver.State.Length} bytes and MaxHandOverBytes is {options.MaxHandOverBytes}";
         try
         {
             using var late = new CancellationTokenSource(options.HandOverTimeout, time);
-            using var response = await SendAsync(
-                () => Request(shard, yielding, next, address, handOver), late.Token).ConfigureAwait(false);
+            var target = HandOverPath.For(address, options.Namespace, shard, suffix);
+            using var response = await SendAsync(() => Request(target, yielding, next, handOver), late.Token)
+                .ConfigureAwait(false);
             return response.StatusCode == HttpStatusCode.NoContent
                 ? null
                 : $"it returned {(int)response.StatusCode} {response.ReasonPhrase}";
@@ -60,15 +61,11 @@ internal sealed class HandOverSender(
         return await peers.SendAsync(second, cancellationToken).ConfigureAwait(false);
     }
 
-    private HttpRequestMessage Request(
-        ShardId shard, Revision yielding, SessionRef next, string address, HandOver handOver)
+    private HttpRequestMessage Request(Uri target, Revision yielding, SessionRef next, HandOver handOver)
     {
         var content = new ReadOnlyMemoryContent(handOver.State);
         content.Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
-        var request = new HttpRequestMessage(HttpMethod.Post, HandOverPath.For(address, options.Namespace, shard))
-        {
-            Content = content,
-        };
+        var request = new HttpRequestMessage(HttpMethod.Post, target) { Content = content };
         request.Headers.Add(ShardHeaders.Revision, yielding.Value.ToString(CultureInfo.InvariantCulture));
         request.Headers.Add(ShardHeaders.Session, next.Session.ToString());
         verifier.Credential.AddTo(request, PeerPurpose.Connect);

@@ -1,0 +1,13 @@
+namespace Divvy.Client.Storage;
+
+/// <summary>The memory that the on-demand values of all shards of a namespace share. Thread-safe.</summary>
+internal sealed class CacheBudget(long maxBytes)
+{
+    private long used;
+
+    public long UsedBytes => Volatile.Read(ref used);
+
+    public bool IsExceeded => UsedBytes > maxBytes;
+
+    public void Add(long bytes) => Interlocked.Add(ref used, bytes);
+}

@@ -1,0 +1,170 @@
+using Divvy.Client.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Client.Storage;
+
+/// <summary>Retries the calls of an engine, and numbers its writes (R27). Thread-safe.</summary>
+/// <remarks>A database can fail while the servers work, and then fails for every instance alike. So a shard that is
+/// being activated waits for it and reports why, instead of failing and being moved to the next instance.</remarks>
+internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout, TimeProvider time, ILogger logger)
+{
+    private const int QuickRetries = 20;
+
+    private static readonly TimeSpan quickPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan slowPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan reportEvery = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan logEvery = TimeSpan.FromSeconds(10);
+
+    private readonly Lock gate = new();
+    private long sequence;
+    private long? loggedAt;
+    private volatile string? problem;
+
+    public IStateEngine Engine => engine;
+
+    public bool IsDatabase { get; } = engine is not ServerEngine;
+
+    /// <summary>Why the last attempt failed; null: it succeeded.</summary>
+    public string? Problem => problem;
+
+    /// <summary>How long a call is retried before its callers hear that the engine is unavailable. It leaves time for
+    /// the last attempt.</summary>
+    public TimeSpan Patience => timeout / 2;
+
+    /// <summary>Fences off former owners, and earlier writes of this instance: a shard can come back in the same
+    /// generation while a write of its last stay is still in flight.</summary>
+    public Task<(WriteStamp Own, WriteStamp Previous)> ClaimAsync(
+        ShardContext shard, CancellationToken cancellationToken) => AwaitAsync(shard, async () =>
+    {
+        var own = new WriteStamp(shard.Generation.Value, Interlocked.Increment(ref sequence));
+        // After the number was drawn: a stay that has ended sends nothing above the claim of the next.
+        cancellationToken.ThrowIfCancellationRequested();
+        return (own, await engine.ClaimAsync(ShardClaim.Of(shard), own.Sequence, cancellationToken)
+            .ConfigureAwait(false));
+    }, cancellationToken);
+
+    /// <summary>Retries a step of a shard's activation until it succeeds.</summary>
+    public async Task<T> AwaitAsync<T>(
+        ShardContext shard, Func<ValueTask<T>> attempt, CancellationToken cancellationToken)
+    {
+        string? status = null;
+        using var report = IsDatabase
+            ? time.CreateTimer(_ => shard.ReportProgress(status), null, reportEvery, reportEvery)
+            : null;
+        for (var tries = 1; ; tries++)
+        {
+            try
+            {
+                return Succeeded(await attempt().ConfigureAwait(false));
+            }
+            catch (ShardStoreException failure) when (IsDatabase || IsTransient(failure))
+            {
+                status = Failed(failure);
+            }
+
+            await PauseAsync(tries, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Retries a read for which a request waits.</summary>
+    /// <exception cref="ShardStoreException">It was rejected, or has not succeeded in time.</exception>
+    public async ValueTask<StatePage> ReadAsync(
+        Func<CancellationToken, ValueTask<StatePage>> attempt, CancellationToken cancellationToken)
+    {
+        var start = time.GetTimestamp();
+        for (var tries = 1; ; tries++)
+        {
+            try
+            {
+                var read = attempt(cancellationToken).AsTask();
+                return Succeeded(await read.WaitAsync(Patience, time, cancellationToken).ConfigureAwait(false));
+            }
+            catch (TimeoutException)
+            {
+                throw new ShardStoreException(
+                    ShardStoreFailure.Unavailable,
+                    problem ?? $"The store has not responded to a read in {Patience.TotalSeconds} s.");
+            }
+            catch (ShardStoreException failure)
+            {
+                Failed(failure);
+                if (!IsTransient(failure) || time.GetElapsedTime(start) >= Patience)
+                    throw;
+            }
+
+            await PauseAsync(tries, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Stores changes, and returns their sequence number. One call at a time for a shard. Once an attempt is
+    /// in doubt, a rejection of the next settles nothing, because the first can still arrive.</summary>
+    /// <exception cref="ShardStoreException">They are rejected or fenced.</exception>
+    public async Task<long> CommitAsync(
+        ShardClaim claim, long previous, IReadOnlyList<StateEntry> changes, CancellationToken cancellationToken)
+    {
+        var batch = new StateBatch(previous, Interlocked.Increment(ref sequence), changes);
+        var (start, isInDoubt) = (time.GetTimestamp(), false);
+        for (var tries = 1; ; tries++)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            try
+            {
+                if (Succeeded(await engine.CommitAsync(claim, batch, cancellationToken).ConfigureAwait(false)))
+                    return batch.Sequence;
+                break;
+            }
+            catch (ShardStoreException failure)
+            {
+                Failed(failure);
+                isInDoubt |= failure.Failure == ShardStoreFailure.OutcomeUnknown;
+                if (!isInDoubt && (!IsTransient(failure) || (IsDatabase && time.GetElapsedTime(start) >= Patience)))
+                    throw;
+            }
+
+            await PauseAsync(tries, cancellationToken).ConfigureAwait(false);
+        }
+
+        throw new ShardStoreException(
+            isInDoubt ? ShardStoreFailure.OutcomeUnknown : ShardStoreFailure.NotOwner,
+            $"The store rejects writes of {claim}: the shard has a later owner"
+                + (IsDatabase ? ", or the database has lost its last writes." : "."));
+    }
+
+    private static bool IsTransient(ShardStoreException failure) =>
+        failure.Failure is ShardStoreFailure.Unavailable or ShardStoreFailure.OutcomeUnknown;
+
+    private Task PauseAsync(int tries, CancellationToken cancellationToken) => Task.Delay(
+        tries == 1 ? TimeSpan.Zero : tries <= QuickRetries || !IsDatabase ? quickPause : slowPause,
+        time,
+        cancellationToken);
+
+    private T Succeeded<T>(T result)
+    {
+        if (problem is not null)
+            problem = null;
+        return result;
+    }
+
+    private string Failed(ShardStoreException failure)
+    {
+        problem = failure.Message;
+        // The session reports servers that are unavailable.
+        if (IsDatabase && IsDueForLog())
+            LogFailure(logger, failure.Message, failure.InnerException?.Message);
+        return failure.Message;
+    }
+
+    private bool IsDueForLog()
+    {
+        lock (gate)
+        {
+            if (loggedAt is { } last && time.GetElapsedTime(last) < logEvery)
+                return false;
+            loggedAt = time.GetTimestamp();
+            return true;
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The ShardStore cannot use its database. {Problem} {Detail}")]
+    private static partial void LogFailure(ILogger logger, string problem, string? detail);
+}

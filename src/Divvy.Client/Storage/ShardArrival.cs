@@ -1,0 +1,110 @@
+using Divvy.Client.Hosting;
+using Divvy.Core.Keys;
+using Divvy.Rpc.Sharding;
+
+namespace Divvy.Client.Storage;
+
+/// <summary>Loads the resident values of a shard: in advance while the former owner serves, and then only what has
+/// changed since (R31). Its methods are called one at a time.</summary>
+/// <remarks>Only the engine's stamps decide whether that is enough. Without a matching note from the former owner, the
+/// shard is loaded again in full.</remarks>
+internal sealed class ShardArrival(EngineClient client, ShardStoreOptions options)
+{
+    /// <summary>Keys in one read.</summary>
+    public const int ReadSize = 256;
+
+    /// <summary>The values, and a stamp up to which they include every write.</summary>
+    private (ShardValues Values, WriteStamp Stamp)? loaded;
+
+    public async Task PreloadAsync(ShardContext shard, CancellationToken cancellationToken)
+    {
+        var claim = ShardClaim.Of(shard);
+        var first = await client.AwaitAsync(
+            shard, () => client.Engine.ScanAsync(claim, "", cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
+        if (first.Stamp is not { Generation: > 0 } stamp)
+            return;
+        var values = NewValues(shard);
+        if (await ScanAsync(shard, values, first, stamp, cancellationToken).ConfigureAwait(false))
+            loaded = (values, stamp);
+    }
+
+    /// <summary>Claims the shard and returns its values, with the stamp of the claim.</summary>
+    public async Task<(ShardValues Values, WriteStamp Own)> LoadAsync(
+        ShardContext shard, StoreNote? note, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            (var early, loaded) = (loaded, null);
+            // On a busy machine even the first page may outlast a short timeout.
+            shard.ReportProgress();
+            var (own, previous) = await client.ClaimAsync(shard, cancellationToken).ConfigureAwait(false);
+            if (early is var (known, stamp) && RecentWrites.Between(note, stamp, previous) is { } changed
+                && await RefreshAsync(shard, known, changed, own, cancellationToken).ConfigureAwait(false))
+                return (known, own);
+            var values = NewValues(shard);
+            if (await ScanAsync(shard, values, null, own, cancellationToken).ConfigureAwait(false))
+                return (values, own);
+        }
+    }
+
+    /// <summary>False: it was read from a replica that lags, or the claim is lost.</summary>
+    private static bool IsCurrent(StatePage page, WriteStamp stamp) => page.Stamp?.Includes(stamp) != false;
+
+    /// <summary>A database can hold far more than fits in memory. The margin is for shards that were split unevenly.
+    /// </summary>
+    private long MaxBytesOf(ShardContext shard) =>
+        Math.Min(options.MaxBytes, 4 * Math.Min(long.MaxValue / 4, options.ShareOf(shard.Range)));
+
+    private ShardValues NewValues(ShardContext shard) => new(shard.Shard.Value, options.ShareOf(shard.Range));
+
+    private async Task<bool> ScanAsync(
+        ShardContext shard, ShardValues into, StatePage? first, WriteStamp stamp, CancellationToken cancellationToken)
+    {
+        var (claim, from) = (ShardClaim.Of(shard), "");
+        do
+        {
+            var page = first ?? await client.AwaitAsync(
+                shard, () => client.Engine.ScanAsync(claim, from, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+            if (!IsCurrent(page, stamp))
+                return false;
+            foreach (var entry in page.Entries)
+                into.Store(entry);
+            // A shard of one page loads at once, and the servers need not hear of it.
+            if (from.Length > 0 || page.Next.Length > 0)
+                shard.ReportProgress($"{into.Count} values read");
+            if (client.IsDatabase && into.Bytes > MaxBytesOf(shard))
+            {
+                throw new ShardStoreException(
+                    ShardStoreFailure.Full,
+                    $"Shard {shard.Shard} has more than {MaxBytesOf(shard)} bytes of values. Set"
+                        + " Divvy:Store:Loading to OnDemand, or raise Divvy:Store:MaxBytes.");
+            }
+
+            (first, from) = (null, page.Next);
+        }
+        while (from.Length > 0);
+        return true;
+    }
+
+    private async Task<bool> RefreshAsync(
+        ShardContext shard, ShardValues values, List<string> keys, WriteStamp own, CancellationToken cancellationToken)
+    {
+        var claim = ShardClaim.Of(shard);
+        foreach (var some in keys.Where(key => shard.Range.Contains(KeyHash.Of(key))).Chunk(ReadSize))
+        {
+            var page = await client.AwaitAsync(
+                shard, () => client.Engine.ReadAsync(claim, some, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+            if (!IsCurrent(page, own))
+                return false;
+            Array.ForEach(some, values.Forget);
+            foreach (var entry in page.Entries)
+                values.Store(entry);
+            shard.ReportProgress();
+        }
+
+        return true;
+    }
+}

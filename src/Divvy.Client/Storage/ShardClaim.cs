@@ -1,0 +1,14 @@
+using Divvy.Client.Hosting;
+using Divvy.Core.Identity;
+using Divvy.Core.Keys;
+
+namespace Divvy.Client.Storage;
+
+/// <summary>The shard for which an <see cref="IStateEngine"/> is called, and its owner's generation.</summary>
+public sealed record ShardClaim(string Namespace, ShardId Shard, HashRange Range, Generation Generation)
+{
+    internal static ShardClaim Of(ShardContext shard) =>
+        new(shard.Namespace, shard.Shard, shard.Range, shard.Generation);
+
+    public override string ToString() => $"{Namespace}/{Shard} generation {Generation}";
+}

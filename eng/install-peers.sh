@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the real peers that the tests talk to, where a package manager is at hand: etcd and etcdctl, Node and npm (for
 # @grpc/grpc-js and the emulators of Kinesis and DynamoDB), procps (for pkill), Chromium, Patroni and the Python clients of etcd.
-# For samples and deployments: curl, PostgreSQL and promtool. For disk faults and Windows: gcc and Wine.
+# For samples and deployments: curl, PostgreSQL, PgBouncer and promtool. For disk faults and Windows: gcc and Wine.
 # What stays missing is said, and the tests that need it skip themselves.
 set -u
 
@@ -20,6 +20,7 @@ need gcc gcc
 # The Windows test runs win-x64 programs.
 if [ "$(uname -m)" = x86_64 ]; then need wine wine; need wine wine64; fi
 compgen -G "/usr/lib/postgresql/*/bin/initdb" >/dev/null || missing+=(postgresql)
+[ -x /usr/sbin/pgbouncer ] || need pgbouncer pgbouncer
 need_module() { [ -d "/usr/lib/python3/dist-packages/$1" ] || missing+=("$2"); }
 need_module patroni patroni
 need_module etcd python3-etcd

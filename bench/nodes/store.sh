@@ -1,5 +1,6 @@
 #!/bin/bash
-# ShardStore on three nodes beside three Orleans silos, with memory storage and with one PostgreSQL that syncs its commits.
+# ShardStore on three nodes beside three Orleans silos: on the embedded store, in memory, and on one PostgreSQL that syncs
+# its commits. CALLERS (64) and KEYS (1000) set the load. COLD=1 measures the first read of stored keys after a restart.
 # usage: [PORT=23400] [NO_BUILD=1] bench/nodes/store.sh [SECONDS [KIND...]]      needs PostgreSQL's server programs
 set -eu
 cd "$(dirname "$0")"
@@ -10,9 +11,12 @@ PATH=$PATH:$(echo /usr/lib/postgresql/*/bin | tr ' ' :)
 cd "$folder"
 
 database() { if [ "$(id -u)" = 0 ]; then runuser -u postgres -- "$@"; else "$@"; fi >/dev/null; }
-stop() {
+stop_processes() {
   [ ${#pids[@]} = 0 ] || { kill -9 "${pids[@]}"; wait; } 2>/dev/null || true
   pids=()
+}
+stop() {
+  stop_processes
   [ ! -e db/postmaster.pid ] || database pg_ctl -D db stop -m immediate
 }
 trap 'stop; rm -rf "$folder"' EXIT
@@ -21,7 +25,7 @@ trap 'stop; rm -rf "$folder"' EXIT
 start_database() {
   [ "$(id -u)" != 0 ] || chown postgres .
   database initdb -D db -U bench -A trust
-  database pg_ctl -D db -l db/log -o "-k $folder -h '' -N 250" start
+  database pg_ctl -D db -l db/log -o "-k $folder -h '' -N 350" start
   database psql -h "$folder" -U bench postgres <<'SQL'
 CREATE TABLE grains (id text PRIMARY KEY, payloadbinary bytea, version int);
 CREATE TABLE orleansquery (querykey text, querytext text);
@@ -34,18 +38,24 @@ INSERT INTO orleansquery VALUES
 SQL
 }
 
-for kind in ${kinds:-divvy orleans-memory orleans-postgres}; do
-  [ "$kind" != orleans-postgres ] || start_database
+run() {
   for number in 0 1; do
-    "$bench" "$kind" $number "$port" "$folder" "$seconds" >"$kind-$number.log" 2>&1 &
+    "$bench" "$1" $number "$port" "$folder" "$seconds" >"$1-$number.log" 2>&1 &
     pids+=($!)
     # A silo needs the first one to be there.
-    until [ "$kind" = divvy ] || grep -qs '^started' "$kind-$number.log"; do
-      kill -0 $! || { cat "$kind-$number.log"; exit 1; }
+    until [[ $1 = divvy* ]] || grep -qs '^started' "$1-$number.log"; do
+      kill -0 $! || { cat "$1-$number.log"; exit 1; }
       sleep 0.2
     done
   done
-  "$bench" "$kind" 2 "$port" "$folder" "$seconds" | grep --line-buffered -v '^started'
+  "$bench" "$1" 2 "$port" "$folder" "$seconds" | { grep --line-buffered -v '^started' || true; }
+  stop_processes
+}
+
+for kind in ${kinds:-divvy orleans-memory divvy-postgres orleans-postgres}; do
+  [[ $kind != *-postgres ]] || start_database
+  if [ -n "${COLD:-}" ]; then PHASE=fill run "$kind"; PHASE=read run "$kind"; else run "$kind"; fi
   stop
+  rm -rf db ./*-node-*
   port=$((port + 3))
 done

@@ -1,28 +1,25 @@
-// A cache in front of PostgreSQL, with each key on one instance and fenced writes. ../README.md has the commands.
+// Documents in PostgreSQL, cached by their owner and written with fencing. ../README.md has the commands.
 using System.Text.Json;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
-using DocumentCache;
+using Divvy.Client.Storage;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Npgsql;
 
 var builder = WebApplication.CreateBuilder(args);
-var connection = builder.Configuration.GetConnectionString("postgres")
-    ?? throw new InvalidOperationException("Set ConnectionStrings__postgres to a database that has schema.sql.");
-builder.Services.AddSingleton(_ => NpgsqlDataSource.Create(connection)).AddSingleton<DocumentTable>();
-builder.Services.AddShardHost<CachedDocuments>("documents");
+builder.Services.AddShardStore("documents").AddPostgreSqlShardStore("postgres");
 builder.Services.AddHealthChecks().AddShardHost(failureStatus: HealthStatus.Unhealthy);
 
 var app = builder.Build();
 var documents = app.MapGroup("/documents/{key:maxlength(256)}").RequireShard("key");
 
-documents.MapGet("", async (string key, ShardContext shard, CachedDocuments cache) =>
-    await cache.ReadAsync(shard, key) is { } body ? Results.Text(body, "application/json") : Results.NotFound());
+documents.MapGet("", async (string key, ShardStore store) =>
+    await store.GetAsync<JsonElement?>(key) is { } body ? Results.Json(body) : Results.NotFound());
 
-documents.MapPut("", async (string key, JsonElement body, ShardContext shard, CachedDocuments cache) =>
-    await cache.WriteAsync(shard, key, body.GetRawText())
-        ? Results.NoContent()
-        : Results.Problem("The shard has a new owner. Retry the request.", statusCode: 503));
+documents.MapPut("", async (string key, JsonElement body, ShardStore store) =>
+{
+    await store.SetAsync(key, body);
+    return Results.NoContent();
+});
 
 app.MapHealthChecks("/health", new() { Predicate = _ => false });
 app.MapHealthChecks("/ready");

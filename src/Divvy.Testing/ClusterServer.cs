@@ -32,7 +32,11 @@ internal sealed class ClusterServer : IAsyncDisposable
         foreach (var (_, handler) in server.Services.Handlers.Where(entry => entry.Key != ValueMethods.Write.Path))
             services.Add(handler);
         services.Unary(ValueMethods.Write, WriteAsync);
+        Database = new() { BeforeCommit = FailCommit };
     }
+
+    /// <summary>Replaces the database of an application that has one.</summary>
+    public InMemoryEngine Database { get; }
 
     public StoreSnapshot State => server.Coordination.Mirror.Current;
 
@@ -107,6 +111,15 @@ internal sealed class ClusterServer : IAsyncDisposable
             if (waited > timeout && !Debugger.IsAttached)
                 throw new TimeoutException($"After {timeout.TotalSeconds} s in the test cluster, {problem}");
             await Task.Delay((int)Math.Clamp(waited.TotalMilliseconds / 10, 1, 50)).ConfigureAwait(false);
+        }
+    }
+
+    private void FailCommit()
+    {
+        if (writeFailures.TryDequeue(out var failure))
+        {
+            var isFull = failure.Code == RpcStatusCode.ResourceExhausted;
+            throw new ShardStoreException(isFull ? ShardStoreFailure.Full : ShardStoreFailure.Refused, failure.Detail);
         }
     }
 

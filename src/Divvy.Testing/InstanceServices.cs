@@ -2,6 +2,7 @@ using Divvy.Client.Calls;
 using Divvy.Client.Hosting;
 using Divvy.Client.Routing;
 using Divvy.Client.Servers;
+using Divvy.Client.Storage;
 using Divvy.Node;
 using Divvy.Rpc;
 using Divvy.Server;
@@ -34,6 +35,13 @@ internal static class InstanceServices
             (host.InstanceId, host.Address, host.DrainLinger) = (name, InMemoryNetwork.AddressOf(name), TimeSpan.Zero);
         });
     }
+
+    public static void ReplaceDatabase(this IServiceCollection services, IStateEngine engine) =>
+        services.PostConfigureAll<ShardStoreOptions>(store =>
+        {
+            if (store.Engine is not null || !string.IsNullOrWhiteSpace(store.ConnectionString))
+                store.Engine = _ => engine;
+        });
 
     /// <summary>Replaces the way to the other instances.</summary>
     public static void UseNetwork(

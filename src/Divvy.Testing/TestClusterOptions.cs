@@ -13,6 +13,10 @@ public sealed class TestClusterOptions
     /// expire. Sessions and timeouts do not use it. Default: the application's own.</summary>
     public TimeProvider? TimeProvider { get; set; }
 
+    /// <summary>Whether a <c>ShardStore</c> uses the database that the application configures. It must be empty,
+    /// because the cluster is new. Default: false; the values are kept in memory.</summary>
+    public bool UseDatabase { get; set; }
+
     /// <summary>Configures each instance, as <c>WebApplicationFactory.WithWebHostBuilder</c> does.</summary>
     public Action<IWebHostBuilder>? ConfigureWebHost { get; set; }
 

@@ -75,6 +75,8 @@ public sealed class TestInstance
         builder.ConfigureServices(services =>
         {
             services.UseServer(Name, channel);
+            if (!cluster.Options.UseDatabase)
+                services.ReplaceDatabase(cluster.Server.Database);
             services.UseNetwork(cluster.Network, machine, peers);
             services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory>(machine);
             services.PostConfigure<KestrelServerOptions>(InMemoryMachine.Configure);

@@ -17,6 +17,7 @@ public sealed class ReferenceTests
         ["Divvy.Access"] = ["Divvy.Etcd"],
         ["Divvy.Coordination"] = ["Divvy.Access", "Divvy.Core", "Divvy.Etcd", "Divvy.Rpc"],
         ["Divvy.Gateway"] = ["Divvy.Client", "Divvy.Core"],
+        ["Divvy.PostgreSql"] = ["Divvy.Client"],
         ["Divvy.Kinesis"] = ["Divvy.Configuration", "Divvy.Streams.Core"],
         ["Divvy.Streams"] = ["Divvy.Client", "Divvy.Kinesis"],
         ["Divvy.WebConsole"] = ["Divvy.Coordination"],
@@ -33,7 +34,7 @@ public sealed class ReferenceTests
         ["Divvy.Cli"] =
         [
             "Divvy.Client", "Divvy.Commands", "Divvy.Coordination", "Divvy.Etcd", "Divvy.Gateway", "Divvy.Kinesis",
-            "Divvy.Lab", "Divvy.Node", "Divvy.Server", "Divvy.Store",
+            "Divvy.Lab", "Divvy.Node", "Divvy.PostgreSql", "Divvy.Server", "Divvy.Store",
             "Divvy.Streams",
         ],
     };

@@ -22,6 +22,7 @@ internal static class StoreCommand
             RecoveryCommand.Restore(verb),
             RecoveryCommand.Recover(verb),
             RaiseGenerationsCommand.Create(verb),
+            SchemaCommand.Create(verb),
         };
     }
 }

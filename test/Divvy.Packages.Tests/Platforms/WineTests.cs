@@ -1,4 +1,5 @@
 using Divvy.Packages.Tests.Programs;
+using Divvy.TestKit;
 
 namespace Divvy.Packages.Tests.Platforms;
 

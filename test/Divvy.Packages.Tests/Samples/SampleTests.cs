@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using Divvy.Packages.Tests.Pages;
 using Divvy.TestKit;
+using Divvy.TestKit.Databases;
 using Divvy.TestKit.Kinesis;
 
 namespace Divvy.Packages.Tests.Samples;
@@ -43,13 +44,12 @@ public sealed class SampleTests(Postgres postgres, EmulatorFixture emulators)
     [InstalledFact("initdb")]
     public async Task DocumentCache_ShardComesBackOrIsFenced_NothingStaleIsReadOrWritten()
     {
-        await postgres.AskAsync(Page.Text("samples/DocumentCache/schema.sql"));
         var server = stage.StartServer("documents");
         var apple = $"{(await StartAsync("DocumentCache", server, "a")).Url}/documents/apple";
         (await stage.Http.GetAsync(apple)).StatusCode.ShouldBe(HttpStatusCode.NotFound);
         await PutAsync(apple, 1);
         (await stage.Http.GetStringAsync(apple)).ShouldBe("1");
-        await postgres.AskAsync("UPDATE documents SET body = '0'");
+        await postgres.AskAsync("UPDATE divvy.entries SET json_text = '0'");
         (await stage.Http.GetStringAsync(apple)).ShouldBe("1", "a second read comes from memory");
 
         await StartAsync("DocumentCache", server, "b");
@@ -59,9 +59,10 @@ public sealed class SampleTests(Postgres postgres, EmulatorFixture emulators)
         (await stage.Http.GetStringAsync(apple)).ShouldBe("2");
 
         // What a later owner does while this one stands still.
-        await postgres.AskAsync("UPDATE fences SET generation = generation + 1");
+        await postgres.AskAsync("UPDATE divvy.fences SET generation = generation + 1");
+        (await PutAsync(apple, 3)).ShouldBe(HttpStatusCode.InternalServerError);
         (await PutAsync(apple, 3)).ShouldBe(HttpStatusCode.ServiceUnavailable);
-        (await postgres.AskAsync("SELECT body FROM documents")).ShouldBe("2");
+        (await postgres.AskAsync("SELECT value FROM divvy.state")).ShouldBe("2");
 
         Task MoveAsync(string instance) => stage.UntilAsync($"the shard at {instance}", async () =>
         {
@@ -93,7 +94,7 @@ public sealed class SampleTests(Postgres postgres, EmulatorFixture emulators)
                 ["Divvy__Consumer__Table__Endpoint"] = $"{emulators.DynamoDb}",
             });
             await stage.UntilAsync("the totals", async () =>
-                await postgres.AskAsync($"SELECT sum(records) >= {total} FROM totals") == "True");
+                await postgres.AskAsync($"SELECT sum(records) >= {total} FROM totals") == "t");
             await worker.KillAsync();
             (await postgres.AskAsync("SELECT sum(records) FROM totals")).ShouldBe($"{total}");
         }

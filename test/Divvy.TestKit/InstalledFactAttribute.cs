@@ -1,4 +1,6 @@
-namespace Divvy.Packages.Tests;
+using Xunit;
+
+namespace Divvy.TestKit;
 
 /// <summary>A fact that needs programs; skipped, with a reason that cannot be overlooked, where one is missing.</summary>
 [AttributeUsage(AttributeTargets.Method)]
@@ -12,9 +14,9 @@ public sealed class InstalledFactAttribute : FactAttribute
             Skip = $"NOT TESTED: {missing} is missing; eng/install-peers.sh installs it";
     }
 
-    /// <summary>On the PATH, or where Debian keeps PostgreSQL's.</summary>
+    /// <summary>On the PATH, or where Debian keeps PostgreSQL's and PgBouncer's.</summary>
     public static string? Find(string program) =>
         (Directory.Exists(Postgres) ? Directory.GetDirectories(Postgres) : []).Select(version => Path.Combine(version, "bin"))
-        .Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator))
+        .Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)).Append("/usr/sbin")
         .Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
 }

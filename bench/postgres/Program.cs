@@ -1,0 +1,17 @@
+// Long runs of ShardStore on a real PostgreSQL, with a server and three instances as processes. From the repository's root:
+//   dotnet run -c Release --project bench/postgres -- faults [ROUNDS]        kills, pauses, splits, merges, restarts, failovers
+//   dotnet run -c Release --project bench/postgres -- scale [KEYS [SECONDS]] memory, moves and a takeover with many keys
+//   dotnet run -c Release --project bench/postgres -- recovery               the server's store is restored, and lost
+// DIVVY names the divvy command (./divvy). The exit code is 1 if a check fails.
+using Divvy.PostgresBench;
+
+return args switch
+{
+    ["instance", .. var rest] => await Instance.RunAsync(rest),
+    ["faults", ..] => await FaultRun.RunAsync(Number(1, 100)),
+    ["scale", ..] => await ScaleRun.RunAsync(Number(1, 10_000_000), Number(2, 600)),
+    ["recovery"] => await RecoveryRun.RunAsync(),
+    _ => throw new ArgumentException("Name a run: faults, scale or recovery."),
+};
+
+int Number(int at, int otherwise) => args.Length > at ? int.Parse(args[at]) : otherwise;

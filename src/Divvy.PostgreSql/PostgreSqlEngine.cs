@@ -1,0 +1,92 @@
+using Divvy.Client.Storage;
+using Microsoft.Extensions.Logging;
+using Npgsql;
+using static Divvy.PostgreSql.Commands;
+
+namespace Divvy.PostgreSql;
+
+/// <summary>Keeps values in PostgreSQL (R32). Thread-safe.</summary>
+/// <remarks>A fence is a row for a range of hashes. A commit updates it in the transaction that writes the values, so
+/// it ends before the next owner's claim or sees that claim. A claim cuts the fences that it overlaps, so splits and
+/// merges move no values. A fence also names its writer, because two clusters that share a database by mistake issue
+/// the same generations.</remarks>
+internal sealed class PostgreSqlEngine : IStateEngine, IDisposable
+{
+    /// <summary>Connections for each kind of statement. A second one keeps working while the first waits for a lock.
+    /// </summary>
+    private const int Lanes = 2;
+
+    /// <summary>The cursor of due values. The next page begins where the deleted ones were.</summary>
+    private const string MoreDue = "more";
+
+    private readonly Guid writer = Guid.NewGuid();
+    private readonly Database database;
+    private readonly Statements sql;
+    private readonly RoundTrips<CommitTrip.Request, bool> commits;
+    private readonly RoundTrips<ReadTrip.Request, StatePage> reads;
+    private readonly RoundTrips<Func<NpgsqlConnection, Task<long[]>>, long[]> claims;
+    private readonly RoundTrips<Func<NpgsqlConnection, Task<List<Row>>>, List<Row>> scans;
+
+    public PostgreSqlEngine(Database database, Statements sql, ILogger logger)
+    {
+        (this.database, this.sql) = (database, sql);
+        database.Prepare = new SchemaInstaller(sql, logger).RunAsync;
+        commits = new(database, new CommitTrip(sql, writer), Lanes);
+        reads = new(database, new ReadTrip(sql), Lanes);
+        claims = new(database, new SingleTrip<long[]>(), Lanes);
+        scans = new(database, new SingleTrip<List<Row>>(), Lanes);
+    }
+
+    public async ValueTask StartAsync(CancellationToken cancellationToken) =>
+        await claims.RunAsync(_ => Task.FromResult<long[]>([]), cancellationToken).ConfigureAwait(false);
+
+    public async ValueTask<WriteStamp> ClaimAsync(ShardClaim claim, long sequence, CancellationToken cancellationToken)
+    {
+        var result = await claims.RunAsync(
+            connection => connection.WriteAsync(
+                sql.Claim, Of(claim.Namespace), Of(writer), First(claim), Last(claim), Of(claim.Generation.Value),
+                Of(sequence)),
+            cancellationToken).ConfigureAwait(false);
+        return result is [var generation, var last] ? new(generation, last) : throw new ShardStoreException(
+            ShardStoreFailure.NotOwner,
+            $"PostgreSQL has a later owner than {claim}. If the servers' store was lost or restored, run: divvy store"
+                + $" raise-generations --above {result[0]}");
+    }
+
+    public ValueTask<bool> CommitAsync(ShardClaim claim, StateBatch batch, CancellationToken cancellationToken) =>
+        new(commits.RunAsync(new(claim, batch), cancellationToken));
+
+    public ValueTask<StatePage> ReadAsync(
+        ShardClaim claim, IReadOnlyList<string> keys, CancellationToken cancellationToken) =>
+        new(reads.RunAsync(new(claim, keys), cancellationToken));
+
+    public async ValueTask<StatePage> ScanAsync(ShardClaim claim, string from, CancellationToken cancellationToken)
+    {
+        var (hash, key) = from.Length > 0 ? RowCodec.ParseCursor(from) : (claim.Range.Start, new StateKey(""));
+        var rows = await scans.RunAsync(
+            connection => connection.QueryAsync(
+                sql.Scan, Row.Read, Of(claim.Namespace), First(claim), Last(claim), Of(RowCodec.Signed(hash)),
+                Of(RowCodec.Escape(key.Key)), Of(RowCodec.Escape(key.Name))),
+            cancellationToken).ConfigureAwait(false);
+        var (entries, stamp) = (Row.EntriesOf(rows).ToList(), Row.StampOf(rows, claim.Range));
+        var isFull = entries.Count == Statements.PageRows
+            || (entries.Count > 1 && entries.Sum(one => (long)one.Value!.Value.Length) >= Statements.PageBytes);
+        return isFull ? new(entries[..^1], RowCodec.CursorOf(entries[^1].Key), stamp) : new(entries, "", stamp);
+    }
+
+    public async ValueTask<StatePage> FindDueAsync(
+        ShardClaim claim, long nowMs, string from, CancellationToken cancellationToken)
+    {
+        var rows = await scans.RunAsync(
+            connection => connection.QueryAsync(
+                sql.FindDue, Row.Read, Of(claim.Namespace), First(claim), Last(claim), Of(nowMs)),
+            cancellationToken).ConfigureAwait(false);
+        return new([.. Row.EntriesOf(rows)], rows.Count == Statements.PageRows ? MoreDue : "", null);
+    }
+
+    public void Dispose() => database.Dispose();
+
+    private static NpgsqlParameter First(ShardClaim claim) => Of(RowCodec.Signed(claim.Range.Start));
+
+    private static NpgsqlParameter Last(ShardClaim claim) => Of(RowCodec.Signed(claim.Range.Last));
+}

@@ -1,0 +1,183 @@
+using System.Data;
+using Divvy.Client.Storage;
+using Npgsql;
+
+namespace Divvy.PostgreSql;
+
+/// <summary>Runs requests on a few connections. Those that arrive while the connections are busy share the next round
+/// trip. Thread-safe.</summary>
+/// <remarks>A lane keeps its connection while there is work, because the pool resets a connection and so discards its
+/// query plans. It returns it regularly, so that it cannot starve the application. Lanes run outside their callers'
+/// context, and so join no ambient transaction.</remarks>
+internal sealed class RoundTrips<TRequest, TResult>(Database database, IRoundTrip<TRequest, TResult> trip, int maxLanes)
+{
+    private static readonly TimeSpan lease = TimeSpan.FromMilliseconds(500);
+
+    private readonly Lock gate = new();
+    private readonly Queue<Pending> queue = [];
+
+    /// <summary>Lanes that have a connection and wait for work, the latest last.</summary>
+    private readonly List<TaskCompletionSource> idle = [];
+
+    private int lanes;
+
+    /// <summary>Cancelling stops the wait. A request that was not sent yet is then dropped.</summary>
+    /// <exception cref="ShardStoreException">The request has failed.</exception>
+    public Task<TResult> RunAsync(TRequest request, CancellationToken cancellationToken)
+    {
+        var pending = new Pending(request, cancellationToken);
+        lock (gate)
+        {
+            queue.Enqueue(pending);
+            // The lane that was called for an earlier request takes this one too.
+            if (queue.Count == 1)
+                CallLane();
+        }
+
+        return pending.Task.WaitAsync(cancellationToken);
+    }
+
+    private static void Fail(IEnumerable<Pending> requests, ShardStoreException failure)
+    {
+        foreach (var pending in requests)
+            pending.SetException(new ShardStoreException(failure.Failure, failure.Message, failure.InnerException));
+    }
+
+    /// <summary>Call it under the lock. If all lanes are busy, the first to finish takes the requests.</summary>
+    private void CallLane()
+    {
+        if (idle is [.., var last])
+        {
+            idle.RemoveAt(idle.Count - 1);
+            last.SetResult();
+        }
+        else if (lanes < maxLanes)
+        {
+            lanes++;
+            ThreadPool.UnsafeQueueUserWorkItem(static self => _ = self.RunLaneAsync(), this, preferLocal: false);
+        }
+    }
+
+    private async Task RunLaneAsync()
+    {
+        while (KeepLane())
+        {
+            try
+            {
+                var connection = await database.OpenAsync(CancellationToken.None).ConfigureAwait(false);
+                await using (connection.ConfigureAwait(false))
+                    await ServeAsync(connection).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                // Nothing of these was sent. Their callers retry.
+                Pending[] waiting;
+                lock (gate)
+                {
+                    waiting = [.. queue];
+                    queue.Clear();
+                }
+
+                database.Observe(failure);
+                Fail(waiting, Failures.Of(failure, isWriteSent: false));
+            }
+        }
+    }
+
+    private bool KeepLane()
+    {
+        lock (gate)
+        {
+            lanes -= queue.Count == 0 ? 1 : 0;
+            return queue.Count > 0;
+        }
+    }
+
+    private async Task ServeAsync(NpgsqlConnection connection)
+    {
+        var expired = Task.Delay(lease);
+        do
+        {
+            if (Take(out var wake) is [_, ..] group)
+            {
+                if (!await SendAsync(connection, group).ConfigureAwait(false))
+                    return;
+                continue;
+            }
+
+            await Task.WhenAny(wake!.Task, expired).ConfigureAwait(false);
+            lock (gate)
+                idle.Remove(wake);
+        }
+        while (!expired.IsCompleted);
+    }
+
+    /// <summary>The next requests. If there are none, the lane is idle until <paramref name="wake"/> completes.
+    /// </summary>
+    private List<Pending> Take(out TaskCompletionSource? wake)
+    {
+        var (group, requests) = (new List<Pending>(), new List<TRequest>());
+        lock (gate)
+        {
+            while (queue.TryPeek(out var next))
+            {
+                if (!next.Token.IsCancellationRequested)
+                {
+                    if (requests.Count > 0 && !trip.CanJoin(requests, next.Request))
+                        break;
+                    group.Add(next);
+                    requests.Add(next.Request);
+                }
+
+                queue.Dequeue();
+            }
+
+            wake = null;
+            if (group.Count == 0)
+                idle.Add(wake = new(TaskCreationOptions.RunContinuationsAsynchronously));
+            else if (queue.Count > 0)
+                CallLane();
+            return group;
+        }
+    }
+
+    /// <summary>False: the connection should not be used again.</summary>
+    private async Task<bool> SendAsync(NpgsqlConnection connection, List<Pending> group)
+    {
+        ShardStoreException failure;
+        try
+        {
+            var results = await trip.RunAsync(connection, group.ConvertAll(one => one.Request)).ConfigureAwait(false);
+            for (var index = 0; index < group.Count; index++)
+                group[index].SetResult(results[index]);
+            return true;
+        }
+        catch (Exception cause)
+        {
+            database.Observe(cause);
+            failure = Failures.Of(cause, trip.Writes);
+        }
+
+        if (group.Count > 1 && connection.State == ConnectionState.Open
+            && failure.Failure is not (ShardStoreFailure.Unavailable or ShardStoreFailure.OutcomeUnknown))
+        {
+            // One of them may be the cause. If the connection breaks meanwhile, the rest count as in doubt.
+            foreach (var one in group)
+                await SendAsync(connection, [one]).ConfigureAwait(false);
+        }
+        else
+        {
+            Fail(group, failure);
+        }
+
+        return false;
+    }
+
+    private sealed class Pending(TRequest request, CancellationToken token)
+        : TaskCompletionSource<TResult>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public TRequest Request => request;
+
+        public CancellationToken Token => token;
+    }
+}

@@ -1,0 +1,60 @@
+namespace Divvy.PostgreSql;
+
+/// <summary>The SQL of the engine for one schema. Each operation is a single statement, so a client that is paused or
+/// cut off holds no lock, and a pooler in transaction mode needs no session. Immutable.</summary>
+/// <remarks>Reads return rows of one shape. A fence has no key, and carries its last hash where a value has its expiry.
+/// It is read in the same snapshot as the values.</remarks>
+internal sealed class Statements
+{
+    public const int PageRows = 1000;
+    public const int PageBytes = 4 << 20;
+
+    /// <exception cref="InvalidOperationException">The name is invalid.</exception>
+    public Statements(string schema)
+    {
+        Name = schema;
+        try
+        {
+            Schema = PostgreSqlSchema.Quote(schema);
+        }
+        catch (ArgumentException invalid)
+        {
+            throw new InvalidOperationException($"Divvy:Store:Schema: {invalid.Message}", invalid);
+        }
+
+        const string Entry = "hash, key, name, json_text, raw, expires_ms, 0::bigint, 0::bigint";
+        var fences = "SELECT first_hash, NULL, NULL, NULL, NULL, last_hash, generation, sequence"
+            + $" FROM {Schema}.fences WHERE namespace = $1";
+        Claim = $"SELECT {Schema}.claim_range($1, $2, $3, $4, $5, $6)";
+        Commit = $"SELECT {Schema}.commit_batches($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)";
+        Read = $"SELECT {Entry} FROM {Schema}.entries WHERE namespace = $1 AND hash = ANY ($2)"
+            + $" UNION ALL {fences} AND first_hash = ANY ($3)";
+        Scan = $"""
+            SELECT {Entry} FROM (
+                SELECT *, sum(size) OVER (ORDER BY hash, key, name) - size AS size_before FROM (
+                    SELECT *, coalesce(octet_length(json_text), octet_length(raw)) AS size FROM {Schema}.entries
+                    WHERE namespace = $1 AND (hash, key, name) >= ($4, $5, $6) AND hash <= $3
+                    ORDER BY hash, key, name LIMIT {PageRows}) AS page) AS sized
+            WHERE size_before < {PageBytes}
+            UNION ALL {fences} AND first_hash = $2 ORDER BY 1, 2, 3
+            """;
+        FindDue = $"SELECT hash, key, name, NULL::text, NULL::bytea, expires_ms FROM {Schema}.entries"
+            + " WHERE namespace = $1 AND hash BETWEEN $2 AND $3 AND expires_ms > 0 AND expires_ms <= $4"
+            + $" ORDER BY expires_ms LIMIT {PageRows}";
+    }
+
+    public string Name { get; }
+
+    /// <summary>The name in quotes.</summary>
+    public string Schema { get; }
+
+    public string Claim { get; }
+
+    public string Commit { get; }
+
+    public string Read { get; }
+
+    public string Scan { get; }
+
+    public string FindDue { get; }
+}

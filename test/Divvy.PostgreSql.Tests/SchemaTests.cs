@@ -1,0 +1,137 @@
+using System.Text;
+using Divvy.Client.Storage;
+using Divvy.Core.Keys;
+using Divvy.TestKit;
+using Divvy.TestKit.Databases;
+using FsCheck;
+using FsCheck.Fluent;
+
+namespace Divvy.PostgreSql.Tests;
+
+public sealed class SchemaTests(Postgres postgres) : IClassFixture<Postgres>, IAsyncLifetime
+{
+    private readonly Owners owners = new();
+    private readonly string schema = Owners.NewSchema();
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await owners.DisposeAsync();
+
+    [InstalledFact("initdb")]
+    public async Task Start_TenInstancesAtOnce_CreateTheSchemaOnceAndClaimTheirShards()
+    {
+        var engines = Enumerable.Range(0, 10).Select(_ => owners.Connect(postgres.Connection, schema)).ToList();
+
+        await Task.WhenAll(engines.Select(engine => engine.StartAsync(default).AsTask()));
+        await owners.OwnAsync(engines[0], 1);
+        await Task.WhenAll(engines.Select((engine, index) => owners.OwnAsync(owners.Instance(engine), 2, HashRange.Equal(index, 10))));
+
+        (await postgres.AskAsync($"SELECT count(*) FROM {schema}.migrations")).ShouldBe("1");
+        (await postgres.AskAsync($"SELECT count(*), sum(last_hash::numeric - first_hash + 1) FROM {schema}.fences"))
+            .ShouldBe("10|18446744073709551616");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Script_RunByAnAdministrator_IsAllThatARoleNeeds()
+    {
+        const string Odd = "Odd \"name\"; x";
+        await postgres.AskAsync("CREATE ROLE \"App user\" LOGIN PASSWORD 'secret'");
+        var connection = Postgres.ConnectionTo($"127.0.0.1:{postgres.Port}", "App user") + ";Password=secret";
+        await Owners.FailsAsync(StartAsync(connection, Odd), ShardStoreFailure.Refused, "divvy store schema");
+
+        await postgres.AskAsync(PostgreSqlSchema.GetScript(Odd, "App user"));
+
+        var store = await owners.OwnAsync(owners.Connect(connection, Odd), 1);
+        await store.SetAsync("a", 1);
+        (await store.DeleteAsync("a")).ShouldBeTrue();
+        await postgres.AskAsync($"REVOKE DELETE ON {PostgreSqlSchema.Quote(Odd)}.entries FROM \"App user\"");
+        await Owners.FailsAsync(StartAsync(connection, Odd), ShardStoreFailure.Refused, "lacks a privilege");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Start_WithAWrongSetting_IsRejectedWithTheCause()
+    {
+        await postgres.AskAsync("CREATE DATABASE latin ENCODING 'LATIN1' TEMPLATE template0");
+        var stranger = Postgres.ConnectionTo($"127.0.0.1:{postgres.Port}", "stranger");
+        await StartAsync(postgres.Connection, schema);
+        await postgres.AskAsync($"INSERT INTO {schema}.migrations VALUES (2, 1)");
+        await StartAsync(postgres.Connection, schema);
+        await postgres.AskAsync($"INSERT INTO {schema}.migrations VALUES (3, 3)");
+
+        foreach (var (connection, cause) in new[]
+        {
+            (stranger + ";Password=wrong", "user or password"), (stranger, "requires a password"),
+            (postgres.Connection + ";Database=nowhere", "does not exist"), (postgres.Connection + ";Database=latin", "LATIN1"),
+            (postgres.Connection, "too new"),
+        })
+            (await Owners.FailsAsync(StartAsync(connection, schema), ShardStoreFailure.Refused, cause)).Message.ShouldNotContain("stranger");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task View_JsonValues_CanBeQueriedBesideThoseThatJsonbRejects()
+    {
+        var instance = owners.Instance(owners.Connect(postgres.Connection, schema));
+        var store = await owners.OwnAsync(instance, 1);
+        await store.SetAsync("ann", new Player("Zoë 😀", 7));
+        await store.SetAsync("nul", new Player("\0", 8));
+        await store.SetAsync("gone", new Player("", 9), TimeSpan.FromMilliseconds(1));
+        foreach (var odd in new[] { "\"\\ud800\"", "1e999999", "{", "1 2" })
+            await new RawValues(instance).WriteAsync(odd, new(Encoding.UTF8.GetBytes(odd), 0), default);
+
+        (await postgres.AskAsync($"SELECT key, value->>'name' FROM {schema}.state WHERE (value->>'score')::int > 5")).ShouldBe("ann|Zoë 😀");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Claim_OfAnotherClusterInTheSameGeneration_WaitsAndNamesTheRemedy()
+    {
+        var store = await owners.OwnAsync(owners.Connect(postgres.Connection, schema), 5);
+        using var stop = new CancellationTokenSource();
+
+        var claim = owners.Instance(owners.Connect(postgres.Connection, schema)).OpenAsync(owners.Shard(5), stop.Token);
+
+        await Eventually.Until(() => owners.Progress?.EndsWith("raise-generations --above 5") == true, "the remedy");
+        await store.SetAsync("a", 1);
+        await stop.CancelAsync();
+        await Should.ThrowAsync<OperationCanceledException>(claim);
+    }
+
+    [Theory]
+    [InlineData("postgres://ann:p%40ss:w@db.example:6432/shop?sslmode=verify-full", "Host=db.example;Port=6432;Username=ann;Password=p@ss:w;Database=shop;SSL Mode=VerifyFull;Application Name=Divvy")]
+    [InlineData("postgresql://db?application_name=x&connect_timeout=3", "Host=db;Port=5432;Application Name=x;Timeout=3")]
+    [InlineData("Server=db; User Id=ann", "Host=db;Username=ann;Application Name=Divvy")]
+    public void Connection_AsPeopleHaveIt_IsUnderstood(string text, string expected) =>
+        PostgreSqlEngineFactory.Parse(text).ConnectionString.ShouldBe(expected);
+
+    [Theory]
+    [InlineData("postgres", "set ConnectionStrings:postgres")]
+    [InlineData("ann:secret@db", "set ConnectionStrings:NAME")]
+    [InlineData("Hots=db;Password=secret", "hots")]
+    [InlineData("Password=secret", "no Host")]
+    [InlineData("postgres://ann:secret@db:port/shop", "invalid")]
+    public void Connection_Invalid_NamesTheCauseButNotThePassword(string text, string cause)
+    {
+        var message = Should.Throw<InvalidOperationException>(() => PostgreSqlEngineFactory.Parse(text)).ToString();
+
+        message.ShouldContain(cause);
+        message.ShouldNotContain("secret");
+    }
+
+    [Fact]
+    public void Codec_AnyText_RoundTripsAndAnyCursorIsParsedOrRejected()
+    {
+        var texts = Gen.Elements("\0", "\u0001", "0", "1", "/", "9", "0123456789abcdef", "é").ListOf().Select(parts => string.Concat(parts));
+        Prop.ForAll(texts.Two().ToArbitrary(), pair =>
+        {
+            var key = new StateKey(pair.Item1, pair.Item2);
+            RowCodec.Escape(key.Key).Contains('\0').ShouldBeFalse();
+            RowCodec.Unescape(RowCodec.Escape(key.Key)).ShouldBe(key.Key);
+            RowCodec.ParseCursor(RowCodec.CursorOf(key)).ShouldBe((KeyHash.Of(key.Key), key));
+            (Record.Exception(() => RowCodec.ParseCursor($"0123456789abcdef/{key.Name}"))?.GetType() ?? typeof(ArgumentException))
+                .ShouldBe(typeof(ArgumentException));
+        }).Check(Config.QuickThrowOnFailure.WithMaxTest(2_000).WithQuietOnSuccess(true));
+    }
+
+    private Task StartAsync(string connection, string name) => owners.Connect(connection, name).StartAsync(default).AsTask();
+
+    public sealed record Player(string Name, int Score);
+}

@@ -108,10 +108,12 @@ public sealed class TestClusterTests
         (await client.PostTextAsync("/carts/ann/visit")).ShouldBe("2 20");
     }
 
-    [Fact]
-    public async Task FailNextWrite_FailsOneWrite_AndNoLoad()
+    /// <summary>The application's database is replaced, so its package is not even needed.</summary>
+    [Theory, InlineData(""), InlineData("Host=database.invalid")]
+    public async Task FailNextWrite_FailsOneWrite_AndNoLoad(string database)
     {
-        await using var cluster = await TestCluster.StartAsync<Program>();
+        await using var cluster = await TestCluster.StartAsync<Program>(
+            3, options => options.ConfigureWebHost = web => web.UseSetting("Divvy:Store:ConnectionString", database));
         var client = cluster.CreateClient();
 
         cluster.FailNextWrite(ShardStoreFailure.Full);

@@ -15,6 +15,7 @@ public sealed class NamingTests
         ["src/Divvy.Client/Registration"] = "Divvy.Client.Hosting",
         ["src/Divvy.Client/Registration/Routing"] = "Divvy.Client.Routing",
         ["src/Divvy.Gateway/Registration"] = "Divvy.Gateway",
+        ["src/Divvy.PostgreSql/Registration"] = "Microsoft.Extensions.DependencyInjection",
     };
 
     [Fact]

@@ -5,9 +5,12 @@ using Divvy.Simulation.World;
 namespace Divvy.Simulation.Nodes;
 
 /// <summary>When a new owner is told of its shard, and before it has touched the store, writes in the generation before
-/// through every node, some of which have not heard of the change. None may be taken.</summary>
+/// through every node, some of which have not heard of the change. None may be taken. It also carries the store's notes.</summary>
 internal sealed class FenceProbe(IShardHandler inner, NodeRun run, SimProcess process) : IShardHandler
 {
+    public ValueTask PrepareAddAsync(ShardContext shard, CancellationToken cancellationToken) =>
+        inner.PrepareAddAsync(shard, cancellationToken);
+
     public async ValueTask AddAsync(ShardContext shard, HandOver? state, CancellationToken cancellationToken)
     {
         if (shard.Generation.Value > 1 && run.Random.Chance(0.5))
@@ -34,8 +37,27 @@ internal sealed class FenceProbe(IShardHandler inner, NodeRun run, SimProcess pr
         inner.InheritAsync(shard, former, cancellationToken);
 
     public ValueTask<HandOver?> PrepareDropAsync(ShardContext shard, CancellationToken cancellationToken) =>
-        inner.PrepareDropAsync(shard, cancellationToken);
+        inner.PrepareDropAsync(WithNotes(shard), cancellationToken);
 
     public ValueTask DropAsync(ShardContext shard, CancellationToken cancellationToken) =>
         inner.DropAsync(shard, cancellationToken);
+
+    /// <summary>A note reaches any node, not only the next owner, and is sometimes lost.</summary>
+    private ShardContext WithNotes(ShardContext shard) => new()
+    {
+        Namespace = shard.Namespace,
+        Shard = shard.Shard,
+        Range = shard.Range,
+        Generation = shard.Generation,
+        Attempt = shard.Attempt,
+        Reason = shard.Reason,
+        OwnershipEnded = shard.OwnershipEnded,
+        SendStoreNote = note =>
+        {
+            run.Report.Count("notes for the next owner");
+            foreach (var node in run.Running.Where(node => node.Process != process && run.Random.Chance(0.8)))
+                node.ReceiveNote(shard.Shard, note);
+            return Task.CompletedTask;
+        },
+    };
 }

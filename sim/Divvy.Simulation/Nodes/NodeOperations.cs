@@ -22,6 +22,8 @@ internal sealed class NodeOperations(NodeRun run)
         ];
         if (Machines.Count >= 3)
             possible.AddRange([("hung disks", HangDiskAsync), ("old volumes", OldVolumeAsync), ("forks", ForkAsync)]);
+        // Rolled-back volumes issue generations again, which a database rejects until an operator raises them.
+        possible.RemoveAll(one => one.Name == "forks" && run.Values.HasDatabase);
         var (name, operation) = run.Random.Pick(possible);
         // Until every node has greeted every other one since the last fault.
         await run.World.Delay(TimeSpan.FromSeconds(3));

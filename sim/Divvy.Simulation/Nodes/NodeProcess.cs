@@ -24,7 +24,7 @@ internal sealed class NodeProcess : Distribution.Node
         var world = new SimNodeWorld(run, machine, process);
         Loop = new NodeLoop(run.ConfigOf(Name), world);
         var channels = new ServerChannels([new UnsureChannel(Loop.Channel, process, run.Random)]);
-        shards = new OpenShards(channels, new ShardStoreOptions(), process.Clock);
+        shards = new OpenShards(channels, run.Values.NewOptions(), process.Clock, engine: run.Values.Connect(process));
         var options = new ShardHostOptions
         {
             Namespace = NodeRun.Space,
@@ -63,6 +63,8 @@ internal sealed class NodeProcess : Distribution.Node
             Process.Exit();
         });
     }
+
+    public void ReceiveNote(Core.Identity.ShardId shard, byte[] note) => Process.Deliver(() => shards.Receive(shard, note));
 
     /// <summary>Reports a task that fails.</summary>
     public void Watch(Task task) => _ = WatchAsync(task);
@@ -105,7 +107,11 @@ internal sealed class NodeProcess : Distribution.Node
         var write = 0;
         try
         {
-            run.Writes.Read(key, store.Get<int>(key), Name);
+            var (stay, value) = (shards.Find(Core.Keys.KeyHash.Of(key))!, await store.GetAsync<int>(key));
+            // A response would be withheld too (R19).
+            if (!host.HasSession || !stay.IsOpen)
+                return;
+            run.Writes.Read(key, value, Name);
             await store.UpdateAsync<int>(key, last => write = run.Writes.Begin(last));
             run.Writes.Acknowledged(key, write, Name);
         }

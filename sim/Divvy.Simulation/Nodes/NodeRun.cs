@@ -48,6 +48,8 @@ internal sealed class NodeRun
 
     public WriteBook Writes { get; }
 
+    public SimValues Values => field ??= new(World);
+
     public List<NodeMachine> Machines { get; }
 
     public IEnumerable<NodeProcess> Running => Machines.Select(machine => machine.Running).OfType<NodeProcess>();

@@ -14,18 +14,20 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
     private static readonly TimeSpan slowPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan reportEvery = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan logEvery = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan problemLasts = TimeSpan.FromMinutes(1);
 
     private readonly Lock gate = new();
     private long sequence;
     private long? loggedAt;
-    private volatile string? problem;
+    private volatile Tuple<string, long>? problem;
 
     public IStateEngine Engine => engine;
 
     public bool IsDatabase { get; } = engine is not ServerEngine;
 
-    /// <summary>Why the last attempt failed; null: it succeeded.</summary>
-    public string? Problem => problem;
+    /// <summary>Why the last attempt failed; null: it succeeded, or is too old to say anything.</summary>
+    public string? Problem =>
+        problem is var (message, at) && time.GetElapsedTime(at) < problemLasts ? message : null;
 
     /// <summary>How long a call is retried before its callers hear that the engine is unavailable. It leaves time for
     /// the last attempt.</summary>
@@ -83,7 +85,7 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
             {
                 throw new ShardStoreException(
                     ShardStoreFailure.Unavailable,
-                    problem ?? $"The store has not responded to a read in {Patience.TotalSeconds} s.");
+                    Problem ?? $"The store has not responded to a read in {Patience.TotalSeconds} s.");
             }
             catch (ShardStoreException failure)
             {
@@ -147,7 +149,7 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
 
     private string Failed(ShardStoreException failure)
     {
-        problem = failure.Message;
+        problem = new(failure.Message, time.GetTimestamp());
         // The session reports servers that are unavailable.
         if (IsDatabase && IsDueForLog())
             LogFailure(logger, failure.Message, failure.InnerException?.Message);

@@ -8,9 +8,6 @@ namespace Divvy.Client.Storage;
 /// engine. Thread-safe.</summary>
 internal sealed class OpenShard
 {
-    /// <summary>A smaller shard is loaded again as quickly as its recent writes are.</summary>
-    private const int MinValuesForNote = 500;
-
     private const int MaxWarmKeys = 32_768;
     private const int HashDigits = 16;
 
@@ -317,7 +314,7 @@ internal sealed class OpenShard
             if (closed.IsCancellationRequested)
                 return null;
             values.Commit();
-            if (Loader is null && values.Count > MinValuesForNote)
+            if (Loader is null && values.Count >= keeper.Options.MinValuesForNote)
                 recent ??= new(sequence);
             recent?.Add(batch.Changes.Keys, stored);
             (sequence, sentAt) = (stored, 0);

@@ -49,7 +49,7 @@ internal sealed partial class OpenShards : IShardKeeper, IDisposable
         ForeignKeys = new ForeignKeyPolicy(options, time, this.logger);
         Client = new EngineClient(engine ?? this.servers, options.WriteTimeout, time, this.logger);
         Budget = options.Loading == ValueLoading.OnDemand ? new CacheBudget(options.CacheBytes) : null;
-        ticker = time.CreateTimer(_ => Array.ForEach(all, shard => shard.Tick()), null, tickEvery, tickEvery);
+        ticker = time.CreateTimer(_ => Tick(), null, tickEvery, tickEvery);
     }
 
     public ShardStoreOptions Options { get; }
@@ -97,7 +97,6 @@ internal sealed partial class OpenShards : IShardKeeper, IDisposable
     /// <summary>Does what can be done while the former owner still serves the shard.</summary>
     public async Task PrepareAsync(ShardContext shard, CancellationToken cancellationToken)
     {
-        var arrival = arrivals[shard.Shard] = new ShardArrival(Client, Options);
         notes.Expect(shard);
         if (Client.IsDatabase)
         {
@@ -108,7 +107,10 @@ internal sealed partial class OpenShards : IShardKeeper, IDisposable
 
         if (Budget is null)
         {
+            var arrival = new ShardArrival(Client, Options);
             await arrival.PreloadAsync(shard, cancellationToken).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+            arrivals[shard.Shard] = arrival;
             return;
         }
 
@@ -233,6 +235,13 @@ internal sealed partial class OpenShards : IShardKeeper, IDisposable
     {
         if (shard.Loader is { } loader)
             _ = loader.WarmAsync(keys.Where(key => shard.Shard.Range.Contains(KeyHash.Of(key))));
+    }
+
+    private void Tick()
+    {
+        Array.ForEach(all, shard => shard.Tick());
+        foreach (var stale in arrivals.Where(arrival => !arrival.Value.Tick()))
+            arrivals.TryRemove(stale);
     }
 
     private async Task<OpenShard> LoadAsync(ShardContext shard, ShardArrival? arrival, CancellationToken cancellation)

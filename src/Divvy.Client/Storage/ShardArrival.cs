@@ -13,8 +13,16 @@ internal sealed class ShardArrival(EngineClient client, ShardStoreOptions option
     /// <summary>Keys in one read.</summary>
     public const int ReadSize = 256;
 
+    /// <summary>A standby is prepared too, and its copy is soon older than any note reaches.</summary>
+    private const int MaxIdleTicks = 120;
+
+    private int idleTicks;
+
     /// <summary>The values, and a stamp up to which they include every write.</summary>
     private (ShardValues Values, WriteStamp Stamp)? loaded;
+
+    /// <summary>Call it once a second, from any thread. False: it is no longer worth its memory.</summary>
+    public bool Tick() => Interlocked.Increment(ref idleTicks) < MaxIdleTicks;
 
     public async Task PreloadAsync(ShardContext shard, CancellationToken cancellationToken)
     {

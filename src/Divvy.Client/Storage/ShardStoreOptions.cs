@@ -44,6 +44,9 @@ public sealed class ShardStoreOptions
     /// succeeds and logs a warning.</summary>
     public bool RejectForeignKeys { get; set; }
 
+    /// <summary>A smaller shard is loaded again as quickly as its recent writes are.</summary>
+    internal int MinValuesForNote { get; init; } = 500;
+
     /// <summary>Each is an <see cref="IValueMigration{T}"/>.</summary>
     internal List<object> Migrations { get; } = [];
 

@@ -28,12 +28,15 @@ public sealed class PreloadTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await owners.DisposeAsync();
 
-    [Fact]
-    public async Task Switch_NothingWasWritten_ReadsNothing()
+    [Theory, InlineData(60, 0), InlineData(120, Values)]
+    public async Task Switch_NothingWasWritten_ReadsNothingUnlessAStandbyHasDroppedItsCopy(int seconds, int scanned)
     {
+        for (var second = 0; second < seconds; second++)
+            time.Advance(TimeSpan.FromSeconds(1));
+
         (await owners.OwnAsync(next, 2)).ListOwned().Count.ShouldBe(Values);
 
-        (engine.Scanned, engine.ReadKeys.Count).ShouldBe((0, 0));
+        (engine.Scanned, engine.ReadKeys.Count).ShouldBe((scanned, 0));
     }
 
     [Theory]

@@ -1,0 +1,30 @@
+using Divvy.Client.Storage;
+using Divvy.Simulation.World;
+using Divvy.Testing;
+
+namespace Divvy.Simulation.Nodes;
+
+/// <summary>Where the nodes of a run keep their values, and how each loads them.</summary>
+internal sealed class SimValues
+{
+    private readonly SimRandom random;
+    private readonly InMemoryEngine? database;
+
+    public SimValues(SimWorld world)
+    {
+        random = world.Fork("values");
+        database = random.Chance(0.35) ? new InMemoryEngine { PageSize = 1 } : null;
+    }
+
+    public bool HasDatabase => database is not null;
+
+    /// <summary>The budget holds about two keys.</summary>
+    public ShardStoreOptions NewOptions() => new()
+    {
+        Loading = random.Chance(0.35) ? ValueLoading.OnDemand : ValueLoading.Resident,
+        CacheBytes = 1000,
+        MinValuesForNote = 0,
+    };
+
+    public IStateEngine? Connect(SimProcess process) => database is null ? null : new SimDatabase(database, process, random);
+}

@@ -32,7 +32,9 @@ internal static class RecoveryRun
         await cluster.StartServerAsync(Path.Combine(folder.Path, "empty"));
         await cluster.CreateNamespaceAsync(10);
         await RestartInstancesAsync();
-        var line = await cluster.Instances["a"].WaitForLineAsync(line => line.Contains(Remedy), "the remedy");
+        var lines = cluster.Instances.Values.SelectMany(instance => instance.Lines).Where(line => line.Contains(Remedy));
+        await Eventually.Until(lines.Any, "the remedy");
+        var line = lines.First();
         Console.WriteLine(line.Trim());
         var above = line[(line.IndexOf(Remedy) + Remedy.Length)..].Trim().Split(' ')[0];
         await Cluster.RunDivvyAsync(["store", "raise-generations", "--above", above, .. cluster.Endpoints]);

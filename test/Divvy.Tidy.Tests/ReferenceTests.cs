@@ -42,8 +42,8 @@ public sealed class ReferenceTests
     /// <summary>Used without being named in the code: see <c>ILeaseStoreMaker</c>.</summary>
     private const string FoundByName = "Divvy.Streams";
 
-    /// <summary>Divvy.Sdk, a sample with its usings, and the tests that compile the manual with them.</summary>
-    private static readonly string[] UseByImplicitUsings = ["Divvy.Sdk", "Scores", "Divvy.Packages.Tests"];
+    /// <summary>Divvy.Sdk, samples that need no using for a package, and the tests that compile the manual.</summary>
+    private static readonly string[] UseByImplicitUsings = ["Divvy.Sdk", "Scores", "DocumentCache", "Divvy.Packages.Tests"];
 
     [Fact]
     public void ShippedProjects_References_PointOneWay()

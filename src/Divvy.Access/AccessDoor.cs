@@ -16,6 +16,8 @@ public sealed class AccessDoor(AccessControl control, AuditLog audit)
     private static readonly AccessRule unruled = new(AccessRole.Admin);
     private static readonly TimeSpan recheckEvery = TimeSpan.FromSeconds(2);
 
+    private readonly PagedRunSampler runs = new(control.Time);
+
     /// <summary>Returns the rule for a path and local port served by middleware or a library. Overrides the endpoint's
     /// rule.</summary>
     public Func<string, int, AccessRule?> RuleOfPath { get; init; } = static (_, _) => null;
@@ -76,7 +78,7 @@ public sealed class AccessDoor(AccessControl control, AuditLog audit)
             caller.Demand(rule, space);
             http.Features.Set(caller);
             await using var recheck = rule.EndsWithRole ? Recheck(http, caller, rule, space) : null;
-            await (rule.Verb is { } verb ? RecordAsync(http, caller, verb, space, next) : next(http))
+            await (rule.Verb is null ? next(http) : RecordAsync(http, caller, rule, space, next))
                 .ConfigureAwait(false);
         }
         catch (AccessDeniedException denial) when (!http.Response.HasStarted)
@@ -109,9 +111,13 @@ public sealed class AccessDoor(AccessControl control, AuditLog audit)
         http.Abort();
     }
 
-    private async Task RecordAsync(HttpContext http, Caller caller, string verb, string? space, RequestDelegate next)
+    private async Task RecordAsync(
+        HttpContext http, Caller caller, AccessRule rule, string? space, RequestDelegate next)
     {
-        var (detail, isDone) = (await DetailAsync(http.Request).ConfigureAwait(false), false);
+        var (request, verb, isDone) = (http.Request, rule.Verb!, false);
+        var detail = rule.HasPrivateBody
+            ? string.Join(' ', request.Query.Select(parameter => $"{parameter.Key}={parameter.Value}"))
+            : await DetailAsync(request).ConfigureAwait(false);
         try
         {
             await next(http).ConfigureAwait(false);
@@ -119,7 +125,9 @@ public sealed class AccessDoor(AccessControl control, AuditLog audit)
         }
         finally
         {
-            await audit.RecordAsync(caller, verb, space, detail, isDone).ConfigureAwait(false);
+            if (!isDone || rule.PageParameter is not { } page
+                || runs.ShouldRecord(caller, verb, space, isFirstPage: !request.Query.ContainsKey(page)))
+                await audit.RecordAsync(caller, verb, space, detail, isDone).ConfigureAwait(false);
         }
     }
 

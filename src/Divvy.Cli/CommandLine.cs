@@ -9,6 +9,7 @@ using Divvy.Cli.StoreAdmin;
 using Divvy.Cli.Streams;
 using Divvy.Cli.Up;
 using Divvy.Cli.Users;
+using Divvy.Cli.Values;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Commands.Streams;
@@ -118,6 +119,7 @@ internal static class CommandLine
             InstanceCommand.Cordon(verb),
             InstanceCommand.Uncordon(verb),
             InstanceCommand.Drain(verb),
+            ValuesCommand.Create(verb),
             UsersCommand.Create(console),
             LoginCommand.Create(console),
             LoginCommand.Logout(console),

@@ -232,6 +232,7 @@ public sealed class CoordinationServer : IAsyncDisposable
     {
         await StopAsync().ConfigureAwait(false);
         metrics.Dispose();
+        AdminServices.Owners.Dispose();
         streams.Dispose();
         stopping.Dispose();
     }

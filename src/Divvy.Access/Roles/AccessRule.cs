@@ -27,4 +27,11 @@ public sealed record AccessRule(AccessRole? Role, string? Verb = null)
     /// <summary>The handler streams without checking its caller again, so the request is aborted when the caller loses
     /// the role.</summary>
     internal bool EndsWithRole { get; init; }
+
+    /// <summary>The body can hold users' data, so the audit log gets the query instead.</summary>
+    internal bool HasPrivateBody { get; init; }
+
+    /// <summary>The query parameter that marks a request as a later page of a long run. Such requests are recorded once
+    /// a minute, or when they fail. Null: the action has no pages.</summary>
+    internal string? PageParameter { get; init; }
 }

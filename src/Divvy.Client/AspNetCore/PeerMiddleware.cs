@@ -32,7 +32,7 @@ internal sealed class PeerMiddleware(RequestDelegate next, ShardHost host, IEnum
 
     /// <summary>The routes that the application's services add for a host.</summary>
     public static IPeerEndpoint[] EndpointsOf(IServiceProvider services, ShardHost host) =>
-        services.GetService<PeerEndpointSource>()?.Invoke(host) is { } endpoint ? [endpoint] : [];
+        [.. services.GetServices<PeerEndpointSource>().Select(source => source(host)).OfType<IPeerEndpoint>()];
 
     public Task InvokeAsync(HttpContext context)
     {

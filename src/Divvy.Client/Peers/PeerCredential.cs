@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 
@@ -8,9 +7,7 @@ namespace Divvy.Client.Peers;
 /// in the header <see cref="Header"/>. Immutable.</summary>
 internal sealed class PeerCredential(Credential issued)
 {
-    public const string Header = "Divvy-Credential";
-
-    private const int SignatureBytes = 18;
+    public const string Header = CredentialSignature.Header;
 
     private readonly string route = Prove(issued.Secret.Span, PeerPurpose.Route, issued.Claims);
     private readonly string forward = Prove(issued.Secret.Span, PeerPurpose.Forward, issued.Claims);
@@ -40,9 +37,6 @@ internal sealed class PeerCredential(Credential issued)
         request.Headers.TryAddWithoutValidation(Header, ProofFor(purpose));
     }
 
-    public static string Prove(ReadOnlySpan<byte> secret, PeerPurpose purpose, string claims)
-    {
-        var signature = CredentialSignature.Sign(secret, $"{(char)purpose}").AsSpan(0, SignatureBytes);
-        return $"{(char)purpose}.{claims}.{Base64Url.EncodeToString(signature)}";
-    }
+    public static string Prove(ReadOnlySpan<byte> secret, PeerPurpose purpose, string claims) =>
+        CredentialSignature.Prove(secret, (char)purpose, claims);
 }

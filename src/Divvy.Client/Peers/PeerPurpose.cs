@@ -1,3 +1,5 @@
+using Divvy.Rpc;
+
 namespace Divvy.Client.Peers;
 
 /// <summary>What a proof is for. Each purpose has its own proof, so one that leaks through a redirect, or that a
@@ -11,5 +13,5 @@ internal enum PeerPurpose
     Forward = 'f',
 
     /// <summary>A request to one of Divvy's routes under <c>/_divvy</c>.</summary>
-    Connect = 'c',
+    Connect = CredentialSignature.ConnectPurpose,
 }

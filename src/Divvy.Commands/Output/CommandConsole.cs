@@ -25,6 +25,9 @@ internal sealed record CommandConsole(
     /// <summary>Reads a line of the standard input; a person is asked for it with these words.</summary>
     public Func<string, string?> ReadSecret { get; init; } = static _ => null;
 
+    /// <summary>Opens the standard input.</summary>
+    public Func<Stream> OpenInput { get; init; } = static () => Stream.Null;
+
     /// <summary>The process's own.</summary>
     public static CommandConsole System() => new(
         Console.Out,
@@ -34,6 +37,7 @@ internal sealed record CommandConsole(
         IsErrorInteractive: !Console.IsErrorRedirected)
     {
         ReadSecret = SecretPrompt.Read,
+        OpenInput = Console.OpenStandardInput,
     };
 
     public void WriteJson<T>(T value) => Output.WriteLine(JsonSerializer.Serialize(value, json));

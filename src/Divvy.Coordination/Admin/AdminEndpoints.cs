@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Divvy.Access;
 using Divvy.Access.Audit;
@@ -10,6 +9,7 @@ using Divvy.Coordination.Safety;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using static Divvy.Coordination.Admin.RequestReader;
 
 namespace Divvy.Coordination.Admin;
 
@@ -44,6 +44,7 @@ internal sealed class AdminEndpoints(AdminServices services)
         MapInstances(api.MapGroup("/namespaces/{ns}/instances"));
         MapShards(api.MapGroup("/namespaces/{ns}/shards"));
         MapRanges(api.MapGroup("/namespaces/{ns}/shards"));
+        new ValueEndpoints(new ValueAdmin(services)).Map(api.MapGroup("/namespaces/{ns}/values"));
         api.MapGet("/namespaces/{ns}/plan", (string ns) => Ok(namespaces.Preview(ns), AdminJson.Default.PlanView))
             .Describe<PlanView>(AccessRule.View, "plan", "Previews the current plan without running it.");
         api.MapGet(
@@ -287,27 +288,6 @@ internal sealed class AdminEndpoints(AdminServices services)
     }
 
     private static IResult Ok<T>(T view, JsonTypeInfo<T> type) => Results.Json(view, type);
-
-    private static long? Number(string? text, string name) => text is null
-        ? null
-        : long.TryParse(text, CultureInfo.InvariantCulture, out var number)
-            ? number
-            : throw AdminException.BadRequest($"{name} '{text}' is not a number");
-
-    private static async Task<T> ReadAsync<T>(HttpContext context, JsonTypeInfo<T> type)
-        where T : class
-    {
-        try
-        {
-            var body = await JsonSerializer.DeserializeAsync(context.Request.Body, type, context.RequestAborted)
-                .ConfigureAwait(false);
-            return body ?? throw AdminException.BadRequest("the body is null; a JSON object is expected");
-        }
-        catch (JsonException failure)
-        {
-            throw AdminException.BadRequest($"the body is not the expected JSON: {failure.Message}");
-        }
-    }
 
     private async ValueTask<object?> AnswerWithProblems(
         EndpointFilterInvocationContext context, EndpointFilterDelegate next)

@@ -23,4 +23,14 @@ public static class AdminRules
     public static readonly AccessRule Cooling = new(AccessRole.Operate, "cooling");
     public static readonly AccessRule Renew = new(AccessRole.Host) { IsOfAnyNamespace = true };
     public static readonly AccessRule ReadAudit = new(AccessRole.Operate) { IsOfAnyNamespace = true };
+
+    internal static readonly AccessRule GetValue = OfValues(AccessRole.Operate, "get");
+    internal static readonly AccessRule ListValues = OfValues(AccessRole.Operate, "list");
+    internal static readonly AccessRule ExportValues = OfValues(AccessRole.Operate, "export", "from");
+    internal static readonly AccessRule SetValue = OfValues(AccessRole.Admin, "set");
+    internal static readonly AccessRule DeleteValue = OfValues(AccessRole.Admin, "delete");
+    internal static readonly AccessRule ImportValues = OfValues(AccessRole.Admin, "import", "from");
+
+    private static AccessRule OfValues(AccessRole role, string action, string? pageParameter = null) =>
+        new(role, $"values {action}") { HasPrivateBody = true, PageParameter = pageParameter };
 }

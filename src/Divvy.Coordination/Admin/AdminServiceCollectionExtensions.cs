@@ -21,7 +21,8 @@ public static class AdminServiceCollectionExtensions
         }));
         services.AddProblemDetails();
         services.Configure<JsonOptions>(json => json.SerializerOptions.TypeInfoResolver =
-            JsonTypeInfoResolver.Combine(AdminJson.Default, json.SerializerOptions.TypeInfoResolver));
+            JsonTypeInfoResolver.Combine(
+                AdminJson.Default, ValueJson.Default, json.SerializerOptions.TypeInfoResolver));
         return services;
     }
 }

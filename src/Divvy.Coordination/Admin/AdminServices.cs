@@ -43,6 +43,8 @@ internal sealed record AdminServices
 
     public required TimeProvider Time { get; init; }
 
+    public OwnerClient Owners { get; } = new();
+
     /// <exception cref="AdminException">404, naming those that exist.</exception>
     public NamespaceSnapshot Find(string name)
     {

@@ -1,0 +1,53 @@
+using System.Globalization;
+using Divvy.Cli.Admin;
+using Divvy.Commands.Output;
+using Divvy.Coordination.Admin;
+
+namespace Divvy.Cli.Values;
+
+/// <summary>The admin API's routes for the values of one namespace.</summary>
+internal sealed class ValueClient(AdminCall call)
+{
+    public Task<ValueView> GetAsync(string key, string name, CancellationToken cancel) =>
+        SendAsync(call.Client.GetAsync<ValueView>(PathOf("/value", ("key", key), ("name", Named(name))), cancel));
+
+    public Task<ValuesChanged> SetAsync(string key, string name, ValueChange change, CancellationToken cancel) =>
+        SendAsync(call.Client.PutAsync<ValuesChanged>(
+            PathOf("/value", ("key", key), ("name", Named(name))), change, cancel));
+
+    public Task<ValuesChanged> DeleteAsync(string key, string name, CancellationToken cancel) => SendAsync(
+        call.Client.DeleteAsync<ValuesChanged>(PathOf("/value", ("key", key), ("name", Named(name))), cancel));
+
+    public Task<ValuePage> ListAsync(string? key, string? from, int limit, CancellationToken cancel) => SendAsync(
+        call.Client.GetAsync<ValuePage>(PathOf("", ("key", key), ("from", from), ("limit", Text(limit))), cancel));
+
+    public Task<ValuePage> ExportAsync(string? from, CancellationToken cancel) =>
+        SendAsync(call.Client.GetAsync<ValuePage>(PathOf("/export", ("from", from)), cancel));
+
+    /// <summary>Imports a batch. <paramref name="line"/> is for the audit log, and null for a run's first.</summary>
+    public Task<ValuesChanged> ImportAsync(ValueBatch batch, long? line, CancellationToken cancel) =>
+        SendAsync(call.Client.PostAsync<ValuesChanged>(PathOf("/import", ("from", Text(line))), batch, cancel));
+
+    private static string? Named(string name) => name == "" ? null : name;
+
+    private static string? Text(long? number) => number?.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>An older server's 404 must not look like a value that does not exist.</summary>
+    private static async Task<T> SendAsync<T>(Task<T> request)
+    {
+        try
+        {
+            return await request;
+        }
+        catch (CommandException failure) when (failure.Code == ExitCode.NotFound
+            && failure.Message.EndsWith("is not part of the API: see /openapi/v1.json", StringComparison.Ordinal))
+        {
+            throw new CommandException(
+                ExitCode.Failed, "the server runs an older version without 'divvy values': upgrade it", failure);
+        }
+    }
+
+    private string PathOf(string route, params IEnumerable<(string Name, string? Value)> query) =>
+        $"{call.Path("values")}{route}?" + string.Join('&', query.Where(one => one.Value is not null)
+            .Select(one => $"{one.Name}={Uri.EscapeDataString(one.Value!)}"));
+}

@@ -1,0 +1,89 @@
+using Divvy.Cli.Admin;
+using Divvy.Commands.Output;
+using Divvy.Coordination.Admin;
+
+namespace Divvy.Cli.Values;
+
+/// <summary><c>divvy values import</c>: one batch at a time, so that later lines overwrite earlier ones.</summary>
+internal sealed class ValueImport(AdminCall call, TransferRun run)
+{
+    /// <summary>A batch ends when it has this many bytes. With one more value it is still below the server's limit.
+    /// </summary>
+    private const int BatchBytes = 1 << 20;
+
+    private readonly ValueClient client = new(call);
+    private long expired;
+
+    public static async Task RunAsync(AdminCall call, string path, TimeSpan timeout, CancellationToken cancel)
+    {
+        await using var file = ValueFiles.OpenRead(path, call.Console);
+        await TransferRun.CheckAsync(call, cancel);
+        var name = ValueFiles.NameOf(path);
+        long? total = file.CanSeek ? Validate(file, name) : null;
+        var run = new TransferRun(call.Console, "Imported", timeout, TimeProvider.System);
+        var import = new ValueImport(call, run);
+        try
+        {
+            using (run)
+                await import.SendAllAsync(new ValueFileReader(file, name), total, cancel);
+        }
+        catch (CommandException failure) when (failure.Code == ExitCode.Usage && run.Count > 0)
+        {
+            // This exit code would promise that nothing was changed.
+            throw new CommandException(
+                ExitCode.Failed, $"{failure.Message}. {TransferRun.Values(run.Count)} had been imported", failure);
+        }
+        var skipped = import.expired == 0 ? "" : $", and skipped {TransferRun.Values(import.expired)} that had expired";
+        call.Say(new { Values = run.Count, Expired = import.expired }, $"{run.Summarize()}{skipped}.");
+    }
+
+    /// <summary>Reads the whole file first, so that an invalid line changes nothing. Returns the number of values.
+    /// </summary>
+    private static long Validate(Stream file, string name)
+    {
+        var (reader, start, count) = (new ValueFileReader(file, name), file.Position, 0L);
+        while (reader.Read() is not null)
+            count++;
+        file.Position = start;
+        return count;
+    }
+
+    private async Task SendAllAsync(ValueFileReader reader, long? total, CancellationToken cancel)
+    {
+        while (ReadBatch(reader) is ({ Count: > 0 } values, var firstLine))
+        {
+            var line = run.Count == 0 ? (long?)null : firstLine;
+            try
+            {
+                await run.RetryAsync(() => client.ImportAsync(new(values), line, cancel), cancel);
+            }
+            catch (CommandException failure) when (failure.Code != ExitCode.Denied || run.Count > 0)
+            {
+                throw new CommandException(
+                    failure.Code,
+                    $"failed to import lines {firstLine} to {reader.Line}: {failure.Message.TrimEnd('.')}. Earlier"
+                        + " lines are imported, and some of these might be. Fix the cause and run the import again",
+                    failure);
+            }
+            run.Advance(values.Count, (double)(run.Count + values.Count + expired) / total);
+        }
+    }
+
+    private (List<ValueView> Values, long FirstLine) ReadBatch(ValueFileReader reader)
+    {
+        var (values, bytes, firstLine) = (new List<ValueView>(), 0, 0L);
+        while (values.Count < ValueBatch.MaxValues && bytes < BatchBytes && reader.Read() is { } value)
+        {
+            if (value.ExpiresMs != 0 && value.ExpiresMs <= DateTimeOffset.UtcNow.ToUnixTimeMilliseconds())
+            {
+                expired++;
+                continue;
+            }
+            firstLine = values.Count == 0 ? reader.Line : firstLine;
+            values.Add(value);
+            // A character has at most three bytes in UTF-8.
+            bytes += value.Bytes.Length + 3 * (value.Key.Length + value.Name.Length);
+        }
+        return (values, firstLine);
+    }
+}

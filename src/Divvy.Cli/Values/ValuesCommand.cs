@@ -1,0 +1,137 @@
+using System.CommandLine;
+using Divvy.Cli.Admin;
+using Divvy.Commands.Output;
+using Divvy.Commands.Parsing;
+using Divvy.Coordination.Admin;
+
+namespace Divvy.Cli.Values;
+
+/// <summary><c>divvy values</c>.</summary>
+internal static class ValuesCommand
+{
+    private const int PreviewLength = 60;
+
+    public static Command Create(AdminVerb verb) =>
+        new("values", "Read, repair, export and import the values of a ShardStore, through their owners.")
+        {
+            List(verb), Get(verb), Set(verb), Delete(verb), Export(verb), Import(verb),
+        };
+
+    private static Command List(AdminVerb verb)
+    {
+        var key = new Argument<string?>("KEY") { Description = "Only this key.", Arity = ArgumentArity.ZeroOrOne };
+        var limit = TypedOption.Number("--limit", 100, 1, ValueBatch.MaxValues, "Show at most this many values.");
+        return verb.InNamespace("list", "List values in hash order.", [key, limit], async (call, cancel) =>
+        {
+            var (only, most) = (call.Parsed.GetValue(key), call.Parsed.GetValue(limit));
+            var (values, next) = (new List<ValueView>(), default(string));
+            do
+            {
+                var page = await new ValueClient(call).ListAsync(only, next, most - values.Count, cancel);
+                values.AddRange(page.Values);
+                next = page.Next;
+            }
+            while (next is not null && values.Count < most);
+            Show(call, values.Take(most), $"{(only is null ? call.Namespace : $"'{only}'")} has no values.");
+            if (next is not null || values.Count > most)
+                await call.Console.Error.WriteLineAsync("There may be more: raise --limit, or export them.");
+        });
+    }
+
+    private static Command Get(AdminVerb verb)
+    {
+        var (key, name) = (KeyArgument(), NameOption());
+        var file = TypedOption.Text("--file", "FILE", "Write the exact bytes to this new file.");
+        return verb.InNamespace("get", "Show a value as JSON, or in base64.", [key, name, file], async (call, cancel) =>
+        {
+            var value = await new ValueClient(call)
+                .GetAsync(call.Parsed.GetRequiredValue(key), call.Parsed.GetValue(name) ?? "", cancel);
+            if (call.Parsed.GetValue(file) is { } path)
+            {
+                await ValueFiles.CreateAsync(path, stream => stream.WriteAsync(value.Bytes, cancel).AsTask());
+                call.Say(new { File = path, Bytes = value.Bytes.Length }, $"Saved {path}: {value.Bytes.Length} bytes.");
+                return;
+            }
+            await call.Console.Output.WriteLineAsync(
+                call.Format == OutputFormat.Json ? JsonOf(call, value) : ValueText.Show(value.Bytes));
+            if (call.Format != OutputFormat.Json && ValueText.Expiry(value.ExpiresMs) is { } expiry)
+                await call.Console.Error.WriteLineAsync($"It expires at {expiry}.");
+        });
+    }
+
+    private static Command Set(AdminVerb verb)
+    {
+        var (key, name) = (KeyArgument(), NameOption());
+        var text = new Argument<string?>("VALUE") { Description = "JSON.", Arity = ArgumentArity.ZeroOrOne };
+        var file = TypedOption.Text("--file", "FILE", "Read the value from this file; - is standard input.");
+        var raw = TypedOption.Flag("--raw", "Store the bytes as they are, even if they are not JSON.");
+        var life = TypedOption.OptionalDuration("--expires-in", "When the value expires. Default: never.");
+        return verb.InNamespace(
+            "set", "Create or replace a value, and its expiry.", [key, text, name, file, raw, life],
+            async (call, cancel) =>
+            {
+                var (parsed, lifetime) = (call.Parsed, call.Parsed.GetValue(life)?.Value);
+                if (lifetime <= TimeSpan.Zero)
+                    throw new CommandException(ExitCode.Usage, "--expires-in must be positive");
+                var bytes = ValueInput.Read(
+                    parsed.GetValue(text), parsed.GetValue(file), parsed.GetValue(raw), call.Console);
+                var expiresMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + (long?)lifetime?.TotalMilliseconds;
+                var changed = await new ValueClient(call).SetAsync(
+                    parsed.GetRequiredValue(key), parsed.GetValue(name) ?? "", new(bytes, expiresMs ?? 0), cancel);
+                call.Say(changed, $"Stored {bytes.Length} byte{(bytes.Length == 1 ? "" : "s")}.");
+            });
+    }
+
+    private static Command Delete(AdminVerb verb)
+    {
+        var (key, name) = (KeyArgument(), NameOption());
+        return verb.InNamespace("delete", "Delete one value.", [key, name], async (call, cancel) => call.Say(
+            await new ValueClient(call)
+                .DeleteAsync(call.Parsed.GetRequiredValue(key), call.Parsed.GetValue(name) ?? "", cancel),
+            "Deleted."));
+    }
+
+    private static Command Export(AdminVerb verb) => Transfer(
+        verb, "export", "Write all values as JSON Lines. It is not a snapshot: stop writes first for an exact copy.",
+        "The file to write, which must not exist; - is standard output.", ValueExport.RunAsync);
+
+    private static Command Import(AdminVerb verb) => Transfer(
+        verb, "import", "Store the values of a JSON Lines file. It replaces values with the same key and name.",
+        """The file to read, with lines such as {"key":"ann","value":1}; - is standard input.""", ValueImport.RunAsync);
+
+    private static Command Transfer(
+        AdminVerb verb,
+        string name,
+        string description,
+        string fileDescription,
+        Func<AdminCall, string, TimeSpan, CancellationToken, Task> run)
+    {
+        var file = new Argument<string>("FILE") { Description = fileDescription };
+        var timeout = TypedOption.Duration(
+            "--timeout", Duration.Seconds(120), "How long to retry while a server or owner is unavailable.");
+        return verb.InNamespace(name, description, [file, timeout], (call, cancel) =>
+            run(call, call.Parsed.GetRequiredValue(file), call.Parsed.GetValue(timeout).Value, cancel));
+    }
+
+    private static Argument<string> KeyArgument() => new("KEY") { Description = "The key." };
+
+    private static Option<string?> NameOption() =>
+        TypedOption.Text("--name", "NAME", "The value's name, as in new StateKey(key, name). Default: none.");
+
+    private static string JsonOf(AdminCall call, ValueView value) =>
+        ValueLine.Format(value, ValueLine.NeedsAscii(call.Console.Output));
+
+    private static void Show(AdminCall call, IEnumerable<ValueView> values, string whyEmpty)
+    {
+        if (call.Format == OutputFormat.Json)
+        {
+            call.Console.Output.WriteLine($"[{string.Join(',', values.Select(one => $"\n  {JsonOf(call, one)}"))}\n]");
+            return;
+        }
+        call.Show(values, all => new TextTable("KEY", "NAME", "BYTES", "EXPIRES", "VALUE").AddAll(all, one =>
+        [
+            one.Key, one.Name, one.Bytes.Length, ValueText.Expiry(one.ExpiresMs),
+            ValueText.Show(one.Bytes, PreviewLength),
+        ]), whyEmpty);
+    }
+}

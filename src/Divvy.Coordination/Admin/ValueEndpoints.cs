@@ -1,0 +1,67 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using static Divvy.Coordination.Admin.RequestReader;
+
+namespace Divvy.Coordination.Admin;
+
+/// <summary>The routes for a namespace's values. Keys are in the query, because a path cannot hold every string.
+/// </summary>
+internal sealed class ValueEndpoints(ValueAdmin values)
+{
+    private const string Tag = "values";
+    private const int DefaultLimit = 100;
+
+    public void Map(RouteGroupBuilder group)
+    {
+        group.MapGet("", (string ns, string? key, string? from, string? limit, CancellationToken cancel) =>
+                PageAsync(ns, key, from, Number(limit, "limit") ?? DefaultLimit, cancel))
+            .Describe<ValuePage>(AdminRules.ListValues, Tag, "Lists values, or those of one key, with their bytes.");
+        group.MapGet("/export", (string ns, string? from, CancellationToken cancel) =>
+                PageAsync(ns, null, from, ValueBatch.MaxValues, cancel))
+            .Describe<ValuePage>(AdminRules.ExportValues, Tag, "Gets a page of an export; continue with from=next.");
+        group.MapPost("/import", async (string ns, HttpContext context) =>
+            {
+                var batch = await ReadAsync(context, ValueJson.Default.ValueBatch).ConfigureAwait(false);
+                await values.ImportAsync(ns, batch.Values, context.RequestAborted).ConfigureAwait(false);
+                return Changed(batch.Values.Count);
+            })
+            .Accepts<ValueBatch>("application/json")
+            .Describe<ValuesChanged>(
+                AdminRules.ImportValues, Tag, "Writes a batch, not atomically. Later batches of a run have from=LINE.");
+        MapValue(group);
+    }
+
+    private void MapValue(RouteGroupBuilder group)
+    {
+        group.MapGet("/value", async (string ns, string? key, string? name, CancellationToken cancel) => Results.Json(
+                await values.GetAsync(ns, Required(key), name ?? "", cancel).ConfigureAwait(false),
+                ValueJson.Default.ValueView))
+            .Describe<ValueView>(AdminRules.GetValue, Tag, "Gets a value from its owner.");
+        group.MapPut("/value", async (string ns, string? key, string? name, HttpContext context) =>
+            {
+                var change = await ReadAsync(context, ValueJson.Default.ValueChange).ConfigureAwait(false);
+                var value = new ValueView(Required(key), change.Bytes, name ?? "", change.ExpiresMs);
+                await values.SetAsync(ns, value, context.RequestAborted).ConfigureAwait(false);
+                return Changed(1);
+            })
+            .Accepts<ValueChange>("application/json")
+            .Describe<ValuesChanged>(AdminRules.SetValue, Tag, "Writes a value through its owner.");
+        group.MapDelete("/value", async (string ns, string? key, string? name, CancellationToken cancel) =>
+            {
+                await values.DeleteAsync(ns, Required(key), name ?? "", cancel).ConfigureAwait(false);
+                return Changed(1);
+            })
+            .Describe<ValuesChanged>(AdminRules.DeleteValue, Tag, "Deletes a value through its owner.");
+    }
+
+    private async Task<IResult> PageAsync(
+        string ns, string? key, string? from, long limit, CancellationToken cancellationToken) => Results.Json(
+        await values.ListAsync(ns, key, from, limit, cancellationToken).ConfigureAwait(false),
+        ValueJson.Default.ValuePage);
+
+    private static IResult Changed(int count) =>
+        Results.Json(new ValuesChanged(count), ValueJson.Default.ValuesChanged);
+
+    private static string Required(string? key) => key ?? throw AdminException.BadRequest("the query needs key=");
+}

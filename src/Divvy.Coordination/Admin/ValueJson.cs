@@ -1,0 +1,16 @@
+using System.Text.Json.Serialization;
+
+namespace Divvy.Coordination.Admin;
+
+/// <summary>The JSON of the routes for values, with the rules of <see cref="AdminJson"/>.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(ValueView))]
+[JsonSerializable(typeof(ValuePage))]
+[JsonSerializable(typeof(ValueChange))]
+[JsonSerializable(typeof(ValueBatch))]
+[JsonSerializable(typeof(ValuesChanged))]
+internal sealed partial class ValueJson : JsonSerializerContext;

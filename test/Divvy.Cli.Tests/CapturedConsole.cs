@@ -1,3 +1,5 @@
+using System.IO.Pipelines;
+using System.Text;
 using Divvy.Commands.Output;
 
 namespace Divvy.Cli.Tests;
@@ -23,6 +25,10 @@ internal sealed class CapturedConsole
 
     public async Task<ExitCode> RunAsync(params string[] arguments) => (ExitCode)await CommandLine.RunAsync(
         arguments,
-        new CommandConsole(output, error, IsInteractive: false, variables.GetValueOrDefault) { ReadSecret = _ => Input },
+        new CommandConsole(output, error, IsInteractive: false, variables.GetValueOrDefault)
+        {
+            ReadSecret = _ => Input,
+            OpenInput = () => PipeReader.Create(new MemoryStream(Encoding.UTF8.GetBytes(Input ?? ""))).AsStream(),
+        },
         CancellationToken.None);
 }

@@ -37,6 +37,7 @@ public sealed class ConsoleSiteTests
         foreach (var path in new[] { "", "streams?ns=secret", "audit", "data/audit.csv", "../api/v1/safety" })
             (await cluster.ReadAsync(path, TestCluster.OfCarts)).ShouldNotContain("secret");
         (await cluster.ReadAsync("store", TestCluster.OfCarts)).ShouldContain("needs the role view,");
+        (await cluster.ReadAsync("values?ns=carts", TestCluster.Viewer)).ShouldContain("needs the role operate:carts");
         (await cluster.ReadAsync("audit", TestCluster.Viewer)).ShouldContain("needs the role operate");
     }
 

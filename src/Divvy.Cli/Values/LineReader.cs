@@ -39,7 +39,7 @@ internal sealed class LineReader(Stream stream)
         var length = FindEnd();
         line = ToUtf8(buffer.AsSpan(start, length));
         // Files that were joined have a mark at each seam.
-        if (line.StartsWith(Encoding.UTF8.Preamble))
+        while (line.StartsWith(Encoding.UTF8.Preamble))
             line = line[Encoding.UTF8.Preamble.Length..];
         isAfterReturn = buffer.AsSpan(start + length, end - start - length).StartsWith(carriageReturn);
         start = Math.Min(end, start + length + Unit);

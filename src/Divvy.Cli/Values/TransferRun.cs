@@ -1,7 +1,7 @@
 using System.Globalization;
+using System.Text.Json;
 using Divvy.Cli.Admin;
 using Divvy.Commands.Output;
-using Divvy.Coordination.Admin;
 
 namespace Divvy.Cli.Values;
 
@@ -29,7 +29,7 @@ internal sealed class TransferRun(CommandConsole console, string verb, TimeSpan 
 
     /// <summary>Fails at once for a wrong address or namespace, which retries would hide.</summary>
     public static Task CheckAsync(AdminCall call, CancellationToken cancel) =>
-        call.Client.GetAsync<NamespaceView>(call.Path(), cancel);
+        call.Client.GetAsync<JsonElement>(call.Path(), cancel);
 
     /// <summary>Such as <c>1,000 values</c>.</summary>
     public static string Values(long count) =>

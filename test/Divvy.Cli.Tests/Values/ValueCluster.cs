@@ -1,0 +1,115 @@
+using System.Net;
+using Divvy.Access.Users;
+using Divvy.Client.AspNetCore;
+using Divvy.Client.Hosting;
+using Divvy.Client.Storage;
+using Divvy.Commands.Output;
+using Divvy.Server;
+using Divvy.Server.Addresses;
+using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Cli.Tests.Values;
+
+/// <summary>A server with users, and instances with a ShardStore in the namespace <c>default</c>. A user's name and token are its role.</summary>
+internal sealed class ValueCluster() : LocalCluster(Space)
+{
+    public const string Space = "default";
+
+    public TempDirectory Folder { get; } = new("values");
+
+    /// <summary>What the server has logged.</summary>
+    public CollectedLog Log { get; } = new(LogLevel.Information);
+
+    /// <summary>Runs around each of the server's requests for values, before the instance sees it.</summary>
+    public Func<HttpContext, RequestDelegate, Task> Intercept { get; set; } = (http, next) => next(http);
+
+    /// <param name="settings">The flags of <c>divvy ns create</c>.</param>
+    /// <param name="instances">The IDs of the first instances.</param>
+    public static async Task<ValueCluster> StartAsync(string settings, params string[] instances)
+    {
+        var cluster = new ValueCluster();
+        var users = cluster.Own(cluster.Folder).File("users.json");
+        string[] roles = ["admin", "operate", "host", "view"];
+        await File.WriteAllTextAsync(users, new UsersFile
+        {
+            Users = [.. roles.Select(role => new UserEntry { Name = role, Roles = [role], Tokens = [StaticToken.HashOf(role)] })],
+        }.ToJson());
+        var options = new ShardServerOptions
+        {
+            Listen = ListenAddress.Loopback(FreePort.Probe()),
+            Http = ListenAddress.Loopback(FreePort.Probe()),
+            SessionTtl = TimeSpan.FromMinutes(2),
+            Access = { UsersFile = users },
+        };
+        cluster.Own(await ShardServer.StartAsync(options, cluster.Log, default));
+        cluster.Address = new Uri($"http://{options.Http}");
+        await cluster.RunAsync($"ns create {Space} {settings}");
+        foreach (var id in instances)
+            await cluster.AddInstanceAsync(id);
+        return cluster;
+    }
+
+    /// <summary>Starts an instance, which serves <c>GET /KEY</c> and <c>POST /KEY</c> for a counter.</summary>
+    public async Task<WebApplication> AddInstanceAsync(string id, bool hasStore = true, HttpProtocols protocols = HttpProtocols.Http1)
+    {
+        var builder = TestInstance.CreateBuilder<Handler>(Space, id, Address, options => options.Credentials.Token = "host");
+        builder.WebHost.ConfigureKestrel(kestrel =>
+        {
+            kestrel.Limits.MaxRequestBodySize = 100;
+            kestrel.Listen(IPAddress.Loopback, 0, port => port.Protocols = protocols);
+        });
+        if (hasStore)
+            builder.Services.AddShardStore(Space);
+        builder.Services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter>(new Interceptor(this)));
+        var instance = await RunAsync(builder, hasStore ? MapCounter : null);
+        await Eventually.Until(() => instance.GetHost().HasSession, $"a session of {id}");
+        return instance;
+    }
+
+    /// <summary>Runs a command as the admin, unless it has a token, and returns all that it printed.</summary>
+    public Task<string> RunAsync(string line, ExitCode expected = ExitCode.Ok, string? input = null) =>
+        RunAsync(line.Split(' '), expected, input);
+
+    public async Task<string> RunAsync(string[] words, ExitCode expected = ExitCode.Ok, string? input = null)
+    {
+        var console = new CapturedConsole { Input = input }.With("DIVVY_SERVER", $"{Address}").With("DIVVY_TOKEN", "admin");
+        (await console.RunAsync(words)).ShouldBe(expected, $"{string.Join(' ', words)}: {console.Error}");
+        return (console.Output + console.Error).ReplaceLineEndings("\n").Trim();
+    }
+
+    /// <summary>Imports these lines from a file.</summary>
+    public async Task<string> ImportAsync(IEnumerable<string> lines, ExitCode expected = ExitCode.Ok)
+    {
+        await File.WriteAllLinesAsync(Folder.File("in.jsonl"), lines);
+        return await RunAsync(["values", "import", Folder.File("in.jsonl")], expected);
+    }
+
+    /// <summary>The lines of an export.</summary>
+    public async Task<string[]> ExportAsync()
+    {
+        var path = Folder.File($"{Guid.NewGuid()}.jsonl");
+        await RunAsync(["values", "export", path]);
+        return await File.ReadAllLinesAsync(path);
+    }
+
+    private static void MapCounter(WebApplication app)
+    {
+        app.MapGet("/{key}", (string key, ShardStore store) => store.Get<long>(key)).RequireShard("key");
+        app.MapPost("/{key}", (string key, ShardStore store) => store.UpdateAsync<long>(key, count => count + 1)).RequireShard("key");
+    }
+
+    private sealed class Handler : IShardHandler;
+
+    private sealed class Interceptor(ValueCluster cluster) : IStartupFilter
+    {
+        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use((http, inner) =>
+            http.Request.Path.StartsWithSegments("/_divvy/values") ? cluster.Intercept(http, inner) : inner(http)));
+    }
+}

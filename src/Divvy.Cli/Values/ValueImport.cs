@@ -61,8 +61,9 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
             {
                 throw new CommandException(
                     failure.Code,
-                    $"failed to import lines {firstLine} to {reader.Line}: {failure.Message.TrimEnd('.')}. Earlier"
-                        + " lines are imported, and some of these might be. Fix the cause and run the import again",
+                    $"failed to import lines {firstLine} to {reader.Line}: {failure.Message.TrimEnd('.')}. Some of"
+                        + $" them might have been imported, after {TransferRun.Values(run.Count)} from earlier lines."
+                        + " Fix the cause and run the import again",
                     failure);
             }
             run.Advance(values.Count, (double)(run.Count + values.Count + expired) / total);

@@ -57,6 +57,7 @@ public static class ShardStoreServiceCollectionExtensions
         services.AddSingleton<IHostedService>(provider =>
             new EngineStartService(() => Shards(provider).Client.Engine, provider.GetService<ILogger<ShardStore>>()));
         HostedNamespaces.Of(services).AddDefault<ShardStore>(services, space);
+        OperatorEndpoint.AddTo(services, space);
         services.AddKeyedSingleton<HandlerDecorator>(space, (provider, _) => inner => new StoringHandler(
             inner,
             provider.GetRequiredKeyedService<OpenShards>(space),

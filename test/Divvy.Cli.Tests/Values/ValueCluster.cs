@@ -22,6 +22,8 @@ internal sealed class ValueCluster() : LocalCluster(Space)
 {
     public const string Space = "default";
 
+    private static readonly string Timeout = $"--timeout={Eventually.Patience.TotalSeconds}s";
+
     public TempDirectory Folder { get; } = new("values");
 
     /// <summary>What the server has logged.</summary>
@@ -88,14 +90,14 @@ internal sealed class ValueCluster() : LocalCluster(Space)
     public async Task<string> ImportAsync(IEnumerable<string> lines, ExitCode expected = ExitCode.Ok)
     {
         await File.WriteAllLinesAsync(Folder.File("in.jsonl"), lines);
-        return await RunAsync(["values", "import", Folder.File("in.jsonl")], expected);
+        return await RunAsync(["values", "import", Folder.File("in.jsonl"), Timeout], expected);
     }
 
     /// <summary>The lines of an export.</summary>
     public async Task<string[]> ExportAsync()
     {
         var path = Folder.File($"{Guid.NewGuid()}.jsonl");
-        await RunAsync(["values", "export", path]);
+        await RunAsync(["values", "export", path, Timeout]);
         return await File.ReadAllLinesAsync(path);
     }
 

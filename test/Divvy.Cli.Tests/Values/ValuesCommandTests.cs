@@ -113,7 +113,7 @@ public sealed class ValuesCommandTests
         var gateway = await cluster.RunAsync(builder, app => app.MapShardGateway("/{key}", ShardKey.Route("key")));
         using var client = new HttpClient { BaseAddress = new(gateway.Urls.Single()) };
         await cluster.RunAsync("values set ann 1");
-        await Eventually.HoldsAsync(async () => (await client.GetAsync("ann")).Headers.ToString().ShouldContain("Divvy-Cache: hit"));
+        await Eventually.HoldsAsync(async () => (await client.GetAsync("ann")).Headers.ToString().ShouldMatch("Cache-Status: .*hit"));
 
         await cluster.RunAsync("values set ann 2");
 

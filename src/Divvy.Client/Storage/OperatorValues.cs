@@ -43,6 +43,10 @@ internal sealed class OperatorValues(ShardHost host, RawValues values)
         {
             return Failed(OutcomeOf(failure.Failure), failure.Message);
         }
+        catch (ArgumentException failure)
+        {
+            return Failed(OperatorOutcome.Rejected, failure.Message);
+        }
     }
 
     private static OperatorOutcome OutcomeOf(ShardStoreFailure failure) => failure switch

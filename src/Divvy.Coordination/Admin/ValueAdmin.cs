@@ -52,23 +52,25 @@ internal sealed class ValueAdmin(AdminServices services)
     {
         if (limit is < 1 or > ValueBatch.MaxValues)
             throw AdminException.BadRequest($"limit {limit} is not from 1 to {ValueBatch.MaxValues}");
-        var next = string.IsNullOrEmpty(from) ? OperatorProtocol.CursorAt(key is null ? 0 : KeyHash.Of(key)) : from;
+        var next = string.IsNullOrEmpty(from)
+            ? OperatorProtocol.CursorAt(key is null ? 0 : KeyHash.Of(key))
+            : ValueCursor.Decode(from);
         var (found, bytes, began) = (new List<ValueView>(), 0, services.Time.GetTimestamp());
         using var call = new OwnerCall(services, space, cancellationToken);
-        do
+        while (true)
         {
-            var hash = OperatorProtocol.HashOf(next)
-                ?? throw AdminException.BadRequest($"from '{next}' is not the 'next' of a page");
-            var scan = new OperatorScan { From = next, Limit = (int)limit - found.Count };
+            var request = new OperatorRequest { Scan = new() { From = next, Limit = (int)limit - found.Count } };
             if (key is not null)
-                scan.Key = key;
-            var response = await call.SendAsync(hash, new() { Scan = scan }, isIdempotent: true).ConfigureAwait(false);
+                request.Scan.Key = key;
+            var response = await call.SendAsync(OperatorProtocol.HashOf(next)!.Value, request, isIdempotent: true)
+                .ConfigureAwait(false);
             found.AddRange(response.Values.Select(ViewOf));
             (next, bytes) = (response.Next, bytes + response.CalculateSize());
+            // Only small shards are gathered: within a shard, the engine's page is already as large as is efficient.
+            if (next != OperatorProtocol.CursorAt(request.RangeEnd) || found.Count >= limit || bytes >= PageBytes
+                || services.Time.GetElapsedTime(began) >= PageTime)
+                return new ValuePage(found, next == "" ? null : ValueCursor.Encode(next));
         }
-        while (next != "" && found.Count < limit && bytes < PageBytes
-            && services.Time.GetElapsedTime(began) < PageTime);
-        return new ValuePage(found, next == "" ? null : next);
     }
 
     /// <summary>Writes all values, or fails having written any number of them.</summary>

@@ -14,7 +14,8 @@ internal static class OperatorProtocol
     /// <summary>The size of a request.</summary>
     public const int MaxRequestBytes = 8 << 20;
 
-    private const int HashDigits = 16;
+    /// <summary>A cursor begins with a key hash in hexadecimal.</summary>
+    public const int HashDigits = 16;
 
     /// <summary>The cursor before all values whose key has this hash.</summary>
     public static string CursorAt(ulong hash) => hash.ToString("x16", CultureInfo.InvariantCulture);

@@ -17,18 +17,19 @@ public sealed class ValueTransferTests
         await using var source = await ValueCluster.StartAsync("--shards 3", "a");
         await using var target = await ValueCluster.StartAsync("--shards 40", "a");
         var dice = new Random(33);
-        // One key has more names than a page has values, and some values fill pages by their size.
+        // The longest key has more names than a page has values, so cursors point into it, and
+        // some values fill pages by their size.
         ValueView[] values =
         [
             .. Enumerable.Range(0, 500).Select(number => ValueFileTests.RandomValue(dice) with { Name = $"{number}" }),
-            .. Enumerable.Range(0, 2_500).Select(number => new ValueView("wide", "1"u8.ToArray(), $"n{number}")),
+            .. Enumerable.Range(0, 1_500).Select(number => new ValueView(new('/', 1_024), "1"u8.ToArray(), $"{number}".PadRight(1_024, '&'))),
             .. Enumerable.Range(0, 24).Select(number => new ValueView("large", new byte[200_000], $"n{number}")),
         ];
         var lines = values.Select(value => ValueLine.Format(value)).ToArray();
 
         await source.ImportAsync(lines);
         var exported = await source.ExportAsync();
-        (await target.ImportAsync(exported)).ShouldStartWith("Imported 3,024 values in ");
+        (await target.ImportAsync(exported)).ShouldStartWith("Imported 2,024 values in ");
 
         exported.Order(StringComparer.Ordinal).SequenceEqual(lines.Order(StringComparer.Ordinal)).ShouldBeTrue();
         (await target.ExportAsync()).SequenceEqual(exported).ShouldBeTrue();

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Divvy.Cli.Admin;
 using Divvy.Commands.Output;
+using Divvy.Commands.Processes;
 
 namespace Divvy.Cli.Values;
 
@@ -29,10 +30,12 @@ internal static class ValueExport
             await call.Console.Error.WriteLineAsync($"{run.Summarize()}.");
             return;
         }
+        // So that Ctrl+C removes the unfinished file.
+        using var stop = new StopSignal(isSupervised: false, cancel);
         await ValueFiles.CreateAsync(path, async file =>
         {
             await using var writer = new StreamWriter(file, new UTF8Encoding(false), BufferLength, leaveOpen: true);
-            await WriteAsync(call, run, writer, cancel);
+            await WriteAsync(call, run, writer, stop.Token);
         });
         call.Say(new { File = path, Values = run.Count }, $"{run.Summarize()} to {path}.");
     }

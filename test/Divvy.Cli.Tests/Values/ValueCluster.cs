@@ -29,6 +29,9 @@ internal sealed class ValueCluster() : LocalCluster(Space)
     /// <summary>What the server has logged.</summary>
     public CollectedLog Log { get; } = new(LogLevel.Information);
 
+    /// <summary>The store of instances that are added from now on.</summary>
+    public Action<ShardStoreOptions>? ConfigureStore { get; set; }
+
     /// <summary>Runs around each of the server's requests for values, before the instance sees it.</summary>
     public Func<HttpContext, RequestDelegate, Task> Intercept { get; set; } = (http, next) => next(http);
 
@@ -68,7 +71,7 @@ internal sealed class ValueCluster() : LocalCluster(Space)
             kestrel.Listen(IPAddress.Loopback, 0, port => port.Protocols = protocols);
         });
         if (hasStore)
-            builder.Services.AddShardStore(Space);
+            builder.Services.AddShardStore(Space, ConfigureStore);
         builder.Services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter>(new Interceptor(this)));
         var instance = await RunAsync(builder, hasStore ? MapCounter : null);
         await Eventually.Until(() => instance.GetHost().HasSession, $"a session of {id}");

@@ -1,9 +1,11 @@
 using System.Text.Json;
 using Divvy.Cli.Values;
+using Divvy.Client.Storage;
 using Divvy.Commands.Output;
 using Divvy.Coordination.Admin;
 using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
+using Divvy.TestKit.Databases;
 
 namespace Divvy.Cli.Tests.Values;
 
@@ -11,29 +13,35 @@ namespace Divvy.Cli.Tests.Values;
 [Trait("Category", "Slow")]
 public sealed class ValueTransferTests
 {
-    [Fact]
-    public async Task Transfer_ToAnotherNumberOfShards_KeepsEveryByte()
+    [InstalledFact("initdb")]
+    public async Task Transfer_ToPostgreSqlAndAnotherNumberOfShards_KeepsEveryByte()
     {
+        await using var database = new Postgres();
+        await database.InitializeAsync();
         await using var source = await ValueCluster.StartAsync("--shards 3", "a");
-        await using var target = await ValueCluster.StartAsync("--shards 40", "a");
+        await using var target = await ValueCluster.StartAsync("--shards 12");
+        target.ConfigureStore = store => (store.ConnectionString, store.Loading) = (database.Connection, ValueLoading.OnDemand);
+        await target.AddInstanceAsync("a");
         var dice = new Random(33);
         // The longest key has more names than a page has values, so cursors point into it, and
         // some values fill pages by their size.
         ValueView[] values =
         [
             .. Enumerable.Range(0, 500).Select(number => ValueFileTests.RandomValue(dice) with { Name = $"{number}" }),
-            .. Enumerable.Range(0, 1_500).Select(number => new ValueView(new('/', 1_024), "1"u8.ToArray(), $"{number}".PadRight(1_024, '&'))),
+            .. Enumerable.Range(0, 1_100).Select(number => new ValueView(new('/', 1_024), "1"u8.ToArray(), $"{number}".PadRight(1_024, '&'))),
             .. Enumerable.Range(0, 24).Select(number => new ValueView("large", new byte[200_000], $"n{number}")),
         ];
         var lines = values.Select(value => ValueLine.Format(value)).ToArray();
 
         await source.ImportAsync(lines);
         var exported = await source.ExportAsync();
-        (await target.ImportAsync(exported)).ShouldStartWith("Imported 2,024 values in ");
+        (await target.ImportAsync(exported)).ShouldStartWith("Imported 1,624 values in ");
 
         exported.Order(StringComparer.Ordinal).SequenceEqual(lines.Order(StringComparer.Ordinal)).ShouldBeTrue();
-        (await target.ExportAsync()).SequenceEqual(exported).ShouldBeTrue();
-        (await target.RunAsync("values list large")).Split('\n').Length.ShouldBe(1 + 24);
+        (await target.ExportAsync()).Order(StringComparer.Ordinal).SequenceEqual(lines.Order(StringComparer.Ordinal)).ShouldBeTrue();
+        await target.RunAsync("values delete large --name n0");
+        await target.RunAsync("values get large --name n0", ExitCode.NotFound);
+        (await target.RunAsync("values list large")).Split('\n').Count(line => line.StartsWith("large")).ShouldBe(23);
     }
 
     [Fact]

@@ -114,6 +114,7 @@ def round_trip(count):
         return peak
 
 
+signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
 values = int(sys.argv[1]) if len(sys.argv) > 1 else 1_000_000
 print("   values  engine      shards  import s  import MB  export s  export MB  node MB  equal", flush=True)
 small, large = round_trip(values // 10), round_trip(values)

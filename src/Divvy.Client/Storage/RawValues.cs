@@ -9,10 +9,6 @@ internal sealed class RawValues(OpenShards shards)
     public ValueTask<StoredValue?> GetAsync(StateKey key, CancellationToken cancellationToken) =>
         ShardOf(KeyHash.Of(key.Key)).UseAsync(key.Key, key, static (shard, key) => shard.Read(key), cancellationToken);
 
-    public ValueTask<IReadOnlyList<StateKey>> ListAsync(string key, CancellationToken cancellationToken) =>
-        ShardOf(KeyHash.Of(key)).UseAsync(
-            key, key, static IReadOnlyList<StateKey> (shard, key) => shard.List(key), cancellationToken);
-
     /// <summary>Stores a value, or deletes it for null. Returns whether there was one before.</summary>
     public Task<bool> WriteAsync(StateKey key, StoredValue? value, CancellationToken cancellationToken) =>
         ShardOf(KeyHash.Of(key.Key)).TransactAsync(key.Key, transaction =>

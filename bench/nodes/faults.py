@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Real `divvy node` processes on loopback under faults. Exits with 1 when a bar is missed.
 
-usage: bench/nodes/faults.py starts|kills|pauses|minority|rolling|seven|hot|hung|replaced [ROUNDS]
+usage: bench/nodes/faults.py starts|kills|pauses|minority|rolling|seven|hot|hung|replaced|twenty [ROUNDS]
         (after a Release build of src/Divvy.Cli)
 With REST=1 the load pauses while a killed node comes back, which halves the time.
 """
@@ -44,12 +44,12 @@ class Node:
             self.process.send_signal(how)
             await asyncio.to_thread(self.process.wait)
 
-    async def ask(self, method, path):
+    async def ask(self, method, path, body=""):
         """The answer, or None if there is none or it is a failure."""
         idle = self.idle
         try:
             reader, writer = idle.pop() if idle else await asyncio.open_connection("127.0.0.1", self.port)
-            writer.write(f"{method} {path} HTTP/1.1\r\nHost: node\r\nContent-Length: 0\r\n\r\n".encode())
+            writer.write(f"{method} {path} HTTP/1.1\r\nHost: node\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
             if (status := (await reader.readuntil(b"\r\n\r\n"))[9:12]) != b"200":
                 failures[method, self.name, status.decode()] += 1
                 return writer.close()
@@ -98,7 +98,8 @@ async def settled(nodes):
 class Load:
     """Increments at a steady rate, at most two of a key at a time; none is sent twice."""
 
-    def __init__(self, nodes):
+    def __init__(self, nodes, rate=RATE):
+        self.rate = rate
         self.nodes, self.counts, self.failed = nodes, collections.defaultdict(list), collections.Counter()
         self.busy, self.last_sent, self.calls, self.stale = collections.Counter(), {}, set(), 0
         self.task, self.rests = asyncio.create_task(self.run()), False
@@ -107,7 +108,7 @@ class Load:
         due = now()
         while True:
             for key in KEYS:
-                due = max(due + 1 / RATE, now() - 0.1)
+                due = max(due + 1 / self.rate, now() - 0.1)
                 await asyncio.sleep(due - now())
                 if self.busy[key] < 2 and not self.rests:
                     self.calls.add(call := asyncio.create_task(self.increment(key)))
@@ -331,7 +332,102 @@ async def replaced(rounds=10):
         assert not load.failed, {cause: count for cause, count in failures.items() if cause[0] == "POST"}
 
 
-scenarios = {one.__name__: one for one in (starts, kills, pauses, minority, rolling, seven, hot, hung, replaced)}
+async def roles(nodes, limit):
+    """Waits until all nodes serve, and `limit` of them are the members. Returns each node's role."""
+    async with asyncio.timeout(240):
+        while True:
+            views = [await node.ask("GET", "/node") for node in nodes]
+            assert len({view["card"]["record"]["cluster"] for view in views if view} - {"0"}) < 2, "two clusters"
+            if all(view and (view["card"]["serves"] or "via" in view["card"]) for view in views):
+                voters = {member["name"]: member["isVoter"] for member in views[0]["members"]}
+                serving = {view["card"]["name"] for view in views if view["card"]["serves"]}
+                if serving == set(voters) and (len(voters), sum(voters.values())) == (limit, 5):
+                    return {node: {True: "voter", False: "learner", None: "none"}[voters.get(node.name)] for node in nodes}
+            await asyncio.sleep(0.5)
+
+
+def resident(role_of):
+    megabytes = collections.defaultdict(list)
+    for node, role in role_of.items():
+        status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
+        megabytes["members" if role != "none" else "memberless"].append(int(status.split("RssAnon:")[1].split()[0]) / 1000)
+    return ", ".join(f"{kind} {statistics.median(sizes):.0f} MB" for kind, sizes in sorted(megabytes.items()))
+
+
+async def twenty(limit=15):
+    """20 nodes start at once, two of them with --memberless. The argument is the member limit. The session TTL is
+    10 s, because the nodes share one machine."""
+    flags = "--max-members", str(limit), "--shards", "60", "--session-ttl", "10s", "--dead-after", "20s"
+    async with Cluster(20, *flags) as nodes:
+        for node in nodes[-2:]:
+            node.flags.append("--memberless")
+        began = now()
+        for node in nodes:
+            node.start()
+        role_of = await roles(nodes, limit)
+        print(f"one cluster after {now() - began:.0f} s: {dict(collections.Counter(role_of.values()))}")
+        async with asyncio.timeout(240):
+            while len({(await nodes[0].ask("GET", f"/messages/probe-{key}") or {}).get("node") for key in range(400)} - {None}) < 20:
+                await asyncio.sleep(1)
+        print(f"all own shards after {now() - began:.0f} s; median private memory without values: {resident(role_of)}")
+
+        async def fill(node, keys):
+            for key in keys:
+                while not await node.ask("POST", f"/messages/large-{key}", "x" * 20_000):
+                    await asyncio.sleep(0.1)
+
+        await asyncio.gather(*(fill(nodes[first], range(first, 5000, 4)) for first in range(4)))
+        await asyncio.sleep(10)
+        print(f"with 100 MB of values: {resident(role_of)}")
+        for node in nodes:
+            assert (role_of[node] != "none") == os.path.exists(f"{nodes.folder}/{node.name}/member"), node.name
+        assert not any(os.path.exists(f"{nodes.folder}/{node.name}") for node in nodes[-2:])
+        await kill_for_good(nodes, role_of, limit)
+        await restart_all(nodes, limit)
+
+
+def sessions(nodes):
+    return [pathlib.Path(node.folder, f"{node.name}.log").read_text().count(f"{node.name} has session") for node in nodes]
+
+
+async def kill_for_good(nodes, role_of, limit):
+    """Kills the member that a memberless node uses. Another memberless node takes its place."""
+    memberless = [node for node in nodes if role_of[node] == "none"]
+    via = (await memberless[-1].ask("GET", "/node"))["card"]["via"]
+    victim = next(node for node in nodes if via.endswith(f":{node.raft}"))
+    load, before = Load(nodes, 100), sessions(memberless)
+    await asyncio.sleep(3)
+    nodes.remove(victim)
+    await victim.end()
+    began = now()
+    gap = await load.answered_since(began)
+    after = await roles(nodes, limit)
+    print(f"a {role_of[victim]} was killed: all keys respond after {gap:.1f} s;"
+          f" after {now() - began:.0f} s: {dict(collections.Counter(after.values()))}")
+    await load.judge()
+    assert sessions(memberless) == before, "a memberless node lost its session"
+
+
+async def restart_all(nodes, limit):
+    load, before = Load(nodes, 100), await roles(nodes, limit)
+    for node in nodes:
+        node.is_called, [started] = False, sessions([node])
+        await asyncio.sleep(0.5)
+        await node.end(signal.SIGTERM)
+        assert node.process.returncode == 0
+        node.start()
+        async with asyncio.timeout(120):
+            while sessions([node]) == [started]:
+                await asyncio.sleep(0.1)
+        node.is_called = True
+    after = await roles(nodes, limit)
+    print(f"a rolling restart gave {sum(before[node] == 'none' != after[node] for node in nodes)} more nodes a member")
+    await load.judge()
+    assert not load.failed, {cause: count for cause, count in failures.items() if cause[0] == "POST"}
+
+
+scenarios = {
+    one.__name__: one for one in (starts, kills, pauses, minority, rolling, seven, hot, hung, replaced, twenty)}
 if len(sys.argv) not in (2, 3) or sys.argv[1] not in scenarios or not all(map(str.isdigit, sys.argv[2:])):
     sys.exit(__doc__)
 asyncio.run(scenarios[sys.argv[1]](*map(int, sys.argv[2:])))

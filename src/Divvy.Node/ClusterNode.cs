@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Divvy.Node;
 
-/// <summary>A node with a port and a data directory. Thread-safe.</summary>
+/// <summary>A node with a port and, unless it is always memberless, a data directory. Thread-safe.</summary>
 internal sealed class ClusterNode : INodeRuntime
 {
     /// <summary>A node that joins gets its share of the shards after all of them are served.</summary>
@@ -39,7 +39,7 @@ internal sealed class ClusterNode : INodeRuntime
             disk = slot?.Disk;
             port = slot?.TakePort() ?? settings.TakePort();
             config = settings.ToConfig(port.Number, slot);
-            disk ??= new PhysicalDisk(config.DataDirectory);
+            disk ??= config.NeverMember ? null : new PhysicalDisk(config.DataDirectory);
             var admin = settings.Admin ?? (settings.ServesConsole ? ConsoleAddress(port.Number) : null);
             consoleUrl = admin is { } at ? RealWorld.UrlOf(at, config.Address, options.AdminTls is not null) : null;
             world = new RealWorld(config, admin, options, security, loggers)
@@ -59,7 +59,10 @@ internal sealed class ClusterNode : INodeRuntime
             if (failure is not DiskException cause)
                 throw;
             var problem = cause.IsInUse ? ServerProblem.InUse : ServerProblem.Disk;
-            throw new ShardServerException(problem, cause.Message, cause, nameof(options.DataDirectory));
+            var message = cause.IsInUse
+                ? cause.Message
+                : $"{cause.Message.TrimEnd('.')}. A memberless node can join other nodes without a data directory.";
+            throw new ShardServerException(problem, message, cause, nameof(options.DataDirectory));
         }
     }
 
@@ -83,10 +86,15 @@ internal sealed class ClusterNode : INodeRuntime
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await port.ServeAsync(
-            Loop.Door, security, http => GreetingEndpoint.AnswerAsync(http, Loop.Answer), cancellationToken);
+            Loop.Door,
+            security,
+            http => world.Calls.TryHandle(http) ?? GreetingEndpoint.AnswerAsync(http, Loop.Answer),
+            cancellationToken);
         Loop.Start();
         await await Task.WhenAny(Loop.Ready, Loop.Running).WaitAsync(cancellationToken);
-        if (consoleUrl is null)
+        if (Server is null)
+            world.Logger.NoConsoleWithoutMember();
+        else if (consoleUrl is null)
             world.Logger.NoConsole();
         else
             world.Logger.Console(consoleUrl);

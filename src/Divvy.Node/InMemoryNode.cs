@@ -33,7 +33,10 @@ internal sealed class InMemoryNode : INodeRuntime
     public Task Running => Task.CompletedTask;
 
     public NodeAnswer Answer(NodeCard? caller) => new(
-        new NodeCard(Name, Address, 0, new NodeRecord("test", 1) { Cluster = 1 }) { Phase = NodePhase.Ready },
+        new NodeCard(Name, Address, 0, new NodeRecord("test", 1) { Cluster = 1, Member = 1 })
+        {
+            Phase = NodePhase.Ready,
+        },
         [new ClusterMember(1, Name, Address, true)],
         false);
 

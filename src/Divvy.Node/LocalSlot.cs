@@ -1,7 +1,5 @@
-using System.Security.Cryptography;
 using System.Text;
-using Divvy.Node.Clustering;
-using Divvy.Node.Discovery;
+using Divvy.Node.Life;
 using Divvy.Node.Network;
 using Divvy.Server;
 using Divvy.Store;
@@ -14,19 +12,13 @@ namespace Divvy.Node;
 /// free subdirectory, listens on the port that this is named after or on any other, and writes its address there for
 /// the others. So neither the cluster nor the data depends on which service got a port first. One process at a time
 /// holds the first subdirectory, and only that one bootstraps.</remarks>
-internal sealed class LocalSlot : INodeDiscovery
+internal sealed class LocalSlot
 {
-    private const string AddressFile = "address";
-
-    private readonly string root;
-    private readonly int first;
-    private readonly bool isMember;
-
-    private LocalSlot(string root, int first, int number)
+    private LocalSlot(LocalPeers peers, int number)
     {
-        (this.root, this.first, Number) = (root, first, number);
-        Disk = new PhysicalDisk(DirectoryOf(number));
-        isMember = EmbeddedStore.HoldsMember(Disk.Place);
+        Number = number;
+        Disk = new PhysicalDisk(peers.DirectoryOf(number));
+        Peers = peers with { ListsAll = EmbeddedStore.HoldsMember(Disk.Place) };
     }
 
     /// <summary>The name of its directory, and the port that it prefers.</summary>
@@ -35,8 +27,8 @@ internal sealed class LocalSlot : INodeDiscovery
     /// <summary>Locked; the caller disposes it.</summary>
     public PhysicalDisk Disk { get; }
 
-    /// <summary>Identifies the shared directory without revealing its path.</summary>
-    public string Home => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(root)), 0, 8);
+    /// <summary>A new node asks only the first. A member looks for all, because any of them may have moved.</summary>
+    public LocalPeers Peers { get; }
 
     /// <exception cref="DiskException">All subdirectories are in use, or one cannot be created.</exception>
     public static LocalSlot Take(string root, int first)
@@ -45,9 +37,9 @@ internal sealed class LocalSlot : INodeDiscovery
         {
             try
             {
-                return new LocalSlot(Path.GetFullPath(root), first, number);
+                return new LocalSlot(new LocalPeers(Path.GetFullPath(root), first), number);
             }
-            catch (DiskException failure) when (failure.IsInUse && number < first + Autopilot.MaxMembers - 1)
+            catch (DiskException failure) when (failure.IsInUse && number < first + PeerBook.MaxAddresses - 1)
             {
                 // Another node of this cluster runs there.
             }
@@ -60,9 +52,9 @@ internal sealed class LocalSlot : INodeDiscovery
         var port = NodePort.TakeOrAny(Number);
         try
         {
-            using (var file = Disk.Create(AddressFile + ".new", 0))
+            using (var file = Disk.Create(LocalPeers.AddressFile + ".new", 0))
                 file.Write(0, Encoding.UTF8.GetBytes($"127.0.0.1:{port.Number}"));
-            Disk.Rename(AddressFile + ".new", AddressFile);
+            Disk.Rename(LocalPeers.AddressFile + ".new", LocalPeers.AddressFile);
             return port;
         }
         catch
@@ -71,21 +63,4 @@ internal sealed class LocalSlot : INodeDiscovery
             throw;
         }
     }
-
-    /// <summary>A new node asks only the first. A member looks for all, because any of them may have moved.</summary>
-    public ValueTask<IReadOnlyList<string>> FindAsync(CancellationToken cancellationToken) =>
-        ValueTask.FromResult<IReadOnlyList<string>>(
-        [
-            .. Enumerable.Range(first, isMember ? Autopilot.MaxMembers : 1)
-                .Where(number => Directory.Exists(DirectoryOf(number))).Select(AddressOf),
-        ]);
-
-    private string DirectoryOf(int number) => Path.Combine(root, $"{number}");
-
-    /// <summary>Earlier versions write no address, and always listen on the port of their directory.</summary>
-    private string AddressOf(int number) =>
-        Path.Combine(DirectoryOf(number), AddressFile) is var path && File.Exists(path)
-        && File.ReadAllText(path) is var address && NodeAddress.IsOne(address)
-            ? address
-            : $"127.0.0.1:{number}";
 }

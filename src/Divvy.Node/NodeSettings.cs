@@ -15,8 +15,7 @@ internal sealed class NodeSettings
 {
     private const string Loopback = "127.0.0.1";
 
-    /// <summary>Each may hold 1 MiB at least, and all together have to fit into the store.</summary>
-    private const int MaxShards = 500;
+    private const int MaxShards = HostedNamespace.MaxShards;
 
     private readonly List<(string Setting, string Text)> errors = [];
     private readonly string service;
@@ -74,11 +73,11 @@ internal sealed class NodeSettings
         Layout = options.SplitHotShards ? NamespaceLayout.Ranges : NamespaceLayout.Fixed,
     };
 
-    /// <summary>Null: the settings have an address or a data directory.</summary>
+    /// <summary>Null: the settings have an address or a data directory, or the node stores nothing.</summary>
     /// <exception cref="ShardServerException">The data is in the directory of another hosted namespace.</exception>
     public LocalSlot? TakeSlot()
     {
-        if (Said(options.DataDirectory) is not null)
+        if (Said(options.DataDirectory) is not null || options.Memberless)
             return null;
         if (Namespaces?.FirstOrDefault(space => Directory.Exists(RootOf(space.Name))).Name is { } old && old != service)
         {
@@ -94,7 +93,9 @@ internal sealed class NodeSettings
     public NodePort TakePort() =>
         listen is { } own ? NodePort.Take(own.Address.ToString(), own.Port, 1)
         : address is not null ? NodePort.Take(address.IdnHost, address.Port, 1)
-        : NodePort.Take(Loopback, options.Port, Autopilot.MaxMembers);
+        // The first port is for the node that bootstraps, and the next ones name the directories of others.
+        : options.Memberless ? NodePort.Take(Loopback, 0, 1)
+        : NodePort.Take(Loopback, options.Port, PeerBook.MaxAddresses);
 
     public void WarnIfUnreachable(NodePort port, ILogger logger)
     {
@@ -107,6 +108,9 @@ internal sealed class NodeSettings
         var url = address ?? new Uri($"http://{Loopback}:{takenPort}");
         var number = slot?.Number ?? url.Port;
         var name = $"{(url.Host is Loopback or "localhost" ? "node" : url.IdnHost)}-{number}";
+        var local = options.Memberless && address is null && Said(options.DataDirectory) is null
+            ? new LocalPeers(Path.GetFullPath(RootOf(service)), options.Port) { ListsAll = true }
+            : slot?.Peers;
         return new NodeConfig
         {
             Service = service,
@@ -114,9 +118,11 @@ internal sealed class NodeSettings
             Address = NodeAddress.Of(url),
             DataDirectory = Said(options.DataDirectory) ?? Path.Combine(RootOf(service), $"{number}"),
             // One process at a time holds the first port, so it alone founds.
-            Discovery = slot ?? (address is null ? new StaticDiscovery([$"{Loopback}:{options.Port}"]) : discovery),
-            Home = slot?.Home,
+            Discovery = local ?? (address is null ? new StaticDiscovery([$"{Loopback}:{options.Port}"]) : discovery),
+            Home = local?.Home,
             BootstrapExpect = options.BootstrapExpect,
+            MaxMembers = options.MaxMembers,
+            NeverMember = options.Memberless,
             DeadAfter = options.DeadAfter,
             ElectionTimeout = options.ElectionTimeout,
             Namespace = Namespaces?[0].Config ?? NamespaceOf(options),
@@ -157,10 +163,13 @@ internal sealed class NodeSettings
     {
         const string setting = nameof(options.BootstrapExpect);
         var (expect, listed) = (options.BootstrapExpect, (discovery as StaticDiscovery)?.Addresses.Count ?? 1);
-        Between(setting, expect, 0, Autopilot.MaxMembers);
-        Require(listed <= Autopilot.MaxMembers, nameof(options.Peers), $"lists over {Autopilot.MaxMembers} nodes.");
+        Between(setting, expect, 0, PeerBook.MaxAddresses);
+        Require(listed <= PeerBook.MaxAddresses, nameof(options.Peers), $"lists over {PeerBook.MaxAddresses} nodes.");
         Require(options.Discovery is null || Said(options.Peers) is null, nameof(options.Peers), "excludes Discovery.");
-        if (discovery is not (null or StaticDiscovery))
+        var hasPeers = address is null || Said(options.Peers) is not null || options.Discovery is not null;
+        if (options.Memberless)
+            Require(hasPeers, nameof(options.Peers), "is missing: a memberless node can only join other nodes.");
+        else if (discovery is not (null or StaticDiscovery))
             Require(expect != 0, setting, "is missing: discovery may find only some nodes, so set how many start.");
         else if (errors.Count == 0)
             Require(expect <= listed, setting, $"is {expect}, but Peers lists fewer nodes.");
@@ -173,6 +182,7 @@ internal sealed class NodeSettings
         if (Said(options.Name) is { } name)
             Require(StoreLayout.IsName(name), nameof(options.Name), $"'{name}' {rule}");
         Between(nameof(options.Port), options.Port, 1, ushort.MaxValue);
+        Between(nameof(options.MaxMembers), options.MaxMembers, Autopilot.MaxVoters, Autopilot.MaxMembers);
         Between(nameof(options.SessionTtl), options.SessionTtl, TimeSpan.FromSeconds(2), TimeSpan.FromHours(1));
         Between(nameof(options.DeadAfter), options.DeadAfter, TimeSpan.FromSeconds(2), TimeSpan.FromDays(1));
         var longest = options.SessionTtl / 2;

@@ -2,6 +2,7 @@ using System.Net;
 using Divvy.Node.Clustering;
 using Divvy.Node.Life;
 using Divvy.Node.Network;
+using Divvy.Rpc;
 using Divvy.Server;
 using Divvy.Server.Addresses;
 using Divvy.Store;
@@ -31,13 +32,15 @@ internal sealed class RealWorld(
 
     public StartupLoggerFactory ServerLoggers { get; } = new(loggers) { IsQuiet = node.HasQuietStart };
 
-    public required IDisk Disk { get; init; }
+    public CallEndpoint Calls { get; } = new();
 
-    public bool HoldsMember => EmbeddedStore.HoldsMember(Disk.Place);
+    public required IDisk? Disk { get; init; }
+
+    public bool HoldsMember => Disk is not null && EmbeddedStore.HoldsMember(Disk.Place);
 
     public void DiscardMember()
     {
-        var aside = Path.Combine(Disk.Place, "member.removed");
+        var aside = Path.Combine(Disk!.Place, "member.removed");
         if (Directory.Exists(aside))
             Directory.Delete(aside, recursive: true);
         Directory.Move(Path.Combine(Disk.Place, "member"), aside);
@@ -71,10 +74,14 @@ internal sealed class RealWorld(
     public Task<NodeAnswer?> GreetAsync(string address, NodeCard own, CancellationToken cancellationToken) =>
         greetings.GreetAsync(address, own, cancellationToken);
 
+    public void Serve(RpcServices services) => Calls.Serve(services);
+
+    public IRpcChannel Connect(string address) => NodeConnections.CreateChannel(address, security);
+
     public void Dispose()
     {
         greetings.Dispose();
-        Disk.Dispose();
+        Disk?.Dispose();
     }
 
     /// <summary>A port on all interfaces is reached where the node is.</summary>

@@ -26,8 +26,12 @@ public sealed class ShardNode : IAsyncDisposable
     /// <summary>The cluster ID, or 0 if the node has not found its cluster yet.</summary>
     public ulong ClusterId => Runtime.Answer(null).Card.Record.Cluster;
 
-    /// <summary>The cluster members that this node knows. Empty while this node is not a member.</summary>
+    /// <summary>The cluster members that this node knows. Empty while it is not in its cluster.</summary>
     public IReadOnlyList<ClusterMember> Members => Runtime.Answer(null).Members;
+
+    /// <summary>Whether this node has a member of the store. False on a memberless node, which holds only the values of
+    /// its own shards. It can change while the node runs.</summary>
+    public bool IsMember => Runtime.Answer(null).Card.Record.Member != 0;
 
     /// <summary>See <see cref="ShardNodeOptions.LeaveOnStop"/>. Can be changed until the application stops.</summary>
     public bool LeaveOnStop { get; set; }

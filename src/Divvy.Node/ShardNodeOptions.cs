@@ -1,5 +1,6 @@
 using Divvy.Access;
 using Divvy.Coordination.Layout;
+using Divvy.Node.Clustering;
 using Divvy.Node.Discovery;
 using Divvy.Server;
 
@@ -39,6 +40,14 @@ public sealed class ShardNodeOptions
     /// <summary>The directory for the node's data. Default: <c>divvy-data/NAMESPACE/PORT</c> in the current directory.
     /// </summary>
     public string? DataDirectory { get; set; }
+
+    /// <summary>The maximum number of nodes with a member of the store. Each member holds all values and receives every
+    /// write. Further nodes run without one. The leader's setting applies. Range: 5 to 15. Default: 15.</summary>
+    public int MaxMembers { get; set; } = Autopilot.MaxMembers;
+
+    /// <summary>Whether this node never takes a member of the store. It then writes no files, opens no
+    /// <see cref="Admin"/> port, and only joins a cluster that other nodes bootstrap. Default: false.</summary>
+    public bool Memberless { get; set; }
 
     /// <summary>The address that serves the admin API, metrics, the etcd API and routing tables. A port without a host
     /// uses loopback. Default: loopback in the Development environment; otherwise <c>off</c>.</summary>

@@ -24,6 +24,12 @@ internal static class ServerConsole
         DiskProblems = store is null ? null : store.Members.FindDiskProblemsAsync,
     };
 
+    /// <summary>A node's instance has the name of its member.</summary>
+    public static string MemberOf(EmbeddedStore store, string instance) =>
+        store.Members.All.FirstOrDefault(member => member.Name == instance) is not { } found ? "none"
+        : found.IsLearner ? "learner"
+        : "voter";
+
     /// <summary>Until this is called the console's assembly is not loaded.</summary>
     public static IAsyncDisposable Map(
         WebApplication application,

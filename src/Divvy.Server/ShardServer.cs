@@ -75,6 +75,7 @@ public sealed class ShardServer : IAsyncDisposable
         var options = ServerConsole.Inform(Options(settings), own?.Store) with
         {
             HasRoomForValues = own is null ? null : new ValueQuota(own.Store, client, own.ValueLimit).HasRoomAsync,
+            MemberOf = settings.NodeStore is null ? null : name => ServerConsole.MemberOf(own!.Store, name),
             Warnings = () => [.. OpenPorts.Find(settings, control.Anonymous, () => own!.Store.HasAuth)],
         };
         coordination = new CoordinationServer(options, client, TimeProvider.System, loggers);

@@ -20,6 +20,9 @@ public sealed class StoreMembers
     /// <summary>Whether this member believes that it leads.</summary>
     public bool IsLeader => node.Leadership.IsLeader;
 
+    /// <summary>The member that this one believes to lead; 0: none.</summary>
+    internal ulong LeaderId => node.Leadership.Leader.Value;
+
     /// <summary>True is for ever.</summary>
     public bool WasRemoved(ulong id)
     {

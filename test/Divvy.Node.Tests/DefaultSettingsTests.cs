@@ -89,6 +89,18 @@ public sealed class DefaultSettingsTests : IAsyncLifetime
         log.Entries.ShouldNotContain(entry => entry.Contains("The console is at"));
     }
 
+    [Fact]
+    public async Task MemberlessNode_WithANamespaceThatNoMemberHosts_JoinsAndCreatesIt()
+    {
+        var member = await StartAsync(["game"]);
+
+        var node = await StartAsync(["game", "shop"], "here", "Divvy:Node:Memberless=true");
+
+        NodeOf(node).ClusterId.ShouldBe(NodeOf(member).ClusterId);
+        (await ScoreAsync(node, "shop")).ShouldBe("1");
+        Directory.GetDirectories(directory.File("here/game")).Select(Path.GetFileName).ShouldBe([$"{port}"]);
+    }
+
     private static ShardNode NodeOf(WebApplication application) => application.Services.GetRequiredService<ShardNode>();
 
     private async Task<string> ScoreAsync(WebApplication node, string route = "first")

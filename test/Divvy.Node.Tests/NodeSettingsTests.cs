@@ -18,6 +18,8 @@ public sealed class NodeSettingsTests
     [InlineData("ElectionTimeout=3s", "ElectionTimeout is 00:00:03")]
     [InlineData("Shards=many", "Shards")]
     [InlineData("Name=a/b Shards=0", "':'. Shards is 0")]
+    [InlineData("MaxMembers=4", "MaxMembers is 4; it must be 5 to 15")]
+    [InlineData("Address=a Memberless=true", "Peers is missing: a memberless node")]
     [InlineData("Admin=here", "Admin 'here'")]
     public void Settings_Wrong_NameTheCause(string settings, string expected) =>
         Should.Throw<ShardServerException>(() => Read(settings, null)).Message.ShouldContain(expected);

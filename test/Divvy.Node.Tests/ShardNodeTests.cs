@@ -115,6 +115,7 @@ public sealed class ShardNodeTests : IAsyncLifetime
         (await http.PostAsync($"{node.Urls.Single()}/{new string('x', 1025)}", null)).StatusCode.ShouldBe(HttpStatusCode.RequestEntityTooLarge);
         (await http.PostAsync($"http://127.0.0.1:{port}/node", new StringContent("{"))).StatusCode.ShouldBe(HttpStatusCode.BadRequest);
         (await http.GetStringAsync($"http://{admin}/api/v1/namespaces")).ShouldContain("game");
+        (await http.GetStringAsync($"http://{admin}/api/v1/namespaces/game/instances")).ShouldContain("\"member\":\"voter\"");
         (await http.GetStringAsync($"http://{admin}/metrics")).ShouldContain("etcd_server_has_leader 1");
         await using var etcd = new EtcdClient(new() { Endpoints = [new Uri($"http://{admin}")], Timeout = Eventually.Patience });
         (await etcd.GetAsync(EtcdRange.Prefix("/values/game/"))).Count.ShouldBe(1);
@@ -125,6 +126,7 @@ public sealed class ShardNodeTests : IAsyncLifetime
         await instance.StartAsync();
 
         (await ScoreAsync(instance)).ShouldBe("2");
+        (await http.GetStringAsync($"http://{admin}/api/v1/namespaces/game/instances")).ShouldContain("\"member\":\"none\"");
         await instance.Services.GetRequiredService<ShardHost>().StopAsync();
     }
 
@@ -167,6 +169,31 @@ public sealed class ShardNodeTests : IAsyncLifetime
         (await ScoreAsync(nodes[0])).ShouldBe("1");
         (await http.GetAsync($"http://{address}/node")).StatusCode.ShouldBe(HttpStatusCode.UpgradeRequired);
         await Should.ThrowAsync<PeerUnavailableException>(JoinedCluster.AskAsync([new($"http://{address}")], [], null, default));
+    }
+
+    [Theory, Trait("Category", "Slow"), InlineData("Shards=1"), InlineData($"Secret={SecretTests.Old}")]
+    public async Task MemberlessNode_ItsMemberStops_KeepsItsSessionAndWritesNoFiles(string setting)
+    {
+        var members = await StartThreeAsync(setting);
+        var node = Node("m", FreePort.Probe(), setting, "Memberless=true", $"Peers={NodeOf(members[0]).Address}");
+        await node.StartAsync().WaitAsync(Eventually.Patience);
+        foreach (var member in members)
+            await member.Services.GetRequiredService<ShardHost>().StopAsync();
+        (await ScoreAsync(node)).ShouldBe("1");
+        var used = members.Single(member => NodeOf(member).Address == NodeOf(node).Loop.Answer(null).Card.Via);
+        var (other, session) = (members.First(member => member != used), SessionOf(used));
+
+        await used.StopAsync();
+
+        (await ScoreAsync(node)).ShouldBe("2");
+        SessionOf(other).ShouldBe(session);
+        (NodeOf(node).IsMember, NodeOf(other).IsMember).ShouldBe((false, true));
+        NodeOf(node).Members.Select(member => member.Name).ShouldBe(["n0", "n1", "n2"], ignoreOrder: true);
+        Directory.Exists(folder.File("m")).ShouldBeFalse();
+        await node.StopAsync();
+
+        static object SessionOf(WebApplication member) =>
+            NodeOf(member).Loop.Server!.Coordination.Mirror.Current.Get("game").Instances[new("m")].Ref;
     }
 
     [Fact, Trait("Category", "Slow")]

@@ -24,7 +24,7 @@ internal sealed class RunOptions
         Description = "How many clients keep it busy. Default: drawn from the seed.",
     };
 
-    private readonly Option<int?> members = new("--members") { Description = "Members of the store." };
+    private readonly Option<int?> members = new("--members") { Description = "Members of the store, or nodes." };
 
     private readonly Option<int?> servers = new("--servers") { Description = "Servers (distributor only)." };
 

@@ -12,7 +12,7 @@ internal sealed class NodeFaults(NodeRun run) : IFaultTarget
     ];
 
     /// <summary>A cluster bears the loss of one disk at a time.</summary>
-    private bool MayLoseOne => run.Machines.Count >= 3 && run.IsSettled;
+    private bool MayLoseOne => run.Eligible.Count >= 3 && run.IsSettled;
 
     public (string Text, Action Heal)? Strike(Fault fault)
     {

@@ -1,5 +1,7 @@
 using Divvy.Simulation.Disks;
+using Divvy.Simulation.Stores;
 using Divvy.Simulation.World;
+using Divvy.Store.Wal;
 
 namespace Divvy.Simulation.Nodes;
 
@@ -13,6 +15,11 @@ internal sealed class NodeMachine(NodeRun run, string name)
     public Platter RecordDisk { get; } = new(name, run.World.Fork($"record of {name}"));
 
     public Platter MemberDisk { get; } = new(name, run.World.Fork($"disk of {name}"));
+
+    /// <summary>Its node is configured as memberless, and gets no disk.</summary>
+    public bool NeverMember { get; init; }
+
+    public bool HoldsMember => MemberDisk.Files(StoreMember.LogFolder).Any(file => WalSegment.Parse(file) is not null);
 
     public NodeProcess? Running => last is { IsUp: true } ? last : null;
 

@@ -20,10 +20,13 @@ internal sealed class NodeOperations(NodeRun run)
             ("stops one by one", StopOneByOneAsync), ("stops together", StopTogetherAsync),
             ("replacements", ReplaceOneByOneAsync), ("slow disks", SlowDisksAsync), ("clones", CloneAsync),
         ];
-        if (Machines.Count >= 3)
+        if (run.Eligible.Count >= 3)
             possible.AddRange([("hung disks", HangDiskAsync), ("old volumes", OldVolumeAsync), ("forks", ForkAsync)]);
         // Rolled-back volumes issue generations again, which a database rejects until an operator raises them.
         possible.RemoveAll(one => one.Name == "forks" && run.Values.HasDatabase);
+        // Half of the runs that have memberless nodes.
+        if (new MemberlessOperations(run).Possible() is { Count: > 0 } special && run.Random.Chance(0.5))
+            possible = special;
         var (name, operation) = run.Random.Pick(possible);
         // Until every node has greeted every other one since the last fault.
         await run.World.Delay(TimeSpan.FromSeconds(3));
@@ -36,14 +39,15 @@ internal sealed class NodeOperations(NodeRun run)
 
     private async Task<bool> StopOneByOneAsync()
     {
-        foreach (var machine in Shuffled().Skip(run.Random.Between(1, 2)))
+        var order = Shuffled();
+        foreach (var machine in order.Except(order.Where(one => !one.NeverMember).Take(run.Random.Between(1, 2))))
             await machine.Running!.StopAsync(leaves: false);
         return await RequireWritesAsync("graceful stops", patience);
     }
 
     private async Task<bool> StopTogetherAsync()
     {
-        var members = Machines[0].Running!.Loop.Server!.Members;
+        var members = run.Members[0].Running!.Loop.Server!.Members;
         var voters = Shuffled().FindAll(machine => members.Any(one => one.IsVoter && one.Name == machine.Name));
         await Task.WhenAll(Machines.Select(async machine =>
         {
@@ -58,7 +62,7 @@ internal sealed class NodeOperations(NodeRun run)
     {
         foreach (var old in Shuffled())
         {
-            var successor = new NodeMachine(run, $"{old.Name}b");
+            var successor = new NodeMachine(run, $"{old.Name}b") { NeverMember = old.NeverMember };
             Machines.Add(successor);
             successor.Start();
             var ready = successor.Running!.Loop.Ready;
@@ -69,7 +73,7 @@ internal sealed class NodeOperations(NodeRun run)
         }
 
         // Beside two nodes, the last one that stopped stays the third voter.
-        return await RequireWritesAsync("graceful stops", patience) && Machines.Count != 2;
+        return await RequireWritesAsync("graceful stops", patience) && run.Eligible.Count != 2;
     }
 
     private async Task<bool> SlowDisksAsync()
@@ -87,7 +91,7 @@ internal sealed class NodeOperations(NodeRun run)
 
     private async Task<bool> HangDiskAsync()
     {
-        var machine = (run.Random.Chance(0.5) ? Leader : null) ?? run.Random.Pick(Machines);
+        var machine = (run.Random.Chance(0.5) ? Leader : null) ?? run.Random.Pick(run.Members);
         machine.MemberDisk.Faults.IsHung = true;
         // 10 s for the cluster; the rest for writers, who pick their keys at random.
         var isServed = await RequireWritesAsync("hung disks", TimeSpan.FromSeconds(20));
@@ -97,7 +101,7 @@ internal sealed class NodeOperations(NodeRun run)
 
     private async Task<bool> CloneAsync()
     {
-        var original = run.Random.Pick(Machines);
+        var original = run.Random.Pick(run.Members);
         var (process, clone) = (original.Running, original.Copy("clone"));
         clone.IsForked = true;
         await RequireWritesAsync("liveness", patience);
@@ -108,7 +112,7 @@ internal sealed class NodeOperations(NodeRun run)
 
     private async Task<bool> OldVolumeAsync()
     {
-        var follower = Shuffled().Find(machine => machine != Leader)!;
+        var follower = Shuffled().Find(machine => machine != Leader && !machine.NeverMember)!;
         var copy = follower.Copy("copy");
         await RequireWritesAsync("liveness", patience);
         follower.Running!.Process.Crash();
@@ -122,8 +126,8 @@ internal sealed class NodeOperations(NodeRun run)
     private async Task<bool> ForkAsync()
     {
         var (faults, others) = (new NodeFaults(run), Shuffled());
-        var kept = others[0];
-        others.RemoveAt(0);
+        var kept = others.First(run.Members.Contains);
+        others.Remove(kept);
         var restart = faults.PowerCut();
         var (copies, forget) = (others.ConvertAll(machine => machine.Copy("copy")), run.Writes.Mark());
         restart();

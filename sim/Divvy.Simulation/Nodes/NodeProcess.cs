@@ -22,7 +22,7 @@ internal sealed class NodeProcess : Distribution.Node
     {
         this.run = run;
         var world = new SimNodeWorld(run, machine, process);
-        Loop = new NodeLoop(run.ConfigOf(Name), world);
+        Loop = new NodeLoop(run.ConfigOf(machine), world);
         var channels = new ServerChannels([new UnsureChannel(Loop.Channel, process, run.Random)]);
         shards = new OpenShards(channels, run.Values.NewOptions(), process.Clock, engine: run.Values.Connect(process));
         var options = new ShardHostOptions
@@ -46,6 +46,8 @@ internal sealed class NodeProcess : Distribution.Node
     public NodeLoop Loop { get; }
 
     public bool IsStopping { get; private set; }
+
+    public bool HasSession => host.HasSession;
 
     /// <summary>The cluster has gone back in time under it.</summary>
     public bool MayExit { get; set; }
@@ -114,6 +116,8 @@ internal sealed class NodeProcess : Distribution.Node
             run.Writes.Read(key, value, Name);
             await store.UpdateAsync<int>(key, last => write = run.Writes.Begin(last));
             run.Writes.Acknowledged(key, write, Name);
+            if (Loop.Server is null)
+                run.Report.Count("writes acknowledged without a member");
         }
         catch (ShardStoreException failure)
         {

@@ -15,6 +15,9 @@ internal sealed class NodeRun
 {
     public const string Space = "game";
 
+    /// <summary>From this size on, a run may have a member limit below its number of nodes.</summary>
+    private const int Large = 7;
+
     private readonly TimeSpan deadAfter;
     private readonly NamespaceConfig space;
     private readonly bool isPartlyListed;
@@ -26,11 +29,18 @@ internal sealed class NodeRun
         Network = new SimNetwork(world) { Usual = LinkCondition.Draw(Random), HalfOpen = Random.Pick([0, 0.3]) };
         Raft = new RaftInvariants(text => report.Violated("raft", text));
         Writes = new WriteBook(report);
-        Machines = [.. Enumerable.Range(1, nodes).Select(number => new NodeMachine(this, $"node-{number}"))];
+        var sizes = world.Fork("sizes");
+        MaxMembers = nodes < Large ? Autopilot.MaxMembers : sizes.Pick([5, nodes > Autopilot.MaxMembers ? 15 : 5, 7]);
+        var withDisks = nodes < Large ? nodes : sizes.Pick([nodes, nodes, nodes - (nodes / 4), sizes.Between(1, 5)]);
+        Machines =
+        [
+            .. Enumerable.Range(1, nodes)
+                .Select(number => new NodeMachine(this, $"node-{number}") { NeverMember = number > withDisks }),
+        ];
         deadAfter = TimeSpan.FromSeconds(Random.Pick([2, 5, 30]));
         space = new NamespaceConfig
         {
-            Shards = Random.Pick([2, 4, 8]),
+            Shards = Random.Pick([2, 4, 8]) * Math.Max(1, nodes / 8),
             Layout = Random.Pick([NamespaceLayout.Fixed, NamespaceLayout.Ranges]),
         };
         isPartlyListed = Random.Chance(0.3);
@@ -54,12 +64,23 @@ internal sealed class NodeRun
 
     public IEnumerable<NodeProcess> Running => Machines.Select(machine => machine.Running).OfType<NodeProcess>();
 
-    /// <summary>All nodes run, and know each other and nobody else as members, as many with a vote as may be.</summary>
-    public bool IsSettled => Machines.All(machine => machine.Running is { IsStopping: false, Loop.Server: not null })
-        && Running.Select(node => node.Loop.Server!.Members).All(members =>
-            members.Count(member => member.IsVoter) == Math.Min(Machines.Count, Autopilot.MaxVoters)
-            && members.Select(member => member.Id).ToHashSet()
-                .SetEquals(Running.Select(node => node.Loop.Server!.Store.MemberId)));
+    public int MaxMembers { get; }
+
+    /// <summary>The machines whose nodes can take a member.</summary>
+    public List<NodeMachine> Eligible => Machines.FindAll(machine => !machine.NeverMember);
+
+    /// <summary>The machines whose nodes run with a member.</summary>
+    public List<NodeMachine> Members => Machines.FindAll(machine => machine.Running?.Loop.Server is not null);
+
+    /// <summary>All nodes run, and as many as may be are members. These know each other and nobody else, and as many
+    /// as may be have a vote. The other nodes have a session, and no data of a member.</summary>
+    public bool IsSettled => Machines.All(machine => machine.Running is { IsStopping: false } node
+            && (node.Loop.Server is not null || (node.HasSession && !machine.HoldsMember)))
+        && Members.ConvertAll(machine => machine.Running!.Loop.Server!) is var servers
+        && servers.Count == Math.Min(Eligible.Count, MaxMembers)
+        && servers.Select(server => server.Members).All(members =>
+            members.Count(member => member.IsVoter) == Math.Min(servers.Count, Autopilot.MaxVoters)
+            && members.Select(member => member.Id).ToHashSet().SetEquals(servers.Select(one => one.Store.MemberId)));
 
     /// <summary>The log has gone back in time: what was seen of it no longer holds.</summary>
     public void ForgetLog() => Raft = new RaftInvariants(text => Report.Violated("raft", text));
@@ -71,8 +92,10 @@ internal sealed class NodeRun
         {
             if (World.Now <= deadline)
                 continue;
-            var views = Running.Select(node => $"{node.Name} knows " + string.Join(
-                ' ', node.Loop.Answer(null).Members.Select(one => one.IsVoter ? one.Name : $"({one.Name})")));
+            var views = Running.Select(node => node.Loop.Server is null
+                ? $"{node.Name} uses {node.Loop.Answer(null).Card.Via ?? "no member"}"
+                : $"{node.Name} knows " + string.Join(
+                    ' ', node.Loop.Answer(null).Members.Select(one => one.IsVoter ? one.Name : $"({one.Name})")));
             Report.Violated(checker, $"{what} within {within.TotalSeconds:0} s; {string.Join("; ", views)}");
             return false;
         }
@@ -80,14 +103,16 @@ internal sealed class NodeRun
         return true;
     }
 
-    public NodeConfig ConfigOf(string name) => new()
+    public NodeConfig ConfigOf(NodeMachine machine) => new()
     {
         Service = Space,
-        Name = name,
-        Address = $"{name}:7400",
-        DataDirectory = $"/{name}",
+        Name = machine.Name,
+        Address = $"{machine.Name}:7400",
+        DataDirectory = $"/{machine.Name}",
         Discovery = isPartlyListed ? new PartialList(this) : new StaticDiscovery([.. Machines.Select(one => one.Name)]),
-        BootstrapExpect = isPartlyListed ? (Machines.Count / 2) + 1 : 0,
+        BootstrapExpect = isPartlyListed ? (Eligible.Count / 2) + 1 : 0,
+        MaxMembers = MaxMembers,
+        NeverMember = machine.NeverMember,
         DeadAfter = deadAfter,
         ElectionTimeout = TimeSpan.FromMilliseconds(500),
         Namespace = space,

@@ -6,9 +6,10 @@ using Divvy.Simulation.World;
 
 namespace Divvy.Simulation.Nodes;
 
-/// <summary>One to seven nodes start in any order on empty disks, with faults from the first moment on, and write
-/// values while an operator moves, splits and merges shards. Once all has healed they have to be one cluster with all
-/// its voters, in which every key can be written. Then one of the <see cref="NodeOperations"/> follows.</summary>
+/// <summary>One to seven nodes, or as many as <c>--members</c> says, start in any order on empty disks,
+/// with faults from the first moment on, and write values while an operator moves, splits and merges shards. Once all
+/// has healed they have to be one cluster with all its voters, in which every key can be written. Then one of the
+/// <see cref="NodeOperations"/> follows.</summary>
 internal sealed class NodeWorkload : IWorkload
 {
     public IReadOnlyList<FaultKind> FaultKinds => NodeFaults.Kinds;

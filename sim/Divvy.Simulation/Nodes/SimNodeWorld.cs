@@ -30,10 +30,9 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
 
     public ILogger Logger => Logs;
 
-    public IDisk Disk { get; } = machine.RecordDisk.Mount(process, "node");
+    public IDisk? Disk { get; } = machine.NeverMember ? null : machine.RecordDisk.Mount(process, "node");
 
-    public bool HoldsMember =>
-        machine.MemberDisk.Files(StoreMember.LogFolder).Any(file => WalSegment.Parse(file) is not null);
+    public bool HoldsMember => machine.HoldsMember;
 
     public void DiscardMember()
     {
@@ -46,6 +45,8 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
     {
         var member = Open(store with { Wal = new WalOptions { SegmentSize = 64 << 10 }, SnapshotBytes = 64 << 10 });
         run.Opened(process.Name, member.ClusterId);
+        if (machine.NeverMember)
+            run.Report.Violated("memberless", $"{machine.Name} must never take a member, and has opened one");
         if (machine.IsForked && run.Machines.Contains(machine))
             _ = WatchForkAsync(member);
         if (!machine.IsForked && !machine.WentBack)
@@ -89,6 +90,10 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
             run.Network.Send(other, process.Name, bytes, _ => process.Deliver(() => answered.TrySetResult(answer)));
         }
     }
+
+    public void Serve(RpcServices services) => run.Network.Listen(process, services);
+
+    public IRpcChannel Connect(string address) => new SimChannel(run.Network, process, address.Split(':')[0]);
 
     private async Task WatchForkAsync(EmbeddedStore member)
     {

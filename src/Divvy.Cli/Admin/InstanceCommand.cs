@@ -43,14 +43,20 @@ internal static class InstanceCommand
         ? $"{instance.Health}, retry in {new Duration(TimeSpan.FromMilliseconds(instance.RetryInMs))}"
         : instance.Health;
 
-    private static TextTable Table(IReadOnlyList<InstanceView> instances) =>
-        new TextTable(
+    private static TextTable Table(IReadOnlyList<InstanceView> instances)
+    {
+        string[] ofNodes = instances.Any(instance => instance.Member is not null) ? ["MEMBER"] : [];
+        return new TextTable(
+            [
                 "INSTANCE", "LIVE", "STATUS", "SHARDS", "STANDBYS", "MOVES", "REQ/S", "BUSY", "CAPACITY", "ZONE",
-                "ADDRESS", "SESSION", "HEALTH", "TROUBLE")
+                "ADDRESS", "SESSION", .. ofNodes, "HEALTH", "TROUBLE",
+            ])
             .AddAll(instances, instance =>
             [
                 instance.Id, instance.Live ? "yes" : "no", instance.Status, instance.Shards, instance.Standbys,
                 instance.Moves, instance.RequestsPerSecond, instance.Busy, instance.Capacity, instance.Zone,
-                instance.Address, instance.Session, HealthOf(instance), instance.Trouble,
+                instance.Address, instance.Session, .. ofNodes.Select(_ => instance.Member), HealthOf(instance),
+                instance.Trouble,
             ]);
+    }
 }

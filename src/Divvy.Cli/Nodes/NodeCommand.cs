@@ -49,7 +49,13 @@ internal sealed class NodeCommand(CommandConsole console)
         "--node-secret-file", "FILE", "The file with the nodes' shared secret; NODE_SECRET holds the secret itself.");
 
     private readonly Option<int?> expect = TypedOption.OptionalNumber(
-        "--bootstrap-expect", 1, 15, "The nodes needed to bootstrap the cluster. Default: a majority of the peers.");
+        "--bootstrap-expect", 1, 256, "The nodes needed to bootstrap the cluster. Default: a majority of the peers.");
+
+    private readonly Option<int> maxMembers = TypedOption.Number(
+        "--max-members", defaults.MaxMembers, 5, 15, "How many nodes hold the store; further nodes run without it.");
+
+    private readonly Option<bool> memberless = TypedOption.Flag(
+        "--memberless", "Never hold the store: write no files, and only join an existing cluster.");
 
     private readonly Option<string?> admin = TypedOption.Text(
         "--admin", "ADDRESS", "Serve the admin API, /metrics and etcd's API here; a port alone is on loopback.");
@@ -83,7 +89,7 @@ internal sealed class NodeCommand(CommandConsole console)
             "node",
             "Run a node: store, server and a small sharded service of messages in one process.",
             [address, raft, id, folder, join, peers, expect, admin, shards, ttl, dead, leave, logLevel, supervised]);
-        command.Add([secretFile, .. access.All, .. adminTls.All, .. peerTls.All]);
+        command.Add([maxMembers, memberless, secretFile, .. access.All, .. adminTls.All, .. peerTls.All]);
         command.SetAction(RunAsync);
         return command;
     }
@@ -126,6 +132,8 @@ internal sealed class NodeCommand(CommandConsole console)
         node.DataDirectory = Read(parsed, folder);
         node.Peers = Read(parsed, peers) ?? Read(parsed, join);
         node.BootstrapExpect = parsed.GetValue(expect) ?? 0;
+        node.MaxMembers = parsed.GetValue(maxMembers);
+        node.Memberless = parsed.GetValue(memberless);
         node.Admin = parsed.GetValue(admin);
         node.Access = access.Read(parsed, console.Variable, node.Access);
         node.AdminTls = adminTls.Read(parsed) ?? node.AdminTls;

@@ -57,8 +57,10 @@ internal sealed class InstanceAdmin(AdminServices services)
     }
 
     private InstanceView View(NamespaceSnapshot space, MirroredInstance instance, FleetLoad load) =>
-        Views.Of(
-            instance, space, load, services.Health.At(space.Name).Of(instance.Ref));
+        Views.Of(instance, space, load, services.Health.At(space.Name).Of(instance.Ref)) with
+        {
+            Member = services.Options.MemberOf?.Invoke(instance.Ref.Instance.Value),
+        };
 
     private static InstanceView Away(InstanceId id, OperatorStatus? status) => new()
     {

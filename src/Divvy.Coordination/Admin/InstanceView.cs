@@ -39,6 +39,10 @@ public sealed record InstanceView
     /// <summary>The server that took its registration.</summary>
     public string? RegisteredBy { get; init; }
 
+    /// <summary>Its member of the store: <c>voter</c>, <c>learner</c> or <c>none</c>. Null unless the server is in a
+    /// node.</summary>
+    public string? Member { get; init; }
+
     /// <summary>Shards it owns.</summary>
     public int Shards { get; init; }
 

@@ -83,6 +83,9 @@ public sealed record CoordinationOptions
     /// process.</summary>
     public Func<CancellationToken, Task<IReadOnlyList<string>>>? DiskProblems { get; init; }
 
+    /// <summary>On a node: returns <c>voter</c>, <c>learner</c> or <c>none</c> for an instance ID.</summary>
+    public Func<string, string>? MemberOf { get; init; }
+
     /// <summary>Returns warnings about this server for operators. Each is a clause that follows the server's name:
     /// "lets everybody ...". Every server shows them with its deploy verdict. Default: none.</summary>
     public Func<IReadOnlyList<string>>? Warnings { get; init; }

@@ -7,8 +7,11 @@ namespace Divvy.Node.Clustering;
 /// <para>A voter that is stopping, silent or unable to write is <i>absent</i>. It becomes a learner when that makes
 /// room for a learner, makes the quorum smaller, or is the only way for the running nodes to keep a quorum. In the
 /// last case the stopping voter waits for it (<see cref="MayStop"/>). When no node keeps running, nothing changes.
-/// </para></remarks>
-internal sealed class Autopilot(ulong self, TimeSpan deadAfter)
+/// </para>
+/// <para>Nodes beyond the member limit run without a member. One is added when a member has been removed, so a restart
+/// copies no data. Only when fewer than five members remain is one added at once, even above the limit; learners are
+/// then removed until the limit holds again.</para></remarks>
+internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit = Autopilot.MaxMembers)
 {
     public const int MaxVoters = 5;
 
@@ -41,7 +44,7 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter)
         get
         {
             if (members.FirstOrDefault(member => member.Id == self) is not { } own
-                || !members.Any(member => CardOf(member) is { Stops: false })
+                || !(members.Any(member => CardOf(member) is { Stops: false }) || HasReplacement)
                 || !IsQuorum(members, member => CardOf(member) is not null))
                 return true;
             // The leader may be promoting a learner that it has not yet seen stopping.
@@ -50,10 +53,15 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter)
         }
     }
 
+    /// <summary>Whether a node that could also run without a member should get one.</summary>
+    public bool HasVacancy => members.Count < memberLimit || members.Count(member => !IsGone(member)) < MaxVoters;
+
+    private bool HasReplacement => Newcomers.Any(card => card.Via is not null);
+
     private int Voters => members.Count(member => member.IsVoter);
 
-    private IEnumerable<NodeCard> Newcomers =>
-        cards.Where(card => card.Phase == NodePhase.Seeking && members.All(member => member.Id != card.Id));
+    private IEnumerable<NodeCard> Newcomers => cards.Where(
+        card => card is { Phase: NodePhase.Seeking, Stops: false } && members.All(member => member.Id != card.Id));
 
     /// <summary>Takes in a round of greetings.</summary>
     /// <param name="known">The members by the log.</param>
@@ -95,10 +103,13 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter)
 
         foreach (var card in Newcomers)
         {
-            if (members.Count < MaxMembers && !members.Any(member => Collide(member, card)))
+            var hasRoom = NeedsMember(card) ? members.Count < MaxMembers : HasVacancy;
+            if (hasRoom && !members.Any(member => Collide(member, card)))
                 yield return new(PilotAction.Add, new(card.Id, card.Name, card.Address, false), "it asks to join");
         }
     }
+
+    private static bool NeedsMember(NodeCard card) => card.MaxMembers is null;
 
     private static bool Collide(ClusterMember member, NodeCard card) =>
         member.Name == card.Name || member.Address == card.Address;
@@ -140,12 +151,17 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter)
         var silence = now - silentSince.GetValueOrDefault(member.Id, now);
         if (silence >= supersededAfter && Newcomers.Any(card => Collide(member, card)))
             return "a node with an empty disk has taken its place";
-        if (silence >= supersededAfter && !member.IsVoter && members.Count >= MaxMembers && Newcomers.Any())
+        if (silence >= supersededAfter && !member.IsVoter && members.Count >= MaxMembers && Newcomers.Any(NeedsMember))
             return "it is silent, and a new node needs its place";
+        if (!member.IsVoter && members.Count > memberLimit && (silence >= supersededAfter || CanRunWithout(member)))
+            return $"the cluster has more than {memberLimit} members";
         return silence >= deadAfter && (!member.IsVoter || Voters > KeptVoters)
             ? $"it has been silent for {(long)silence.TotalSeconds} s"
             : null;
     }
+
+    private bool CanRunWithout(ClusterMember member) =>
+        Voters >= MaxVoters && members.All(IsReady) && !NeedsMember(CardOf(member)!);
 
     private static bool IsQuorum(IEnumerable<ClusterMember> some, Func<ClusterMember, bool> counts) =>
         some.Where(member => member.IsVoter).Sum(voter => counts(voter) ? 1 : -1) > 0;
@@ -157,6 +173,9 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter)
     private bool IsReady(ClusterMember member) => CardOf(member) is { Phase: NodePhase.Ready, Stops: false };
 
     private bool IsAbsent(ClusterMember member) => now - absentSince.GetValueOrDefault(member.Id, now) >= absentAfter;
+
+    /// <summary>Not a member that catches up: another one would need as long.</summary>
+    private bool IsGone(ClusterMember member) => IsAbsent(member) && CardOf(member) is null or { Stops: true };
 
     private NodeCard? CardOf(ClusterMember member) => cards.FirstOrDefault(card => card.Id == member.Id);
 }

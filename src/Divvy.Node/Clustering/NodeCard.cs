@@ -16,6 +16,18 @@ internal sealed record NodeCard(string Name, string Address, long BootMs, NodeRe
     /// another home. Null: its settings, or its version, have no such directory.</summary>
     public string? Home { get; init; }
 
+    /// <summary>Its member limit. Null: an earlier version, which cannot run without a member.</summary>
+    public int? MaxMembers { get; init; }
+
+    /// <summary>It has no disk, never becomes a member, and has no vote in a bootstrap.</summary>
+    public bool NeverMember { get; init; }
+
+    /// <summary>It is a member that reaches the leader, and takes the calls of memberless nodes.</summary>
+    public bool Serves { get; init; }
+
+    /// <summary>The address of the member whose server it uses instead of its own; null: none.</summary>
+    public string? Via { get; init; }
+
     /// <summary>Its id as a member, present or to be.</summary>
     internal ulong Id => Record.Member != 0 ? Record.Member : Record.Disk;
 

@@ -14,6 +14,7 @@ namespace Divvy.Node.Clustering;
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(NodeAnswer))]
+[JsonSerializable(typeof(HostedNamespace))]
 internal sealed partial class NodeJson : JsonSerializerContext
 {
     public const int MaxBytes = 64 * 1024;
@@ -28,6 +29,9 @@ internal sealed partial class NodeJson : JsonSerializerContext
         bytes,
         Default.NodeAnswer,
         answer => IsSound(answer.Card) && answer.Members.All(one => one?.Id > 0 && NodeAddress.IsOne(one.Address)));
+
+    public static HostedNamespace? ReadNamespace(byte[] bytes) =>
+        Read(bytes, Default.HostedNamespace, space => space.IsValid);
 
     private static bool IsSound(NodeRecord record) =>
         record.Disk != 0 && StoreLayout.IsName(record.Service)

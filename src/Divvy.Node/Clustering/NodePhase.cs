@@ -3,10 +3,10 @@ namespace Divvy.Node.Clustering;
 /// <summary>How far a node has come.</summary>
 internal enum NodePhase
 {
-    /// <summary>It opens its store, or catches up.</summary>
+    /// <summary>It opens its store, catches up, or never takes a member.</summary>
     Starting,
 
-    /// <summary>It has no store, and wants to be added.</summary>
+    /// <summary>It has no store, and wants to be added. It may run as a memberless node meanwhile.</summary>
     Seeking,
 
     /// <summary>A member that has caught up.</summary>

@@ -24,6 +24,6 @@ internal sealed record NodeRecord(string Service, ulong Disk)
     /// <summary>Its id in the store; 0: it is no member.</summary>
     public ulong Member { get; init; }
 
-    /// <summary>Where the members were when it was removed.</summary>
+    /// <summary>Where the members were when it was removed, or last ran without a member.</summary>
     public IReadOnlyList<string>? Known { get; init; }
 }

@@ -8,11 +8,17 @@ using Microsoft.Extensions.Logging;
 namespace Divvy.Node.Life;
 
 /// <summary>The way of a node without a store into a cluster: it greets until a leader has added it, or
-/// <see cref="Bootstrap"/> lets it found. Once it has heard of a cluster it founds none. Used once.</summary>
+/// <see cref="Bootstrap"/> lets it found. Once it has heard of a cluster it founds none. While the cluster has no room
+/// for it, the node runs without a member, through the <see cref="MemberLink"/>. Used once.</summary>
 internal sealed class ClusterSearch(
-    NodeConfig config, NodeIdentity identity, PeerBook peers, Greeter greeter, INodeWorld world)
+    NodeConfig config, NodeIdentity identity, PeerBook peers, Greeter greeter, MemberLink link, INodeWorld world)
 {
-    private static readonly TimeSpan greetEvery = TimeSpan.FromMilliseconds(100);
+    private const int MinRoundMs = 100;
+
+    /// <summary>Nodes that start together all greet each other, so rounds slow down as they grow.</summary>
+    private const int MsPerGreeting = 10;
+
+    private static readonly TimeSpan announceEvery = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A normal start takes less, and is logged at the level Debug.</summary>
     private static readonly TimeSpan reportAfter = TimeSpan.FromSeconds(5);
@@ -21,40 +27,70 @@ internal sealed class ClusterSearch(
     private IReadOnlyList<string> known = identity.Record.Known ?? [];
     private ulong cluster = identity.Record.Cluster;
     private (LogLevel Level, string? Reason) logged;
+    private uint turn;
 
     /// <summary>Null: this node founds.</summary>
-    /// <exception cref="ShardServerException">Its name is taken, or the cluster is full.</exception>
+    /// <exception cref="ShardServerException">Its name is taken, or all members are of an earlier version and
+    /// the cluster is full.</exception>
     public async Task<JoinedCluster?> RunAsync(CancellationToken cancellationToken)
     {
-        identity.Enter(NodePhase.Seeking);
+        identity.Enter(config.NeverMember ? NodePhase.Starting : NodePhase.Seeking);
         while (!identity.Record.Founds)
         {
+            if (link.Current is { } member)
+            {
+                if (await WaitAsMemberlessAsync(member, cancellationToken) is { } added)
+                    return added;
+                continue;
+            }
+
             var listed = config.Discovery is null ? [config.Address] : peers.Listed;
             var waited = world.Time.GetElapsedTime(began);
             var round = await greeter.GreetAsync(listed.Concat(known), cancellationToken);
             if (Hear(round.ConvertAll(one => one.Answer)) is { } joined)
                 return joined;
             var cards = round.Where(one => listed.Contains(one.Asked)).Select(one => one.Answer.Card);
-            var electorate = new Electorate(
+            var electorate = Electorate.Of(
                 listed.Count, config.BootstrapExpect, [.. cards.DistinctBy(card => card.Record.Disk)]);
-            var (record, reason) = cluster != 0
-                ? (identity.Record, $"the leader of cluster {cluster:x} has to reach it at that address, and add it")
+            var (record, reason) = cluster != 0 || config.NeverMember
+                ? (identity.Record, WhyItWaits())
                 : Bootstrap.Decide(identity.Card, electorate, waited);
             identity.Keep(record);
             var level = waited < reportAfter ? LogLevel.Debug : LogLevel.Information;
             if ((level, reason) != logged)
                 world.Logger.Seeks(level, config.Name, config.Address, reason);
             logged = (level, reason);
-            await Task.Delay(greetEvery, world.Time, cancellationToken);
+            var delay = TimeSpan.FromMilliseconds(Math.Max(MinRoundMs, MsPerGreeting * round.Count));
+            await Task.Delay(delay, world.Time, cancellationToken);
         }
 
         return null;
     }
 
+    /// <summary>One round of a memberless node. It greets the members in turn, so that any leader knows it.</summary>
+    private async Task<JoinedCluster?> WaitAsMemberlessAsync(NodeAnswer member, CancellationToken cancellationToken)
+    {
+        string[] addresses = [.. member.Members.Select(one => one.Address)];
+        if (addresses.Length > 0 && !addresses.SequenceEqual(identity.Record.Known ?? []))
+            identity.Keep(identity.Record with { Known = known = addresses });
+        var round = await greeter.GreetOnlyAsync(
+            addresses.Length > 0 ? [addresses[turn++ % addresses.Length]] : [], cancellationToken);
+        if (Hear([link.Current ?? member, .. round.Select(one => one.Answer)]) is { } joined)
+            return joined;
+        await Task.Delay(announceEvery, world.Time, cancellationToken);
+        return null;
+    }
+
+    private string WhyItWaits() =>
+        cluster == 0 ? "it is memberless, so it waits for other nodes to bootstrap a cluster"
+        : config.NeverMember || link.IsStarted
+            ? $"it needs a member of cluster {cluster:x} that has a leader and is of version 0.2 or later"
+            : $"the leader of cluster {cluster:x} has to reach it at that address, and add it";
+
     private JoinedCluster? Hear(List<NodeAnswer> answers)
     {
         var own = identity.Card;
-        if (Bootstrap.FindNamesake(own, answers.Select(answer => answer.Card)) is { } namesake)
+        if (!link.IsStarted && Bootstrap.FindNamesake(own, answers.Select(answer => answer.Card)) is { } namesake)
         {
             throw new ShardServerException(
                 ServerProblem.InUse,
@@ -78,10 +114,28 @@ internal sealed class ClusterSearch(
 
         if (settled.Find(answer => answer.Members.Any(member => member.Id == own.Id)) is { } host)
             return new(host.Card.Record.Cluster, new NodeId(own.Id), [.. host.Members.Select(RecordOf)]);
-        var ready = settled.Where(answer => answer.Card.Phase == NodePhase.Ready).DistinctBy(answer => answer.Card.Id);
-        return ready.Count() < Autopilot.MaxMembers ? null : throw new ShardServerException(
-            ServerProblem.InUse,
-            $"the cluster has {Autopilot.MaxMembers} nodes, which is the maximum: run more instances on servers.");
+        RunWithoutMemberIfFull(settled);
+        return null;
+    }
+
+    private void RunWithoutMemberIfFull(List<NodeAnswer> settled)
+    {
+        if (settled.Find(answer => answer.Card.Serves) is { } server
+            && (config.NeverMember || link.IsStarted || server.Members.Count >= server.Card.MaxMembers))
+        {
+            // On disk first: after a restart, memberless nodes must not bootstrap a cluster among themselves.
+            identity.Keep(identity.Record with { Cluster = server.Card.Record.Cluster });
+            link.Use(server.Members.Select(member => member.Address).Append(server.Card.Address));
+        }
+
+        var earlier = settled.Where(answer => answer.Card is { Phase: NodePhase.Ready, MaxMembers: null });
+        if (!link.IsStarted && earlier.DistinctBy(answer => answer.Card.Id).Count() >= Autopilot.MaxMembers)
+        {
+            throw new ShardServerException(
+                ServerProblem.InUse,
+                $"the cluster has {Autopilot.MaxMembers} nodes, which is the maximum of their version: upgrade them"
+                + " before you add more.");
+        }
     }
 
     private static MemberRecord RecordOf(ClusterMember member) =>

@@ -14,28 +14,40 @@ internal sealed class Greeter(NodeIdentity identity, INodeWorld world)
     private readonly SortedDictionary<string, long> callers = new(StringComparer.Ordinal);
     private readonly HashSet<string> reported = [];
 
-    /// <summary>Notes who has greeted. Thread-safe.</summary>
+    public MemberlessRegistry Memberless { get; } = new(world.Time);
+
+    /// <summary>Notes who has greeted. A node that already uses a member is not greeted back. Thread-safe.</summary>
     public void Note(NodeCard caller)
     {
+        if (!IsKin(caller) || caller.Address == identity.Card.Address)
+            return;
+        Memberless.Note(caller.Address, caller);
         lock (gate)
         {
-            if (IsKin(caller) && caller.Address != identity.Card.Address && callers.Count < PeerBook.MaxAddresses)
+            if (caller.Via is not null)
+                callers.Remove(caller.Address);
+            else if (callers.Count < PeerBook.MaxAddresses)
                 callers[caller.Address] = world.Time.GetTimestamp();
         }
     }
 
     /// <summary>The answers of nodes that are, or may come to be, in this one's cluster.</summary>
-    public async Task<List<(string Asked, NodeAnswer Answer)>> GreetAsync(
-        IEnumerable<string> addresses, CancellationToken cancellationToken)
+    public Task<List<(string Asked, NodeAnswer Answer)>> GreetAsync(
+        IEnumerable<string> addresses, CancellationToken cancellationToken) =>
+        GreetOnlyAsync([.. addresses.Union(Callers())], cancellationToken);
+
+    /// <summary>The same, without greeting anyone back.</summary>
+    public async Task<List<(string Asked, NodeAnswer Answer)>> GreetOnlyAsync(
+        IReadOnlyList<string> asked, CancellationToken cancellationToken)
     {
         using var late = new CancellationTokenSource(answerWithin, world.Time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
-        string[] asked = [.. addresses.Union(Callers())];
         var answers = await Task.WhenAll(asked.Select(address => GreetAsync(address, limit.Token)));
         cancellationToken.ThrowIfCancellationRequested();
         List<(string, NodeAnswer)> kin = [];
         foreach (var (address, answer) in asked.Zip(answers))
         {
+            Memberless.Note(address, answer is not null && IsKin(answer.Card) ? answer.Card : null);
             if (answer is not null && IsKin(answer.Card))
                 kin.Add((address, answer));
             else if (answer is not null && !IsNeighbor(answer.Card)

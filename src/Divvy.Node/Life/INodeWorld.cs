@@ -1,4 +1,5 @@
 using Divvy.Node.Clustering;
+using Divvy.Rpc;
 using Divvy.Store;
 using Divvy.Store.Disk;
 using Microsoft.Extensions.Logging;
@@ -14,8 +15,8 @@ internal interface INodeWorld
 
     ILogger Logger { get; }
 
-    /// <summary>Where the node's record is.</summary>
-    IDisk Disk { get; }
+    /// <summary>Where the node's record is; null: it never takes a member, and stores nothing.</summary>
+    IDisk? Disk { get; }
 
     /// <summary>Whether there is the data of a member of the store.</summary>
     bool HoldsMember { get; }
@@ -28,4 +29,10 @@ internal interface INodeWorld
 
     /// <summary>Null: no node answers there.</summary>
     Task<NodeAnswer?> GreetAsync(string address, NodeCard own, CancellationToken cancellationToken);
+
+    /// <summary>Handles the calls that come to the node port with these services from now on.</summary>
+    void Serve(RpcServices services);
+
+    /// <summary>Creates a channel to another node's port. The caller disposes it.</summary>
+    IRpcChannel Connect(string address);
 }

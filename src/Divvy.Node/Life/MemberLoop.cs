@@ -15,7 +15,7 @@ internal sealed class MemberLoop(
 {
     private static readonly TimeSpan greetEvery = TimeSpan.FromMilliseconds(400);
 
-    private readonly Autopilot pilot = new(server.Store.MemberId, config.DeadAfter);
+    private readonly Autopilot pilot = new(server.Store.MemberId, config.DeadAfter, config.MaxMembers);
     private readonly StoreMembers members = server.Store.Members;
     private readonly long began = world.Time.GetTimestamp();
     private volatile bool mayStop;
@@ -33,7 +33,8 @@ internal sealed class MemberLoop(
 
     /// <summary>Returns when the node must join again: it was removed, or its data is not the cluster's.</summary>
     /// <exception cref="ShardServerException">The store's disk has failed, or the node is a clone.</exception>
-    public async Task RunAsync(PeerDoor door, Func<bool> isLeaving, CancellationToken cancellationToken)
+    public async Task RunAsync(
+        PeerDoor door, OwnChannel channel, Func<bool> isLeaving, CancellationToken cancellationToken)
     {
         while (!server.Store.Failed.IsCompleted)
         {
@@ -51,6 +52,8 @@ internal sealed class MemberLoop(
             }
 
             mayStop = stops && pilot.MayStop;
+            identity.ShowServes(channel.IsLocal && identity.Card.Phase != NodePhase.Starting
+                && answers.Exists(answer => answer.Card.Id == members.LeaderId));
             foreach (var answer in answers)
                 door.Locate(answer.Card.Id, new Uri(NodeAddress.UrlOf(answer.Card.Address)));
             if (!await TakeOneAsync(pilot.Steps(), cancellationToken))
@@ -89,18 +92,27 @@ internal sealed class MemberLoop(
 
     private ShardServerException Clone(string reason) => new(
         ServerProblem.InUse,
-        $"{reason}. {world.Disk.Place} is a copy of a running node's directory: empty it to add this process as a new"
-        + " node.",
+        $"{reason}. {world.Disk?.Place} is a copy of a running node's directory: empty it to add this process as a"
+        + " new node.",
         settings: nameof(NodeConfig.DataDirectory));
 
     /// <summary>One response for each id: see <see cref="Clones"/>.</summary>
     private async Task<List<NodeAnswer>> ObserveAsync(CancellationToken cancellationToken)
     {
-        var addresses = server.Members.Select(member => member.Address).Concat(peers.Listed).Prepend(config.Address);
+        var addresses = server.Members.Select(member => member.Address).Concat(Others()).Prepend(config.Address);
         var answers = (await greeter.GreetAsync(addresses, cancellationToken)).Select(one => one.Answer)
             .GroupBy(answer => answer.Card.Id).Select(Clones.FirstOf).ToList();
         pilot.Observe(server.Members, answers.ConvertAll(answer => answer.Card), world.Time.GetElapsedTime(began));
         return answers;
+    }
+
+    /// <summary>Memberless nodes are greeted only while one of them may have to become a member.</summary>
+    private IEnumerable<string> Others()
+    {
+        var unknown = peers.Listed.Except(greeter.Memberless.Find(card => card.Via is not null));
+        return identity.Card.Stops || (members.IsLeader && pilot.HasVacancy)
+            ? unknown.Concat(greeter.Memberless.Find(card => !card.NeverMember))
+            : unknown;
     }
 
     private async Task<bool> TakeOneAsync(IEnumerable<PilotStep> steps, CancellationToken cancellationToken)

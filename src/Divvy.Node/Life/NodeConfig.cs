@@ -1,4 +1,5 @@
 using Divvy.Coordination.Layout;
+using Divvy.Node.Clustering;
 using Divvy.Node.Discovery;
 
 namespace Divvy.Node.Life;
@@ -19,6 +20,11 @@ internal sealed record NodeConfig
 
     public required int BootstrapExpect { get; init; }
 
+    public int MaxMembers { get; init; } = Autopilot.MaxMembers;
+
+    /// <summary>The node never takes a member, and does not use <see cref="DataDirectory"/>.</summary>
+    public bool NeverMember { get; init; }
+
     public required TimeSpan DeadAfter { get; init; }
 
     public required TimeSpan ElectionTimeout { get; init; }
@@ -31,6 +37,6 @@ internal sealed record NodeConfig
     public IEnumerable<(string Name, NamespaceConfig Config)> Namespaces =>
         MoreNamespaces.Prepend((Service, Namespace));
 
-    /// <summary>See <see cref="Clustering.NodeCard.Home"/>.</summary>
+    /// <summary>See <see cref="NodeCard.Home"/>.</summary>
     public string? Home { get; init; }
 }

@@ -1,5 +1,6 @@
 using Divvy.Node.Clustering;
 using Divvy.Server;
+using Divvy.Store.Disk;
 
 namespace Divvy.Node.Life;
 
@@ -12,29 +13,33 @@ internal sealed class NodeIdentity
     private readonly INodeWorld world;
     private volatile NodeCard card;
     private volatile bool stops;
+    private volatile bool serves;
+    private volatile string? via;
 
     /// <exception cref="ShardServerException">The record is damaged, or of another service.</exception>
     public NodeIdentity(NodeConfig config, INodeWorld world)
     {
         this.world = world;
-        var record = Load() ?? new NodeRecord(config.Service, DrawDisk());
+        var record = (world.Disk is { } disk ? Load(disk) : null) ?? new NodeRecord(config.Service, DrawDisk());
         if (record.Service != config.Service)
         {
             throw new ShardServerException(
                 ServerProblem.Setting,
-                $"{world.Disk.Place} holds a node of '{record.Service}', not of '{config.Service}': choose another.");
+                $"{world.Disk?.Place} holds a node of '{record.Service}', not of '{config.Service}': choose another.");
         }
 
         card = new NodeCard(config.Name, config.Address, world.Time.GetUtcNow().ToUnixTimeMilliseconds(), record)
         {
             Home = config.Home,
+            MaxMembers = config.MaxMembers,
+            NeverMember = config.NeverMember,
         };
         Save(record);
         if (record.Member != 0 && !world.HoldsMember)
             Renew();
     }
 
-    public NodeCard Card => stops ? card with { Stops = true } : card;
+    public NodeCard Card => card with { Stops = stops, Serves = serves, Via = via };
 
     public NodeRecord Record => card.Record;
 
@@ -42,6 +47,12 @@ internal sealed class NodeIdentity
 
     /// <summary>Shows from now on that the node stops. Any thread may call this.</summary>
     public void AnnounceStop() => stops = true;
+
+    /// <summary>See <see cref="NodeCard.Serves"/>. Any thread may call this.</summary>
+    public void ShowServes(bool value) => serves = value;
+
+    /// <summary>See <see cref="NodeCard.Via"/>. Any thread may call this.</summary>
+    public void ShowVia(string? member) => via = member;
 
     public void Keep(NodeRecord record)
     {
@@ -56,28 +67,30 @@ internal sealed class NodeIdentity
 
     private ulong DrawDisk() => (ulong)world.Dice.NextInt64(1, long.MaxValue);
 
-    private NodeRecord? Load()
+    private static NodeRecord? Load(IDisk disk)
     {
-        if (!world.Disk.List().Contains(FileName))
+        if (!disk.List().Contains(FileName))
             return null;
-        using var file = world.Disk.Open(FileName);
+        using var file = disk.Open(FileName);
         var bytes = new byte[Math.Min(file.Length, NodeJson.MaxBytes)];
         file.Read(0, bytes);
         return NodeJson.ReadRecord(bytes) ?? throw new ShardServerException(
             ServerProblem.Disk,
-            $"{Path.Combine(world.Disk.Place, FileName)} is damaged: delete that file, and start the node again while"
+            $"{Path.Combine(disk.Place, FileName)} is damaged: delete that file, and start the node again while"
             + " the others run.");
     }
 
     private void Save(NodeRecord record)
     {
-        using (var file = world.Disk.Create(NewFileName, 0))
+        if (world.Disk is not { } disk)
+            return;
+        using (var file = disk.Create(NewFileName, 0))
         {
             file.Write(0, NodeJson.Write(record));
             file.Flush();
         }
 
-        world.Disk.Rename(NewFileName, FileName);
-        world.Disk.SyncFolder();
+        disk.Rename(NewFileName, FileName);
+        disk.SyncFolder();
     }
 }

@@ -19,6 +19,15 @@ internal static partial class NodeLog
     [LoggerMessage(LogLevel.Information, "Node is ready: {Node} at {Address} in cluster {Cluster:x}, data in {Folder}")]
     public static partial void Ready(this ILogger logger, string node, string address, ulong cluster, string folder);
 
+    [LoggerMessage(LogLevel.Information, "Node is ready: {Node} at {Address} in cluster {Cluster:x}, without a member")]
+    public static partial void ReadyWithoutMember(this ILogger logger, string node, string address, ulong cluster);
+
+    [LoggerMessage(LogLevel.Information, "Node {Node} uses the server of member {Member} at {Address}")]
+    public static partial void UsesMember(this ILogger logger, string node, string member, string address);
+
+    [LoggerMessage(LogLevel.Information, "The console and the admin port are off: only members serve them")]
+    public static partial void NoConsoleWithoutMember(this ILogger logger);
+
     [LoggerMessage(LogLevel.Information, "The console is at {Url}/console")]
     public static partial void Console(this ILogger logger, string url);
 

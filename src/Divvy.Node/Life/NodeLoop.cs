@@ -6,7 +6,8 @@ using Divvy.Store.Peers;
 namespace Divvy.Node.Life;
 
 /// <summary>The life of a node: it finds its cluster unless its disk knows it, is a member, and begins again as a new
-/// node when it learns that it was removed. Thread-safe.</summary>
+/// node when it learns that it was removed. While the cluster has no room for it, it runs without a member.
+/// Thread-safe.</summary>
 internal sealed class NodeLoop
 {
     private static readonly TimeSpan leaveWithin = TimeSpan.FromSeconds(10);
@@ -17,6 +18,7 @@ internal sealed class NodeLoop
     private readonly NodeIdentity identity;
     private readonly PeerBook peers;
     private readonly Greeter greeter;
+    private readonly MemberLink link;
     private readonly TaskCompletionSource ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // Not disposed: it has no timer.
@@ -32,14 +34,17 @@ internal sealed class NodeLoop
         peers = new PeerBook(config, world);
         greeter = new Greeter(identity, world);
         Channel = new OwnChannel(world.Time);
+        link = new MemberLink(config, identity, Channel, world);
+        Ready = Task.WhenAny(ready.Task, link.Ready);
+        world.Serve(NodeServices.Absent());
     }
 
     public OwnChannel Channel { get; }
 
     public PeerDoor Door { get; } = new();
 
-    /// <summary>Completes when the server first answers on <see cref="Channel"/>.</summary>
-    public Task Ready => ready.Task;
+    /// <summary>Completes when a server first answers on <see cref="Channel"/>.</summary>
+    public Task Ready { get; }
 
     /// <summary>Fails when the node cannot go on.</summary>
     public Task Running { get; private set; } = Task.CompletedTask;
@@ -55,7 +60,7 @@ internal sealed class NodeLoop
             greeter.Note(caller);
         var open = server;
         var isRemoved = caller is not null && open?.Store.Members.WasRemoved(caller.Id) == true;
-        return new NodeAnswer(identity.Card, open?.Members ?? [], isRemoved);
+        return new NodeAnswer(identity.Card, open?.Members ?? link.Current?.Members ?? [], isRemoved);
     }
 
     /// <summary>Tells the other nodes that this one is about to stop. The earlier they know, the better they can tell
@@ -112,13 +117,14 @@ internal sealed class NodeLoop
                     throw new ShardServerException(
                         ServerProblem.Disk,
                         "the other nodes went back to older data while this one ran. Its data is set aside in"
-                        + $" {world.Disk.Place}: start it again, and it joins as a new member.");
+                        + $" {world.Disk?.Place}: start it again, and it joins as a new member.");
                 }
             }
         }
         finally
         {
             await stopping.CancelAsync();
+            await link.StopAsync();
             await discovering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -142,7 +148,8 @@ internal sealed class NodeLoop
         };
         if (world.HoldsMember)
             return store;
-        return await new ClusterSearch(config, identity, peers, greeter, world).RunAsync(stopping.Token) is { } joined
+        var search = new ClusterSearch(config, identity, peers, greeter, link, world);
+        return await search.RunAsync(stopping.Token) is { } joined
             ? store with { Join = joined }
             : store with { InitialCluster = [new(config.Name, [url])], ClusterToken = $"{identity.Record.Disk:x}" };
     }
@@ -159,16 +166,18 @@ internal sealed class NodeLoop
             await rounds.CheckMoveAsync(ended.Token);
             (memberLoop, server) = (rounds, opened);
             serving = ServeAsync(opened, hasFounded, ended.Token);
-            await rounds.RunAsync(Door, () => isLeaving, ended.Token);
+            await rounds.RunAsync(Door, Channel, () => isLeaving, ended.Token);
             identity.Keep(identity.Record with { Known = [.. opened.Members.Select(member => member.Address)] });
         }
         finally
         {
             identity.Enter(NodePhase.Starting);
+            identity.ShowServes(false);
             await ended.CancelAsync();
             await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             server = null;
             Channel.LeadTo(null);
+            world.Serve(NodeServices.Absent());
             await rounds.ResignAsync();
             await opened.CloseAsync();
         }
@@ -186,18 +195,20 @@ internal sealed class NodeLoop
         await opened.Store.Ready.WaitAsync(cancellationToken);
         // A new cluster of several acknowledges nothing that is on its founder's disk alone.
         while (opened.Members.Where(member => member.IsVoter).ToList() is [var only]
-            && (only.Id != opened.Store.MemberId || (hasFounded && peers.Listed.Count > 1)))
+            && (only.Id != opened.Store.MemberId || (hasFounded && ExpectsMoreMembers())))
             await Task.Delay(lookEvery, world.Time, cancellationToken);
         await opened.Coordination.StartAsync(cancellationToken);
         foreach (var (name, wanted) in config.Namespaces)
-        {
-            await NamespaceDrift.EnsureAsync(
-                opened.Coordination, name, wanted, [nameof(wanted.Shards), nameof(wanted.Layout)], world.Logger,
-                cancellationToken);
-        }
-
-        Channel.LeadTo(opened.Coordination);
-        world.Logger.Ready(config.Name, config.Address, opened.Store.ClusterId, world.Disk.Place);
+            await NodeServices.EnsureAsync(opened.Coordination, name, wanted, world.Logger, cancellationToken);
+        var services = NodeServices.Of(opened.Coordination, world.Logger);
+        Channel.LeadTo(services);
+        world.Serve(services);
+        // A memberless node has used another server while its new member caught up. Its session moves here.
+        await link.StopAsync();
+        world.Logger.Ready(config.Name, config.Address, opened.Store.ClusterId, world.Disk!.Place);
         ready.TrySetResult();
     }
+
+    private bool ExpectsMoreMembers() =>
+        peers.Listed.Except(greeter.Memberless.Find(card => card.NeverMember)).Count() > 1;
 }

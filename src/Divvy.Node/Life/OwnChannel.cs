@@ -1,41 +1,48 @@
-using Divvy.Coordination;
 using Divvy.Rpc;
 using Divvy.Rpc.InProcess;
 using Google.Protobuf;
 
 namespace Divvy.Node.Life;
 
-/// <summary>The way from a node's host, router and store to the server in the same process, which comes late and is
-/// replaced when the node joins anew. Thread-safe.</summary>
+/// <summary>The way from a node's host, router and store to a server: the one in this process if there is one, or else
+/// that of another node. Both come late and can be replaced. Thread-safe.</summary>
 internal sealed class OwnChannel(TimeProvider time) : IRpcChannel
 {
-    private volatile InProcessChannel current = new(Absent(), time);
+    private readonly InProcessChannel absent = new(NodeServices.Absent(), time);
+    private volatile InProcessChannel? local;
+    private volatile IRpcChannel? remote;
 
-    public string Target => "this node";
+    public string Target => local is null && remote is { } member ? member.Target : "this node";
 
-    /// <summary>Null: there is no server.</summary>
-    public void LeadTo(CoordinationServer? server)
-    {
-        var services = server is null ? Absent() : new RpcServices();
-        server?.MapTo(services);
-        current = new InProcessChannel(services, time);
-    }
+    public bool IsLocal => local is not null;
+
+    private IRpcChannel Current => local ?? remote ?? absent;
+
+    /// <summary>Null: there is no server in this process.</summary>
+    public void LeadTo(RpcServices? server) => local = server is null ? null : new InProcessChannel(server, time);
+
+    /// <summary>Replaces the channel to another node. The calls on the former one fail, and their callers retry.
+    /// </summary>
+    public ValueTask UseAsync(IRpcChannel? member) =>
+        Interlocked.Exchange(ref remote, member)?.DisposeAsync() ?? default;
 
     public RpcCall<TRequest, TResponse> Open<TRequest, TResponse>(
         RpcMethod<TRequest, TResponse> method,
         RpcCallOptions? options = null,
         CancellationToken cancellationToken = default)
         where TRequest : class, IMessage<TRequest>, new()
-        where TResponse : class, IMessage<TResponse>, new() => current.Open(method, options, cancellationToken);
+        where TResponse : class, IMessage<TResponse>, new()
+    {
+        var channel = Current;
+        try
+        {
+            return channel.Open(method, options, cancellationToken);
+        }
+        catch (ObjectDisposedException) when (channel != Current)
+        {
+            return Open(method, options, cancellationToken);
+        }
+    }
 
-    public ValueTask DisposeAsync() => current.DisposeAsync();
-
-    private static RpcServices Absent() => new RpcServices()
-        .Duplex(ShardingMethods.Session, (_, _, _) => throw NoCluster())
-        .ServerStream(ShardingMethods.WatchRouting, (_, _, _) => throw NoCluster())
-        .Unary(ValueMethods.Write, (_, _) => throw NoCluster())
-        .Unary(ValueMethods.Release, (_, _) => throw NoCluster())
-        .Unary(ValueMethods.Read, (_, _) => throw NoCluster());
-
-    private static RpcException NoCluster() => new(RpcStatusCode.Unavailable, "this node is not in its cluster yet");
+    public ValueTask DisposeAsync() => (local ?? absent).DisposeAsync();
 }

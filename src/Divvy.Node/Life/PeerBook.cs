@@ -5,7 +5,7 @@ namespace Divvy.Node.Life;
 /// <summary>What discovery said last. It is asked in a loop of its own, so that a slow one holds nothing up.</summary>
 internal sealed class PeerBook(NodeConfig config, INodeWorld world)
 {
-    public const int MaxAddresses = 64;
+    public const int MaxAddresses = 256;
 
     private static readonly TimeSpan askEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan answerWithin = TimeSpan.FromSeconds(15);

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -77,17 +78,26 @@ internal sealed class NodePort : IAsyncDisposable
         PeerDoor door, NodeSecurity security, RequestDelegate answer, CancellationToken cancellationToken)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(socket.LocalEndPoint!, port =>
+        var listener = new SharedListener(socket, door, security);
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
+            // A session's stream is mostly idle. Pings find the connections of memberless nodes that are gone.
+            kestrel.Limits.MinResponseDataRate = null;
+            kestrel.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(10);
             if (security.Tls is null)
+            {
+                kestrel.Listen(listener.EndPoint, port => port.Protocols = HttpProtocols.Http1);
+                kestrel.Listen(listener.Http2EndPoint, port => port.Protocols = HttpProtocols.Http2);
                 return;
-            port.UseHttps(new TlsHandshakeCallbackOptions
+            }
+
+            kestrel.Listen(listener.EndPoint, port => port.UseHttps(new TlsHandshakeCallbackOptions
             {
                 OnConnection = context => new(security.ForServer(context.Connection.RemoteEndPoint)),
-            });
-        }));
+            }));
+        });
         builder.Services.RemoveAll<IConnectionListenerFactory>()
-            .AddSingleton<IConnectionListenerFactory>(new SharedListener(socket, door, security))
+            .AddSingleton<IConnectionListenerFactory>(listener)
             .AddSingleton<IHostLifetime, NoSignals>();
         server = builder.Build();
         server.Run(answer);

@@ -11,7 +11,7 @@ namespace Divvy.Node.Network;
 /// <summary>One listening socket for Raft and HTTP. It peeks at a connection's first bytes, and gives the socket itself
 /// to the store or to Kestrel, so that nothing stands between members afterwards.</summary>
 internal sealed class SharedListener(Socket socket, PeerDoor door, NodeSecurity security)
-    : IConnectionListenerFactory, IConnectionListener
+    : IConnectionListenerFactory
 {
     private const int MaxWaiting = 256;
     private const byte TlsHandshake = 0x16;
@@ -22,35 +22,21 @@ internal sealed class SharedListener(Socket socket, PeerDoor door, NodeSecurity 
         .. "Connection: Upgrade, close\r\n\r\nThis node port requires the nodes' secret or a certificate.\n"u8];
 
     private readonly Channel<Socket> http = Channel.CreateBounded<Socket>(MaxWaiting);
-    private readonly SocketConnectionContextFactory contexts = new(new(), NullLogger.Instance);
+    private readonly Channel<Socket> http2 = Channel.CreateBounded<Socket>(MaxWaiting);
     private readonly SemaphoreSlim undecided = new(MaxWaiting);
     private readonly CancellationTokenSource closing = new();
-    private Task pump = Task.CompletedTask;
+    private Task? pump;
 
-    public EndPoint EndPoint { get; } = socket.LocalEndPoint!;
+    public IPEndPoint EndPoint { get; } = (IPEndPoint)socket.LocalEndPoint!;
+
+    /// <summary>The same address as another object. Without TLS, a Kestrel endpoint speaks only one protocol, so
+    /// connections that begin with the HTTP/2 preface go to a second endpoint.</summary>
+    public IPEndPoint Http2EndPoint => field ??= new(EndPoint.Address, EndPoint.Port);
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
-        pump = PumpAsync();
-        return new(this);
-    }
-
-    public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default) =>
-        await http.Reader.WaitToReadAsync(cancellationToken) && http.Reader.TryRead(out var next)
-            ? contexts.Create(next)
-            : null;
-
-    public async ValueTask UnbindAsync(CancellationToken cancellationToken = default)
-    {
-        await closing.CancelAsync();
-        await pump.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        http.Writer.TryComplete();
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await UnbindAsync();
-        contexts.Dispose();
+        pump ??= PumpAsync();
+        return new(new Listener(this, ReferenceEquals(endpoint, Http2EndPoint) ? http2 : http));
     }
 
     private async Task PumpAsync()
@@ -87,7 +73,7 @@ internal sealed class SharedListener(Socket socket, PeerDoor door, NodeSecurity 
                 door.Accept(connection);
             else if (count > 0 && (first[0] == TlsHandshake) != (security.Tls is not null))
                 await RejectAsync(connection, limit.Token);
-            else if (count == 0 || !http.Writer.TryWrite(connection))
+            else if (count == 0 || !(first.AsSpan().SequenceEqual("PRI "u8) ? http2 : http).Writer.TryWrite(connection))
                 connection.Dispose();
         }
         catch (Exception failure) when (failure is SocketException or OperationCanceledException)
@@ -114,6 +100,31 @@ internal sealed class SharedListener(Socket socket, PeerDoor door, NodeSecurity 
         var unread = new byte[1024];
         while (await connection.ReceiveAsync(unread, cancellationToken) > 0)
         {
+        }
+    }
+
+    private sealed class Listener(SharedListener shared, Channel<Socket> accepted) : IConnectionListener
+    {
+        private readonly SocketConnectionContextFactory contexts = new(new(), NullLogger.Instance);
+
+        public EndPoint EndPoint => shared.EndPoint;
+
+        public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default) =>
+            await accepted.Reader.WaitToReadAsync(cancellationToken) && accepted.Reader.TryRead(out var next)
+                ? contexts.Create(next)
+                : null;
+
+        public async ValueTask UnbindAsync(CancellationToken cancellationToken = default)
+        {
+            await shared.closing.CancelAsync();
+            await shared.pump!.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            accepted.Writer.TryComplete();
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            await UnbindAsync();
+            contexts.Dispose();
         }
     }
 }

@@ -22,13 +22,19 @@ public sealed class HttpChannel : IRpcChannel
     /// <param name="options">Limits, TLS and times; the defaults when null.</param>
     /// <exception cref="ArgumentException">The address is not an absolute http or https URI.</exception>
     public HttpChannel(Uri address, HttpChannelOptions? options = null)
+        : this(address, options, null)
+    {
+    }
+
+    /// <summary>With a handler that makes the connections instead of the options. The channel disposes it.</summary>
+    internal HttpChannel(Uri address, HttpChannelOptions? options, HttpMessageHandler? handler)
     {
         ArgumentNullException.ThrowIfNull(address);
         if (!address.IsAbsoluteUri || address.Scheme is not ("http" or "https"))
             throw new ArgumentException($"'{address}' is not an http or https address", nameof(address));
         this.options = options ??= new();
         Target = address.GetLeftPart(UriPartial.Authority);
-        var handler = CreateNamedHandler(options);
+        handler ??= CreateNamedHandler(options);
         channel = GrpcChannel.ForAddress(Target, new GrpcChannelOptions
         {
             // Not HttpHandler: with sockets of its own the channel balances between addresses, and after a refused

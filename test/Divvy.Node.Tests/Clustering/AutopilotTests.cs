@@ -5,7 +5,8 @@ namespace Divvy.Node.Tests.Clustering;
 public sealed class AutopilotTests
 {
     /// <summary>A letter a node, the leader first. Voters: V well, D dead, G going, M moved, E back with an empty disk,
-    /// Q stopping. Learners: the same in lower case, and s starting. +: a newcomer.</summary>
+    /// Q stopping. Learners: the same in lower case, and s starting. +: a newcomer. *: a memberless node. Only these and
+    /// the learners n are of a version that can run without a member.</summary>
     [Theory]
     [InlineData("V++", 0, "Add n2, Promote n2, Add n3, Promote n3")]
     [InlineData("VVVV+++", 0, "Add n5, Promote n5, Add n6, Add n7")]
@@ -39,10 +40,21 @@ public sealed class AutopilotTests
     [InlineData("GDV", 0, "MakeLeader n3")]
     [InlineData("G", 0, "")]
     [InlineData("VVM", 99, "Relocate n3")]
-    public void Steps_TakenOneByOne_AreThese(string nodes, int seconds, string expected)
+    [InlineData("VVVVVvvvvvvvvvv*", 99, "")]
+    [InlineData("VVVVVvvvvvvvvvd*", 29, "")]
+    [InlineData("VVVVVvvvvvvvvvd**", 30, "Remove n15, Add n16")]
+    [InlineData("VVVVV*+", 0, "Add n7", 5)]
+    [InlineData("VVVVS*", 29, "", 5)]
+    [InlineData("VVVVD*", 1, "", 5)]
+    [InlineData("VVVVD**", 2, "Add n6, Demote n5, Promote n6, Remove n5", 5)]
+    [InlineData("QQQQQ*", 2, "Add n6, Demote n2, Promote n6, Demote n3, Demote n4, Demote n5, MakeLeader n6", 5)]
+    [InlineData("VVVVVnnn", 0, "Remove n6, Remove n7", 6)]
+    [InlineData("VVVVVnd", 2, "Remove n7", 6)]
+    [InlineData("VVVVVvv", 99, "", 5)]
+    public void Steps_TakenOneByOne_AreThese(string nodes, int seconds, string expected, int limit = 15)
     {
         var (members, cards) = Cluster(nodes);
-        var pilot = new Autopilot(1, TimeSpan.FromSeconds(30));
+        var pilot = new Autopilot(1, TimeSpan.FromSeconds(30), limit);
         List<PilotStep> taken = [];
         pilot.Observe(members, cards, TimeSpan.Zero);
 
@@ -64,6 +76,7 @@ public sealed class AutopilotTests
     [Theory]
     [InlineData("QVV", 0, true)]
     [InlineData("QQQ", 0, true)]
+    [InlineData("QQQ*", 9, false)]
     [InlineData("QDD", 0, true)]
     [InlineData("QVDDD", 0, true)]
     [InlineData("QV", 9, false)]
@@ -102,7 +115,7 @@ public sealed class AutopilotTests
         foreach (var (index, letter) in nodes.Index())
         {
             var card = BootstrapTests.Card(index + 1, 0);
-            if (letter != '+')
+            if (char.IsLetter(letter))
                 members.Add(new ClusterMember(card.Id, card.Name, card.Address, char.IsUpper(letter)));
             cards.AddRange(char.ToUpperInvariant(letter) switch
             {
@@ -112,7 +125,9 @@ public sealed class AutopilotTests
                 'S' => [card with { Phase = NodePhase.Starting }],
                 'M' => [card with { Phase = NodePhase.Ready, Address = "elsewhere:1" }],
                 'E' => [card with { Record = new NodeRecord("game", 99) }],
+                'N' => [card with { Phase = NodePhase.Ready, MaxMembers = 15 }],
                 '+' => [card],
+                '*' => [card with { MaxMembers = 15, Via = "n1:1" }],
                 _ => Array.Empty<NodeCard>(),
             });
         }

@@ -72,6 +72,16 @@ public sealed class BootstrapTests
         (Bootstrap.Decide(all.Cards[0], all, TimeSpan.FromSeconds(seconds)).Record.Pledge is not null).ShouldBe(stands);
     }
 
+    [Theory, InlineData(7, 2), InlineData(3, 4), InlineData(0, 6)]
+    public void Electorate_ThreeOfTenWithDisks_CountsOnlySilentMemberlessNodes(int responding, int quorum)
+    {
+        var cards = Enumerable.Range(1, 3 + responding).Select(disk => Card(disk, 0) with { NeverMember = disk > 3 });
+
+        var all = Electorate.Of(10, 0, [.. cards]);
+
+        (all.Quorum, all.Cards.Count).ShouldBe((quorum, 3));
+    }
+
     [Fact]
     public void FindNamesake_TwoOfOneName_TheMemberOrElseTheOlderKeepsIt()
     {

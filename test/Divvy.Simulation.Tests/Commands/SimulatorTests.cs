@@ -41,6 +41,17 @@ public sealed class SimulatorTests : IDisposable
 
     [Fact]
     [Trait("Category", "Slow")]
+    public async Task Run_FortyNodes_FormOneClusterInWhichMemberlessNodesWrite()
+    {
+        var (exitCode, output) = await SimulatorProcess.RunAsync(
+            patience, "run", "--seed", "7", "--seconds", "5", "--workload", "nodes", "--members", "40");
+
+        exitCode.ShouldBe(0, output);
+        output.ShouldContain("writes acknowledged without a member");
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
     public async Task Random_GivenStart_PrintsItAndCoversEveryWorkload()
     {
         var workloads = Enum.GetNames<Runs.WorkloadKind>();

@@ -93,7 +93,7 @@ internal sealed class NodeRun
             if (World.Now <= deadline)
                 continue;
             var views = Running.Select(node => node.Loop.Server is null
-                ? $"{node.Name} uses {node.Loop.Answer(null).Card.Via ?? "no member"}"
+                ? $"{node.Name} uses {node.Loop.Answer(null).Card.Via ?? "no member"}{(node.HasSession ? "" : " without a session")}"
                 : $"{node.Name} knows " + string.Join(
                     ' ', node.Loop.Answer(null).Members.Select(one => one.IsVoter ? one.Name : $"({one.Name})")));
             Report.Violated(checker, $"{what} within {within.TotalSeconds:0} s; {string.Join("; ", views)}");

@@ -43,22 +43,32 @@ internal sealed class LeaderDesk(
 
     private async ValueTask<LeaderAnswer?> TryAskAsync(LeaderQuestion question, CancellationToken cancellationToken)
     {
-        var leadership = replica.Leadership;
+        var (replaced, leadership) = (replica.NextLeader, replica.Leadership);
         if (leadership.IsLeader)
             return await AnswerHereAsync(question, isForwarded: false).ConfigureAwait(false);
         if (!leadership.HasLeader)
             return null;
         try
         {
-            var answer = await replica.AskPeerAsync(leadership.Leader, question.Encode(), cancellationToken)
-                .ConfigureAwait(false);
-            return LeaderAnswer.Decode(answer);
+            var asking = replica.AskPeerAsync(leadership.Leader, question.Encode(), cancellationToken).AsTask();
+            // A leader that hangs or is cut off fails the request only after a timeout, which outlasts short leases.
+            if (question.Kind == LeaderQuestionKind.Renew
+                && await Task.WhenAny(asking, replaced).ConfigureAwait(false) != asking)
+            {
+                _ = IgnoreAsync(asking);
+                return null;
+            }
+
+            return LeaderAnswer.Decode(await asking.ConfigureAwait(false));
         }
         catch (PeerUnavailableException)
         {
             return null;
         }
     }
+
+    private static async Task IgnoreAsync(Task request) =>
+        await request.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <summary>Null: this member does not lead.</summary>
     private async ValueTask<LeaderAnswer?> AnswerHereAsync(LeaderQuestion question, bool isForwarded)

@@ -39,6 +39,7 @@ internal sealed partial class Replica : IPeerReceiver, IAsyncDisposable
     private readonly TaskCompletionSource<Exception> failed =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile LeadershipView leadership;
+    private volatile TaskCompletionSource nextLeader = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private NodeId lastLeader;
     private TimeSpan lastTick;
     private volatile bool stopped;
@@ -75,6 +76,9 @@ internal sealed partial class Replica : IPeerReceiver, IAsyncDisposable
     public bool IsStopped => stopped;
 
     public LeadershipView Leadership => leadership;
+
+    /// <summary>Completes when <see cref="Leadership"/> names another leader than the last one.</summary>
+    public Task NextLeader => nextLeader.Task;
 
     /// <summary>Bytes of the log since the newest snapshot.</summary>
     public long BytesSinceSnapshot => log.BytesSinceSnapshot;
@@ -391,6 +395,7 @@ internal sealed partial class Replica : IPeerReceiver, IAsyncDisposable
             if (!lastLeader.IsNone)
                 Metrics.LeaderChanged();
             lastLeader = now.Leader;
+            Interlocked.Exchange(ref nextLeader, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
         }
 
         applier.Enqueue(now);

@@ -346,23 +346,38 @@ async def roles(nodes, limit):
             await asyncio.sleep(0.5)
 
 
+def medians(role_of, measure, unit):
+    kinds = {"members": [node for node in role_of if role_of[node] != "none"],
+             "memberless": [node for node in role_of if role_of[node] == "none"]}
+    return ", ".join(f"{kind} {statistics.median(map(measure, nodes)):.0f} {unit}" for kind, nodes in kinds.items())
+
+
 def resident(role_of):
-    megabytes = collections.defaultdict(list)
-    for node, role in role_of.items():
-        status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
-        megabytes["members" if role != "none" else "memberless"].append(int(status.split("RssAnon:")[1].split()[0]) / 1000)
-    return ", ".join(f"{kind} {statistics.median(sizes):.0f} MB" for kind, sizes in sorted(megabytes.items()))
+    def megabytes(node):
+        return int(pathlib.Path(f"/proc/{node.process.pid}/status").read_text().split("RssAnon:")[1].split()[0]) / 1000
+
+    return medians(role_of, megabytes, "MB")
+
+
+async def idle_use(role_of):
+    def seconds(node):
+        return sum(map(int, pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().split()[13:15])) / os.sysconf("SC_CLK_TCK")
+
+    before = {node: seconds(node) for node in role_of}
+    await asyncio.sleep(10)
+    return medians(role_of, lambda node: 10 * (seconds(node) - before[node]), "% of a core")
 
 
 async def twenty(limit=15):
     """20 nodes start at once, two of them with --memberless. The argument is the member limit. The session TTL is
-    10 s, because the nodes share one machine."""
+    10 s and the JIT compiler does not optimize, because the nodes share one machine."""
     flags = "--max-members", str(limit), "--shards", "60", "--session-ttl", "10s", "--dead-after", "20s"
     async with Cluster(20, *flags) as nodes:
         for node in nodes[-2:]:
             node.flags.append("--memberless")
         began = now()
         for node in nodes:
+            node.environment |= {"DOTNET_TC_CallCounting": "0", "DOTNET_TieredPGO": "0"}
             node.start()
         role_of = await roles(nodes, limit)
         print(f"one cluster after {now() - began:.0f} s: {dict(collections.Counter(role_of.values()))}")
@@ -370,6 +385,7 @@ async def twenty(limit=15):
             while len({(await nodes[0].ask("GET", f"/messages/probe-{key}") or {}).get("node") for key in range(400)} - {None}) < 20:
                 await asyncio.sleep(1)
         print(f"all own shards after {now() - began:.0f} s; median private memory without values: {resident(role_of)}")
+        print(f"median processor use when idle: {await idle_use(role_of)}")
 
         async def fill(node, keys):
             for key in keys:

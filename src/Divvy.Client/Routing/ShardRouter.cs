@@ -194,7 +194,9 @@ public sealed class ShardRouter : IAsyncDisposable
             catch (RpcException failure)
             {
                 // The server in a node starts after the router and stops before it, and the node logs why it is away.
-                var isOwnServer = channel is not HttpChannel && failure.Code == RpcStatusCode.Unavailable;
+                // A memberless node cancels the stream when it changes its member.
+                var isOwnServer = channel is not HttpChannel
+                    && failure.Code is RpcStatusCode.Unavailable or RpcStatusCode.Cancelled;
                 if (LastFailure?.Detail != failure.Detail && !isOwnServer)
                     logger.StreamLost(options.Namespace, channel.Target, Table.Revision.Value, failure.Message);
                 LastFailure = failure;

@@ -20,6 +20,10 @@ internal sealed class ClusterSearch(
 
     private static readonly TimeSpan announceEvery = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>How long a memberless node leaves it to the link to find another member. If the members are slow
+    /// because they are overloaded, a search by all nodes makes that worse.</summary>
+    private static readonly TimeSpan searchAfter = TimeSpan.FromSeconds(3);
+
     /// <summary>A normal start takes less, and is logged at the level Debug.</summary>
     private static readonly TimeSpan reportAfter = TimeSpan.FromSeconds(5);
 
@@ -27,6 +31,7 @@ internal sealed class ClusterSearch(
     private IReadOnlyList<string> known = identity.Record.Known ?? [];
     private ulong cluster = identity.Record.Cluster;
     private (LogLevel Level, string? Reason) logged;
+    private long linkedAt = world.Time.GetTimestamp();
     private uint turn;
 
     /// <summary>Null: this node founds.</summary>
@@ -37,10 +42,12 @@ internal sealed class ClusterSearch(
         identity.Enter(config.NeverMember ? NodePhase.Starting : NodePhase.Seeking);
         while (!identity.Record.Founds)
         {
-            if (link.Current is { } member)
+            await link.CheckAsync();
+            if (link.Current is not null || (link.IsStarted && world.Time.GetElapsedTime(linkedAt) < searchAfter))
             {
-                if (await WaitAsMemberlessAsync(member, cancellationToken) is { } added)
+                if (link.Current is { } member && await AnnounceAsync(member, cancellationToken) is { } added)
                     return added;
+                await Task.Delay(announceEvery, world.Time, cancellationToken);
                 continue;
             }
 
@@ -68,23 +75,21 @@ internal sealed class ClusterSearch(
     }
 
     /// <summary>One round of a memberless node. It greets the members in turn, so that any leader knows it.</summary>
-    private async Task<JoinedCluster?> WaitAsMemberlessAsync(NodeAnswer member, CancellationToken cancellationToken)
+    private async Task<JoinedCluster?> AnnounceAsync(NodeAnswer member, CancellationToken cancellationToken)
     {
+        linkedAt = world.Time.GetTimestamp();
         string[] addresses = [.. member.Members.Select(one => one.Address)];
         if (addresses.Length > 0 && !addresses.SequenceEqual(identity.Record.Known ?? []))
             identity.Keep(identity.Record with { Known = known = addresses });
         var round = await greeter.GreetOnlyAsync(
             addresses.Length > 0 ? [addresses[turn++ % addresses.Length]] : [], cancellationToken);
-        if (Hear([link.Current ?? member, .. round.Select(one => one.Answer)]) is { } joined)
-            return joined;
-        await Task.Delay(announceEvery, world.Time, cancellationToken);
-        return null;
+        return Hear([link.Current ?? member, .. round.Select(one => one.Answer)]);
     }
 
     private string WhyItWaits() =>
         cluster == 0 ? "it is memberless, so it waits for other nodes to bootstrap a cluster"
         : config.NeverMember || link.IsStarted
-            ? $"it needs a member of cluster {cluster:x} that has a leader and is of version 0.2 or later"
+            ? $"it needs a member of cluster {cluster:x} that reaches the leader and is not of version 0.1"
             : $"the leader of cluster {cluster:x} has to reach it at that address, and add it";
 
     private JoinedCluster? Hear(List<NodeAnswer> answers)

@@ -25,7 +25,7 @@ internal sealed class MemberLink(NodeConfig config, NodeIdentity identity, OwnCh
     private volatile string[] addresses = [];
     private volatile NodeAnswer? current;
     private volatile CancellationTokenSource? stopping;
-    private Task running = Task.CompletedTask;
+    private Task[] running = [];
     private int turn;
 
     /// <summary>Completes when a member has first confirmed all namespaces of this node.</summary>
@@ -43,8 +43,11 @@ internal sealed class MemberLink(NodeConfig config, NodeIdentity identity, OwnCh
         if (stopping is not null)
             return;
         (stopping, turn) = (new CancellationTokenSource(), world.Dice.Next(PeerBook.MaxAddresses));
-        running = Task.WhenAll(FollowAsync(stopping.Token), EnsureNamespacesAsync(stopping.Token));
+        running = [FollowAsync(stopping.Token), EnsureNamespacesAsync(stopping.Token)];
     }
+
+    /// <summary>Rethrows an unexpected failure of the link, so that the node stops instead of hanging.</summary>
+    public Task CheckAsync() => Task.WhenAll(running.Where(task => task.IsFaulted || task.IsCanceled));
 
     public async Task StopAsync()
     {
@@ -52,10 +55,10 @@ internal sealed class MemberLink(NodeConfig config, NodeIdentity identity, OwnCh
         if (source is null)
             return;
         await source.CancelAsync();
-        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Show(null);
         await channel.UseAsync(null);
-        stopping = null;
+        (stopping, running) = (null, []);
     }
 
     /// <summary>A member that stops is still better than none: this node may have to take its place.</summary>

@@ -44,5 +44,24 @@ internal sealed class OwnChannel(TimeProvider time) : IRpcChannel
         }
     }
 
+    public ValueTask<RpcCall<TRequest, TResponse>> OpenAsync<TRequest, TResponse>(
+        RpcMethod<TRequest, TResponse> method,
+        TRequest request,
+        RpcCallOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new()
+    {
+        var channel = Current;
+        try
+        {
+            return channel.OpenAsync(method, request, options, cancellationToken);
+        }
+        catch (ObjectDisposedException) when (channel != Current)
+        {
+            return OpenAsync(method, request, options, cancellationToken);
+        }
+    }
+
     public ValueTask DisposeAsync() => (local ?? absent).DisposeAsync();
 }

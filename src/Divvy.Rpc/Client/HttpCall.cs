@@ -53,7 +53,9 @@ internal sealed class HttpCall<TRequest, TResponse> : RpcCall<TRequest, TRespons
             var status = End(exception, cancellationToken);
             throw Thrown(status, status.ToWriteException());
         }
-        catch (Exception exception) when (exception is IOException or HttpRequestException)
+        catch (Exception exception) when (exception is IOException or HttpRequestException or ObjectDisposedException
+            || (exception is OperationCanceledException
+                && !cancellationToken.IsCancellationRequested && !callToken.IsCancellationRequested))
         {
             // The gRPC client lets these through. The call may have another end than this: its reads say which.
             throw new RpcException(RpcStatusCode.Unavailable, $"{target}: {exception.Message}", inner: exception);
@@ -63,8 +65,15 @@ internal sealed class HttpCall<TRequest, TResponse> : RpcCall<TRequest, TRespons
     public override async ValueTask CompleteAsync(CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (open is not null && Volatile.Read(ref end) is null)
-            await open.RequestStream.CompleteAsync().ConfigureAwait(false);
+        try
+        {
+            if (open is not null && Volatile.Read(ref end) is null)
+                await open.RequestStream.CompleteAsync().ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The channel was disposed, which has ended the call: its reads say so.
+        }
     }
 
     public override async ValueTask<TResponse?> ReadAsync(CancellationToken cancellationToken = default)
@@ -80,6 +89,10 @@ internal sealed class HttpCall<TRequest, TResponse> : RpcCall<TRequest, TRespons
         catch (GrpcException exception)
         {
             status = End(exception, cancellationToken);
+        }
+        catch (ObjectDisposedException)
+        {
+            status = End(new RpcStatus(RpcStatusCode.Cancelled, $"{target}: the channel was disposed"));
         }
 
         return status.Code == RpcStatusCode.OK ? null : throw Thrown(status, status.ToException());

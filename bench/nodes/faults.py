@@ -4,12 +4,14 @@
 usage: bench/nodes/faults.py starts|kills|pauses|minority|rolling|seven|hot|hung|replaced|twenty [ROUNDS]
         (after a Release build of src/Divvy.Cli)
 With REST=1 the load pauses while a killed node comes back, which halves the time.
+For twenty, the argument is the member limit, and MEGABYTES (default 100) is the size of the values.
 """
 import asyncio, collections, contextlib, json, os, pathlib, random, shutil, signal, socket, statistics, subprocess, sys
 import tempfile, time, urllib.request
 
 DIVVY = pathlib.Path(__file__).resolve().parents[2] / "src/Divvy.Cli/bin/Release/net10.0/divvy"
 TTL, RATE, KEYS = 4, 500, [f"key-{number}" for number in range(100)]
+MEGABYTES = int(os.environ.get("MEGABYTES", 100))
 now, http = time.monotonic, urllib.request.build_opener(urllib.request.ProxyHandler({}))
 failures = collections.Counter()
 unused_ports = random.sample(range(10_000, 32_000), 22_000)
@@ -369,8 +371,8 @@ async def idle_use(role_of):
 
 
 async def twenty(limit=15):
-    """20 nodes start at once, two of them with --memberless. The argument is the member limit. The session TTL is
-    10 s and the JIT compiler does not optimize, because the nodes share one machine."""
+    """20 nodes start at once, two of them with --memberless. The session TTL is 10 s
+    and the JIT compiler does not optimize, because the nodes share one machine."""
     flags = "--max-members", str(limit), "--shards", "60", "--session-ttl", "10s", "--dead-after", "20s"
     async with Cluster(20, *flags) as nodes:
         for node in nodes[-2:]:
@@ -392,9 +394,9 @@ async def twenty(limit=15):
                 while not await node.ask("POST", f"/messages/large-{key}", "x" * 20_000):
                     await asyncio.sleep(0.1)
 
-        await asyncio.gather(*(fill(nodes[first], range(first, 5000, 4)) for first in range(4)))
+        await asyncio.gather(*(fill(nodes[first], range(first, 50 * MEGABYTES, 16)) for first in range(16)))
         await asyncio.sleep(10)
-        print(f"with 100 MB of values: {resident(role_of)}")
+        print(f"with {MEGABYTES} MB of values: {resident(role_of)}")
         for node in nodes:
             assert (role_of[node] != "none") == os.path.exists(f"{nodes.folder}/{node.name}/member"), node.name
         assert not any(os.path.exists(f"{nodes.folder}/{node.name}") for node in nodes[-2:])

@@ -100,8 +100,8 @@ async def settled(nodes):
 class Load:
     """Increments at a steady rate, at most two of a key at a time; none is sent twice."""
 
-    def __init__(self, nodes, rate=RATE):
-        self.rate = rate
+    def __init__(self, nodes, rate=RATE, initial=()):
+        self.rate, self.initial = rate, collections.Counter(initial)
         self.nodes, self.counts, self.failed = nodes, collections.defaultdict(list), collections.Counter()
         self.busy, self.last_sent, self.calls, self.stale = collections.Counter(), {}, set(), 0
         self.task, self.rests = asyncio.create_task(self.run()), False
@@ -141,7 +141,7 @@ class Load:
         for key, counts in self.counts.items():
             final = (await self.nodes[0].ask("GET", f"/messages/{key}"))["count"]
             lost += len(counts) - len({count for count in counts if count <= final})
-            twice += max(0, final - len(counts) - self.failed[key])
+            twice += max(0, final - self.initial[key] - len(counts) - self.failed[key])
         print(f"{sum(map(len, self.counts.values()))} acknowledged, {self.failed.total()} failed, {lost} lost,"
               f" {twice} counted twice, {self.stale} stale")
         assert lost == twice == self.stale == 0
@@ -427,7 +427,8 @@ async def kill_for_good(nodes, role_of, limit):
 
 
 async def restart_all(nodes, limit):
-    load, before = Load(nodes, 100), await roles(nodes, limit)
+    counts = {key: (await nodes[0].ask("GET", f"/messages/{key}"))["count"] for key in KEYS}
+    load, before = Load(nodes, 100, counts), await roles(nodes, limit)
     for node in nodes:
         node.is_called, [started] = False, sessions([node])
         await asyncio.sleep(0.5)

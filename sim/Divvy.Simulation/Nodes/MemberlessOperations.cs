@@ -1,5 +1,4 @@
 using Divvy.Node.Clustering;
-using Divvy.Simulation.World;
 
 namespace Divvy.Simulation.Nodes;
 

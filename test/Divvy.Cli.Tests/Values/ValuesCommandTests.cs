@@ -8,7 +8,6 @@ using Divvy.Gateway;
 using Divvy.Node;
 using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 

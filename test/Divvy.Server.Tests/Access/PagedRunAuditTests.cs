@@ -29,7 +29,11 @@ public sealed class PagedRunAuditTests
         {
             var request = bench.Request();
             request.Request.QueryString = new QueryString(query);
-            return door.InvokeAsync(request, http => Task.FromResult(http.Response.StatusCode = status));
+            return door.InvokeAsync(request, http =>
+            {
+                http.Response.StatusCode = status;
+                return Task.CompletedTask;
+            });
         }
     }
 }

@@ -13,6 +13,10 @@ internal sealed class RoundTrips<TRequest, TResult>(Database database, IRoundTri
 {
     private static readonly TimeSpan lease = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A statement costs far more than one more request in it, so writes wait this long for one in flight.
+    /// </summary>
+    private static readonly TimeSpan joinWithin = TimeSpan.FromMilliseconds(20);
+
     private readonly Lock gate = new();
     private readonly Queue<Pending> queue = [];
 
@@ -20,6 +24,9 @@ internal sealed class RoundTrips<TRequest, TResult>(Database database, IRoundTri
     private readonly List<TaskCompletionSource> idle = [];
 
     private int lanes;
+
+    /// <summary>The statements in flight, and when the last was sent.</summary>
+    private (int Count, long Since) inFlight;
 
     /// <summary>Cancelling stops the wait. A request that was not sent yet is then dropped.</summary>
     /// <exception cref="ShardStoreException">The request has failed.</exception>
@@ -30,7 +37,9 @@ internal sealed class RoundTrips<TRequest, TResult>(Database database, IRoundTri
         {
             queue.Enqueue(pending);
             // The lane that was called for an earlier request takes this one too.
-            if (queue.Count == 1)
+            if (trip.Writes && inFlight.Count > 0
+                ? TimeProvider.System.GetElapsedTime(inFlight.Since) > joinWithin
+                : queue.Count == 1)
                 CallLane();
         }
 
@@ -100,7 +109,13 @@ internal sealed class RoundTrips<TRequest, TResult>(Database database, IRoundTri
         {
             if (Take(out var wake) is [_, ..] group)
             {
-                if (!await SendAsync(connection, group).ConfigureAwait(false))
+                var isUsable = await SendAsync(connection, group).ConfigureAwait(false);
+                // The shards that were just confirmed have their next batches ready, which can join the next statement.
+                if (trip.Writes)
+                    await Task.Yield();
+                lock (gate)
+                    inFlight.Count--;
+                if (!isUsable)
                     return;
                 continue;
             }
@@ -135,7 +150,9 @@ internal sealed class RoundTrips<TRequest, TResult>(Database database, IRoundTri
             wake = null;
             if (group.Count == 0)
                 idle.Add(wake = new(TaskCreationOptions.RunContinuationsAsynchronously));
-            else if (queue.Count > 0)
+            else
+                inFlight = (inFlight.Count + 1, TimeProvider.System.GetTimestamp());
+            if (queue.Count > 0)
                 CallLane();
             return group;
         }

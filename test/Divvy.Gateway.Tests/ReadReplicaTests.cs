@@ -44,12 +44,15 @@ public sealed class ReadReplicaTests
     {
         await using var cluster = await ValueCluster.StartAsync(readReplicas: readReplicas, standbys: 1);
         var shard = cluster.Table.Find("k")!.Shard;
-        var owner = cluster.OwnerOf("k");
-        var other = cluster.Instances.Single(app => app.GetHost().InstanceId.Value != owner);
-        await Eventually.Until(
-            () => other.GetHost().Shards.Any(held => held.Shard == shard && held.Held == HeldState.Prepared), "a prepared standby");
+        var other = cluster.Instances[0];
         using var straight = new HttpClient();
-        (await SendAsync(HttpMethod.Get)).ShouldBe(expected);
+        // The first balancing can still exchange the owner and the standby.
+        await Eventually.HoldsAsync(async () =>
+        {
+            other = cluster.Instances.FirstOrDefault(app => app.GetHost().Shards.Any(
+                held => held.Shard == shard && held is { Role: ShardRole.Standby, Held: HeldState.Prepared })).ShouldNotBeNull();
+            (await SendAsync(HttpMethod.Get)).ShouldBe(expected);
+        });
         (await SendAsync(HttpMethod.Put)).ShouldBe(HttpStatusCode.BadRequest);
         (await SendAsync(HttpMethod.Get, isPeer: false)).ShouldBe(HttpStatusCode.MisdirectedRequest);
 

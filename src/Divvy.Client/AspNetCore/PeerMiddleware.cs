@@ -32,7 +32,11 @@ internal sealed class PeerMiddleware(RequestDelegate next, ShardHost host, IEnum
 
     /// <summary>The routes that the application's services add for a host.</summary>
     public static IPeerEndpoint[] EndpointsOf(IServiceProvider services, ShardHost host) =>
-        [.. services.GetServices<PeerEndpointSource>().Select(source => source(host)).OfType<IPeerEndpoint>()];
+    [
+        // Not GetServices, which throws if the provider is not a container.
+        .. (services.GetService<IEnumerable<PeerEndpointSource>>() ?? []).Select(source => source(host))
+            .OfType<IPeerEndpoint>(),
+    ];
 
     public Task InvokeAsync(HttpContext context)
     {

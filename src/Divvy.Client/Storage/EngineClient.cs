@@ -152,7 +152,7 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
         problem = new(failure.Message, time.GetTimestamp());
         // The session reports servers that are unavailable.
         if (IsDatabase && IsDueForLog())
-            LogFailure(logger, failure.Message, failure.InnerException?.Message);
+            LogFailure(logger, failure.Message, failure.InnerException?.Message ?? "");
         return failure.Message;
     }
 
@@ -168,5 +168,5 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The ShardStore cannot use its database. {Problem} {Detail}")]
-    private static partial void LogFailure(ILogger logger, string problem, string? detail);
+    private static partial void LogFailure(ILogger logger, string problem, string detail);
 }

@@ -16,7 +16,7 @@ internal sealed partial class EngineStartService(Func<IStateEngine> engine, ILog
         catch (ShardStoreException failure) when (failure.Failure != ShardStoreFailure.Refused)
         {
             if (logger is not null)
-                LogUnavailable(logger, failure.Message, failure.InnerException?.Message);
+                LogUnavailable(logger, failure.Message, failure.InnerException?.Message ?? "");
         }
     }
 
@@ -31,5 +31,5 @@ internal sealed partial class EngineStartService(Func<IStateEngine> engine, ILog
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Shards will wait for the database. {Problem} {Detail}")]
-    private static partial void LogUnavailable(ILogger logger, string problem, string? detail);
+    private static partial void LogUnavailable(ILogger logger, string problem, string detail);
 }

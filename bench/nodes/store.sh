@@ -14,6 +14,7 @@ database() { if [ "$(id -u)" = 0 ]; then runuser -u postgres -- "$@"; else "$@";
 stop_processes() {
   [ ${#pids[@]} = 0 ] || { kill -9 "${pids[@]}"; wait; } 2>/dev/null || true
   pids=()
+  rm -f ./*.log
 }
 stop() {
   stop_processes

@@ -104,7 +104,8 @@ public sealed class OutageTests : IAsyncLifetime
     {
         var (primary, replica, store) = await StartPairAsync();
         await ResumesAsync(store, 1);
-        await Eventually.Until(async () => await replica.AskAsync("SELECT value FROM divvy.state") == "1", "the replica");
+        var written = await primary.AskAsync("SELECT pg_current_wal_flush_lsn()");
+        await Eventually.Until(async () => await replica.AskAsync($"SELECT pg_last_wal_replay_lsn() >= '{written}'") == "t", "the replica");
         await replica.StopAsync();
         await ResumesAsync(store, 2);
         await ResumesAsync(store, 3);

@@ -49,6 +49,8 @@ class Node:
     async def ask(self, method, path, body=""):
         """The answer, or None if there is none or it is a failure."""
         idle = self.idle
+        # A node closes a connection that has been idle for long.
+        idle[:] = [connection for connection in idle if not connection[0].at_eof()]
         try:
             reader, writer = idle.pop() if idle else await asyncio.open_connection("127.0.0.1", self.port)
             writer.write(f"{method} {path} HTTP/1.1\r\nHost: node\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())

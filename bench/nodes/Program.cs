@@ -5,6 +5,7 @@ using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls;
 using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
+using Divvy.Entities;
 using Divvy.Node;
 
 var (kind, number, port, folder, seconds) = (args[0], int.Parse(args[1]), int.Parse(args[2]), args[3], int.Parse(args[4]));
@@ -14,11 +15,13 @@ var (callers, phase) = (Setting("CALLERS", 64), Environment.GetEnvironmentVariab
 var connection = $"Host={folder};Username=bench;Database=postgres;Max Auto Prepare=8;No Reset On Close=true";
 if (kind.StartsWith("divvy"))
 {
-    if (kind == "divvy-postgres")
+    if (kind.EndsWith("-postgres"))
         builder.Services.Configure<ShardStoreOptions>(store => (store.ConnectionString, store.Loading) = (connection, ValueLoading.OnDemand));
     builder.AddShardNode("bench", node => (node.Address, node.Peers, node.DataDirectory) =
         ($"{port + number}", $"{port},{port + 1},{port + 2}", $"{folder}/{kind}-node-{number}"));
     builder.Services.AddShardCallHandler<Counters>();
+    if (kind.Contains("entities"))
+        builder.Services.AddEntity<Counter>().AddEntity<Alarm>().AddEntity<Meter>();
 }
 else
 {
@@ -29,6 +32,8 @@ else
             silo.AddMemoryGrainStorageAsDefault();
         else
             silo.AddAdoNetGrainStorageAsDefault(storage => (storage.Invariant, storage.ConnectionString) = ("Npgsql", connection));
+        if (phase == "timers")
+            silo.UseAdoNetReminderService(reminders => (reminders.Invariant, reminders.ConnectionString) = ("Npgsql", connection));
     });
 }
 
@@ -43,11 +48,18 @@ if (number < 2)
 
 string[] keys = [.. Enumerable.Range(0, phase is null ? Setting("KEYS", 1000) : 30_000).Select(key => $"key-{key}")];
 var (shards, grains) = (app.Services.GetService<ShardCaller>(), app.Services.GetService<IGrainFactory>());
+var entities = app.Services.GetService<EntityClient>();
 while (app.Services.GetService<ShardHost>()?.Shards.Count < 6)
     await Task.Delay(100);
 if (phase == "fill")
 {
     await Parallel.ForEachAsync(keys, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (key, _) => await CallAsync(key, 1));
+    return;
+}
+
+if (phase == "timers")
+{
+    await new TimerRun(kind, entities, grains).RunAsync(Setting("KEYS", 1_000_000), callers, seconds);
     return;
 }
 
@@ -63,10 +75,18 @@ if (phase == "read")
 await MeasureAsync("writes, first 10 s", 0, keys, key => CallAsync(key, 1), 10);
 await MeasureAsync("writes, warm", 13, keys, key => CallAsync(key, 1));
 await MeasureAsync("reads by a call", 1, keys, key => CallAsync(key, 0));
+for (var pair = 0; entities is not null && pair < 3; pair++)
+{
+    await MeasureAsync("plain typed calls", pair == 0 ? 3 : 0, keys, key => shards!.CallAsync<int, long>(key, 0), 3);
+    await MeasureAsync("read-only turns", pair == 0 ? 3 : 0, keys, key => CallAsync(key, 0), 3);
+}
+
 if (kind == "divvy" && app.Services.GetService<ShardStore>() is { } store)
     await MeasureAsync("reads at the owner", 0, [.. store.ListOwned().Select(key => key.Key)], key => new(store.Get<long>(key)));
 
-ValueTask<long> CallAsync(string key, int add) => shards?.CallAsync<int, long>(key, add) ?? grains!.GetGrain<ICounter>(key).Add(add);
+ValueTask<long> CallAsync(string key, int add) =>
+    entities?.Get<Counter>(key) is { } counter ? new(add == 0 ? counter.ReadAsync() : counter.AddAsync(add))
+    : shards?.CallAsync<int, long>(key, add) ?? grains!.GetGrain<ICounter>(key).Add(add);
 
 static int Setting(string name, int otherwise) => int.TryParse(Environment.GetEnvironmentVariable(name), out var value) ? value : otherwise;
 
@@ -81,7 +101,7 @@ async Task MeasureFirstReadsAsync(string what, string[] cold)
     }
 
     times.Sort();
-    Console.WriteLine($"{kind,-18}{what,-22}{times[times.Count / 2],10:N0} us  (mean {times.Average():N0}, p99 {times[times.Count * 99 / 100]:N0})");
+    Console.WriteLine($"{kind,-24}{what,-22}{times[times.Count / 2],10:N0} us  (mean {times.Average():N0}, p99 {times[times.Count * 99 / 100]:N0})");
 }
 
 async Task MeasureAsync(string what, int bursts, string[] among, Func<string, ValueTask<long>> call, int? length = null)
@@ -94,7 +114,7 @@ async Task MeasureAsync(string what, int bursts, string[] among, Func<string, Va
     }
 
     var count = await CountAsync(among, call, length ?? seconds);
-    Console.WriteLine($"{kind,-18}{what,-20}{count / (length ?? seconds),12:N0} /s");
+    Console.WriteLine($"{kind,-24}{what,-20}{count / (length ?? seconds),12:N0} /s");
 }
 
 // The calls that are answered within some seconds.
@@ -128,6 +148,14 @@ public sealed class Counters(ShardStore store) : IShardCallHandler<int, long>
 {
     public ValueTask<long> HandleAsync(Shard shard, int add, CancellationToken cancellationToken) =>
         add == 0 ? store.GetAsync<long>(shard.Key!, cancellationToken) : new(store.UpdateAsync<long>(shard.Key!, count => count + add, null, cancellationToken));
+}
+
+public sealed class Counter : Entity<long>
+{
+    public long Add(int add) => State += add;
+
+    [ReadOnly]
+    public long Read() => State;
 }
 
 public interface ICounter : IGrainWithStringKey

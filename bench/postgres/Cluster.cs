@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using Divvy.Client.Calls;
 using Divvy.Client.Routing;
 using Divvy.Core.Keys;
+using Divvy.Entities;
 using Divvy.TestKit;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -23,6 +24,8 @@ internal sealed class Cluster(string connection, int ttlSeconds) : DisposableGro
     public Dictionary<string, ChildProcess> Instances { get; } = [];
 
     public ShardCaller Caller { get; private set; } = null!;
+
+    public EntityClient Entities { get; private set; } = null!;
 
     /// <summary>Options of the command line that reach the server's store.</summary>
     public string[] Endpoints => ["--endpoints", $"http://{address}"];
@@ -54,10 +57,11 @@ internal sealed class Cluster(string connection, int ttlSeconds) : DisposableGro
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddShardRouter(Space, router => router.Servers = [new($"http://{address}")]);
-        builder.Services.AddShardCalls(Space, calls => calls.Deadline = TimeSpan.FromSeconds(15));
+        builder.Services.AddShardCalls(Space, calls => calls.Deadline = TimeSpan.FromSeconds(15)).AddEntityClient(Space);
         var host = Own(builder.Build());
         await host.StartAsync();
         Caller = host.Services.GetRequiredService<ShardCaller>();
+        Entities = host.Services.GetRequiredService<EntityClient>();
     }
 
     public async Task<List<ShardRow>> ShardsAsync() =>

@@ -7,7 +7,7 @@ using Divvy.TestKit.Databases;
 namespace Divvy.PostgresBench;
 
 /// <summary>Counts through faults, and then compares what callers heard with what the database has.</summary>
-internal sealed class FaultRun(Cluster cluster, Postgres primary, Postgres replica)
+internal sealed class FaultRun(FaultRounds rounds)
 {
     private const int Keys = 48;
 
@@ -21,59 +21,28 @@ internal sealed class FaultRun(Cluster cluster, Postgres primary, Postgres repli
         CREATE TRIGGER audit AFTER INSERT ON divvy.entries FOR EACH ROW EXECUTE FUNCTION audit();
         """;
 
-    private static readonly string[] Faults = ["kill", "pause", "split", "merge", "restart", "move", "failover"];
-
     private readonly ConcurrentDictionary<long, long> acknowledged = [];
     private readonly ConcurrentBag<long> rejected = [];
     private readonly ConcurrentDictionary<string, int> failures = [];
     private readonly ConcurrentDictionary<int, long> newest = [];
-    private readonly Random dice = new(1);
     private long operations;
-    private volatile int round;
     private volatile bool isOver;
 
-    public static async Task<int> RunAsync(int rounds)
+    public static async Task<int> RunAsync(int count)
     {
-        string[] settings = ["synchronous_standby_names=*", "wal_keep_size=256MB", "wal_retrieve_retry_interval=200"];
-        await using var first = new Postgres { Settings = settings };
-        await using var second = new Postgres { Settings = settings };
-        await first.InitializeAsync();
-        await second.FollowAsync(first);
-        await first.AskAsync(PostgreSql.PostgreSqlSchema.GetScript() + Audit);
-        using var folder = new TempDirectory();
-        await using var cluster = new Cluster(Postgres.ConnectionTo($"127.0.0.1:{first.Port},127.0.0.1:{second.Port}"), 2);
-        await cluster.StartServerAsync(folder.Path);
-        await cluster.CreateNamespaceAsync(9);
-        return await new FaultRun(cluster, first, second).RunRoundsAsync(rounds);
+        await using var rounds = await FaultRounds.StartAsync(Audit);
+        return await new FaultRun(rounds).RunRoundsAsync(count);
     }
 
-    private async Task<int> RunRoundsAsync(int rounds)
+    private async Task<int> RunRoundsAsync(int count)
     {
-        Array.ForEach(["a", "b", "c"], Start);
-        await cluster.SettleAsync();
-        await cluster.StartCallerAsync();
         var load = Task.WhenAll(Enumerable.Range(0, Keys).Select(key => Task.Run(() => CallAsync(key))));
-        var done = new List<string>();
-        for (; round < rounds; round++)
-        {
-            await ServedAsync();
-            var fault = Faults[round % Faults.Length];
-            await Eventually.Until(() => InjectAsync(fault), fault);
-            done.Add(fault);
-            await cluster.SettleAsync();
-            Console.Error.WriteLine($"{DateTime.UtcNow:T} round {round + 1}: {fault}; {acknowledged.Count} acknowledged");
-        }
-
-        await ServedAsync();
+        await rounds.RunAsync(count, ServedAsync);
         isOver = true;
         await load;
-        Console.WriteLine(string.Join(", ", done.CountBy(fault => fault).Select(one => $"{one.Value} x {one.Key}")));
         Console.WriteLine($"{acknowledged.Count} acknowledged; {string.Join(", ", failures.Select(one => $"{one.Value} {one.Key}"))}");
-        return await JudgeAsync();
+        return await JudgeAsync(rounds.Primary);
     }
-
-    /// <summary>One instance keeps its values resident, so shards move between both kinds of loading.</summary>
-    private void Start(string id) => cluster.StartInstance(id, id == "c" ? "Resident" : "OnDemand");
 
     private Task ServedAsync()
     {
@@ -88,7 +57,7 @@ internal sealed class FaultRun(Cluster cluster, Postgres primary, Postgres repli
             var operation = Interlocked.Increment(ref operations);
             try
             {
-                acknowledged[operation] = await cluster.Caller.CallAsync<Add, long>($"key-{key}-{round / 10}", new(operation));
+                acknowledged[operation] = await rounds.Cluster.Caller.CallAsync<Add, long>($"key-{key}-{rounds.Round / 10}", new(operation));
                 newest[key] = operation;
             }
             catch (ShardCallException failure)
@@ -100,48 +69,7 @@ internal sealed class FaultRun(Cluster cluster, Postgres primary, Postgres repli
         }
     }
 
-    private async Task<bool> InjectAsync(string fault)
-    {
-        var shards = await cluster.ShardsAsync();
-        var at = dice.Next(shards.Count - 1);
-        if (shards[at] is not { IsStable: true, Owner: { } id } shard)
-            return false;
-        switch (fault)
-        {
-            case "kill" or "pause":
-                if (fault == "kill")
-                    await cluster.Instances[id].KillAsync();
-                else
-                    cluster.Instances[id].Pause();
-                await Eventually.Until(async () => (await cluster.ShardsAsync()).TrueForAll(one => one.IsStable && one.Owner != id), "a takeover");
-                if (fault == "kill")
-                    Start(id);
-                else
-                    cluster.Instances[id].Resume();
-                return true;
-            case "restart":
-                await primary.StopAsync(isCrash: dice.Next(2) == 0);
-                await primary.StartAsync();
-                return true;
-            case "failover":
-                await primary.StopAsync(isCrash: true);
-                await replica.PromoteAsync();
-                (primary, replica) = (replica, primary);
-                await replica.FollowAsync(primary);
-                return true;
-            case "merge" when shards[at + 1].Owner != id:
-                // Only neighbors of one owner can be merged.
-                if (shards.Zip(shards.Skip(1)).All(pair => pair.First.Owner != pair.Second.Owner))
-                    await cluster.ChangeAsync(shards[at + 1], "move", new { to = id });
-                return false;
-            case "merge":
-                return await cluster.ChangeAsync(shard, fault, new { with = shards[at + 1].Id });
-            default:
-                return await cluster.ChangeAsync(shard, fault, fault == "move" ? new { to = id == "a" ? "c" : "a" } : new { });
-        }
-    }
-
-    private async Task<int> JudgeAsync()
+    private async Task<int> JudgeAsync(Postgres primary)
     {
         await using var database = Npgsql.NpgsqlDataSource.Create(primary.Connection);
         await using var query = database.CreateCommand("SELECT name::bigint, (value->>'count')::bigint FROM divvy.state WHERE name <> ''");

@@ -2,6 +2,7 @@ using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls;
 using Divvy.Client.Storage;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.PostgresBench;
@@ -31,7 +32,7 @@ internal sealed class Instance(ShardStore store)
     {
         var builder = WebApplication.CreateSlimBuilder(arguments);
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
-        builder.Services.AddShardStore(Cluster.Space).AddShardCalls(Cluster.Space).AddShardCallHandler<Instance>();
+        builder.Services.AddShardStore(Cluster.Space).AddShardCalls(Cluster.Space).AddShardCallHandler<Instance>().AddEntity<Account>();
         await builder.Build().RunAsync();
         return 0;
     }

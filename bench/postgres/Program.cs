@@ -2,6 +2,8 @@
 //   dotnet run -c Release --project bench/postgres -- faults [ROUNDS]        kills, pauses, splits, merges, restarts, failovers
 //   dotnet run -c Release --project bench/postgres -- scale [KEYS [SECONDS]] memory, moves and a takeover with many keys
 //   dotnet run -c Release --project bench/postgres -- recovery               the server's store is restored, and lost
+//   dotnet run -c Release --project bench/postgres -- bank [ROUNDS]          entities' transfers, timers and events through the faults
+//   dotnet run -c Release --project bench/postgres -- bank-embedded [ROUNDS] the same on the server's store
 // DIVVY names the divvy command (./divvy). The exit code is 1 if a check fails.
 using Divvy.PostgresBench;
 
@@ -10,8 +12,9 @@ return args switch
     ["instance", .. var rest] => await Instance.RunAsync(rest),
     ["faults", ..] => await FaultRun.RunAsync(Number(1, 100)),
     ["scale", ..] => await ScaleRun.RunAsync(Number(1, 10_000_000), Number(2, 600)),
+    ["bank" or "bank-embedded", ..] => await BankRun.RunAsync(Number(1, 100), hasDatabase: args[0] == "bank"),
     ["recovery"] => await RecoveryRun.RunAsync(),
-    _ => throw new ArgumentException("Name a run: faults, scale or recovery."),
+    _ => throw new ArgumentException("Name a run: faults, scale, recovery, bank or bank-embedded."),
 };
 
 int Number(int at, int otherwise) => args.Length > at ? int.Parse(args[at]) : otherwise;

@@ -120,6 +120,7 @@ internal static class CommandLine
             InstanceCommand.Uncordon(verb),
             InstanceCommand.Drain(verb),
             ValuesCommand.Create(verb),
+            EntitiesCommand.Create(verb),
             UsersCommand.Create(console),
             LoginCommand.Create(console),
             LoginCommand.Logout(console),

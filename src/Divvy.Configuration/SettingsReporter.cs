@@ -12,6 +12,7 @@ internal sealed partial class SettingsReporter
     {
         ["Calls"] = "AddShardCalls",
         ["Consumer"] = "AddStreamConsumer",
+        ["Entities"] = "AddEntity",
         ["Gateway"] = "AddShardGateway",
         ["Node"] = "AddShardNode",
         ["Server"] = "AddDivvyServer",

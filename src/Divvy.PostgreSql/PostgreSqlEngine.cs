@@ -1,3 +1,4 @@
+using System.Globalization;
 using Divvy.Client.Storage;
 using Microsoft.Extensions.Logging;
 using Npgsql;
@@ -15,9 +16,6 @@ internal sealed class PostgreSqlEngine : IStateEngine, IDisposable
     /// <summary>Connections for each kind of statement. A second one keeps working while the first waits for a lock.
     /// </summary>
     private const int Lanes = 2;
-
-    /// <summary>The cursor of due values. The next page begins where the deleted ones were.</summary>
-    private const string MoreDue = "more";
 
     private readonly Guid writer = Guid.NewGuid();
     private readonly Database database;
@@ -74,14 +72,22 @@ internal sealed class PostgreSqlEngine : IStateEngine, IDisposable
         return isFull ? new(entries[..^1], RowCodec.CursorOf(entries[^1].Key), stamp) : new(entries, "", stamp);
     }
 
+    /// <summary>Its cursor is the expiry of the page's first value, a space, and that value's cursor.</summary>
     public async ValueTask<StatePage> FindDueAsync(
-        ShardClaim claim, long nowMs, string from, CancellationToken cancellationToken)
+        ShardClaim claim, long afterMs, long untilMs, string from, CancellationToken cancellationToken)
     {
+        var (firstMs, (hash, key)) = from.Split(' ', 2) is [var time, var cursor]
+            ? (long.Parse(time, CultureInfo.InvariantCulture), RowCodec.ParseCursor(cursor))
+            : (afterMs + 1, (0UL, new StateKey("")));
         var rows = await scans.RunAsync(
             connection => connection.QueryAsync(
-                sql.FindDue, Row.Read, Of(claim.Namespace), First(claim), Last(claim), Of(nowMs)),
+                sql.FindDue, Row.Read, Of(claim.Namespace), First(claim), Last(claim), Of(untilMs), Of(firstMs),
+                Of(RowCodec.Signed(hash)), Of(RowCodec.Escape(key.Key)), Of(RowCodec.Escape(key.Name))),
             cancellationToken).ConfigureAwait(false);
-        return new([.. Row.EntriesOf(rows)], rows.Count == Statements.PageRows ? MoreDue : "", null);
+        var entries = Row.EntriesOf(rows).ToList();
+        return entries is { Count: Statements.PageRows } and [.., var next]
+            ? new(entries[..^1], $"{next.ExpiresMs} {RowCodec.CursorOf(next.Key)}", null)
+            : new(entries, "", null);
     }
 
     public void Dispose() => database.Dispose();

@@ -40,7 +40,8 @@ internal sealed class Statements
             """;
         FindDue = $"SELECT hash, key, name, NULL::text, NULL::bytea, expires_ms FROM {Schema}.entries"
             + " WHERE namespace = $1 AND hash BETWEEN $2 AND $3 AND expires_ms > 0 AND expires_ms <= $4"
-            + $" ORDER BY expires_ms LIMIT {PageRows}";
+            + " AND (expires_ms, hash) >= ($5, $6) AND (expires_ms, hash, key, name) >= ($5, $6, $7, $8)"
+            + $" ORDER BY expires_ms, hash, key, name LIMIT {PageRows}";
     }
 
     public string Name { get; }

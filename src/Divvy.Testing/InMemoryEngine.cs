@@ -96,10 +96,11 @@ internal sealed class InMemoryEngine : IStateEngine
     }
 
     public async ValueTask<StatePage> FindDueAsync(
-        ShardClaim claim, long nowMs, string from, CancellationToken cancellationToken)
+        ShardClaim claim, long afterMs, long untilMs, string from, CancellationToken cancellationToken)
     {
         var page = await ScanAsync(claim, from, cancellationToken).ConfigureAwait(false);
-        return page with { Entries = [.. page.Entries.Where(one => one.ExpiresMs != 0 && one.ExpiresMs <= nowMs)] };
+        var due = page.Entries.Where(one => one.ExpiresMs > afterMs && one.ExpiresMs <= untilMs);
+        return page with { Entries = [.. due] };
     }
 
     private Table TableOf(ShardClaim claim) =>

@@ -1,11 +1,14 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
 using Divvy.Core.Assignment;
 using Divvy.Core.Keys;
+using Divvy.Entities.Hosting;
 using Divvy.Testing.Transport;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.AspNetCore.Mvc.Testing.Handlers;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Testing;
 
@@ -121,6 +124,23 @@ public sealed class TestCluster : IAsyncDisposable
         return added;
     }
 
+    /// <summary>Waits until the entities' timers that are due have fired, and their messages are applied or wait for a
+    /// retry. Call it after you advance <see cref="TestClusterOptions.TimeProvider"/>.</summary>
+    /// <exception cref="TimeoutException">They still cause more work after <see cref="TestClusterOptions.Timeout"/>.
+    /// </exception>
+    public async Task WaitForEntitiesAsync()
+    {
+        var start = Stopwatch.GetTimestamp();
+        // Idle twice with nothing started between, because one shard can give work to another that was seen idle.
+        for (var (before, now) = (default(long?), StartedIfIdle()); now is null || now != before;)
+        {
+            if (Stopwatch.GetElapsedTime(start) > Options.Timeout && !Debugger.IsAttached)
+                throw new TimeoutException($"Timers or messages are still running after {Options.Timeout}.");
+            await Task.Delay(1).ConfigureAwait(false);
+            (before, now) = (now, StartedIfIdle());
+        }
+    }
+
     /// <summary>Fails the next write of any <see cref="ShardStore"/> with a <see cref="ShardStoreException"/>; nothing
     /// is stored. Each call fails one more write.</summary>
     /// <param name="failure"><see cref="ShardStoreFailure.Refused"/> or <see cref="ShardStoreFailure.Full"/>.</param>
@@ -181,6 +201,11 @@ public sealed class TestCluster : IAsyncDisposable
         running = running.AddRange(added);
         await WaitUntilServedAsync().ConfigureAwait(false);
     }
+
+    private long? StartedIfIdle() => running
+        .SelectMany(one => one.Hosts.Select(host => one.Services.GetKeyedService<EntityHost>(host.Namespace)))
+        .SelectMany(host => host?.Shards ?? [])
+        .Aggregate((long?)0, (sum, shard) => sum + shard.Scheduler.StartedIfIdle);
 
     private string NamespaceOf(string? space) => HostedNamespaces.Resolve(
         running is [var first, ..] ? first.Services : throw new InvalidOperationException("No instance is running."),

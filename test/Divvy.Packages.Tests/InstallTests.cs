@@ -53,6 +53,7 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : 
 
     [Theory]
     [InlineData("divvy-node", "TestedNode")]
+    [InlineData("divvy-entities", "TestedEntities")]
     [InlineData("divvy-service", "TestedService")]
     [InlineData("divvy-streams", "TestedWorker")]
     public async Task Template_Test_Passes(string template, string name)

@@ -23,7 +23,8 @@ internal sealed class NodeProcess : Distribution.Node
         this.run = run;
         var world = new SimNodeWorld(run, machine, process);
         Loop = new NodeLoop(run.ConfigOf(machine), world);
-        var channels = new ServerChannels([new UnsureChannel(Loop.Channel, process, run.Random)]);
+        Logs = world.Logs;
+        var channels = Channels = new ServerChannels([new UnsureChannel(Loop.Channel, process, run.Random) { Rejects = run.RejectsWrite }]);
         shards = new OpenShards(channels, run.Values.NewOptions(), process.Clock, engine: run.Values.Connect(process));
         var options = new ShardHostOptions
         {
@@ -40,10 +41,18 @@ internal sealed class NodeProcess : Distribution.Node
         var diskFailures = machine.MemberDisk.Faults.Failures;
         Loop.Start();
         _ = EndWithLoopAsync(machine, diskFailures);
-        Watch(WorkAsync());
+        Watch(WorkAsync(run.Application?.Invoke(this) ?? WriteAsync));
     }
 
     public NodeLoop Loop { get; }
+
+    public ShardHost Host => host;
+
+    public OpenShards Shards => shards;
+
+    public ServerChannels Channels { get; }
+
+    public ILogger Logs { get; }
 
     public bool IsStopping { get; private set; }
 
@@ -89,12 +98,17 @@ internal sealed class NodeProcess : Distribution.Node
         Process.Crash();
     }
 
-    private async Task WorkAsync()
+    private async Task WorkAsync(Func<Task> application)
     {
         await Loop.Ready;
         if (IsStopping)
             return;
         host.Start();
+        await application();
+    }
+
+    private async Task WriteAsync()
+    {
         while (true)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(run.Random.Pick([1, 1, 40, 300])), Process.Clock);

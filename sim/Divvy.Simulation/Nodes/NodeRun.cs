@@ -58,6 +58,12 @@ internal sealed class NodeRun
 
     public WriteBook Writes { get; }
 
+    /// <summary>Adds to a new process, and returns its work; null: it writes plain values.</summary>
+    public Func<NodeProcess, Func<Task>>? Application { get; set; }
+
+    /// <summary>Whether the servers reject a write of values, as they do when the store is full.</summary>
+    public Func<bool> RejectsWrite { get; set; } = () => false;
+
     public SimValues Values => field ??= new(World);
 
     public List<NodeMachine> Machines { get; }

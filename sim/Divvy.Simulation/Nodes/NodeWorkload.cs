@@ -55,7 +55,7 @@ internal sealed class NodeWorkload : IWorkload
         });
     }
 
-    private static async Task MeddleAsync(NodeRun run, NodeProcess node)
+    public static async Task MeddleAsync(NodeRun run, NodeProcess node)
     {
         if (node.Loop.Server?.Coordination is not { } server
             || server.Mirror.Current.Find(NodeRun.Space) is not { Shards.Count: > 0 } space)

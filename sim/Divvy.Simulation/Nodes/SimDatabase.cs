@@ -21,8 +21,8 @@ internal sealed class SimDatabase(IStateEngine database, SimProcess process, Sim
     public ValueTask<StatePage> ScanAsync(ShardClaim claim, string from, CancellationToken cancellationToken) =>
         CallAsync(() => database.ScanAsync(claim, from, default), writes: false, cancellationToken);
 
-    public ValueTask<StatePage> FindDueAsync(ShardClaim claim, long nowMs, string from, CancellationToken cancellationToken) =>
-        CallAsync(() => database.FindDueAsync(claim, nowMs, from, default), writes: false, cancellationToken);
+    public ValueTask<StatePage> FindDueAsync(ShardClaim claim, long afterMs, long untilMs, string from, CancellationToken cancellationToken) =>
+        CallAsync(() => database.FindDueAsync(claim, afterMs, untilMs, from, default), writes: false, cancellationToken);
 
     private static async Task ArriveAsync<T>(Func<ValueTask<T>> call)
     {

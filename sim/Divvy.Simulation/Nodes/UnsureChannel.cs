@@ -11,6 +11,8 @@ internal sealed class UnsureChannel(IRpcChannel inner, SimProcess process, SimRa
 {
     public string Target => inner.Target;
 
+    public Func<bool> Rejects { get; init; } = () => false;
+
     /// <summary>Sends a write from a process; <paramref name="taken"/> is called if the store takes it.</summary>
     public static async Task SendAsync(IRpcChannel channel, WriteValuesRequest write, Action? taken = null)
     {
@@ -35,6 +37,8 @@ internal sealed class UnsureChannel(IRpcChannel inner, SimProcess process, SimRa
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
+        if (request is WriteValuesRequest { Changes.Count: > 0 } && Rejects())
+            return RejectAsync<RpcCall<TRequest, TResponse>>();
         if (request is not WriteValuesRequest write || !random.Chance(0.05))
             return inner.OpenAsync(method, request, options, cancellationToken);
         process.Schedule(random.Exponential(TimeSpan.FromSeconds(random.Pick([0.01, 2]))), () => _ = SendAsync(inner, write));
@@ -42,4 +46,10 @@ internal sealed class UnsureChannel(IRpcChannel inner, SimProcess process, SimRa
     }
 
     public ValueTask DisposeAsync() => inner.DisposeAsync();
+
+    private async ValueTask<T> RejectAsync<T>()
+    {
+        await Task.Delay(TimeSpan.FromMilliseconds(5), process.Clock);
+        throw new RpcException(RpcStatusCode.ResourceExhausted, "database space exceeded");
+    }
 }

@@ -63,6 +63,7 @@ internal sealed record SimulationOptions
             WorkloadKind.Streams => "streams",
             WorkloadKind.Restores => $"restores, {Members} members, {Servers} servers, {Instances} instances",
             WorkloadKind.Chains => "chains",
+            WorkloadKind.Entities => $"entities, {Members} nodes",
             WorkloadKind.Nodes => $"nodes, {Members} of them",
             _ => $"distributor, {Members} members, {Clients} clients, {Servers} servers, {Instances} instances,"
                 + $" {Shards} shards",

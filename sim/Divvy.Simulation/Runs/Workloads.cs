@@ -1,4 +1,5 @@
 using Divvy.Simulation.Distribution;
+using Divvy.Simulation.Ledgers;
 using Divvy.Simulation.Nodes;
 using Divvy.Simulation.Restores;
 using Divvy.Simulation.Stores;
@@ -17,6 +18,7 @@ internal static class Workloads
         WorkloadKind.Nodes => new NodeWorkload(),
         WorkloadKind.Restores => new RestoreWorkload(),
         WorkloadKind.Chains => new ChainWorkload(),
+        WorkloadKind.Entities => new EntityWorkload(),
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "there is no such workload"),
     };
 }

@@ -113,7 +113,7 @@ internal static class ValuesCommand
             run(call, call.Parsed.GetRequiredValue(file), call.Parsed.GetValue(timeout).Value, cancel));
     }
 
-    private static Argument<string> KeyArgument() =>
+    public static Argument<string> KeyArgument() =>
         new("KEY") { Description = "The key. If it begins with @ or -, write -- before it, after all options." };
 
     private static Option<string?> NameOption() =>

@@ -7,11 +7,14 @@ namespace Divvy.Client.Calls;
 /// can tell from its copy is passed as it is. Thread-safe.</summary>
 internal sealed class MessageCopier<T>(ShardCallOptions options)
 {
-    private readonly ImmutableShape? shape = (options.Serializer as JsonCallSerializer)?.FindImmutableShape<T>();
+    private readonly ImmutableShape? shape =
+        (IProtocolMessage.SerializerOf<T>(options.Serializer) as JsonCallSerializer)?.FindImmutableShape<T>();
 
     /// <summary>Replaces <paramref name="value"/> with its copy, or says why that is not possible.</summary>
     public CopyFailure? TryCopy(ref T value)
     {
+        if (value is IProtocolMessage own)
+            return own.CalculateSize() is var size && size > options.MaxMessageBytes ? new(null, size) : null;
         if (shape is not null && (shape.IsFixed ? shape.FixedBytes : shape.MaxBytes(value)) <= options.MaxMessageBytes)
             return null;
         using var scratch = Scratch.Rent();

@@ -75,7 +75,7 @@ internal sealed class RoutedCall(
         if (refusal is var (_, revision, generation, owner, address))
             router.TryLearn(RetryPolicy.NewerRoute(entry, revision, generation, owner, address));
         var delay = new RetryDelay(router, options.RetryMin, options.RetryMax, router.Time, router.Dice);
-        var lane = router.LanesTo(entry.Address!).Calls;
+        var lane = options.LaneOf(router, entry.Address!);
         await InTimeAsync(token => delay.WaitAsync(this, table, entry.Shard, lane, token), cancellationToken)
             .ConfigureAwait(false);
         // An attempt that is cut off may have run, and would hide why the others failed.

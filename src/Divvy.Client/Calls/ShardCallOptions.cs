@@ -1,4 +1,6 @@
 using Divvy.Client.Calls.Connections;
+using Divvy.Client.Overload;
+using Divvy.Client.Routing;
 using Microsoft.AspNetCore.Http;
 
 namespace Divvy.Client.Calls;
@@ -6,6 +8,8 @@ namespace Divvy.Client.Calls;
 /// <summary>Options for making and handling calls. A process that does both uses the same options.</summary>
 public sealed class ShardCallOptions
 {
+    private bool isForEntities;
+
     /// <summary>The time limit for a call, including retries and waiting for an owner. Expiry is detected up to 20 ms
     /// late. Default: 10 seconds.</summary>
     public TimeSpan Deadline { get; set; } = TimeSpan.FromSeconds(10);
@@ -58,6 +62,19 @@ public sealed class ShardCallOptions
     public HttpMessageHandler? HttpHandler { get; set; }
 
     internal ConnectionConfig ForConnections() => new(ConnectTimeout, MaxMessageBytes, PrepareConnection, HttpHandler);
+
+    /// <summary>The caller's side of calls to entities. Their owner limits the calls of each key, and the latency of one
+    /// key says nothing about the others. So they have a lane of their own, whose limit does not adapt.</summary>
+    internal ShardCallOptions ForEntities(TimeSpan deadline)
+    {
+        var own = (ShardCallOptions)MemberwiseClone();
+        (own.isForEntities, own.Deadline, own.Serializer) = (true, deadline, new ProtobufCallSerializer());
+        (own.AdaptsLimit, own.MaxCallsUnderWay, own.AttemptShare) = (false, MaxCallsTaken, 1);
+        return own;
+    }
+
+    internal RequestLane LaneOf(ShardRouter router, string address) =>
+        isForEntities ? router.LanesTo(address).Entities : router.LanesTo(address).Calls;
 
     /// <summary>What is wrong, in sentences; empty when all is well.</summary>
     internal IEnumerable<string> Errors()

@@ -106,7 +106,7 @@ public static class ShardCallServiceCollectionExtensions
         return services.AddDoor();
     }
 
-    private static IServiceCollection AddDoor(this IServiceCollection services)
+    internal static IServiceCollection AddDoor(this IServiceCollection services)
     {
         if (services.Any(service => service.ServiceType == typeof(CallEndpoint)))
             return services;

@@ -53,6 +53,14 @@ public sealed class ShardCaller : IDisposable
     /// <summary>The container's door, resolved at the first call: its handlers may depend on this caller.</summary>
     internal Lazy<CallEndpoint?>? LateDoor { get; init; }
 
+    internal ShardRouter Router => router;
+
+    internal IShardCallSerializer Serializer => options.Serializer;
+
+    /// <inheritdoc cref="ShardCallOptions.ForEntities"/>
+    internal ShardCaller ForEntities(TimeSpan deadline) =>
+        new(router, options.ForEntities(deadline), door) { LateDoor = LateDoor };
+
     /// <summary>Calls the handler for <typeparamref name="TRequest"/> on the owner of the key's shard.</summary>
     /// <exception cref="ShardCallException">The call failed. The exception reports why, and whether the handler may
     /// have run.</exception>
@@ -121,7 +129,7 @@ public sealed class ShardCaller : IDisposable
                     await routed.WaitForOwnerAsync(table, cancellationToken).ConfigureAwait(false);
                     continue;
                 }
-                var lane = router.LanesTo(address).Calls;
+                var lane = options.LaneOf(router, address);
                 var turn = await EnterAsync(lane, dueMs, routed, cancellationToken).ConfigureAwait(false);
                 if (turn.Verdict == LaneVerdict.Refused)
                     throw (routed ?? Begin<TRequest>(shard, key, dueMs)).Overloaded(address, turn.UnderWay);
@@ -150,6 +158,8 @@ public sealed class ShardCaller : IDisposable
                 routed ??= Begin<TRequest>(shard, key, dueMs);
                 await routed.GoOnAsync(status, refusal, failure, table, entry, cancellationToken)
                     .ConfigureAwait(false);
+                if (routed.MayHaveRun)
+                    (request as IProtocolMessage)?.NoteRetry();
             }
         }
         finally
@@ -187,7 +197,7 @@ public sealed class ShardCaller : IDisposable
         try
         {
             line = await lines.ConnectAsync(entry.Address!, cancellationToken)
-                .WaitAsync(LeftOf(call), router.Time, router.LanesTo(entry.Address!).Calls.Abandoned)
+                .WaitAsync(LeftOf(call), router.Time, options.LaneOf(router, entry.Address!).Abandoned)
                 .ConfigureAwait(false);
         }
         catch (Exception failure)

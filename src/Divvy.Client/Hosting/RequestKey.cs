@@ -13,10 +13,12 @@ internal sealed class RequestKey(string space, ShardAdmission admission, string?
     /// <summary>The request has asked which keys this instance owns, so it uses other shards on purpose.</summary>
     public bool HasListedOwned { get; set; }
 
+    public string Namespace => space;
+
+    public string? Key => key;
+
     /// <summary>The key as the request's path spells it, if that differs.</summary>
     private string? Written { get; init; }
-
-    private string? Key => key;
 
     private bool HasEnded => admission.HasLeft;
 

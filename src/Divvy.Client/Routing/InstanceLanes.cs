@@ -12,6 +12,8 @@ internal sealed class InstanceLanes(TimeProvider time)
 
     public RequestLane Calls { get; } = new(time);
 
+    public RequestLane Entities { get; } = new(time);
+
     /// <summary>The session that has said that its port speaks HTTP/2 without TLS; the next process there may
     /// not.</summary>
     public SessionId Http2Session
@@ -20,7 +22,11 @@ internal sealed class InstanceLanes(TimeProvider time)
         set => Volatile.Write(ref http2Session, value.Value);
     }
 
-    public bool IsUnused => Requests.UnderWay == 0 && Calls.UnderWay == 0;
+    public bool IsUnused => Requests.UnderWay == 0 && Calls.UnderWay == 0 && Entities.UnderWay == 0;
+
+    /// <inheritdoc cref="RequestLane.TakeUnanswered"/>
+    public bool TakeUnanswered(long ageMs) =>
+        Requests.TakeUnanswered(ageMs) | Calls.TakeUnanswered(ageMs) | Entities.TakeUnanswered(ageMs);
 
     /// <inheritdoc cref="RequestLane.Inherit"/>
     public void Inherit(InstanceLanes former)
@@ -34,5 +40,6 @@ internal sealed class InstanceLanes(TimeProvider time)
     {
         Requests.Abandon();
         Calls.Abandon();
+        Entities.Abandon();
     }
 }

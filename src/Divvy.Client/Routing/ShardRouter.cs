@@ -146,11 +146,7 @@ public sealed class ShardRouter : IAsyncDisposable
 
     /// <inheritdoc cref="RequestLane.TakeUnanswered"/>
     internal List<string> TakeUnanswered(long ageMs) =>
-    [
-        .. from lane in lanes
-           where lane.Value.Requests.TakeUnanswered(ageMs) | lane.Value.Calls.TakeUnanswered(ageMs)
-           select lane.Key,
-    ];
+        [.. lanes.Where(lane => lane.Value.TakeUnanswered(ageMs)).Select(lane => lane.Key)];
 
     /// <summary>Whether an attempt that has had to wait for its turn should go. If its shard has moved meanwhile, its
     /// place is left.</summary>

@@ -33,11 +33,13 @@ public interface IStateEngine
     /// <param name="cancellationToken">Cancels the read.</param>
     ValueTask<StatePage> ScanAsync(ShardClaim claim, string from, CancellationToken cancellationToken);
 
-    /// <summary>Finds values that expire at or before a time. A page can be empty although more follow, and can omit
-    /// the values' bytes.</summary>
+    /// <summary>Finds the values that expire in a period, the earliest first if the engine can. A page can be empty
+    /// although more follow, and can omit the values' bytes.</summary>
     /// <param name="claim">The shard.</param>
-    /// <param name="nowMs">Unix time in milliseconds.</param>
-    /// <param name="from">Empty, or the <see cref="StatePage.Next"/> of a page whose values were deleted.</param>
+    /// <param name="afterMs">The start of the period, which it excludes: Unix time in milliseconds, 0 or more.</param>
+    /// <param name="untilMs">The end of the period, which it includes.</param>
+    /// <param name="from">Empty, or the <see cref="StatePage.Next"/> of a page.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
-    ValueTask<StatePage> FindDueAsync(ShardClaim claim, long nowMs, string from, CancellationToken cancellationToken);
+    ValueTask<StatePage> FindDueAsync(
+        ShardClaim claim, long afterMs, long untilMs, string from, CancellationToken cancellationToken);
 }

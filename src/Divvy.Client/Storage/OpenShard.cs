@@ -1,4 +1,4 @@
-using System.Globalization;
+using System.Runtime.CompilerServices;
 using Divvy.Client.Hosting;
 using Divvy.Rpc.Sharding;
 
@@ -9,7 +9,6 @@ namespace Divvy.Client.Storage;
 internal sealed class OpenShard
 {
     private const int MaxWarmKeys = 32_768;
-    private const int HashDigits = 16;
 
     private readonly Lock gate = new();
     private readonly Dictionary<StateKey, Action?> watchers = [];
@@ -44,6 +43,10 @@ internal sealed class OpenShard
 
     /// <summary>Null: all values are resident.</summary>
     public KeyLoader? Loader { get; }
+
+    public IShardCompanion? Companion { get; set; }
+
+    public TimeProvider Time => keeper.Time;
 
     public bool IsOpen => !closed.IsCancellationRequested && !Shard.OwnershipEnded.IsCancellationRequested;
 
@@ -90,21 +93,14 @@ internal sealed class OpenShard
         }
     }
 
-    /// <summary>A page of the stored values that have not expired.</summary>
-    public async ValueTask<StatePage> ScanAsync(string from, CancellationToken cancellationToken)
+    /// <exception cref="ShardStoreException">The shard has left.</exception>
+    public ShardView View()
     {
-        // The cursor can come from a shard that was split since.
-        var hash = 0UL;
-        if (from.Length > 0 && (from.Length < HashDigits
-            || !ulong.TryParse(from.AsSpan(0, HashDigits), NumberStyles.AllowHexSpecifier, null, out hash)))
-            throw new ArgumentException("This is not the cursor of a page.", nameof(from));
-        if (hash > claim.Range.Last)
-            return new([], "", null);
-        from = hash < claim.Range.Start ? "" : from;
-        var page = await ReadAsync((engine, _, token) => engine.ScanAsync(claim, from, token)).AsTask()
-            .WaitAsync(cancellationToken).ConfigureAwait(false);
-        var nowMs = keeper.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        return page with { Entries = [.. page.Entries.Where(one => one.ExpiresMs == 0 || nowMs < one.ExpiresMs)] };
+        var held = gate.EnterScope();
+        if (IsOpen)
+            return new(held, values, NowMs);
+        held.Dispose();
+        throw Left(wasSent: false);
     }
 
     /// <summary>Reads from the engine, and checks that the result includes every acknowledged write.</summary>
@@ -140,12 +136,28 @@ internal sealed class OpenShard
             : await run.AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
         if (batch is null)
             return result;
+        await ConfirmAsync(batch, key, cancellationToken).ConfigureAwait(false);
+        return result;
+    }
+
+    /// <summary>Runs a transaction on a key that is in memory, and returns the batch that it depends on.</summary>
+    public WriteBatch? Write(string key, Action<ShardTransaction> body) => Run(key, transaction =>
+    {
+        body(transaction);
+        return true;
+    }).Batch;
+
+    /// <summary>Waits until a batch is stored.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    public async ValueTask ConfirmAsync(WriteBatch batch, string key, CancellationToken cancellationToken)
+    {
         var timeout = keeper.Options.WriteTimeout;
         try
         {
             var refusal = await batch.Outcome.Task.WaitAsync(timeout, keeper.Time, cancellationToken)
                 .ConfigureAwait(false);
-            return refusal is null ? result : throw new ShardStoreException(refusal.Failure, refusal.Message);
+            if (refusal is not null)
+                throw new ShardStoreException(refusal.Failure, refusal.Message);
         }
         catch (TimeoutException)
         {
@@ -162,8 +174,10 @@ internal sealed class OpenShard
         Expire();
         lock (gate)
             recent?.Tick(sequence);
-        if (IsOpen)
-            sweep?.Tick();
+        if (!IsOpen)
+            return;
+        sweep?.Tick();
+        Companion?.Tick();
     }
 
     public void Expire()
@@ -223,6 +237,8 @@ internal sealed class OpenShard
             foreach (var wake in watchers.Values)
                 wake!();
         }
+
+        Companion?.Close();
     }
 
     private ValueTask<(T Result, WriteBatch? Batch)> RunLoadedAsync<T>(string key, Func<ShardTransaction, T> body) =>
@@ -318,8 +334,13 @@ internal sealed class OpenShard
                 recent ??= new(sequence);
             recent?.Add(batch.Changes.Keys, stored);
             (sequence, sentAt) = (stored, 0);
-            foreach (var key in batch.Changes.Keys)
+            foreach (var (key, value) in batch.Changes)
+            {
                 watchers.GetValueOrDefault(key)?.Invoke();
+                if (Bookkeeping.DueOf(key, value?.ExpiresMs ?? 0) is { } dueMs)
+                    Companion?.NoteDue(key, dueMs);
+            }
+
             return values.TakeReady();
         }
     }

@@ -63,6 +63,9 @@ internal sealed partial class OpenShards : IShardKeeper, IDisposable
 
     public ForeignKeyPolicy ForeignKeys { get; }
 
+    /// <summary>Set before the first shard opens.</summary>
+    public Func<OpenShard, IShardCompanion>? Accompany { get; set; }
+
     public IEnumerable<OpenShard> All => all.Where(shard => shard.IsOpen);
 
     public OpenShard? Find(ulong hash)
@@ -78,6 +81,18 @@ internal sealed partial class OpenShards : IShardKeeper, IDisposable
         }
 
         return null;
+    }
+
+    public static ShardStoreException NotOwner() =>
+        new(ShardStoreFailure.NotOwner, "This instance does not own the shard.");
+
+    /// <exception cref="ShardStoreException">The shard is not open here.</exception>
+    public OpenShard Require(ulong hash)
+    {
+        if (Find(hash) is { } open)
+            return open;
+        RejectIfReloading(shard => shard.Range.Contains(hash));
+        return Find(hash) ?? throw NotOwner();
     }
 
     /// <exception cref="ShardStoreException">One of the shards is owned, but is being loaded again.</exception>
@@ -252,6 +267,7 @@ internal sealed partial class OpenShards : IShardKeeper, IDisposable
             : (new ShardValues(shard.Shard.Value, long.MaxValue, new KeyCache(Budget)),
                 (await Client.ClaimAsync(shard, cancellation).ConfigureAwait(false)).Own);
         var open = new OpenShard(shard, values, own.Sequence, this);
+        open.Companion = Accompany?.Invoke(open);
         lock (gate)
         {
             // A call that was left behind (R24) must not come between a later one and its shard.
@@ -259,6 +275,7 @@ internal sealed partial class OpenShards : IShardKeeper, IDisposable
             all = [.. all.Where(one => one.Shard != shard).Append(open).OrderBy(one => one.Shard.Range.Start)];
         }
 
+        open.Companion?.Start();
         return open;
     }
 

@@ -7,11 +7,12 @@ namespace Divvy.Client.Storage;
 internal sealed class RawValues(OpenShards shards)
 {
     public ValueTask<StoredValue?> GetAsync(StateKey key, CancellationToken cancellationToken) =>
-        ShardOf(KeyHash.Of(key.Key)).UseAsync(key.Key, key, static (shard, key) => shard.Read(key), cancellationToken);
+        shards.Require(KeyHash.Of(key.Key))
+            .UseAsync(key.Key, key, static (shard, key) => shard.Read(key), cancellationToken);
 
     /// <summary>Stores a value, or deletes it for null. Returns whether there was one before.</summary>
     public Task<bool> WriteAsync(StateKey key, StoredValue? value, CancellationToken cancellationToken) =>
-        ShardOf(KeyHash.Of(key.Key)).TransactAsync(key.Key, transaction =>
+        shards.Require(KeyHash.Of(key.Key)).TransactAsync(key.Key, transaction =>
         {
             var existed = transaction.Delete(key);
             if (value is not null)
@@ -22,18 +23,7 @@ internal sealed class RawValues(OpenShards shards)
     /// <summary>A page of the values of the shard with this range, in the order of their keys' hashes.</summary>
     /// <exception cref="ArgumentException"><paramref name="from"/> is not a cursor.</exception>
     public ValueTask<StatePage> ScanAsync(HashRange range, string from, CancellationToken cancellationToken) =>
-        ShardOf(range.Start) is var shard && shard.Shard.Range == range
+        shards.Require(range.Start) is var shard && shard.Shard.Range == range
             ? shard.ScanAsync(from, cancellationToken)
-            : throw NotOwner();
-
-    private static ShardStoreException NotOwner() =>
-        new(ShardStoreFailure.NotOwner, "This instance does not own the shard.");
-
-    private OpenShard ShardOf(ulong hash)
-    {
-        if (shards.Find(hash) is { } open)
-            return open;
-        shards.RejectIfReloading(shard => shard.Range.Contains(hash));
-        return shards.Find(hash) ?? throw NotOwner();
-    }
+            : throw OpenShards.NotOwner();
 }

@@ -63,10 +63,11 @@ internal sealed class ServerEngine(ServerChannels servers) : IStateEngine
         ReadAsync(ReadOf(claim, claim.Range.Start, claim.Range.Last, from), cancellationToken);
 
     public async ValueTask<StatePage> FindDueAsync(
-        ShardClaim claim, long nowMs, string from, CancellationToken cancellationToken)
+        ShardClaim claim, long afterMs, long untilMs, string from, CancellationToken cancellationToken)
     {
         var page = await ScanAsync(claim, from, cancellationToken).ConfigureAwait(false);
-        return page with { Entries = [.. page.Entries.Where(one => one.ExpiresMs != 0 && one.ExpiresMs <= nowMs)] };
+        var due = page.Entries.Where(one => one.ExpiresMs > afterMs && one.ExpiresMs <= untilMs);
+        return page with { Entries = [.. due] };
     }
 
     /// <summary>Records that another engine has the namespace's values, so that no instance looks for them here.

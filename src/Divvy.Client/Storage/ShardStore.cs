@@ -15,11 +15,16 @@ public sealed class ShardStore
     [ThreadStatic]
     private static bool isInTransaction;
 
+    private static readonly AsyncLocal<Action<ShardTransaction>?> afterChanges = new();
+
     private readonly OpenShards shards;
     private readonly Func<bool> hasSession;
 
     internal ShardStore(OpenShards shards, Func<bool> hasSession) =>
         (this.shards, this.hasSession) = (shards, hasSession);
+
+    /// <summary>Adds to each transaction of the current flow of control that changes something.</summary>
+    internal static void AfterChanges(Action<ShardTransaction> add) => afterChanges.Value = add;
 
     /// <summary>Gets a copy of the stored value, or the type's default if there is none. Values must be resident.
     /// </summary>
@@ -137,7 +142,8 @@ public sealed class ShardStore
                 var page = shard.Loader is null
                     ? null
                     : await shard.ScanAsync(from, cancellationToken).ConfigureAwait(false);
-                foreach (var key in page?.Entries.Select(entry => entry.Key) ?? shard.List(null))
+                var keys = page?.Entries.Select(entry => entry.Key).Where(key => !Bookkeeping.Includes(key));
+                foreach (var key in keys ?? shard.List(null))
                     yield return key;
                 from = page?.Next ?? "";
             }
@@ -156,7 +162,10 @@ public sealed class ShardStore
         isInTransaction = true;
         try
         {
-            return body(transaction);
+            var result = body(transaction);
+            if (transaction.Changes.Count > 0)
+                afterChanges.Value?.Invoke(transaction);
+            return result;
         }
         finally
         {

@@ -75,7 +75,7 @@ public sealed class ShardTransaction
         }
     }
 
-    private StoredValue? Find(StateKey key)
+    internal StoredValue? Find(StateKey key)
     {
         Check(key = key.Resolve());
         var value = Changes.TryGetValue(key, out var own) ? own : values.ReadAhead(key);

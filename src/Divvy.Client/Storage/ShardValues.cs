@@ -65,12 +65,21 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
         return stored.GetValueOrDefault(key);
     }
 
-    /// <summary>The values of a key, or of all for null, in order.</summary>
+    /// <summary>The application's values of a key, or of all for null, in order.</summary>
     public List<StateKey> List(string? key, long nowMs) =>
     [
         .. (key is null ? order : order.GetViewBetween(key, key + '\0'))
-            .Where(one => (key is null || one.Key == key) && stored[one].IsLive(nowMs)),
+            .Where(one => (key is null || one.Key == key) && !Bookkeeping.Includes(one) && stored[one].IsLive(nowMs)),
     ];
+
+    /// <summary>The stored values of a key whose names have a prefix, in order, from one of them on.</summary>
+    public IEnumerable<(StateKey Key, StoredValue Value)> From(StateKey first, string prefix, long nowMs) =>
+        order.GetViewBetween(first, first with { Name = prefix + char.MaxValue })
+            .Select(key => (Key: key, Value: stored[key])).Where(one => one.Value.IsLive(nowMs));
+
+    /// <summary>The stored values that expire in a period, in order.</summary>
+    public IEnumerable<(long AtMs, StateKey Key)> Expiring((long AtMs, StateKey Key) after, long untilMs) =>
+        expiries.GetViewBetween(after, (untilMs + 1, "")).Where(one => one != after && one.AtMs <= untilMs);
 
     /// <summary>Queues the changes of a transaction.</summary>
     /// <exception cref="ShardStoreException">A limit is reached; nothing has changed.</exception>

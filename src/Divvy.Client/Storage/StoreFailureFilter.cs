@@ -14,6 +14,8 @@ internal sealed class StoreFailureFilter : IStartupFilter
 {
     public static void AddTo(IServiceCollection services)
     {
+        if (services.Any(service => !service.IsKeyedService && service.ImplementationInstance is StoreStatusPolicy))
+            return;
         var policy = new StoreStatusPolicy();
         services.AddSingleton<IStartupFilter, StoreFailureFilter>();
         services.AddSingleton<IFailureObserver>(policy);
@@ -32,11 +34,11 @@ internal sealed class StoreFailureFilter : IStartupFilter
         {
             await next(context).ConfigureAwait(false);
         }
-        catch (Exception exception) when (exception.GetStoreFailure() is { } failure && !context.Response.HasStarted)
+        catch (Exception exception)
+            when (StoreStatusPolicy.ResponseTo(exception) is var (status, title) && !context.Response.HasStarted)
         {
             context.Response.Clear();
-            await Results
-                .Problem(exception.Message, statusCode: StoreStatusPolicy.StatusOf(failure), title: failure.ToString())
+            await Results.Problem(exception.Message, statusCode: status, title: title)
                 .ExecuteAsync(context).ConfigureAwait(false);
         }
     }

@@ -1,4 +1,5 @@
 using Divvy.Client.AspNetCore;
+using Divvy.Client.Calls;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Filters;
@@ -12,6 +13,12 @@ internal sealed class StoreStatusPolicy
 {
     /// <summary>MVC runs the exception filter with the highest order first.</summary>
     public int Order => int.MaxValue;
+
+    /// <summary>Null: the exception is the application's own.</summary>
+    public static (int Status, string Title)? ResponseTo(Exception exception) =>
+        exception.GetStoreFailure() is { } failure
+            ? (StatusOf(failure), failure.ToString())
+            : (exception as IHttpFailure)?.Response;
 
     public static int StatusOf(ShardStoreFailure failure) => failure switch
     {
@@ -42,7 +49,7 @@ internal sealed class StoreStatusPolicy
     public void Observe(HttpContext context, Exception failure)
     {
         var response = context.Response;
-        if (failure.GetStoreFailure() is not { } known || response.HasStarted)
+        if (ResponseTo(failure) is not var (status, _) || response.HasStarted)
             return;
         // Now, for a body that quotes the status, and again in case a handler sets 500 itself.
         _ = RestoreAsync();
@@ -51,7 +58,7 @@ internal sealed class StoreStatusPolicy
         Task RestoreAsync()
         {
             if (response.StatusCode == StatusCodes.Status500InternalServerError)
-                response.StatusCode = StatusOf(known);
+                response.StatusCode = status;
             return Task.CompletedTask;
         }
     }

@@ -1,6 +1,7 @@
 using Divvy.Access.Roles;
 using Divvy.Coordination.Admin;
 using Divvy.Coordination.Layout;
+using Divvy.Entities.Protocol;
 
 namespace Divvy.WebConsole.Verbs;
 
@@ -110,6 +111,19 @@ internal sealed record Verb(
             .ChangeAsync(order.Namespace!, new(Key: order.Target, Cool: order["cool"] == "true"), cancel));
 
     public static readonly Verb Uncool = Cool with { Title = "Stop cooling" };
+
+    public static readonly Verb RetryParked = new(
+        "Retry", AdminRules.SetValue, _ => new("The message runs once more. If it fails again, it stays parked."),
+        (admin, order, cancel) =>
+        {
+            var (name, expiresMs) = EntityItem.RetryOrder(order["type"]!, order["id"]!);
+            return new ValueAdmin(admin).SetAsync(order.Namespace!, new(order.Target, [], name, expiresMs), cancel);
+        });
+
+    public static readonly Verb DropParked = new(
+        "Drop", AdminRules.DeleteValue, _ => new("The message is deleted, and never takes effect."),
+        (admin, order, cancel) => new ValueAdmin(admin).DeleteAsync(
+            order.Namespace!, order.Target, ValueNames.Of(order["type"]!, ValueNames.Parked, order["id"]!), cancel));
 
     public Func<AdminServices, Scene, IReadOnlyList<Field>> Form { get; init; } = (_, _) => [];
 

@@ -32,6 +32,9 @@ internal sealed class ValueCluster() : LocalCluster(Space)
     /// <summary>The store of instances that are added from now on.</summary>
     public Action<ShardStoreOptions>? ConfigureStore { get; set; }
 
+    /// <summary>Further services of instances that are added from now on.</summary>
+    public Action<IServiceCollection>? ConfigureServices { get; set; }
+
     /// <summary>Runs around each of the server's requests for values, before the instance sees it.</summary>
     public Func<HttpContext, RequestDelegate, Task> Intercept { get; set; } = (http, next) => next(http);
 
@@ -72,6 +75,7 @@ internal sealed class ValueCluster() : LocalCluster(Space)
         });
         if (hasStore)
             builder.Services.AddShardStore(Space, ConfigureStore);
+        ConfigureServices?.Invoke(builder.Services);
         builder.Services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter>(new Interceptor(this)));
         var instance = await RunAsync(builder, hasStore ? MapCounter : null);
         await Eventually.Until(() => instance.GetHost().HasSession, $"a session of {id}");

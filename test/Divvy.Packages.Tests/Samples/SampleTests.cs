@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http.Json;
-using Divvy.Packages.Tests.Pages;
 using Divvy.TestKit;
 using Divvy.TestKit.Databases;
 using Divvy.TestKit.Kinesis;
@@ -74,29 +73,31 @@ public sealed class SampleTests(Postgres postgres, EmulatorFixture emulators)
         });
     }
 
-    [InstalledFact("initdb", "node", "npm")]
-    public async Task StreamTotals_AllRecordsComeAgain_EachCountsOnce()
+    [InstalledFact("node", "npm")]
+    public async Task StreamTotals_KilledAndReshardedAndAllRecordsComeAgain_EachCountsOnce()
     {
-        await postgres.AskAsync(Page.Text("samples/StreamTotals/schema.sql"));
         string[] stream = ["--stream", "orders", "--endpoint", $"{emulators.Kinesis}"];
+        var (url, node) = ($"http://{Stage.FreeAddress()}", Stage.FreeAddress());
         await ChildProcess.RunAsync(Stage.Divvy, ["stream", "create", "--shards", "1", .. stream]);
         foreach (var (count, total) in new[] { (70, 70), (30, 100) })
         {
             await ChildProcess.RunAsync(Stage.Divvy, ["stream", "produce", "--count", $"{count}", .. stream]);
-            var worker = stage.Start(Stage.Sample("StreamTotals"), [], new()
+            var worker = stage.Start(Stage.Sample("StreamTotals"), ["--urls", url], new()
             {
                 ["AWS_ACCESS_KEY_ID"] = "emulator",
                 ["AWS_SECRET_ACCESS_KEY"] = "emulator",
                 ["AWS_EC2_METADATA_DISABLED"] = "true",
-                ["ConnectionStrings__postgres"] = postgres.Connection,
+                ["Divvy__Node__Address"] = node,
+                ["Divvy__Node__DataDirectory"] = stage.Folder.File("node"),
                 ["Divvy__Consumer__ApplicationName"] = EmulatorFixture.NewName("without-checkpoints"),
                 ["Divvy__Consumer__Kinesis__Endpoint"] = $"{emulators.Kinesis}",
                 ["Divvy__Consumer__Table__Endpoint"] = $"{emulators.DynamoDb}",
             });
-            await stage.UntilAsync("the totals", async () =>
-                await postgres.AskAsync($"SELECT sum(records) >= {total} FROM totals") == "t");
+            await stage.UntilAsync("the totals", async () => await stage.Http.GetFromJsonAsync<int>($"{url}/records") >= total);
+            (await stage.Http.GetFromJsonAsync<int>($"{url}/records")).ShouldBe(total);
             await worker.KillAsync();
-            (await postgres.AskAsync("SELECT sum(records) FROM totals")).ShouldBe($"{total}");
+            if (total == 70)
+                await ChildProcess.RunAsync(Stage.Divvy, ["stream", "split", "--count", "1", .. stream]);
         }
     }
 

@@ -150,10 +150,32 @@ public sealed class EngineTests(Postgres postgres, StoreFixture stores)
         await left.CommitAsync([.. new long[] { 0, 99, 100, 101 }.Select(at => Entry(new(key, $"{at}"), "1") with { ExpiresMs = at })]);
         await right.CommitAsync(Entry(KeyIn(High), "1") with { ExpiresMs = 1 });
 
-        var due = await engine.FindDueAsync(left.Claim, 100, "", default);
+        var due = await engine.FindDueAsync(left.Claim, 0, 100, "", default);
 
         due.Entries.Select(one => one.Key.Name).Order().ShouldBe(["100", "99"]);
         due.Next.ShouldBeEmpty();
+        (await engine.FindDueAsync(left.Claim, 99, 101, "", default)).Entries.Select(one => one.Key.Name).Order().ShouldBe(["100", "101"]);
+    }
+
+    [Theory, MemberData(nameof(Engines))]
+    public async Task FindDue_ManyOfOneKeyAtOneTime_PagesThroughAllOnce(string kind)
+    {
+        await StartAsync(kind);
+        var (owner, key) = (await ClaimAsync(1, Low), KeyIn(Low));
+        string[] names = [.. Enumerable.Range(1000, 1200).Select(number => $"{number}")];
+        foreach (var some in names.Chunk(100))
+            await owner.CommitAsync([.. some.Select(name => Entry(new(key, name), "1") with { ExpiresMs = 7 })]);
+
+        var (found, from) = (new List<string>(), "");
+        do
+        {
+            var page = await engine.FindDueAsync(owner.Claim, 6, 7, from, default);
+            found.AddRange(page.Entries.Select(one => one.Key.Name));
+            from = page.Next;
+        }
+        while (from.Length > 0 && found.Count <= names.Length);
+
+        found.Order().ShouldBe(names);
     }
 
     private static StateEntry Entry(StateKey key, string value) => new(key, Encoding.UTF8.GetBytes(value));

@@ -47,6 +47,6 @@ internal sealed class WatchedEngine(IStateEngine inner) : IStateEngine
         return page;
     }
 
-    public ValueTask<StatePage> FindDueAsync(ShardClaim claim, long nowMs, string from, CancellationToken cancellationToken) =>
-        inner.FindDueAsync(claim, nowMs, from, cancellationToken);
+    public ValueTask<StatePage> FindDueAsync(ShardClaim claim, long afterMs, long untilMs, string from, CancellationToken cancellationToken) =>
+        inner.FindDueAsync(claim, afterMs, untilMs, from, cancellationToken);
 }

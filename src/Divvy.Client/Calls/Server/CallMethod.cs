@@ -79,6 +79,8 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
 
     public override void WarmUp(IShardCallSerializer serializer)
     {
+        if (IProtocolMessage.SerializerOf<TRequest>(serializer) != serializer)
+            return;
         using var reply = Scratch.Rent();
         serializer.Write(reply, default(TReply));
         using var request = Scratch.Rent();
@@ -88,7 +90,7 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
 
     public override RunningCall Read(ReadOnlySpan<byte> payload, IShardCallSerializer serializer)
     {
-        var request = serializer.Read<TRequest>(payload);
+        var request = IProtocolMessage.SerializerOf<TRequest>(serializer).Read<TRequest>(payload);
         var call = free.Get();
         call.Prepare(this, request);
         return call;

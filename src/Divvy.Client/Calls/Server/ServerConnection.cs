@@ -55,7 +55,7 @@ internal sealed class ServerConnection : ITicked
         using var scratch = Scratch.Rent();
         try
         {
-            Door.Options.Serializer.Write(scratch, reply);
+            IProtocolMessage.SerializerOf<TReply>(Door.Options.Serializer).Write(scratch, reply);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

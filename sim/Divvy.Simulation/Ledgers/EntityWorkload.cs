@@ -1,0 +1,80 @@
+using Divvy.Entities;
+using Divvy.Simulation.Faults;
+using Divvy.Simulation.Nodes;
+using Divvy.Simulation.Runs;
+using Divvy.Simulation.World;
+
+namespace Divvy.Simulation.Ledgers;
+
+/// <summary>Nodes run <see cref="Ledger"/>s through the faults of the nodes' workload, while an operator moves, splits
+/// and merges shards. In the calm that follows no call may fail. At the end all timers, messages and records must have
+/// taken effect, and a flood on one key must be rejected.</summary>
+internal sealed class EntityWorkload : IWorkload
+{
+    private readonly Dictionary<NodeProcess, LedgerProcess> processes = [];
+
+    public IReadOnlyList<FaultKind> FaultKinds => NodeFaults.Kinds;
+
+    public async Task RunAsync(SimWorld world, SimulationOptions options, FaultPlan faults, RunReport report)
+    {
+        var (run, book) = (new NodeRun(world, options.Members, report), new LedgerBook(report));
+        run.Application = node => new LedgerCaller(run, processes[node] = new(run, node, book), book).RunAsync;
+        var rejecting = run.Random.Pick([0, 0.02, 0.2]);
+        run.RejectsWrite = () => world.Now < options.Faulty && run.Random.Chance(rejecting);
+        run.Machines.ForEach(machine => machine.Start());
+        FaultInjector.Arm(world, faults, new NodeFaults(run));
+        await MeddleAsync(run, book, options.Faulty);
+
+        world.Trace.Add(TraceKind.Phase, "run", "heals");
+        var isSettled = await run.RequireAsync("liveness", "no cluster of all nodes", options.HealWithin, () =>
+        {
+            run.Machines.ForEach(machine => machine.Start());
+            return run.IsSettled;
+        });
+        if (!isSettled)
+            return;
+        book.IsCalm = true;
+        await MeddleAsync(run, book, TimeSpan.FromSeconds(3));
+        book.IsOver = true;
+        await run.RequireAsync("liveness", "calls have not ended", options.HealWithin, () => book.InFlight == 0);
+
+        var last = processes[run.Running.First()];
+        await last.Node.RunAsync(() => JudgeAsync(run, book, last, world.Now + (2 * options.HealWithin)));
+    }
+
+    private static async Task MeddleAsync(NodeRun run, LedgerBook book, TimeSpan lasts)
+    {
+        for (var end = run.World.Now + lasts; run.World.Now <= end; await run.World.Delay(TimeSpan.FromSeconds(1)))
+        {
+            for (var count = run.Random.Below(5); count > 0; count--)
+            {
+                var key = run.Random.Pick(LedgerBook.Keys);
+                book.Records.Add((key, book.Records.Count(record => record.Key == key) + 1));
+            }
+
+            if (run.Random.Pick(run.Machines).Running is { } node)
+                node.Watch(node.RunAsync(() => NodeWorkload.MeddleAsync(run, node)));
+        }
+    }
+
+    private static async Task JudgeAsync(NodeRun run, LedgerBook book, LedgerProcess process, TimeSpan deadline)
+    {
+        var states = new Dictionary<string, LedgerState>();
+        do
+        {
+            await process.DelayAsync(500);
+            foreach (var key in LedgerBook.Keys)
+                states[key] = await process.Client.Get<Ledger>(key).ReadAsync();
+        }
+        while (book.FindPending(states) is not null && run.World.Now < deadline);
+
+        book.Judge(states);
+        if (book.FindPending(states) is var (checker, what))
+            run.Report.Violated(checker, what);
+        var flood = Task.WhenAll(Enumerable.Range(0, 3 * LedgerProcess.MaxQueuedTurns)
+            .Select(number => process.Client.Get<Ledger>("flooded").AddAsync(number, 100, fails: false)));
+        await ((Task)flood).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (flood.Exception?.InnerException is not EntityException { Failure: EntityFailure.Overloaded })
+            run.Report.Violated("bounded", "a flood on one key was not rejected");
+    }
+}

@@ -1,0 +1,67 @@
+using Divvy.Entities;
+
+namespace Divvy.Simulation.Ledgers;
+
+/// <summary>An entity whose state is the history of all that took effect in it.</summary>
+internal sealed class Ledger(LedgerProcess process) : Entity<LedgerState, int>
+{
+    /// <summary>Returns the operation's place in the history, from 1.</summary>
+    public async Task<int> Add(int operation, int waitMs, bool fails)
+    {
+        var before = State.Applied.ToList();
+        await process.DelayAsync(waitMs);
+        State.Applied = [.. before, operation];
+        Publish(operation);
+        return fails ? throw new InvalidDataException("It was told to fail.") : State.Applied.Count;
+    }
+
+    [ReadOnly]
+    public LedgerState Read() => State;
+
+    [ReadOnly]
+    public int[] Last() => [State.Applied.Count, State.Applied.LastOrDefault()];
+
+    public void Tell(string to, int count)
+    {
+        for (; count > 0; count--)
+            Send<Ledger>(to).Hear(Key, State.Sent[to] = State.Sent.GetValueOrDefault(to) + 1);
+    }
+
+    /// <summary>Both a message and a stream's record. It sometimes fails, and is retried.</summary>
+    public void Hear(string from, int number)
+    {
+        if (number != State.Heard.GetValueOrDefault(from) + 1)
+            State.Faults.Add($"messages: {Key} heard number {number} of {from} after {State.Heard.GetValueOrDefault(from)}");
+        State.Heard[from] = number;
+        if (process.IsFlaky())
+            throw new InvalidDataException("It fails this time.");
+    }
+
+    public void Arm(string name, int inMs) => Schedule<Ledger>(name, State.Armed[name] = Now.AddMilliseconds(inMs)).Ring(name, State.Armed[name]);
+
+    public void Disarm(string name)
+    {
+        State.Armed.Remove(name);
+        CancelTimer(name);
+    }
+
+    public void Ring(string name, DateTimeOffset due)
+    {
+        if (!State.Armed.Remove(name, out var armed) || armed != due || Now < due)
+            State.Faults.Add($"timers: {name} of {Key}, due at {due:T}, fired at {Now:T} when it was set for {armed:T}");
+        if (process.IsFlaky())
+            throw new InvalidDataException("It fails this time.");
+    }
+
+    /// <summary>The call is made again if this turn runs again.</summary>
+    public async Task Ask(string to, int operation)
+    {
+        await process.Client.Get<Ledger>(to).NoteAsync(operation);
+        State.Asked.Add(operation);
+    }
+
+    public void Note(int operation) => State.Noted.Add(operation);
+
+    /// <summary>Calls each key of the path from the one before.</summary>
+    public Task Visit(string[] path) => path is [var next, .. var rest] ? process.Client.Get<Ledger>(next).VisitAsync(rest) : Task.CompletedTask;
+}

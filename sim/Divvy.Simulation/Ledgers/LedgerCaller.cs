@@ -1,0 +1,136 @@
+using System.Globalization;
+using Divvy.Core.Streams;
+using Divvy.Entities;
+using Divvy.Simulation.Nodes;
+using Divvy.Streams.Consuming;
+using Divvy.Streams.Feeding;
+using Divvy.Streams.Kinesis;
+
+namespace Divvy.Simulation.Ledgers;
+
+/// <summary>What the application of one node does: calls, one subscription, and a worker for the stream. Every node is
+/// such a worker, as if each had the lease.</summary>
+internal sealed class LedgerCaller(NodeRun run, LedgerProcess process, LedgerBook book)
+{
+    private int inFlight;
+
+    public async Task RunAsync()
+    {
+        process.Router.Start();
+        process.Node.Process.Crashed += () => book.InFlight -= inFlight;
+        process.Node.Watch(SubscribeAsync(run.Random.Pick(LedgerBook.Keys)));
+        process.Node.Watch(ConsumeAsync());
+        while (true)
+        {
+            await process.DelayAsync(run.Random.Pick([1, 1, 1, 100, 600]));
+            if (!book.IsOver && inFlight < 4)
+                process.Node.Watch(CallAsync(run.Random.Pick(LedgerBook.Keys)));
+        }
+    }
+
+    private async Task CallAsync(string key)
+    {
+        var (ledger, other, random) = (process.Client.Get<Ledger>(key), run.Random.Pick(LedgerBook.Keys), run.Random);
+        var (operation, least, isCalm) = (book.NextOperation(), book.FloorOf(key), book.IsCalm);
+        // Calls that wait go only to later keys, so two chains never cross.
+        var kind = random.Below(12) is var drawn && drawn >= 10 && string.CompareOrdinal(other, key) <= 0 ? 0 : drawn;
+        var (timer, isKeyed) = ($"timer-{random.Below(2)}", random.Chance(0.2));
+        (inFlight, book.InFlight) = (inFlight + 1, book.InFlight + 1);
+        try
+        {
+            await (kind switch
+            {
+                <= 3 => AddAsync(isKeyed ? ledger.WithIdempotencyKey($"{operation}") : ledger, fails: kind == 3),
+                <= 5 => ReadAsync(),
+                <= 7 => ledger.TellAsync(other, random.Between(1, 3)),
+                8 => ledger.ArmAsync(timer, random.Pick([0, 3, 300, 4000, 25_000])),
+                9 => ledger.DisarmAsync(timer),
+                10 => ledger.AskAsync(other, operation),
+                _ => ledger.VisitAsync([other, key]),
+            });
+            if (kind == 11)
+                run.Report.Violated("cycles", $"a call from {key} through {other} to {key} succeeded");
+        }
+        catch (EntityException failure)
+        {
+            run.Report.Count($"calls failed: {failure.Failure}");
+            if (!failure.MayHaveRun && kind <= 3 && (kind == 3 || !isKeyed))
+                book.Rejected(key, operation);
+            var isExpected = kind == 11 ? failure.Failure == EntityFailure.Cycle : kind == 3 && failure.Is<InvalidDataException>();
+            if (isCalm && !isExpected && failure.Failure != EntityFailure.Overloaded)
+                run.Report.Violated(kind == 11 ? "cycles" : "no call fails", failure.Message);
+        }
+
+        if (process.Node.IsUp)
+            (inFlight, book.InFlight) = (inFlight - 1, book.InFlight - 1);
+
+        async Task AddAsync(EntityRef<Ledger> target, bool fails)
+        {
+            var waitMs = random.Pick([0, 0, 2, 20]);
+            book.Returned(key, await target.AddAsync(operation, waitMs, fails), operation, least + 1);
+            if (isKeyed)
+                book.Returned(key, await target.AddAsync(operation, waitMs, fails), operation, least + 1);
+        }
+
+        async Task ReadAsync()
+        {
+            var last = await ledger.LastAsync();
+            book.Returned(key, last[0], last[1], least);
+        }
+    }
+
+    private async Task SubscribeAsync(string key)
+    {
+        long after = book.FloorOf(key);
+        await foreach (var next in process.Client.Get<Ledger>(key).ReadEventsAsync(after))
+        {
+            book.Received(key, next, after);
+            after = next.Sequence;
+            run.Report.Count("events received");
+        }
+    }
+
+    private async Task ConsumeAsync()
+    {
+        var route = new RecordRoute<Ledger>(
+            process.Client.Transport, (ledger, record) => ledger.Hear(LedgerBook.Stream, BitConverter.ToInt32(record.Data.Span)),
+            record => record.PartitionKey);
+        var processor = new EntityProcessor<Ledger>(route, process.Node.Process.Clock);
+        while (true)
+        {
+            await process.DelayAsync(run.Random.Between(100, 2000));
+            List<StreamRecord> records =
+            [
+                .. book.Records.Index().Skip(book.Checkpoint).Take(run.Random.Between(5, 30)).Select(one => new StreamRecord
+                {
+                    PartitionKey = one.Item.Key,
+                    SequenceNumber = one.Index.ToString(CultureInfo.InvariantCulture),
+                    Data = BitConverter.GetBytes(one.Item.Number),
+                }),
+            ];
+            var checkpointer = new Checkpointer(book, book.Checkpoint + records.Count);
+            if (records.Count > 0)
+            {
+                await processor.ProcessAsync(
+                    new() { Stream = "s", Shard = "0", Records = records, BehindLatest = default, Attempt = 1, Checkpointer = checkpointer },
+                    default);
+            }
+        }
+    }
+
+    private sealed class Checkpointer(LedgerBook book, int count) : ICheckpointer
+    {
+        public Checkpoint Written => throw new NotSupportedException();
+
+        public ValueTask CheckpointAsync(CancellationToken cancellationToken)
+        {
+            book.Checkpoint = Math.Max(book.Checkpoint, count);
+            return default;
+        }
+
+        public ValueTask CheckpointAsync(StreamRecord record, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public ValueTask AnnounceAsync(StreamRecord record, ReadOnlyMemory<byte> state, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
+    }
+}

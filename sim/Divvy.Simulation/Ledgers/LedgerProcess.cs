@@ -1,0 +1,72 @@
+using Divvy.Client.AspNetCore;
+using Divvy.Client.Calls;
+using Divvy.Client.Calls.Server;
+using Divvy.Client.Routing;
+using Divvy.Core.Identity;
+using Divvy.Entities;
+using Divvy.Entities.Hosting;
+using Divvy.Entities.Protocol;
+using Divvy.Simulation.Distribution;
+using Divvy.Simulation.Network;
+using Divvy.Simulation.Nodes;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Simulation.Ledgers;
+
+/// <summary>The entities of one life of a node, wired as <c>AddEntity</c> does.</summary>
+internal sealed class LedgerProcess
+{
+    public const int MaxQueuedTurns = 12;
+
+    private readonly NodeRun run;
+    private readonly LedgerBook book;
+
+    public LedgerProcess(NodeRun run, NodeProcess node, LedgerBook book)
+    {
+        (this.run, Node, this.book) = (run, node, book);
+        var (process, host) = (node.Process, node.Host);
+        Router = new(
+            new() { Namespace = NodeRun.Space, Servers = [new($"http://{node.Name}")] }, node.Channels, process.Clock,
+            new Logger<ShardRouter>(new ProcessLogs(process, run.Report)), Dice.Of(process))
+        {
+            Probe = new SimPortProbe(run.Network, process).ConnectAsync,
+            LocalInstance = new InstanceId(node.Name),
+        };
+        var calls = new ShardCallOptions { HttpHandler = new SimUpgradeHandler(run.Network, process) };
+        var options = new EntityOptions
+        {
+            MaxQueuedTurns = MaxQueuedTurns,
+            MaxAttempts = 100,
+            MaxIdleBytes = run.Random.Pick([0, 1 << 20, 1 << 20]),
+        };
+        CallEndpoint? door = null;
+        var transport = new EntityTransport(new ShardCaller(Router, calls, null) { LateDoor = new(() => door) }, options);
+        var type = new HostedType(EntityType.Of<Ledger>(), typeof(Ledger), _ => new Ledger(this), HasServices: false);
+        var context = new EntityContext
+        {
+            Options = options,
+            Store = node.Shards.Options,
+            Transport = transport,
+            Types = new Dictionary<string, HostedType> { [type.Type.Name] = type },
+            Jobs = [],
+            Services = NoServices.Instance,
+            Dates = process.Clock,
+            HasSession = () => host.HasSession,
+            Log = node.Logs,
+        };
+        door = new(host, calls, [new CallMethod<EntityRequest, EntityReply>(new EntityHost(context, node.Shards))], node.Logs);
+        run.Network.Listen<RequestDelegate>(process, new PeerMiddleware(static _ => Task.CompletedTask, host, [door]).InvokeAsync);
+        Client = new(transport);
+    }
+
+    public NodeProcess Node { get; }
+
+    public ShardRouter Router { get; }
+
+    public EntityClient Client { get; }
+
+    public bool IsFlaky() => !book.IsCalm && run.Random.Chance(0.03);
+
+    public Task DelayAsync(int milliseconds) => Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Node.Process.Clock);
+}

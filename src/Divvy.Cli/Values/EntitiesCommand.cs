@@ -1,0 +1,141 @@
+using System.CommandLine;
+using System.Runtime.CompilerServices;
+using Divvy.Cli.Admin;
+using Divvy.Commands.Output;
+using Divvy.Commands.Parsing;
+using Divvy.Coordination.Admin;
+using Divvy.Entities.Protocol;
+
+namespace Divvy.Cli.Values;
+
+/// <summary><c>divvy entities</c>. It reads and writes the entities' values, with the roles of <c>divvy values</c>.
+/// </summary>
+internal static class EntitiesCommand
+{
+    private const int PreviewLength = 60;
+
+    public static Command Create(AdminVerb verb) =>
+        new("entities", "Show entities with their timers and messages, and retry or drop parked messages.")
+        {
+            List(verb), Show(verb), Parked(verb), Retry(verb), Drop(verb),
+        };
+
+    private static Command List(AdminVerb verb)
+    {
+        var (type, limit) = (TypeArgument(), LimitOption());
+        return verb.InNamespace("list", "List the entities of a class that have a state.", [type, limit],
+            async (call, cancel) =>
+            {
+                var name = call.Parsed.GetRequiredValue(type);
+                var found = await TakeAsync(call, ReadAsync(call, null, cancel).Where(one => one.Name == name), limit);
+                call.Show(
+                    found.ConvertAll(one => new { one.Key, State = ValueText.Show(one.Bytes, PreviewLength) }),
+                    all => new TextTable("KEY", "STATE").AddAll(all, one => [one.Key, one.State]),
+                    $"No {name} in {call.Namespace} has a state. The class's name is case-sensitive.");
+            });
+    }
+
+    private static Command Show(AdminVerb verb)
+    {
+        var (type, key) = (TypeArgument(), ValuesCommand.KeyArgument());
+        return verb.InNamespace("show", "Show an entity's state, timers and messages.", [type, key],
+            async (call, cancel) =>
+            {
+                var (name, own) = (call.Parsed.GetRequiredValue(type), call.Parsed.GetRequiredValue(key));
+                var values = await ReadAsync(call, own, cancel).ToListAsync(cancel);
+                var state = values.Find(one => one.Name == name) is { } value ? ValueText.Show(value.Bytes) : null;
+                List<EntityItem> items = [.. values.Select(ItemOf).OfType<EntityItem>().Where(one => one.Type == name)];
+                if (state is null && items.Count == 0)
+                    throw new CommandException(ExitCode.NotFound, $"{name} '{own}' has no state, timers or messages");
+                if (call.Format != OutputFormat.Json)
+                    await call.Console.Output.WriteLineAsync($"State: {state ?? "none"}");
+                call.Show(new { State = state, Items = items }, all => TableOf(all.Items), "No timers or messages.");
+            });
+    }
+
+    private static Command Parked(AdminVerb verb)
+    {
+        var limit = LimitOption();
+        return verb.InNamespace("parked", "List the parked messages and timers of all entities.", [limit],
+            async (call, cancel) =>
+            {
+                var parked = ReadAsync(call, null, cancel).Select(ItemOf).Where(one => one?.IsParked == true);
+                call.Show(await TakeAsync(call, parked, limit), all => TableOf(all!), "Nothing is parked.");
+            });
+    }
+
+    private static Command Retry(AdminVerb verb) => Change(
+        verb, "retry", "Run a parked message once more.",
+        "It will run now. If it fails again, it stays parked: see 'divvy entities show'.",
+        (client, type, key, id, cancel) =>
+        {
+            var (name, expiresMs) = EntityItem.RetryOrder(type, id);
+            return client.SetAsync(key, name, new([], expiresMs), cancel);
+        });
+
+    private static Command Drop(AdminVerb verb) => Change(
+        verb, "drop", "Delete a parked message.", "Dropped.",
+        (client, type, key, id, cancel) => client.DeleteAsync(key, ValueNames.Of(type, ValueNames.Parked, id), cancel));
+
+    private static Command Change(
+        AdminVerb verb,
+        string name,
+        string description,
+        string done,
+        Func<ValueClient, string, string, string, CancellationToken, Task<ValuesChanged>> change)
+    {
+        var (type, key) = (TypeArgument(), ValuesCommand.KeyArgument());
+        var id = new Argument<string>("ID") { Description = "As 'divvy entities parked' shows it." };
+        return verb.InNamespace(name, description, [type, key, id], async (call, cancel) =>
+        {
+            var parsed = call.Parsed;
+            var one = (Type: parsed.GetRequiredValue(type), Key: parsed.GetRequiredValue(key));
+            var parked = ValueNames.Of(one.Type, ValueNames.Parked, parsed.GetRequiredValue(id));
+            if (!await ReadAsync(call, one.Key, cancel).AnyAsync(value => value.Name == parked, cancel))
+            {
+                throw new CommandException(
+                    ExitCode.NotFound, $"{one.Type} '{one.Key}' has no parked message {parsed.GetValue(id)}");
+            }
+
+            call.Say(await change(new(call), one.Type, one.Key, parsed.GetRequiredValue(id), cancel), done);
+        });
+    }
+
+    private static Argument<string> TypeArgument() => new("CLASS") { Description = "The entity's class." };
+
+    private static Option<int> LimitOption() =>
+        TypedOption.Number("--limit", 100, 1, 1_000_000, "Show at most this many.");
+
+    private static async IAsyncEnumerable<ValueView> ReadAsync(
+        AdminCall call, string? key, [EnumeratorCancellation] CancellationToken cancel)
+    {
+        string? next = null;
+        do
+        {
+            var page = await new ValueClient(call).ListAsync(key, next, ValueBatch.MaxValues, cancel);
+            foreach (var value in page.Values)
+                yield return value;
+            next = page.Next;
+        }
+        while (next is not null);
+    }
+
+    private static async Task<List<T>> TakeAsync<T>(AdminCall call, IAsyncEnumerable<T> all, Option<int> limit)
+    {
+        var most = call.Parsed.GetValue(limit);
+        var found = await all.Take(most + 1).ToListAsync();
+        if (found.Count > most)
+            await call.Console.Error.WriteLineAsync("There are more: raise --limit.");
+        return [.. found.Take(most)];
+    }
+
+    private static EntityItem? ItemOf(ValueView value) =>
+        EntityItem.Of(value.Key, value.Name, value.Bytes, value.ExpiresMs, one => ValueText.Show(one, PreviewLength));
+
+    private static TextTable TableOf(IEnumerable<EntityItem> items) =>
+        new TextTable("CLASS", "KEY", "KIND", "ID", "CALL", "TIME", "NOTE", "ATTEMPTS", "ERROR").AddAll(items, one =>
+        [
+            one.Type, one.Key, one.Kind, one.Id, one.Call, ValueText.Expiry(one.At?.ToUnixTimeMilliseconds() ?? 0),
+            one.Note, one.Attempts, one.Error,
+        ]);
+}

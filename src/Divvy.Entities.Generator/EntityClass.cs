@@ -1,0 +1,87 @@
+using Microsoft.CodeAnalysis;
+
+namespace Divvy.Entities.Generator;
+
+/// <summary>An entity class as the compiler sees it.</summary>
+internal sealed class EntityClass
+{
+    private const string Library = "Divvy.Entities";
+    private const string Suffix = "Async";
+
+    private EntityClass(List<INamedTypeSymbol> own, ITypeSymbol? events)
+    {
+        (Own, Events) = (own, events);
+        var all = own.SelectMany(type => type.GetMembers()).OfType<IMethodSymbol>().ToList();
+        Methods =
+        [
+            .. all.Where(method => method is
+                    { MethodKind: MethodKind.Ordinary, IsStatic: false, DeclaredAccessibility: Accessibility.Public }
+                && method.Name is not ("Dispose" or "DisposeAsync")
+                && Declarations(method).Last().ContainingType.SpecialType != SpecialType.System_Object
+                && !all.Any(other => SymbolEqualityComparer.Default.Equals(other.OverriddenMethod, method))),
+        ];
+    }
+
+    /// <summary>The class, and its base classes below Divvy's.</summary>
+    public List<INamedTypeSymbol> Own { get; }
+
+    public INamedTypeSymbol Type => Own[0];
+
+    /// <summary>Null: it publishes none.</summary>
+    public ITypeSymbol? Events { get; }
+
+    public List<IMethodSymbol> Methods { get; }
+
+    public string Name => GivenName(Type) ?? Type.Name;
+
+    /// <summary>Null: it is not an entity.</summary>
+    public static EntityClass? Of(INamedTypeSymbol type)
+    {
+        List<INamedTypeSymbol> own = [];
+        for (var current = type; current is not null; current = current.BaseType)
+        {
+            if (Is(current, Library, "Entity"))
+                return own.Count == 0 ? null : new(own, current.TypeArguments.ElementAtOrDefault(1));
+            own.Add(current);
+        }
+
+        return null;
+    }
+
+    public static bool Is(ITypeSymbol? type, string space, params string[] names) =>
+        type is not null && names.Contains(type.Name) && type.ContainingNamespace?.ToDisplayString() == space;
+
+    public static bool IsToken(ITypeSymbol type) => Is(type, "System.Threading", "CancellationToken");
+
+    public static bool IsTask(ITypeSymbol type) => Is(type, "System.Threading.Tasks", "Task", "ValueTask");
+
+    /// <summary>What a caller receives; null: nothing.</summary>
+    public static ITypeSymbol? ResultOf(IMethodSymbol method) =>
+        IsTask(method.ReturnType) ? ((INamedTypeSymbol)method.ReturnType).TypeArguments.FirstOrDefault()
+        : method.ReturnsVoid ? null
+        : method.ReturnType;
+
+    /// <summary>Its name in generated code.</summary>
+    public static string StemOf(IMethodSymbol method) =>
+        method.Name.Length > Suffix.Length && method.Name.EndsWith(Suffix, StringComparison.Ordinal)
+            ? method.Name.Substring(0, method.Name.Length - Suffix.Length)
+            : method.Name;
+
+    /// <summary>Its name in calls and stored messages.</summary>
+    public static string NameOf(IMethodSymbol method) =>
+        Declarations(method).Select(GivenName).FirstOrDefault(name => name is not null) ?? StemOf(method);
+
+    public static bool IsReadOnly(IMethodSymbol method) =>
+        Declarations(method).SelectMany(one => one.GetAttributes())
+            .Any(attribute => Is(attribute.AttributeClass, Library, "ReadOnlyAttribute"));
+
+    private static IEnumerable<IMethodSymbol> Declarations(IMethodSymbol method)
+    {
+        for (var current = method; current is not null; current = current.OverriddenMethod)
+            yield return current;
+    }
+
+    private static string? GivenName(ISymbol symbol) => symbol.GetAttributes()
+        .Where(attribute => Is(attribute.AttributeClass, Library, "EntityNameAttribute"))
+        .Select(attribute => attribute.ConstructorArguments.FirstOrDefault().Value as string ?? "").FirstOrDefault();
+}

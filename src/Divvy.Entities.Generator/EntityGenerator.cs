@@ -1,0 +1,40 @@
+using System.Collections.Immutable;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace Divvy.Entities.Generator;
+
+/// <summary>Generates the typed references and the dispatch of each entity class, and reports its mistakes.</summary>
+[Generator(LanguageNames.CSharp)]
+public sealed class EntityGenerator : IIncrementalGenerator
+{
+    public void Initialize(IncrementalGeneratorInitializationContext context)
+    {
+        var outputs = context.SyntaxProvider.CreateSyntaxProvider(
+            static (node, _) => node is ClassDeclarationSyntax { BaseList: not null }, Generate);
+        context.RegisterSourceOutput(outputs, static (output, result) =>
+        {
+            foreach (var diagnostic in result.Problems)
+                output.ReportDiagnostic(diagnostic);
+            if (result.Source is not null)
+                output.AddSource(result.File, result.Source);
+        });
+    }
+
+    private static (string File, string? Source, ImmutableArray<Diagnostic> Problems) Generate(
+        GeneratorSyntaxContext context, CancellationToken cancellationToken)
+    {
+        if (context.SemanticModel.GetDeclaredSymbol((ClassDeclarationSyntax)context.Node, cancellationToken)
+                is not { IsAbstract: false } type
+            || EntityClass.Of(type) is not { } entity
+            // A partial class is generated once.
+            || context.Node != type.DeclaringSyntaxReferences.Select(part => part.GetSyntax(cancellationToken))
+                .First(part => part is ClassDeclarationSyntax { BaseList: not null }))
+            return ("", null, ImmutableArray<Diagnostic>.Empty);
+        var problems = EntityRules.Check(entity).ToImmutableArray();
+        var isValid = problems.All(problem => problem.Severity != DiagnosticSeverity.Error);
+        var file = $"{type.ToDisplayString().Replace("@", "")}.g.cs";
+        return (file, isValid ? EntitySource.Write(entity) : null, problems);
+    }
+}

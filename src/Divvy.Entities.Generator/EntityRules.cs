@@ -1,0 +1,120 @@
+using Microsoft.CodeAnalysis;
+
+namespace Divvy.Entities.Generator;
+
+/// <summary>The mistakes in an entity class that the compiler can find.</summary>
+internal static class EntityRules
+{
+    private const int MaxNameLength = 100;
+
+    private static readonly DiagnosticDescriptor unsupportedClass =
+        Rule("DIVVY001", "The class cannot be an entity", "'{0}' cannot be an entity, because it {1}");
+
+    private static readonly DiagnosticDescriptor unsupportedMethod =
+        Rule("DIVVY002", "The method cannot be called remotely", "'{0}' {1}; change it, or make it private");
+
+    private static readonly DiagnosticDescriptor invalidName = Rule("DIVVY003", "The name cannot be used", "'{0}' {1}");
+
+    private static readonly DiagnosticDescriptor authorized = Rule(
+        "DIVVY004", "Entities do not check authorization",
+        "[Authorize] has no effect on '{0}': put it on the endpoint that calls the entity");
+
+    private static readonly DiagnosticDescriptor notStored = Rule(
+        "DIVVY005", "The member is not stored",
+        "'{0}' is not stored, and is lost whenever the entity leaves memory: move it into State",
+        DiagnosticSeverity.Warning);
+
+    public static IEnumerable<Diagnostic> Check(EntityClass entity)
+    {
+        var type = entity.Type;
+        if (ProblemOf(type) is { } problem)
+            yield return Report(unsupportedClass, type, problem);
+        if (!IsName(entity.Name))
+            yield return Report(invalidName, type, NameRule);
+        foreach (var method in entity.Methods)
+        {
+            if (ProblemOf(method) is { } wrong)
+                yield return Report(unsupportedMethod, method, wrong);
+            if (NameProblemOf(entity, method) is { } clash)
+                yield return Report(invalidName, method, clash);
+        }
+
+        foreach (var symbol in entity.Own.Concat<ISymbol>(entity.Methods).Where(IsAuthorized))
+            yield return Report(authorized, symbol);
+        foreach (var field in entity.Own.SelectMany(own => own.GetMembers()).OfType<IFieldSymbol>().Where(IsMutable))
+            yield return Report(notStored, field.AssociatedSymbol ?? field);
+    }
+
+    private static string NameRule =>
+        $"needs an [EntityName] of 1 to {MaxNameLength} letters, digits, dots, hyphens and underscores";
+
+    private static bool IsName(string name) => name.Length is > 0 and <= MaxNameLength
+        && name.All(letter => char.IsLetterOrDigit(letter) || letter is '.' or '-' or '_');
+
+    private static string? ProblemOf(INamedTypeSymbol type)
+    {
+        for (var current = type; current is not null; current = current.ContainingType)
+        {
+            if (current.IsGenericType)
+                return "is generic";
+            if (current.IsFileLocal
+                || current.DeclaredAccessibility is not (Accessibility.Public or Accessibility.Internal))
+                return "is neither public nor internal";
+        }
+
+        return type.InstanceConstructors.Count(one => one.DeclaredAccessibility == Accessibility.Public) == 1
+            ? null
+            : "does not have exactly one public constructor";
+    }
+
+    private static string? ProblemOf(IMethodSymbol method)
+    {
+        if (method.IsGenericMethod)
+            return "is generic";
+        if (method.IsAsync && method.ReturnsVoid)
+            return "is async void, so its turn would end at its first await";
+        if (method.RefKind != RefKind.None || method.Parameters.Any(one => one.RefKind != RefKind.None))
+            return "passes a value by reference";
+        var arguments = method.Parameters.Where(
+            one => !EntityClass.IsToken(one.Type) || one.Ordinal < method.Parameters.Length - 1);
+        return arguments.Select(one => one.Type).Append(EntityClass.ResultOf(method)).FirstOrDefault(IsUnserializable)
+            is { } type
+            ? $"passes a {type.ToDisplayString()}, which cannot be serialized"
+            : null;
+    }
+
+    private static bool IsUnserializable(ITypeSymbol? type) => type is not null
+        && (type.IsRefLikeType || type.TypeKind is TypeKind.Delegate or TypeKind.Pointer or TypeKind.FunctionPointer
+            || EntityClass.IsTask(type) || EntityClass.IsToken(type) || EntityClass.Is(type, "System.IO", "Stream")
+            || EntityClass.Is(type, "System.Collections.Generic", "IAsyncEnumerable")
+            || EntityClass.Is(type, "Divvy.Entities", "EntityRef", "EntitySender"));
+
+    private static string? NameProblemOf(EntityClass entity, IMethodSymbol method)
+    {
+        var (name, stem) = (EntityClass.NameOf(method), EntityClass.StemOf(method));
+        if (!IsName(name))
+            return NameRule;
+        if (entity.Events is not null && stem == EntitySource.ReadEvents)
+            return "has the name of the generated method that subscribes to events";
+        return entity.Methods.Count(other => EntityClass.NameOf(other) == name || EntityClass.StemOf(other) == stem) > 1
+            ? "has the name of another method: the methods of an entity cannot be overloaded"
+            : null;
+    }
+
+    private static bool IsAuthorized(ISymbol symbol) => symbol.GetAttributes()
+        .Any(attribute => attribute.AttributeClass?.AllInterfaces.Any(one => one.Name == "IAuthorizeData") == true);
+
+    /// <summary>The parameters of a primary constructor are services.</summary>
+    private static bool IsMutable(IFieldSymbol field) =>
+        !field.IsStatic && (!field.IsImplicitlyDeclared || field.AssociatedSymbol is IPropertySymbol)
+        && (!field.IsReadOnly || (field.Type.TypeKind == TypeKind.Class
+            && field.Type.ContainingNamespace?.ToDisplayString()
+                is "System.Collections.Generic" or "System.Collections.Concurrent"));
+
+    private static Diagnostic Report(DiagnosticDescriptor rule, ISymbol symbol, string detail = "") =>
+        Diagnostic.Create(rule, symbol.Locations.FirstOrDefault(one => one.IsInSource), symbol.Name, detail);
+
+    private static DiagnosticDescriptor Rule(
+        string id, string title, string message, DiagnosticSeverity severity = DiagnosticSeverity.Error) =>
+        new(id, title, message, "Divvy", severity, isEnabledByDefault: true);
+}

@@ -1,0 +1,86 @@
+using System.Buffers;
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+
+namespace Divvy.Entities;
+
+/// <summary>An object for a key, whose public methods can be called from any process. Each run of a method is a turn.
+/// Turns of one entity run one at a time, in the order of arrival. A turn's changes to the state, its timers and its
+/// messages are stored together, or not at all if it throws.</summary>
+/// <remarks>The constructor can take services, from a scope that lasts while the object is in memory. The object is
+/// discarded when it is idle or a turn fails, so keep all data in <see cref="Entity{TState}.State"/>.</remarks>
+public abstract class Entity
+{
+    /// <summary>The entity's key.</summary>
+    protected string Key => Turn.Key;
+
+    /// <summary>The time of the clock that timers use. A test can replace it.</summary>
+    protected DateTimeOffset Now => Turn.Context.Now;
+
+    private protected EntityTurn Turn => EntityTurn.Of(this);
+
+    /// <summary>Sends a message: <c>Send&lt;Account&gt;(to).Deposit(5)</c>. It is stored with this turn and applied
+    /// exactly once, after the earlier messages from this entity to the same one.</summary>
+    protected EntitySender<T> Send<T>(string key)
+        where T : Entity
+    {
+        var (turn, receiver) = (Turn, EntityType.AddressOf<T>(key));
+        if (!turn.Context.Types.ContainsKey(receiver.Type))
+            throw new InvalidOperationException($"{receiver.Type} is not hosted: call AddEntity<{typeof(T).Name}>().");
+        return turn.Changes.Begin<T>(message => turn.Changes.Send(new() { Receiver = receiver, Message = message }));
+    }
+
+    /// <summary>Sets a timer that calls a method of this entity once: <c>Schedule&lt;Cart&gt;("expire",
+    /// TimeSpan.FromDays(1)).Clear()</c>. It replaces the timer with the same name.</summary>
+    /// <typeparam name="T">This entity's class.</typeparam>
+    protected EntitySender<T> Schedule<T>(string name, TimeSpan dueIn)
+        where T : Entity => Schedule<T>(name, Now + dueIn);
+
+    /// <inheritdoc cref="Schedule{T}(string, TimeSpan)"/>
+    protected EntitySender<T> Schedule<T>(string name, DateTimeOffset dueAt)
+        where T : Entity => Schedule<T>(name, dueAt, null);
+
+    /// <summary>Sets a timer that calls a method of this entity until it is cancelled. It replaces the timer with the
+    /// same name.</summary>
+    /// <typeparam name="T">This entity's class.</typeparam>
+    protected EntitySender<T> Schedule<T>(string name, Recurrence recurrence)
+        where T : Entity
+    {
+        ArgumentNullException.ThrowIfNull(recurrence);
+        return Schedule<T>(name, TimerPolicy.First(recurrence.Schedule, Now), recurrence.Schedule);
+    }
+
+    /// <summary>Cancels a timer, even if it is due and waits for its turn. An unknown name has no effect.</summary>
+    protected void CancelTimer(string name) => Turn.Changes.Delete(ValueNames.Timer, CheckName(name));
+
+    /// <summary>Waits until the earlier turns are stored. Call it before you reveal the state to another system.
+    /// Replies, messages, events and calls to entities wait by themselves.</summary>
+    protected Task FlushAsync() => Turn.FlushAsync();
+
+    internal virtual void Load(StateKey key, StoredValue? stored, ShardStoreOptions options)
+    {
+    }
+
+    /// <summary>False: the entity has no state.</summary>
+    internal virtual bool Save(IBufferWriter<byte> output, ShardStoreOptions options) => false;
+
+    private static string CheckName(string name)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(name.Length, TimerPolicy.MaxNameLength);
+        ShardTransaction.CheckText(name);
+        return name;
+    }
+
+    private EntitySender<T> Schedule<T>(string name, DateTimeOffset dueAt, Schedule? schedule)
+        where T : Entity
+    {
+        CheckName(name);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(dueAt, TimerPolicy.Latest);
+        if (this is not T)
+            throw new InvalidOperationException($"A timer calls its own entity: use Schedule<{GetType().Name}>.");
+        var changes = Turn.Changes;
+        return changes.Begin<T>(message => changes.StartTimer(
+            name, new() { Message = message, DueTicks = dueAt.UtcTicks, Schedule = schedule }));
+    }
+}

@@ -1,0 +1,36 @@
+using System.Runtime.CompilerServices;
+
+namespace Divvy.Entities;
+
+/// <summary>Reaches the entities of a namespace, whichever instance owns them. A thread-safe singleton.</summary>
+public sealed class EntityClient
+{
+    internal EntityClient(EntityTransport transport) => Transport = transport;
+
+    internal EntityTransport Transport { get; }
+
+    /// <summary>Gets a reference to an entity. Every key has one; it needs no creation.</summary>
+    /// <param name="key">Case-sensitive, and at most 1,024 bytes as UTF-8.</param>
+    public EntityRef<T> Get<T>(string key)
+        where T : Entity => new(Transport, EntityType.CheckKey(key));
+
+    /// <summary>Lists the keys of the entities of a class that have a stored state. It reads all values of the
+    /// namespace, and may or may not see concurrent changes.</summary>
+    /// <exception cref="EntityException">An owner did not respond.</exception>
+    public async IAsyncEnumerable<string> ListAsync<T>(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        where T : Entity
+    {
+        var (type, from) = (EntityType.Of<T>().Name, "");
+        do
+        {
+            var page = await Transport.ListAsync(type, from, cancellationToken).ConfigureAwait(false);
+            if (!page.IsDone)
+                throw new EntityException($"Listing {type}: {page.Error}", page, mayHaveRun: false);
+            foreach (var key in page.Keys)
+                yield return key;
+            from = page.Next;
+        }
+        while (from.Length > 0);
+    }
+}

@@ -1,0 +1,55 @@
+using Divvy.Client.Calls;
+using Divvy.Client.Calls.Connections;
+using Divvy.Client.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Entities;
+
+/// <summary>What the entities of one namespace share in this instance. Thread-safe.</summary>
+internal sealed class EntityContext
+{
+    private long idleBytes;
+
+    public required EntityOptions Options { get; init; }
+
+    public required ShardStoreOptions Store { get; init; }
+
+    public required EntityTransport Transport { get; init; }
+
+    public required IReadOnlyDictionary<string, HostedType> Types { get; init; }
+
+    public required IReadOnlyList<EntityJob> Jobs { get; init; }
+
+    public required IServiceProvider Services { get; init; }
+
+    /// <summary>The clock of timers, which a test can replace. Timeouts use the transport's.</summary>
+    public required TimeProvider Dates { get; init; }
+
+    public required Func<bool> HasSession { get; init; }
+
+    public required ILogger Log { get; init; }
+
+    public IShardCallSerializer Serializer => Transport.Serializer;
+
+    public DateTimeOffset Now => Dates.GetUtcNow();
+
+    public long NowMs => Now.ToUnixTimeMilliseconds();
+
+    /// <summary>Counts the memory of entities' objects, and returns the sum.</summary>
+    public long AddIdleBytes(long change) => Interlocked.Add(ref idleBytes, change);
+
+    /// <summary>Serializes an entity's state; null: it has none.</summary>
+    public byte[]? Save(Entity entity)
+    {
+        using var scratch = Scratch.Rent();
+        return entity.Save(scratch, Store) ? scratch.Written.ToArray() : null;
+    }
+
+    /// <summary>An expiry at least this far away. It is rounded up, so that rewriting a value seldom changes the
+    /// database's index of expiries.</summary>
+    public long ExpiryAfter(TimeSpan life)
+    {
+        var (lifeMs, stepMs) = ((long)life.TotalMilliseconds, Math.Max(1, (long)life.TotalMilliseconds / 4));
+        return (((NowMs + lifeMs) / stepMs) + 1) * stepMs;
+    }
+}

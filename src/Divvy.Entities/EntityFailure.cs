@@ -1,0 +1,36 @@
+namespace Divvy.Entities;
+
+/// <summary>Why a call to an entity failed.</summary>
+public enum EntityFailure
+{
+    /// <summary>The method threw an exception.</summary>
+    MethodFailed,
+
+    /// <summary>The owner does not have the class or the method: it is not registered, or of another version.</summary>
+    UnknownMethod,
+
+    /// <summary>The stored state or an argument does not match its type.</summary>
+    Unreadable,
+
+    /// <summary>The call would wait for an entity that waits for it.</summary>
+    Cycle,
+
+    /// <summary>The method did not return within <see cref="EntityOptions.TurnTimeout"/>.</summary>
+    TimedOut,
+
+    /// <summary>The idempotency key was used for another method or other arguments.</summary>
+    KeyReused,
+
+    /// <summary>The state, a reply, a message or the changes of the turn exceed a size limit.</summary>
+    TooLarge,
+
+    /// <summary>The shard or the store is full.</summary>
+    Full,
+
+    /// <summary>Too many calls wait for the entity, or too many of its messages are undelivered.</summary>
+    Overloaded,
+
+    /// <summary>The owner or its store did not respond within <see cref="EntityOptions.CallTimeout"/>, or rejected the
+    /// call.</summary>
+    Unavailable,
+}

@@ -1,0 +1,57 @@
+namespace Divvy.Entities;
+
+/// <summary>Options for entities and their callers, bound to the <c>Divvy:Entities</c> configuration section.</summary>
+public sealed class EntityOptions
+{
+    /// <summary>The time limit for a call, including retries. Keep it above the session TTL, so that callers do not
+    /// notice a crash of the owner. At most one hour. Default: 30 seconds.</summary>
+    public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long a method may run before its turn fails. Less than <see cref="CallTimeout"/>. Default: 20
+    /// seconds.</summary>
+    public TimeSpan TurnTimeout { get; set; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>How many turns may wait for one entity. Further calls are rejected. Default: 1,024.</summary>
+    public int MaxQueuedTurns { get; set; } = 1024;
+
+    /// <summary>How many undelivered messages an entity may have before its sending turns fail. Default: 4,096.
+    /// </summary>
+    public int MaxOutbox { get; set; } = 4096;
+
+    /// <summary>How often a failing message or timer is tried before it is parked. The delay doubles from one second to
+    /// one minute. Default: 10.</summary>
+    public int MaxAttempts { get; set; } = 10;
+
+    /// <summary>How long an idempotency key is remembered. At most 30 days. Default: one hour.</summary>
+    public TimeSpan IdempotencyRetention { get; set; } = TimeSpan.FromHours(1);
+
+    /// <summary>How many events of an entity are kept for subscribers that resume. Default: 1,000.</summary>
+    public int MaxEvents { get; set; } = 1000;
+
+    /// <summary>How long an event is kept. At most 30 days. Default: one hour.</summary>
+    public TimeSpan EventRetention { get; set; } = TimeSpan.FromHours(1);
+
+    /// <summary>How long an idle entity's object stays in memory. Default: one minute.</summary>
+    public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>The memory for the objects of idle entities, in bytes per instance, as estimated from the size of their
+    /// states. Default: 64 MiB.</summary>
+    public long MaxIdleBytes { get; set; } = 64 << 20;
+
+    internal IEnumerable<string> Errors()
+    {
+        var (errors, least, month) = (new OptionErrors(), TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(30));
+        errors.InRange(CallTimeout, least, TimeSpan.FromHours(1));
+        errors.Check(
+            TurnTimeout, TurnTimeout >= least && TurnTimeout < CallTimeout, "above 0 and less than CallTimeout");
+        errors.Positive(MaxQueuedTurns);
+        errors.Positive(MaxOutbox);
+        errors.Positive(MaxAttempts);
+        errors.InRange(IdempotencyRetention, least, month);
+        errors.Positive(MaxEvents);
+        errors.InRange(EventRetention, least, month);
+        errors.NotNegative(IdleTimeout);
+        errors.NotNegative(MaxIdleBytes);
+        return errors;
+    }
+}

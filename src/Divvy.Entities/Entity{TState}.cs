@@ -1,0 +1,62 @@
+using System.Buffers;
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+
+namespace Divvy.Entities;
+
+/// <summary>An <see cref="Entity"/> with a durable state.</summary>
+/// <typeparam name="TState">It is stored as a value of the <see cref="ShardStore"/>, with the entity's key and the name
+/// of its class. The store's serializer, size limit and migrations apply.</typeparam>
+public abstract class Entity<TState> : Entity
+    where TState : new()
+{
+    private TState state = default!;
+
+    /// <summary>The state; a new object for a key that has none yet. Changes are stored when the turn ends.</summary>
+    protected TState State
+    {
+        get
+        {
+            // It throws outside of a turn.
+            _ = Turn;
+            return state;
+        }
+
+        set
+        {
+            // It throws in a read-only turn.
+            _ = Turn.Changes;
+            state = value;
+        }
+    }
+
+    /// <summary>Deletes the stored state, and resets <see cref="State"/>. Timers and messages stay.</summary>
+    protected void ClearState()
+    {
+        State = new();
+        Turn.Changes.ClearedState = Turn.Context.Save(this);
+    }
+
+    internal override void Load(StateKey key, StoredValue? stored, ShardStoreOptions options) =>
+        state = stored is null ? new() : ValueReader.Read<TState>(key, stored, options)!;
+
+    internal override bool Save(IBufferWriter<byte> output, ShardStoreOptions options)
+    {
+        options.Serializer.Write(output, state);
+        return true;
+    }
+}
+
+/// <summary>An <see cref="Entity{TState}"/> that publishes events to live subscribers.</summary>
+/// <typeparam name="TState">The state.</typeparam>
+/// <typeparam name="TEvent">The events. They are serialized like the arguments of a call.</typeparam>
+public abstract class Entity<TState, TEvent> : Entity<TState>
+    where TState : new()
+{
+    /// <summary>The sequence number of the last event that earlier turns have published; 0 if there is none. Return it
+    /// with a copy of the state, so that a subscriber can continue after it.</summary>
+    protected long LastEvent => Turn.ReadCounter(ValueNames.Event);
+
+    /// <summary>Publishes an event. It is stored with this turn, and subscribers receive it after that.</summary>
+    protected void Publish(TEvent value) => Turn.Changes.Publish(Turn.Context.Serializer.ToBytes(value));
+}

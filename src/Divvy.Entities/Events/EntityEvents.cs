@@ -1,0 +1,30 @@
+using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Http;
+
+namespace Divvy.Entities.Events;
+
+/// <summary>Subscribes to events. Only generated code uses it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public static class EntityEvents
+{
+    public static async IAsyncEnumerable<EntityEvent<TEvent>> ReadAsync<T, TEvent>(
+        EntityRef<T> entity, long? after, [EnumeratorCancellation] CancellationToken cancellationToken)
+        where T : Entity
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(after ?? 0, nameof(after));
+        await foreach (var page in FeedOf(entity).ReadAsync(after, cancellationToken).ConfigureAwait(false))
+        {
+            var sequence = page.After;
+            if (page.IsGap)
+                throw new EventGapException($"{entity} has kept only the events after {sequence}.", sequence);
+            foreach (var value in page.Events)
+                yield return new(++sequence, entity.Transport.Serializer.Read<TEvent>(value.Span));
+        }
+    }
+
+    public static IResult ToStream<T>(EntityRef<T> entity)
+        where T : Entity => new EventStreamResult(FeedOf(entity));
+
+    private static EventFeed FeedOf<T>(EntityRef<T> entity)
+        where T : Entity => new(entity.Transport, EntityType.Of<T>().Name, entity.Key);
+}

@@ -1,0 +1,41 @@
+using System.Runtime.CompilerServices;
+using Google.Protobuf;
+
+namespace Divvy.Entities.Events;
+
+/// <summary>Follows an entity's events from any process (E10). It polls whoever owns the entity, so it outlasts moves
+/// and crashes.</summary>
+internal sealed record EventFeed(EntityTransport Transport, string Type, string Key)
+{
+    /// <summary>Yields a page for each poll, which can be empty. The first comes at once if it starts now.</summary>
+    /// <param name="after">Null: from now on.</param>
+    /// <param name="cancellationToken">Ends it.</param>
+    public async IAsyncEnumerable<Page> ReadAsync(
+        long? after, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        for (var failures = 0; ;)
+        {
+            var reply = await Transport.PollAsync(Type, Key, after ?? -1).WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            if (reply.IsFault)
+                throw new EntityException($"The events of {Type}/{Key}: {reply.Error}", reply, mayHaveRun: false);
+            if (!reply.IsDone)
+            {
+                await Transport.PauseAsync(++failures, cancellationToken).ConfigureAwait(false);
+                continue;
+            }
+
+            var before = reply.Sequence - reply.Events.Count;
+            yield return new(before, after is not null && before != after, reply.Events);
+            (after, failures) = (reply.Sequence, 0);
+            await Task.Delay(TimeSpan.FromMilliseconds(reply.PauseMs), Transport.Time, cancellationToken)
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Consecutive events.</summary>
+    /// <param name="After">The sequence number before the first.</param>
+    /// <param name="IsGap">That is not the last event that the subscriber has.</param>
+    /// <param name="Events">The events.</param>
+    public readonly record struct Page(long After, bool IsGap, IReadOnlyList<ByteString> Events);
+}

@@ -1,0 +1,69 @@
+using Divvy.Client.Storage;
+using Google.Protobuf;
+
+namespace Divvy.Entities.Protocol;
+
+/// <summary>A timer, an undelivered message or a parked one, as an operator sees it.</summary>
+/// <param name="Type">The class of the entity that has it.</param>
+/// <param name="Key">That entity's key.</param>
+/// <param name="Kind"><c>timer</c>, <c>message</c> or <c>parked</c>.</param>
+/// <param name="Id">The timer's name, the message's receiver, or the parked message's identifier.</param>
+/// <param name="Call">The method and its arguments.</param>
+/// <param name="At">When it is next tried, or when it was parked; null: at once.</param>
+/// <param name="Attempts">How often it has failed.</param>
+/// <param name="Note">Its schedule or origin.</param>
+/// <param name="Error">Its last failure.</param>
+internal sealed record EntityItem(
+    string Type, string Key, string Kind, string Id, string Call, DateTimeOffset? At, int Attempts, string Note,
+    string Error)
+{
+    public bool IsParked => Kind == ValueNames.Parked;
+
+    /// <summary>The value that has the owner try a parked message again.</summary>
+    public static (string Name, long ExpiresMs) RetryOrder(string type, string id) =>
+        (ValueNames.Of(type, ValueNames.Retry, id), Bookkeeping.ExpiryOf(0));
+
+    /// <summary>Null: the value is something else, or is malformed.</summary>
+    /// <param name="key">The value's key.</param>
+    /// <param name="name">Its name.</param>
+    /// <param name="bytes">Its bytes.</param>
+    /// <param name="expiresMs">Its expiry.</param>
+    /// <param name="show">Makes text of an argument.</param>
+    public static EntityItem? Of(string key, string name, byte[] bytes, long expiresMs, Func<byte[], string> show)
+    {
+        if (ValueNames.Parse(name) is not var (type, kind, rest))
+            return null;
+        try
+        {
+            var due = Bookkeeping.DueOf(new(key, name), expiresMs) is > 1 and var dueMs ? dueMs : default(long?);
+            return kind switch
+            {
+                ValueNames.Timer when StoredTimer.Parser.ParseFrom(bytes) is var timer =>
+                    Describe(kind, rest, timer.Message, due, NoteOf(timer.Schedule)),
+                ValueNames.Outbox when Envelope.Parser.ParseFrom(bytes) is var envelope =>
+                    Describe("message", envelope.Receiver?.Text ?? "", envelope.Message, due, ""),
+                ValueNames.Parked when Parked.Parser.ParseFrom(bytes) is var parked =>
+                    Describe(kind, rest, parked.Message, parked.ParkedMs, $"from {parked.Origin}"),
+                _ => null,
+            };
+        }
+        catch (Exception malformed) when (malformed is InvalidProtocolBufferException or ArgumentOutOfRangeException)
+        {
+            return null;
+        }
+
+        EntityItem? Describe(string kind, string id, Message? message, long? atMs, string note) =>
+            message?.Invocation is not { } call ? null : new(
+                type, key, kind, id,
+                $"{call.Method}({string.Join(", ", call.Arguments.Select(one => show(one.ToByteArray())))})",
+                atMs is null ? null : DateTimeOffset.FromUnixTimeMilliseconds(atMs.Value), message.Attempts, note,
+                message.Error);
+    }
+
+    private static string NoteOf(Schedule? schedule) => schedule switch
+    {
+        null => "once",
+        { IntervalTicks: > 0 } => $"every {TimeSpan.FromTicks(schedule.IntervalTicks)}",
+        _ => $"{schedule.Cron} in {schedule.TimeZone}",
+    };
+}

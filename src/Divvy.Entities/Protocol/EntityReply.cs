@@ -1,0 +1,31 @@
+using Divvy.Client.Calls;
+using Divvy.Client.Storage;
+
+namespace Divvy.Entities.Protocol;
+
+internal sealed partial class EntityReply : IProtocolMessage
+{
+    private const int MaxErrorLength = 2000;
+
+    public bool IsDone => Outcome == Outcome.Done;
+
+    /// <summary>The failure is the method's own, and not that of the store or the network.</summary>
+    public bool IsFault => Outcome is >= Outcome.MethodFailed and <= Outcome.TooLarge;
+
+    public string Cause => ErrorType == "" ? Error : $"{ErrorType}: {Error}";
+
+    public static EntityReply Failed(Outcome outcome, string error) =>
+        new() { Outcome = outcome, Error = error.Length > MaxErrorLength ? $"{error[..MaxErrorLength]}..." : error };
+
+    public static EntityReply Of(ShardStoreException failure) => Failed(
+        failure.Failure switch
+        {
+            ShardStoreFailure.TooLarge => Outcome.TooLarge,
+            ShardStoreFailure.Unreadable => Outcome.Unreadable,
+            ShardStoreFailure.Full => Outcome.Full,
+            ShardStoreFailure.Overloaded => Outcome.Overloaded,
+            ShardStoreFailure.Refused => Outcome.Unavailable,
+            _ => Outcome.Retry,
+        },
+        failure.Message);
+}

@@ -1,0 +1,152 @@
+using System.Collections.Frozen;
+using System.Diagnostics.CodeAnalysis;
+using Divvy.Client.Calls;
+using Divvy.Client.Calls.Server;
+using Divvy.Client.Hosting;
+using Divvy.Client.Storage;
+using Divvy.Configuration;
+using Divvy.Entities;
+using Divvy.Entities.Hosting;
+using Divvy.Entities.Http;
+using Divvy.Entities.Protocol;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Extension methods that register entities and their callers.</summary>
+public static class EntityServiceCollectionExtensions
+{
+    private const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
+
+    private static readonly SettingsSection section =
+        new("Divvy:Entities", new SettingsBinder().Object<EntityOptions>(), typeof(EntityOptions));
+
+    /// <summary>Hosts a class of entities, and registers an <see cref="EntityClient"/>. Call it after
+    /// <c>AddShardNode</c> or <c>AddShardStore</c>, in every instance of the namespace.</summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="space">The namespace. Default: the only one that the application hosts.</param>
+    public static IServiceCollection AddEntity<[DynamicallyAccessedMembers(Constructors)] T>(
+        this IServiceCollection services, string? space = null)
+        where T : Entity
+    {
+        space = NamespaceOf(services, space);
+        var type = EntityType.Of<T>();
+        var hosted = services.Where(one => one.ServiceType == typeof(HostedType) && Equals(one.ServiceKey, space))
+            .Select(one => (HostedType)one.KeyedImplementationInstance!).ToList();
+        if (hosted.Find(one => one.Type.Name == type.Name) is { } known)
+        {
+            return known.Class == typeof(T) ? services : throw new InvalidOperationException(
+                $"{known.Class} and {typeof(T)} are both named {type.Name}: give one [EntityName(\"...\")].");
+        }
+
+        if (hosted.Count == 0)
+            AddHost(services, space);
+        var create = ActivatorUtilities.CreateFactory<T>([]);
+        var hasServices = typeof(T).GetConstructors().Any(constructor => constructor.GetParameters().Length > 0);
+        return services.AddKeyedSingleton(
+            space, new HostedType(type, typeof(T), scope => create(scope, null), hasServices));
+    }
+
+    /// <summary>Runs a method of one entity on a schedule, once in the whole cluster:
+    /// <c>AddEntityJob&lt;Report&gt;("nightly", Recurrence.Cron("0 3 * * *"), report =&gt; report.Run())</c>. It also
+    /// hosts the class. The job follows changes to this call, and ends when the call is removed.</summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="key">The entity's key, which names the job.</param>
+    /// <param name="recurrence">When it runs.</param>
+    /// <param name="run">Calls the method.</param>
+    /// <param name="space">The namespace. Default: the only one that the application hosts.</param>
+    public static IServiceCollection AddEntityJob<[DynamicallyAccessedMembers(Constructors)] T>(
+        this IServiceCollection services,
+        string key,
+        Recurrence recurrence,
+        Action<EntitySender<T>> run,
+        string? space = null)
+        where T : Entity
+    {
+        ArgumentNullException.ThrowIfNull(recurrence);
+        ArgumentNullException.ThrowIfNull(run);
+        (space, var address) = (NamespaceOf(services, space), EntityType.AddressOf<T>(key));
+        if (services.Any(one => Equals(one.ServiceKey, space)
+            && address.Equals((one.KeyedImplementationInstance as EntityJob)?.Entity)))
+            throw new InvalidOperationException($"{address.Text} has a job already: give this one another key.");
+        return services.AddEntity<T>(space).AddKeyedSingleton(
+            space, new EntityJob(address, recurrence.Schedule, serializer => EntitySender<T>.Capture(serializer, run)));
+    }
+
+    /// <summary>Registers an <see cref="EntityClient"/> as a service keyed by the namespace name, and also without a
+    /// key if there is only one. A process that does not host the namespace also needs <c>AddShardRouter</c>.</summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="space">The namespace.</param>
+    /// <param name="configure">Overrides the <c>Divvy:Entities</c> configuration section, also for the entities that
+    /// this application hosts.</param>
+    public static IServiceCollection AddEntityClient(
+        this IServiceCollection services, string space, Action<EntityOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        section.BindAll<EntityOptions>(services);
+        if (configure is not null)
+            services.Configure(space, configure);
+        if (services.Any(one => one.ServiceType == typeof(EntityClient) && Equals(one.ServiceKey, space)))
+            return services;
+        services.AddShardCalls(space).AddKeyedSingleton(space, (provider, _) =>
+            new EntityTransport(provider.GetRequiredKeyedService<ShardCaller>(space), OptionsOf(provider, space)));
+        services.AddKeyedSingleton(
+            space, (provider, _) => new EntityClient(provider.GetRequiredKeyedService<EntityTransport>(space)));
+        HostedNamespaces.Of(services).AddDefault<EntityClient>(services, space);
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, IdempotencyFilter>());
+        StoreFailureFilter.AddTo(services);
+        return services;
+    }
+
+    private static string NamespaceOf(IServiceCollection services, string? space) =>
+        space ?? HostedNamespaces.Of(services).Names switch
+        {
+            [var only] => only,
+            [] => throw new InvalidOperationException("Call AddShardNode or AddShardStore before AddEntity."),
+            _ => throw new InvalidOperationException(
+                "The application hosts several namespaces: use AddEntity<...>(\"namespace\")."),
+        };
+
+    private static EntityOptions OptionsOf(IServiceProvider provider, string space)
+    {
+        var options = provider.GetRequiredService<IOptionsMonitor<EntityOptions>>().Get(space);
+        return options.Errors().ToList() is [_, ..] errors
+            ? throw new OptionsValidationException(space, typeof(EntityOptions), errors)
+            : options;
+    }
+
+    private static void AddHost(IServiceCollection services, string space)
+    {
+        services.AddShardStore(space).AddEntityClient(space);
+        services.AddKeyedSingleton(space, (provider, _) => CreateHost(provider, space));
+        // The handlers of calls are created before any host starts.
+        services.AddSingleton(new CallHandlerRegistration(space, nameof(Entity), provider =>
+            new CallMethod<EntityRequest, EntityReply>(provider.GetRequiredKeyedService<EntityHost>(space))));
+        services.AddDoor();
+    }
+
+    private static EntityHost CreateHost(IServiceProvider provider, string space)
+    {
+        var shards = provider.GetRequiredKeyedService<OpenShards>(space);
+        var host = HostedNamespaces.HostOf(provider, space)!;
+        var context = new EntityContext
+        {
+            Options = OptionsOf(provider, space),
+            Store = shards.Options,
+            Transport = provider.GetRequiredKeyedService<EntityTransport>(space),
+            Types = provider.GetKeyedServices<HostedType>(space).ToFrozenDictionary(one => one.Type.Name),
+            Jobs = [.. provider.GetKeyedServices<EntityJob>(space)],
+            Services = provider,
+            Dates = shards.Time is ExpiryClock ? provider.GetRequiredService<TimeProvider>() : shards.Time,
+            HasSession = () => host.HasSession,
+            Log = provider.GetRequiredService<ILogger<Entity>>(),
+        };
+        // A mistake in a job stops the application.
+        foreach (var job in context.Jobs)
+            job.Describe(context.Serializer);
+        return new(context, shards);
+    }
+}

@@ -1,0 +1,194 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Entities.Scheduling;
+
+/// <summary>Starts the work of one shard when it is due: timers, deliveries and probes. Thread-safe.</summary>
+/// <remarks>The stored values are the schedule, and only a window of it is in memory (E7). A scan fills the window when
+/// the shard opens, and again before the window is half over. What is written meanwhile is added as it is stored. Work
+/// stays due until its own write says otherwise, so whatever is dropped or fails here is found by the next scan.
+/// </remarks>
+internal sealed partial class Scheduler(EntityContext context, OpenShard shard, DueWork work)
+{
+    private const long ScanEveryMs = 10_000;
+    private const long WindowMs = 2 * ScanEveryMs;
+    private const long RetryMs = 1000;
+
+    /// <summary>A scan pauses at this many queued items. At twice as many, new ones are left to the next scan.
+    /// </summary>
+    private const int MaxQueued = 10_000;
+
+    /// <summary>Few enough that a backlog leaves room for calls, and enough to fill the store's batches.</summary>
+    private const int MaxRunning = 128;
+
+    private readonly Lock gate = new();
+
+    // Separate, so that receivers that do not respond cannot delay timers.
+    private readonly WakeQueue timers = new(MaxRunning);
+    private readonly WakeQueue messages = new(MaxRunning);
+
+    private ITimer? alarm;
+    private long alarmMs = long.MaxValue;
+    private long scanMs;
+    private bool isScanning;
+    private TaskCompletionSource? room;
+    private long started;
+
+    /// <summary>How much work it has started; null: some is running or due.</summary>
+    public long? StartedIfIdle
+    {
+        get
+        {
+            Run();
+            lock (gate)
+            {
+                var isBusy = timers.RunningCount + messages.RunningCount > 0 || (isScanning && room is null);
+                return isBusy && shard.IsOpen ? null : started;
+            }
+        }
+    }
+
+    private int Queued => timers.Count + messages.Count;
+
+    public void Add(StateKey value, long dueMs)
+    {
+        lock (gate)
+        {
+            if (Queued < 2 * MaxQueued)
+                Queue(value, dueMs);
+        }
+
+        Run();
+    }
+
+    /// <summary>Starts what is due, and sets the alarm for the rest.</summary>
+    public void Run()
+    {
+        lock (gate)
+        {
+            var nowMs = context.NowMs;
+            if (room is not null && (Queued < MaxQueued || !shard.IsOpen))
+                Interlocked.Exchange(ref room, null).SetResult();
+            if (!shard.IsOpen)
+            {
+                alarm?.Dispose();
+                return;
+            }
+
+            // The second condition is for a clock that was set back.
+            if (!isScanning && (scanMs <= nowMs || scanMs > nowMs + ScanEveryMs))
+            {
+                (isScanning, scanMs) = (true, nowMs + ScanEveryMs);
+                ThreadPool.UnsafeQueueUserWorkItem(until => _ = ScanAsync(until), nowMs + WindowMs, false);
+            }
+
+            Start(timers, nowMs);
+            Start(messages, nowMs);
+            var nextMs = Math.Min(timers.NextMs ?? long.MaxValue, messages.NextMs ?? long.MaxValue);
+            SetAlarm(Math.Min(nextMs, isScanning ? nowMs + ScanEveryMs : scanMs), nowMs);
+        }
+    }
+
+    private void Queue(StateKey value, long dueMs)
+    {
+        if (dueMs > context.NowMs + WindowMs || ValueNames.Parse(value.Name) is not var (_, kind, _))
+            return;
+        // The messages for one receiver are one piece of work.
+        if (kind == ValueNames.Outbox)
+            messages.Add(value with { Name = value.Name[..(value.Name.LastIndexOf('/') + 1)] }, dueMs);
+        else
+            (kind == ValueNames.Mark ? messages : timers).Add(value, dueMs);
+    }
+
+    private void Start(WakeQueue queue, long nowMs)
+    {
+        for (; queue.TryTake(nowMs, out var value); started++)
+            ThreadPool.UnsafeQueueUserWorkItem(one => _ = WorkAsync(one.queue, one.value), (queue, value), false);
+    }
+
+    private void SetAlarm(long atMs, long nowMs)
+    {
+        if (alarmMs <= atMs && alarmMs > nowMs)
+            return;
+        if (alarm is null)
+        {
+            using (ExecutionContext.SuppressFlow())
+                alarm = context.Dates.CreateTimer(Ring, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        }
+
+        alarmMs = atMs;
+        alarm.Change(TimeSpan.FromMilliseconds(Math.Max(1, atMs - nowMs)), Timeout.InfiniteTimeSpan);
+    }
+
+    private void Ring(object? state)
+    {
+        lock (gate)
+            alarmMs = long.MaxValue;
+        Run();
+    }
+
+    private async Task WorkAsync(WakeQueue queue, StateKey value)
+    {
+        long? againMs;
+        try
+        {
+            againMs = await work.RunAsync(value).ConfigureAwait(false);
+        }
+        catch (ShardStoreException)
+        {
+            // The store reports its own failures.
+            againMs = context.NowMs + RetryMs;
+        }
+        catch (Exception failure)
+        {
+            LogWorkFailed(context.Log, failure, value.ToString());
+            againMs = null;
+        }
+
+        lock (gate)
+        {
+            if (againMs <= context.NowMs + WindowMs)
+                queue.Add(value, againMs.Value);
+            queue.End(value);
+        }
+
+        Run();
+    }
+
+    private async Task ScanAsync(long untilMs)
+    {
+        var hasFailed = false;
+        try
+        {
+            await foreach (var page in shard.FindDueAsync(untilMs).ConfigureAwait(false))
+            {
+                Task? pause;
+                lock (gate)
+                {
+                    page.ForEach(one => Queue(one.Key, one.DueMs));
+                    pause = Queued < MaxQueued
+                        ? null
+                        : (room = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+                }
+
+                Run();
+                await (pause ?? Task.CompletedTask).ConfigureAwait(false);
+            }
+
+            await work.DeclareJobsAsync().ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            if (!(hasFailed = failure is ShardStoreException))
+                LogWorkFailed(context.Log, failure, shard.Shard.ToString());
+        }
+
+        lock (gate)
+            (isScanning, scanMs) = (false, hasFailed ? context.NowMs + RetryMs : scanMs);
+        Run();
+    }
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "The timers or messages of {Subject} failed; retrying.")]
+    private static partial void LogWorkFailed(ILogger logger, Exception failure, string subject);
+}

@@ -1,0 +1,49 @@
+using Cronos;
+using Divvy.Entities.Protocol;
+
+namespace Divvy.Entities;
+
+/// <summary>When timers fire and failures are retried (E7). Reads no clock.</summary>
+internal static class TimerPolicy
+{
+    public const int MaxNameLength = 200;
+
+    public static readonly DateTimeOffset Latest = new(3000, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    private static readonly TimeSpan missedAfter = TimeSpan.FromMinutes(1);
+
+    public static DateTimeOffset DueOf(StoredTimer timer) => new(timer.DueTicks, TimeSpan.Zero);
+
+    /// <summary>The first occurrence after a time.</summary>
+    /// <exception cref="ArgumentException">There is none.</exception>
+    public static DateTimeOffset First(Schedule schedule, DateTimeOffset after)
+    {
+        if (schedule.IntervalTicks > 0)
+            return after.AddTicks(schedule.IntervalTicks);
+        var fields = schedule.Cron.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Length;
+        return CronExpression.Parse(schedule.Cron, fields > 5 ? CronFormat.IncludeSeconds : CronFormat.Standard)
+            .GetNextOccurrence(after, TimeZoneInfo.FindSystemTimeZoneById(schedule.TimeZone))
+            ?? throw new ArgumentException($"'{schedule.Cron}' never occurs.");
+    }
+
+    /// <summary>An occurrence that is being retried was not missed.</summary>
+    public static bool IsSkipped(StoredTimer timer, DateTimeOffset now) =>
+        timer is { Schedule.Missed: (int)MissedOccurrences.Skip, Message.Attempts: 0 }
+        && now - DueOf(timer) > missedAfter;
+
+    /// <summary>The occurrence after the one that is due; null: the timer fires once.</summary>
+    public static DateTimeOffset? Next(StoredTimer timer, DateTimeOffset now)
+    {
+        if (timer.Schedule is not { } schedule)
+            return null;
+        var due = DueOf(timer);
+        var after = schedule.Missed == (int)MissedOccurrences.FireAll ? due
+            : IsSkipped(timer, now) ? now - missedAfter
+            : now;
+        var phase = schedule.IntervalTicks > 0 ? (after - due).Ticks % schedule.IntervalTicks : 0;
+        return First(schedule, after.AddTicks(-phase));
+    }
+
+    public static TimeSpan RetryDelay(int attempts) =>
+        ExponentialBackoff.Delay(attempts, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
+}

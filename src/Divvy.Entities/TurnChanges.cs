@@ -1,0 +1,131 @@
+using System.Diagnostics;
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+using Google.Protobuf;
+
+namespace Divvy.Entities;
+
+/// <summary>What a turn changes. It reaches the store in one transaction, or not at all (E2). Thread-safe.</summary>
+internal sealed class TurnChanges(EntityContext context, string type, string key)
+{
+    /// <summary>Positions follow the clock, so a later one is higher even after this counter has expired.</summary>
+    private static readonly TimeSpan positionLasts = TimeSpan.FromDays(1);
+
+    private readonly Lock gate = new();
+    private readonly Dictionary<string, StoredValue?> values = [];
+    private List<Envelope>? messages;
+    private List<ByteString>? events;
+    private int unfinished;
+
+    public bool IsEmpty => values.Count == 0 && messages is null && events is null;
+
+    public bool HasMessages => messages is not null;
+
+    /// <summary>A <c>Send</c> or <c>Schedule</c> was not followed by a method.</summary>
+    public bool IsUnfinished => Volatile.Read(ref unfinished) > 0;
+
+    /// <summary>The state right after it was cleared.</summary>
+    public byte[]? ClearedState { get; set; }
+
+    public static long CountOf(StoredValue? counter) =>
+        counter is null ? 0 : Counter.Parser.ParseFrom(counter.Bytes).Value;
+
+    public EntitySender<T> Begin<T>(Action<Message> add)
+        where T : Entity
+    {
+        Interlocked.Increment(ref unfinished);
+        return new(context.Serializer, invocation =>
+        {
+            // It throws if the sender was kept for a later turn.
+            if (EntityTurn.Current is not { IsRunning: true } turn || turn.Changes != this)
+                throw new InvalidOperationException("The turn that called Send or Schedule has ended.");
+            add(new() { Invocation = invocation, Trace = Activity.Current?.Id ?? "" });
+            Interlocked.Decrement(ref unfinished);
+        });
+    }
+
+    public void Send(Envelope envelope)
+    {
+        lock (gate)
+            (messages ??= []).Add(envelope);
+    }
+
+    public void Publish(ByteString value)
+    {
+        lock (gate)
+            (events ??= []).Add(value);
+    }
+
+    public void SetState(byte[]? bytes) => Set(type, bytes is null ? null : new(bytes, 0));
+
+    public void Set(string kind, string rest, IMessage value, long expiresMs) =>
+        Set(ValueNames.Of(type, kind, rest), new(value.ToByteArray(), expiresMs));
+
+    public void Delete(string kind, string rest) => Set(ValueNames.Of(type, kind, rest), null);
+
+    public void StartTimer(string name, StoredTimer timer)
+    {
+        timer.Message.Position = ValueNames.Position(context.Transport.Dice.NextInt64());
+        SetTimer(name, timer, TimerPolicy.DueOf(timer));
+    }
+
+    public void SetTimer(string name, StoredTimer timer, DateTimeOffset wake) =>
+        Set(ValueNames.Timer, name, timer, Bookkeeping.ExpiryOf(wake.ToUnixTimeMilliseconds()));
+
+    /// <summary>Returns the size of the changes.</summary>
+    public int WriteTo(ShardTransaction transaction)
+    {
+        lock (gate)
+        {
+            if (messages is not null)
+                NumberMessages(messages, Last(ValueNames.Outbox));
+            if (events is not null)
+                NumberEvents(events, Last(ValueNames.Event));
+            var bytes = 0;
+            foreach (var (name, value) in values)
+            {
+                if (value is null)
+                    transaction.Delete(new(key, name));
+                else
+                    transaction.Store(new(key, name), value);
+                bytes += StoredValue.SizeOf(new(key, name), value);
+            }
+
+            return bytes;
+        }
+
+        long Last(string kind) => CountOf(transaction.Find(new(key, ValueNames.Of(type, ValueNames.Last, kind))));
+    }
+
+    private void Set(string name, StoredValue? value)
+    {
+        lock (gate)
+            values[name] = value;
+    }
+
+    private void NumberMessages(List<Envelope> envelopes, long last)
+    {
+        last = Math.Max(last, context.Now.UtcTicks);
+        foreach (var envelope in envelopes)
+        {
+            var position = envelope.Message.Position = ValueNames.Position(++last);
+            Set(ValueNames.Outbox, $"{envelope.Receiver.Digest}/{position}", envelope, Bookkeeping.ExpiryOf(0));
+        }
+
+        Set(ValueNames.Last, ValueNames.Outbox, new Counter { Value = last }, context.ExpiryAfter(positionLasts));
+    }
+
+    private void NumberEvents(List<ByteString> published, long last)
+    {
+        var (expiresMs, kept) = (context.ExpiryAfter(context.Options.EventRetention), context.Options.MaxEvents);
+        foreach (var value in published)
+        {
+            var name = ValueNames.Of(type, ValueNames.Event, ValueNames.Position(++last));
+            Set(name, new(value.ToByteArray(), expiresMs));
+            if (last > kept)
+                Delete(ValueNames.Event, ValueNames.Position(last - kept));
+        }
+
+        Set(ValueNames.Last, ValueNames.Event, new Counter { Value = last }, 0);
+    }
+}

@@ -1,0 +1,61 @@
+using Divvy.Client.Storage;
+
+namespace Divvy.Entities.Turns;
+
+/// <summary>An entity that is in memory: its queue of turns, and its object. Guarded by its own monitor.</summary>
+internal sealed class Activation(string type, string key)
+{
+    private List<Resident>? retired;
+    private int counted;
+
+    public (string Type, string Key) Id => (type, key);
+
+    public TurnQueue<Ticket> Queue { get; } = new();
+
+    public Resident? Resident { get; private set; }
+
+    /// <summary>All that its turns have written or seen is stored when this batch is. Only running turns use it.
+    /// </summary>
+    public WriteBatch? Pending { get; set; }
+
+    /// <summary>What it has written since it last waited for the store.</summary>
+    public int PendingBytes { get; set; }
+
+    public int IdleTicks { get; set; }
+
+    /// <summary>It is no longer the entity's activation.</summary>
+    public bool IsEvicted { get; set; }
+
+    /// <summary>The next turn creates the object again from the stored state.</summary>
+    public void Retire()
+    {
+        if (Resident is not null)
+            (retired ??= []).Add(Resident);
+        Resident = null;
+    }
+
+    /// <summary>Takes a new object. One that a turn has created after its time is only disposed.</summary>
+    public void Adopt(Resident resident, bool isCurrent)
+    {
+        if (isCurrent && Resident is null)
+            Resident = resident;
+        else
+            (retired ??= []).Add(resident);
+    }
+
+    /// <summary>The objects to dispose, once no turn can use them.</summary>
+    public List<Resident>? TakeRetired()
+    {
+        if (retired is null || Queue.Running.Count > 0)
+            return null;
+        (var all, retired) = (retired, null);
+        return all;
+    }
+
+    /// <summary>By how much its memory has changed since the last call.</summary>
+    public int Recount()
+    {
+        var before = counted;
+        return (counted = Resident?.Size ?? 0) - before;
+    }
+}

@@ -1,0 +1,65 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+using Google.Protobuf;
+
+namespace Divvy.Entities.Turns;
+
+/// <summary>A call, which takes effect once however often it arrives (E5).</summary>
+/// <remarks>A call that changes something stores its reply in the receipt of its slot. One that changes nothing needs
+/// a receipt only if it is a retry: its first attempt could still arrive, and take effect after its caller was told
+/// otherwise.</remarks>
+internal sealed class CallSource(EntityRequest request) : ITurnSource
+{
+    /// <summary>How long a receipt outlasts its caller's patience. It covers clocks that differ, and pauses.</summary>
+    private static readonly TimeSpan margin = TimeSpan.FromMinutes(2);
+
+    private readonly Call call = request.Call;
+
+    public Invocation Invocation => call.Invocation;
+
+    public (string Lane, string Id) Identity => call.Once is { } once
+        ? (once.Name, once.Id is "" ? "key" : once.Id)
+        : (call.Slot, ValueNames.Position(call.Number));
+
+    public IEnumerable<string> Chain => call.Chain;
+
+    private ByteString Hash => field ??= ByteString.CopyFrom(ValueNames.Digest(call.Invocation.ToByteArray()));
+
+    public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
+    {
+        if (turn.IsReadOnly)
+            return null;
+        if (Read(view.Ahead(turn.KeyOf(ValueNames.Slot, call.Slot))) is { } last && last.Number >= call.Number)
+            return last.Number == call.Number ? last.Reply : Obsolete();
+        if (call.Once is not { } once || Read(view.Ahead(turn.KeyOf(ValueNames.Once, once.Name))) is not { } first)
+            return null;
+        if (first.Once.Id == once.Id && first.RequestHash == Hash)
+            return first.Reply;
+        if (once.Id is "")
+            return EntityReply.Failed(Outcome.KeyReused, "The idempotency key was used for another request.");
+        return once.Generation < first.Once.Generation ? Obsolete() : null;
+    }
+
+    public void End(EntityTurn turn, EntityReply reply)
+    {
+        var (context, life) = (turn.Context, TimeSpan.FromMilliseconds(call.PatienceMs) + margin);
+        if (reply.IsDone && call.Once is { } once)
+        {
+            turn.Changes.Set(
+                ValueNames.Once, once.Name, new Receipt { Reply = reply, Once = once, RequestHash = Hash },
+                context.ExpiryAfter(once.Id is "" ? context.Options.IdempotencyRetention : life));
+        }
+
+        if (turn.Staged is not null || request.IsRetry)
+        {
+            turn.Changes.Set(
+                ValueNames.Slot, call.Slot, new Receipt { Reply = reply, Number = call.Number },
+                context.ExpiryAfter(life));
+        }
+    }
+
+    private static Receipt? Read(StoredValue? stored) => stored is null ? null : Receipt.Parser.ParseFrom(stored.Bytes);
+
+    private static EntityReply Obsolete() =>
+        EntityReply.Failed(Outcome.Unavailable, "A later call of the same caller has arrived before this one.");
+}

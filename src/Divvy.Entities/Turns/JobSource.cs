@@ -1,0 +1,33 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+
+namespace Divvy.Entities.Turns;
+
+/// <summary>Sets the timer of a job, unless the stored one is the same. It runs no method.</summary>
+internal sealed class JobSource(EntityJob job, Invocation invocation) : ITurnSource
+{
+    public Invocation Invocation => invocation;
+
+    public (string Lane, string Id) Identity => (EntityJob.TimerName, "");
+
+    public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
+    {
+        var stored = view.Ahead(turn.KeyOf(ValueNames.Timer, EntityJob.TimerName));
+        var timer = stored is null ? null : StoredTimer.Parser.ParseFrom(stored.Bytes);
+        var isOnSchedule = job.Schedule.Equals(timer?.Schedule);
+        if (isOnSchedule && invocation.Equals(timer!.Message.Invocation))
+            return new();
+        turn.Changes.StartTimer(EntityJob.TimerName, new()
+        {
+            Message = new() { Invocation = invocation },
+            DueTicks = isOnSchedule ? timer!.DueTicks : TimerPolicy.First(job.Schedule, turn.Context.Now).UtcTicks,
+            Schedule = job.Schedule,
+            IsJob = true,
+        });
+        return new();
+    }
+
+    public void End(EntityTurn turn, EntityReply reply)
+    {
+    }
+}

@@ -1,0 +1,56 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+
+namespace Divvy.Entities.Turns;
+
+/// <summary>One message of a delivery, which is applied once and in order (E6, E11).</summary>
+/// <remarks><para>The receiver keeps a mark for each sender: the position of the last message that it has applied or
+/// parked. A sender always begins with its oldest message, so whatever is above the mark is new.</para>
+/// <para>A mark may be dropped only when no repeat can arrive. So the receiver later probes the sender, and lets the
+/// mark expire once the sender has deleted those messages. A delivery that was sent before that is too old by then.
+/// </para></remarks>
+internal sealed class MessageSource(Delivery delivery, int index) : ITurnSource
+{
+    /// <summary>The age, by either clock, from which a delivery is rejected.</summary>
+    public static readonly TimeSpan MaxAge = TimeSpan.FromMinutes(2);
+
+    public static readonly TimeSpan ProbeAfter = TimeSpan.FromSeconds(30);
+
+    private readonly Message message = delivery.Messages[index];
+    private readonly string sender = delivery.Sender.Digest;
+
+    public Invocation Invocation => message.Invocation;
+
+    public (string Lane, string Id) Identity => (sender, message.Position);
+
+    public string? Trace => message.Trace is "" ? null : message.Trace;
+
+    public bool IsParked { get; private set; }
+
+    public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
+    {
+        var stored = view.Ahead(turn.KeyOf(ValueNames.Mark, sender));
+        var mark = stored is null ? "" : Mark.Parser.ParseFrom(stored.Bytes).Position;
+        if (string.CompareOrdinal(mark, message.Position) >= 0)
+            return new();
+        if (index > 0 && string.CompareOrdinal(mark, delivery.Messages[index - 1].Position) < 0)
+            return EntityReply.Failed(Outcome.Unavailable, "The write of the message before has failed.");
+        var age = TimeSpan.FromMilliseconds(turn.Context.NowMs - delivery.SentMs);
+        return age.Duration() < MaxAge ? null : EntityReply.Failed(
+            Outcome.Unavailable, $"The delivery is {age.TotalSeconds:0} s old, or the clocks differ by that much.");
+    }
+
+    public void End(EntityTurn turn, EntityReply reply)
+    {
+        var context = turn.Context;
+        if (!reply.IsDone && message.Attempts + 1 < context.Options.MaxAttempts)
+            return;
+        if (IsParked = !reply.IsDone)
+            Parking.Park(turn, Parking.IdOf($"{sender}/{message.Position}"), message, reply, delivery.Sender.Text);
+        var expiresMs = delivery.KeepMs > 0
+            ? context.ExpiryAfter(TimeSpan.FromMilliseconds(delivery.KeepMs))
+            : Bookkeeping.ExpiryOf(context.ExpiryAfter(ProbeAfter));
+        turn.Changes.Set(
+            ValueNames.Mark, sender, new Mark { Sender = delivery.Sender, Position = message.Position }, expiresMs);
+    }
+}

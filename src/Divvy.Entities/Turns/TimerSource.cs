@@ -1,0 +1,71 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+
+namespace Divvy.Entities.Turns;
+
+/// <summary>A timer that may be due (E7). The stored timer alone decides, once the turn has begun. So a firing that was
+/// queued before the timer was cancelled, replaced or fired has no effect.</summary>
+internal sealed class TimerSource(string name) : ITurnSource
+{
+    private StoredTimer timer = null!;
+
+    public Invocation Invocation => timer.Message.Invocation;
+
+    public (string Lane, string Id) Identity => ($"timer/{name}", $"{timer.Message.Position}/{timer.DueTicks}");
+
+    /// <summary>The occurrences of a recurring timer would make one endless trace.</summary>
+    public string? Trace => timer.Schedule is null && timer.Message.Trace is not "" ? timer.Message.Trace : null;
+
+    public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
+    {
+        var (context, key) = (turn.Context, turn.KeyOf(ValueNames.Timer, name));
+        var now = context.Now;
+        if (view.Ahead(key) is not { } stored || Bookkeeping.DueOf(key, stored.ExpiresMs) > context.NowMs)
+            return new();
+        timer = StoredTimer.Parser.ParseFrom(stored.Bytes);
+        if (now < TimerPolicy.DueOf(timer))
+            return new();
+        if (timer.IsJob && !context.Jobs.Any(job => (job.Entity.Type, job.Entity.Key) == (turn.Type, turn.Key)))
+        {
+            turn.Changes.Delete(ValueNames.Timer, name);
+            return new();
+        }
+
+        // Before the method, which may cancel or replace it.
+        Advance(turn, now);
+        if (TimerPolicy.IsSkipped(timer, now))
+            return new();
+        if (timer.Message.Attempts == 0)
+            EntityTelemetry.Fires(turn, now - TimerPolicy.DueOf(timer));
+        return null;
+    }
+
+    public void End(EntityTurn turn, EntityReply reply)
+    {
+        if (reply.IsDone)
+            return;
+        var (now, failed) = (turn.Context.Now, Parking.Failed(timer.Message, reply));
+        if (failed.Attempts < turn.Context.Options.MaxAttempts)
+        {
+            turn.Changes.SetTimer(name, new(timer) { Message = failed }, now + TimerPolicy.RetryDelay(failed.Attempts));
+            return;
+        }
+
+        // The occurrences of a recurring timer share an identifier, so only its last failure is kept.
+        Parking.Park(turn, Parking.IdOf(timer.Message.Position), timer.Message, reply, $"timer {name}");
+        Advance(turn, now);
+    }
+
+    private void Advance(EntityTurn turn, DateTimeOffset now)
+    {
+        if (TimerPolicy.Next(timer, now) is not { } next)
+        {
+            turn.Changes.Delete(ValueNames.Timer, name);
+            return;
+        }
+
+        var following = new StoredTimer(timer) { DueTicks = next.UtcTicks };
+        (following.Message.Attempts, following.Message.Error) = (0, "");
+        turn.Changes.SetTimer(name, following, next);
+    }
+}

@@ -1,0 +1,151 @@
+using System.Runtime.CompilerServices;
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+
+namespace Divvy.Entities.Turns;
+
+/// <summary>Runs the turns of one shard's entities. Thread-safe.</summary>
+/// <remarks><para>A turn starts from the entity's values as they will be after the writes in flight, and ends with one
+/// transaction (E2). The next turn starts at once, so many turns of a key share a commit. In return a reply is only
+/// provisional until the batch that it depends on is stored (E3).</para>
+/// <para>A batch that fails takes all later ones with it. A turn that was running then finds that its dependency has
+/// failed, and is retried. An object is used only while its state is the store's, so the same check covers a failed
+/// write, an eviction from the cache and an operator's repair (E4).</para></remarks>
+internal sealed class TurnRunner(EntityContext context, OpenShard shard)
+{
+    /// <summary>An entity then waits for its writes, so that it cannot fill the shard's queue of batches.</summary>
+    private const int MaxPendingBytes = 1 << 20;
+
+    public Activations Activations { get; } = new(context, shard);
+
+    public EntityTurn NewTurn(string type, string key, ITurnSource source, bool isReadOnly, CancellationToken token) =>
+        new(context, shard, type, key, source, token) { IsReadOnly = isReadOnly };
+
+    /// <summary>Runs a turn, and waits until its reply is durable.</summary>
+    /// <exception cref="ShardStoreException">The turn was not run, or its outcome is unknown.</exception>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<EntityReply> RunAsync(EntityTurn turn, CancellationToken cancellationToken)
+    {
+        var reply = await StartAsync(turn, cancellationToken).ConfigureAwait(false);
+        if (turn.Dependency is { } batch)
+            await shard.ConfirmAsync(batch, turn.Key, cancellationToken).ConfigureAwait(false);
+        return reply;
+    }
+
+    /// <summary>Runs a turn. Its reply counts only once <see cref="EntityTurn.Dependency"/> is stored.</summary>
+    /// <exception cref="ShardStoreException">The turn has changed nothing.</exception>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<EntityReply> StartAsync(EntityTurn turn, CancellationToken cancellationToken)
+    {
+        var ticket = new Ticket(turn);
+        var activation = Activations.Enter(ticket);
+        KeyLoader.Hold? hold = null;
+        try
+        {
+            if (ticket.Started is { } started)
+                await started.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+            if ((hold = shard.Loader?.Take([turn.Key])) is { } loading)
+                await loading.Loaded.WaitAsync(cancellationToken).ConfigureAwait(false);
+            if (!turn.IsReadOnly && activation is { PendingBytes: > MaxPendingBytes, Pending: { } backlog })
+            {
+                activation.PendingBytes = 0;
+                await shard.ConfirmAsync(backlog, turn.Key, cancellationToken).ConfigureAwait(false);
+            }
+
+            if (Begin(turn, activation, out var stored) is { } known)
+                return Commit(turn, activation, stored, known);
+            var reply = await MethodRun.RunAsync(ticket, activation, stored, cancellationToken).ConfigureAwait(false);
+            return turn.IsReadOnly ? reply : Finish(turn, activation, stored, reply);
+        }
+        finally
+        {
+            Activations.Leave(activation, ticket);
+            if (hold is { } held)
+                shard.Loader!.Release(held);
+        }
+    }
+
+    private static bool HasFailed(WriteBatch? batch) => batch?.Outcome.Task is { IsCompleted: true, Result: not null };
+
+    private static void Retire(Activation activation)
+    {
+        lock (activation)
+            activation.Retire();
+    }
+
+    private EntityReply? Begin(EntityTurn turn, Activation activation, out StoredValue? stored)
+    {
+        using var view = shard.View();
+        stored = view.Ahead(new(turn.Key, turn.Type));
+        var known = turn.Source.Begin(turn, view);
+        lock (activation)
+        {
+            if (HasFailed(activation.Pending) || !Resident.AreEqual(activation.Resident?.Stored, stored?.Bytes))
+                activation.Retire();
+            // Otherwise all that the turn can see was written by the turns before it.
+            if (activation.Resident is null || known is not null)
+                activation.Pending = view.Newest;
+            else if (activation.Pending?.Outcome.Task.IsCompleted == true)
+                activation.Pending = null;
+            turn.Dependency = activation.Pending;
+        }
+
+        return known;
+    }
+
+    private EntityReply Finish(EntityTurn turn, Activation activation, StoredValue? stored, EntityReply reply)
+    {
+        try
+        {
+            if (reply.IsDone)
+            {
+                turn.Source.End(turn, reply);
+                return Commit(turn, activation, stored, reply);
+            }
+        }
+        catch (Exception failure)
+        {
+            Retire(activation);
+            if (failure is not ShardStoreException { Failure: ShardStoreFailure.TooLarge } large)
+                throw;
+            reply = EntityReply.Of(large);
+            EntityTelemetry.LogFailed(context.Log, null, turn, reply.Cause);
+        }
+
+        turn.DiscardChanges();
+        turn.Source.End(turn, reply);
+        return Commit(turn, activation, stored, reply);
+    }
+
+    private EntityReply Commit(EntityTurn turn, Activation activation, StoredValue? stored, EntityReply reply)
+    {
+        if (turn.Staged is not { } changes)
+            return reply;
+        if (changes.HasMessages)
+            RejectIfOutboxIsFull(turn);
+        turn.Dependency = activation.Pending = shard.Write(turn.Key, transaction =>
+        {
+            if (HasFailed(turn.Dependency)
+                || !Resident.AreEqual(transaction.Find(new(turn.Key, turn.Type))?.Bytes, stored?.Bytes))
+            {
+                throw new ShardStoreException(
+                    ShardStoreFailure.Unavailable, "An earlier write failed, or an operator changed the state.");
+            }
+
+            activation.PendingBytes += changes.WriteTo(transaction);
+        });
+        return reply;
+    }
+
+    private void RejectIfOutboxIsFull(EntityTurn turn)
+    {
+        var (outbox, most) = (turn.KeyOf(ValueNames.Outbox), context.Options.MaxOutbox);
+        using var view = shard.View();
+        if (view.From(outbox, outbox.Name).Skip(most - 1).Any())
+        {
+            throw new ShardStoreException(
+                ShardStoreFailure.Overloaded,
+                $"The entity has {most} undelivered messages, which is Divvy:Entities:MaxOutbox; retry later.");
+        }
+    }
+}

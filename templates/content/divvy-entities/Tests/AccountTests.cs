@@ -1,0 +1,22 @@
+using Microsoft.Extensions.Time.Testing;
+
+namespace DivvyEntities.Tests;
+
+public sealed class AccountTests
+{
+    [Fact]
+    public async Task MonthlyPayment_SurvivesTheCrashOfItsOwner()
+    {
+        var clock = new FakeTimeProvider();
+        await using var cluster = await TestCluster.StartAsync<Program>(3, options => options.TimeProvider = clock);
+        var client = cluster.CreateClient();
+        await client.PostAsync("/accounts/ann/deposit?amount=100", null);
+        await client.PutAsync("/accounts/ann/monthly?to=bob&amount=30", null);
+
+        await cluster.OwnerOf("ann").CrashAsync();
+        clock.Advance(TimeSpan.FromDays(31));
+        await cluster.WaitForEntitiesAsync();
+
+        Assert.Equal("30", await client.GetStringAsync("/accounts/bob"));
+    }
+}

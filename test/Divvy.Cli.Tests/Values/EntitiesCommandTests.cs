@@ -1,0 +1,65 @@
+using System.Text.Json;
+using Divvy.Commands.Output;
+using Divvy.Entities;
+using Divvy.TestKit;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Divvy.Cli.Tests.Values;
+
+[Trait("Category", "Slow")]
+public sealed class EntitiesCommandTests
+{
+    [Fact]
+    public async Task ParkedMessages_AreShownRetriedAndDropped()
+    {
+        await using var cluster = await ValueCluster.StartAsync("--shards 4");
+        cluster.ConfigureServices = services => services.AddEntity<Door>().AddEntityClient(ValueCluster.Space, options => options.MaxAttempts = 1);
+        var door = (await cluster.AddInstanceAsync("a")).Services.GetRequiredService<EntityClient>().Get<Door>("front");
+        (await cluster.RunAsync("entities parked")).ShouldBe("Nothing is parked.");
+        await door.KnockAsync("ann");
+        await door.KnockAsync("\u001b[2Jbob");
+        await Eventually.Until(async () => (await cluster.RunAsync("entities parked")).Split('\n').Length == 3, "two parked messages");
+
+        var shown = await cluster.RunAsync("entities show Door front");
+        shown.ShouldStartWith("""State: {"knocks":2,"isOpen":false,"guests":[]}""");
+        shown.ShouldMatch(@"Door +front +timer +lock +Open\(false\) +\S+Z +0 3 \* \* \* in UTC +0");
+        shown.ShouldMatch("""parked +\w{16} +Enter\("ann"\) +\S+Z +from Door/front +1 +System.InvalidOperationException: It is closed to ann""");
+        shown.ShouldNotContain("\u001b");
+        (await cluster.RunAsync("entities list Door")).ShouldMatch("^KEY +STATE\nfront +{");
+        var ids = JsonDocument.Parse(await cluster.RunAsync("entities parked -o json")).RootElement.EnumerateArray()
+            .OrderBy(one => one.GetProperty("call").GetString()!.Length).Select(one => one.GetProperty("id").GetString()).ToList();
+
+        await door.OpenAsync(true);
+        await cluster.RunAsync($"entities drop Door front {ids[1]} --token operate", ExitCode.Denied);
+        await cluster.RunAsync($"entities drop Door front {ids[1]}");
+        await cluster.RunAsync($"entities retry Door front {ids[0]}");
+
+        await Eventually.Until(async () => await cluster.RunAsync("entities parked") == "Nothing is parked.", "the retry");
+        (await cluster.RunAsync("entities show Door front")).ShouldContain("""guests":["ann"]""");
+        (await cluster.RunAsync($"entities retry Door front {ids[0]}", ExitCode.NotFound)).ShouldContain("has no parked message");
+        (await cluster.RunAsync("entities show door front", ExitCode.NotFound)).ShouldContain("has no state");
+    }
+}
+
+public sealed class Door : Entity<Door.Hall>
+{
+    public void Knock(string guest)
+    {
+        State.Knocks++;
+        Send<Door>(Key).Enter(guest);
+        Schedule<Door>("lock", Recurrence.Cron("0 3 * * *")).Open(false);
+    }
+
+    public void Open(bool isOpen) => State.IsOpen = isOpen;
+
+    public void Enter(string guest) => State.Guests.Add(State.IsOpen ? guest : throw new InvalidOperationException($"It is closed to {guest}."));
+
+    public sealed class Hall
+    {
+        public int Knocks { get; set; }
+
+        public bool IsOpen { get; set; }
+
+        public List<string> Guests { get; } = [];
+    }
+}

@@ -1,0 +1,105 @@
+using System.Text;
+using Divvy.Entities.Protocol;
+using Divvy.Entities.Tests.Fixtures;
+using Google.Protobuf;
+
+namespace Divvy.Entities.Tests;
+
+/// <summary>Calls that are repeated, and calls between versions.</summary>
+public sealed class CallTests
+{
+    [Fact]
+    public async Task IdempotencyKey_TakesEffectOnceForItsRetention()
+    {
+        await using var world = await World.StartAsync();
+        (await world["k"].WithIdempotencyKey("one").AppendAsync("x")).ShouldBe(1);
+        await world["k"].AppendAsync("y");
+        await world.Cluster.OwnerOf("k").CrashAsync();
+        await world.AdvanceAsync(TimeSpan.FromMinutes(59));
+
+        (await world["k"].WithIdempotencyKey("one").AppendAsync("x")).ShouldBe(1);
+        (await Should.ThrowAsync<EntityException>(world["k"].WithIdempotencyKey("one").AppendAsync("z"))).Failure.ShouldBe(EntityFailure.KeyReused);
+        await world.AdvanceAsync(TimeSpan.FromMinutes(20));
+        (await world["k"].WithIdempotencyKey("one").AppendAsync("x")).ShouldBe(3);
+    }
+
+    [Fact]
+    public async Task Owner_CrashesInATurn_TheCallerDoesNotNoticeAndItsCallsTakeEffectOnce()
+    {
+        await using var world = await World.StartAsync(3);
+        var other = Enumerable.Range(0, 100).Select(number => $"key-{number}").First(key => world.Cluster.OwnerOf(key) != world.Cluster.OwnerOf("k"));
+        world.Script.Hold("asked");
+        var call = world["k"].AskAsync(other, "x");
+        await world.EnteredAsync("asked");
+        world.Script.Steps.Clear();
+
+        await world.Cluster.OwnerOf("k").CrashAsync();
+        await call;
+
+        world.Script.RunsOf("asked").ShouldBe(2);
+        (await world["k"].ItemsAsync()).ShouldBe(["asked"]);
+        (await world[other].ItemsAsync()).ShouldBe(["x"]);
+    }
+
+    [Fact]
+    public async Task Attempt_ThatArrivesLate_HasNoEffect()
+    {
+        await using var world = await World.StartAsync();
+        world.Script.Fail("x");
+        (await SendAsync(world, number: 1, isRetry: true, "Append", "\"x\"")).Outcome.ShouldBe(Outcome.MethodFailed);
+        world.Script.Steps.Clear();
+
+        (await SendAsync(world, number: 1, isRetry: false, "Append", "\"x\"")).Outcome.ShouldBe(Outcome.MethodFailed);
+        (await SendAsync(world, number: 2, isRetry: false, "Append", "\"y\"")).Result.ToStringUtf8().ShouldBe("1");
+        (await SendAsync(world, number: 2, isRetry: true, "Append", "\"y\"")).Result.ToStringUtf8().ShouldBe("1");
+        (await SendAsync(world, number: 1, isRetry: false, "Append", "\"x\"")).Outcome.ShouldBe(Outcome.Unavailable);
+
+        (await world["k"].ItemsAsync()).ShouldBe(["y"]);
+    }
+
+    [Fact]
+    public async Task Receipts_FollowTheConcurrencyAndExpire()
+    {
+        await using var world = await World.StartAsync();
+        for (var call = 0; call < 20; call++)
+            await world["k"].AppendAsync("x");
+        (await world.ValuesAsync("k", ValueNames.Slot)).Count.ShouldBe(1);
+
+        await world.AdvanceAsync(TimeSpan.FromMinutes(4));
+
+        (await world.ValuesAsync("k", ValueNames.Slot)).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData("Done", "Cancel", "\"a parameter was added\"")]
+    [InlineData("Done", "Cancel", "\"name\"", "\"step\"", "\"the caller has added one\"")]
+    [InlineData("The argument 'item' cannot be read. It is missing", "Append")]
+    [InlineData("The argument 'item' cannot be read", "Append", "7")]
+    [InlineData("The owner's version of Probe has no method Gone", "Gone")]
+    public async Task Call_OfAnotherVersion_RunsOrNamesTheDifference(string expected, string method, params string[] arguments)
+    {
+        await using var world = await World.StartAsync(1);
+
+        var reply = await SendAsync(world, 1, isRetry: false, method, arguments);
+
+        (reply.IsDone ? "Done" : reply.Error).ShouldStartWith(expected);
+    }
+
+    [Fact]
+    public async Task Method_ThatTheCallerTakesForReadOnly_StillTakesEffectOnce()
+    {
+        await using var world = await World.StartAsync();
+
+        await EntityInvocation.Of(world["k"], "Append").With("x").CallAsync(world["k"], isReadOnly: true, default);
+
+        (await world["k"].ItemsAsync()).ShouldBe(["x"]);
+        (await world.ValuesAsync("k", ValueNames.Slot)).Count.ShouldBe(1);
+    }
+
+    private static async Task<EntityReply> SendAsync(World world, int number, bool isRetry, string method, params string[] arguments)
+    {
+        var invocation = new Invocation { Method = method, Arguments = { arguments.Select(one => ByteString.CopyFrom(one, Encoding.UTF8)) } };
+        var call = new Call { Invocation = invocation, Slot = "slot", Number = number };
+        return await world.ClientFor("k").Transport.SendAsync("k", new() { Type = nameof(Probe), IsRetry = isRetry, Call = call }, default);
+    }
+}

@@ -1,0 +1,73 @@
+using Divvy.Client.Storage;
+using Divvy.Core.Keys;
+using Divvy.Entities.Protocol;
+using Divvy.Testing;
+using Divvy.TestKit;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Entities.Tests.Fixtures;
+
+/// <summary>The sample application with <see cref="Probe"/>, as a cluster on virtual time.</summary>
+internal sealed class World : IAsyncDisposable
+{
+    public const string Space = "demo";
+
+    public TestCluster Cluster { get; private set; } = null!;
+
+    public JumpingClock Clock { get; } = new();
+
+    public Script Script { get; } = new();
+
+    public CollectedLog Log { get; } = new(LogLevel.Warning);
+
+    public static async Task<World> StartAsync(
+        int instances = 2,
+        Action<EntityOptions>? options = null,
+        ValueLoading loading = ValueLoading.Resident,
+        Action<IServiceCollection>? more = null,
+        string? database = null)
+    {
+        var world = new World();
+        world.Cluster = await TestCluster.StartAsync<Account>(instances, cluster =>
+        {
+            (cluster.TimeProvider, cluster.Shards, cluster.UseDatabase) = (world.Clock, 4, database is not null);
+            cluster.ConfigureWebHost = host => host.ConfigureServices(services =>
+            {
+                services.AddSingleton(world.Script).AddScoped<Scoped>().AddEntity<Probe>().AddEntityClient(Space, options);
+                services.AddShardStore(Space, store => (store.Loading, store.ConnectionString) = (loading, database));
+                services.AddLogging(logging => logging.ClearProviders().AddProvider(world.Log));
+                more?.Invoke(services);
+            });
+        });
+        return world;
+    }
+
+    /// <summary>The client of an instance that does not own the key, if there is one.</summary>
+    public EntityClient ClientFor(string key) =>
+        (Cluster.Instances.FirstOrDefault(one => one != Cluster.OwnerOf(key)) ?? Cluster.Instances[0]).Services.GetRequiredService<EntityClient>();
+
+    public EntityRef<Probe> this[string key] => ClientFor(key).Get<Probe>(key);
+
+    public OpenShards ShardsOf(string key) => Cluster.OwnerOf(key).Services.GetRequiredKeyedService<OpenShards>(Space);
+
+    /// <summary>The values of a kind that a probe has stored, by the rest of their names.</summary>
+    public async Task<Dictionary<string, StoredValue>> ValuesAsync(string key, string kind) =>
+        await ShardsOf(key).Require(KeyHash.Of(key)).UseAsync(key, ValueNames.Of(nameof(Probe), kind), (shard, prefix) =>
+        {
+            using var view = shard.View();
+            return view.From(new(key, prefix), prefix).ToDictionary(one => one.Key.Name[prefix.Length..], one => one.Value);
+        }, default);
+
+    public Task WriteAsync(string key, string name, StoredValue? value) => new RawValues(ShardsOf(key)).WriteAsync(new(key, name), value, default);
+
+    public Task AdvanceAsync(TimeSpan by)
+    {
+        Clock.Advance(by);
+        return Cluster.WaitForEntitiesAsync();
+    }
+
+    public Task EnteredAsync(string step, int times = 1) => Eventually.Until(() => Script.RunsOf(step) >= times, $"the step {step}");
+
+    public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+}

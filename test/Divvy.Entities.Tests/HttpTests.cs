@@ -1,0 +1,99 @@
+using System.Net;
+using System.Security.Claims;
+using Divvy.Client.AspNetCore;
+using Divvy.Client.Storage;
+using Divvy.Entities.Tests.Fixtures;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Divvy.Entities.Tests;
+
+/// <summary>The <c>Idempotency-Key</c> header.</summary>
+public sealed class HttpTests
+{
+    [Theory]
+    [InlineData("/accounts/a/deposit?amount=")]
+    [InlineData("/plain/a?amount=")]
+    public async Task Request_Repeated_TakesEffectOnceForEachUserAndKey(string path)
+    {
+        await using var world = await StartAsync();
+        (await PostAsync(world, $"{path}5", "one")).ShouldBe("200 5");
+        await world.Cluster.OwnerOf("a").CrashAsync();
+
+        (await PostAsync(world, $"{path}5", "one")).ShouldBe("200 5");
+        (await PostAsync(world, $"{path}6", "one")).ShouldMatch("^422 .*another request");
+        (await PostAsync(world, $"{path}5", "one", user: "bob")).ShouldBe("200 10");
+        (await PostAsync(world, $"{path}5", "two")).ShouldBe("200 15");
+        (await PostAsync(world, $"{path}5", "")).ShouldBe("200 20");
+        (await PostAsync(world, $"{path}5", "")).ShouldBe("200 25");
+    }
+
+    [Fact]
+    public async Task Endpoint_RepeatedWhileItRuns_WaitsForTheFirstResponse()
+    {
+        await using var world = await StartAsync();
+        var held = world.Script.Hold("written");
+        var first = PostAsync(world, "/plain/a?amount=5", "one");
+        await world.EnteredAsync("written");
+
+        var second = PostAsync(world, "/plain/a?amount=5", "one");
+        held.SetResult();
+
+        (await Task.WhenAll(first, second)).ShouldBe(["200 5", "200 5"]);
+    }
+
+    [Theory]
+    [InlineData("begun", "^200 5$")]
+    [InlineData("written", "^409 .*has taken effect")]
+    public async Task Endpoint_ThatFails_RunsAgainOnlyIfItHasNotWritten(string step, string repeated)
+    {
+        await using var world = await StartAsync();
+        world.Script.Fail(step);
+        (await PostAsync(world, "/plain/a?amount=5", "one")).ShouldStartWith("500");
+        world.Script.Steps.Clear();
+
+        (await PostAsync(world, "/plain/a?amount=5", "one")).ShouldMatch(repeated);
+        (await PostAsync(world, "/plain/a?amount=0", "")).ShouldBe("200 5");
+    }
+
+    [Fact]
+    public async Task Failures_ThatAnEndpointDoesNotCatch_HaveTheirStatus()
+    {
+        await using var world = await StartAsync();
+        await world.Cluster.WaitForEntitiesAsync();
+        world.Cluster.FailNextWrite(ShardStoreFailure.Full);
+
+        (await world.Cluster.CreateClient().PostAsync("/carts/a/x", null)).StatusCode.ShouldBe(HttpStatusCode.InsufficientStorage);
+        (await PostAsync(world, $"/carts/{new string('k', 1025)}/x", "")).ShouldStartWith("413");
+    }
+
+    private static Task<World> StartAsync() => World.StartAsync(more: services => services.AddSingleton<IStartupFilter, Endpoints>());
+
+    private static async Task<string> PostAsync(World world, string path, string key, string user = "ann")
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, path) { Headers = { { "Idempotency-Key", key }, { "User", user } } };
+        using var response = await world.Cluster.CreateClient().SendAsync(request);
+        return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}".ReplaceLineEndings(" ");
+    }
+
+    private sealed class Endpoints : IStartupFilter
+    {
+        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
+        {
+            next(app.Use((context, inner) =>
+            {
+                context.User = new(new ClaimsIdentity([new("sub", $"{context.Request.Headers["User"]}")], "test"));
+                return inner(context);
+            }));
+            app.UseEndpoints(endpoints => endpoints.MapPost("/plain/{key}", async (string key, int amount, ShardStore store, Script script) =>
+            {
+                await script.RunAsync("begun", default);
+                var sum = await store.UpdateAsync<int>(key, sum => sum + amount);
+                await script.RunAsync("written", default);
+                return Results.Ok(sum);
+            }).RequireShard("key").WithIdempotencyKey());
+        };
+    }
+}

@@ -1,0 +1,145 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+using Divvy.Entities.Tests.Fixtures;
+using Divvy.TestKit;
+using Divvy.TestKit.Databases;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Divvy.Entities.Tests;
+
+public sealed class TimerTests
+{
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
+    [Theory]
+    [InlineData(ValueLoading.Resident)]
+    [InlineData(ValueLoading.OnDemand)]
+    public async Task Timer_ThroughACrash_FiresOnceAndNeverEarly(ValueLoading loading)
+    {
+        await using var world = await World.StartAsync(loading: loading);
+        await FireThroughACrashAsync(world, timers: 20);
+    }
+
+    [InstalledFact("initdb")]
+    [Trait("Category", "Slow")]
+    public async Task Timers_OnPostgreSql_FireOnceAndNeverEarly()
+    {
+        await using var postgres = new Postgres();
+        await postgres.InitializeAsync();
+        await using var world = await World.StartAsync(loading: ValueLoading.OnDemand, database: postgres.Connection);
+        await FireThroughACrashAsync(world, timers: 5000);
+    }
+
+    [Fact]
+    public async Task Timer_CancelledOrReplacedWhileItsFiringWaits_DoesNotFire()
+    {
+        await using var world = await World.StartAsync(1);
+        await world["k"].InAsync("cancelled", Hour, "cancelled");
+        await world["k"].InAsync("replaced", Hour, "replaced");
+        var held = world.Script.Hold("slow");
+        Task[] calls = [world["k"].CancelAsync("cancelled", "slow"), world["k"].InAsync("replaced", Hour, "later")];
+        await world.EnteredAsync("slow");
+
+        world.Clock.Advance(Hour);
+        var shard = (Hosting.EntityShard)world.ShardsOf("k").Require(Core.Keys.KeyHash.Of("k")).Companion!;
+        await Eventually.Until(() => shard.Turns.Activations.WaitingCount == 3, "two firings in the queue");
+        held.SetResult();
+        await Task.WhenAll(calls);
+        await world.Cluster.WaitForEntitiesAsync();
+
+        (await world["k"].ItemsAsync()).ShouldBeEmpty();
+        await world.AdvanceAsync(Hour);
+        (await world["k"].ItemsAsync()).ShouldBe(["later"]);
+    }
+
+    [Theory]
+    [InlineData(MissedOccurrences.FireOnce, 1)]
+    [InlineData(MissedOccurrences.FireAll, 3)]
+    [InlineData(MissedOccurrences.Skip, 0)]
+    public async Task RecurringTimer_AfterAnOutage_FiresAsChosenAndKeepsItsPhase(MissedOccurrences missed, int fired)
+    {
+        await using var world = await World.StartAsync(1);
+        await world["k"].EveryAsync("tick", Hour, missed);
+
+        await world.AdvanceAsync(3.5 * Hour);
+        (await world["k"].ItemsAsync()).Count.ShouldBe(fired);
+        await world.AdvanceAsync(0.5 * Hour);
+
+        (await world["k"].ItemsAsync()).Count.ShouldBe(fired + 1);
+    }
+
+    [Fact]
+    public async Task RecurringTimer_ThatKeepsFailing_IsParkedAndGoesOn()
+    {
+        await using var world = await World.StartAsync(1, options => options.MaxAttempts = 2);
+        world.Script.Fail("tick");
+        await world["k"].EveryAsync("tick", Hour);
+
+        await world.AdvanceAsync(Hour);
+        (world.Script.RunsOf("tick"), (await world.ValuesAsync("k", ValueNames.Parked)).Count).ShouldBe((1, 0));
+        await world.AdvanceAsync(TimeSpan.FromSeconds(1));
+        (world.Script.RunsOf("tick"), (await world.ValuesAsync("k", ValueNames.Parked)).Count).ShouldBe((2, 1));
+        world.Script.Steps.Clear();
+        await world.AdvanceAsync(Hour);
+
+        (await world["k"].ItemsAsync()).ShouldBe(["tick"]);
+    }
+
+    [Fact]
+    public async Task Job_RunsOnceInTheCluster_AndFollowsEachVersion()
+    {
+        string? version = "old";
+        await using var world = await World.StartAsync(3, more: services =>
+        {
+            if (version is { } own)
+                services.AddEntityJob<Probe>("job", Recurrence.Cron("0 * * * *"), probe => probe.Append(own));
+        });
+
+        foreach (var next in new[] { "new", null, null })
+        {
+            await world.Cluster.WaitForEntitiesAsync();
+            await world.AdvanceAsync(Hour);
+            version = next;
+            await world.Cluster.MoveAsync("job", await world.Cluster.AddInstanceAsync());
+        }
+
+        (await world["job"].ItemsAsync()).ShouldBe(["old", "new"]);
+        (await world.ValuesAsync("job", ValueNames.Timer)).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData("30 2 * * *", "2026-03-28T12:00Z", "2026-03-29T01:00Z", "2026-03-30T00:30Z")]
+    [InlineData("30 2 * * *", "2026-10-24T12:00Z", "2026-10-25T00:30Z", "2026-10-26T01:30Z")]
+    [InlineData(" 15  0 9 * * MON ", "2026-01-01T00:00Z", "2026-01-05T08:00:15Z", "2026-01-12T08:00:15Z")]
+    public void Cron_AtAClockChange_OccursOnce(string expression, DateTimeOffset now, DateTimeOffset first, DateTimeOffset second)
+    {
+        var schedule = Recurrence.Cron(expression, "Europe/Berlin").Schedule;
+
+        TimerPolicy.First(schedule, now).ShouldBe(first);
+        TimerPolicy.Next(new() { Schedule = schedule, DueTicks = first.UtcTicks, Message = new() }, first).ShouldBe(second);
+    }
+
+    [Theory]
+    [InlineData("61 * * * *", "UTC", "Minutes")]
+    [InlineData("0 0 30 2 *", "UTC", "never occurs")]
+    [InlineData("0 0 * * *", "Mars/Olympus", "Mars/Olympus")]
+    public void Cron_Invalid_NamesTheCause(string expression, string zone, string cause) =>
+        Should.Throw<ArgumentException>(() => Recurrence.Cron(expression, zone)).Message.ShouldContain(cause);
+
+    private static async Task FireThroughACrashAsync(World world, int timers)
+    {
+        string[] keys = [.. Enumerable.Range(0, timers).Select(number => $"key-{number}")];
+        await Parallel.ForEachAsync(keys, new ParallelOptions { MaxDegreeOfParallelism = 200 }, async (key, _) =>
+            await world[key].InAsync("timer", Hour + TimeSpan.FromTicks(1), "x"));
+        await world.Cluster.Instances[0].CrashAsync();
+
+        await world.AdvanceAsync(Hour);
+        world.Script.RunsOf("x").ShouldBe(0);
+        await world.AdvanceAsync(TimeSpan.FromMilliseconds(1));
+        world.Script.RunsOf("x").ShouldBe(timers);
+        await world.AdvanceAsync(Hour);
+
+        world.Script.RunsOf("x").ShouldBe(timers);
+        (await world[keys[0]].ItemsAsync()).ShouldBe(["x"]);
+    }
+}

@@ -21,9 +21,7 @@ public sealed class MvccExport
     private readonly KeySpace keys;
     private readonly (long Id, long Ttl, long Checkpoint)[] leases;
     private readonly FrameWriter frame = new();
-    private KeyWalk walk;
-    private KeyHistory? history;
-    private (long Mod, int Sub) last;
+    private readonly RecordWalk walk;
     private byte phase = ExportFormat.Header;
     private int leasesWritten;
     private long recordsWritten;
@@ -38,7 +36,7 @@ public sealed class MvccExport
         AppliedIndex = appliedIndex;
         Revision = keys.Revision;
         CompactedRevision = keys.CompactedRevision;
-        walk = new KeyWalk(keys.Index, KeyRange.From(default));
+        walk = new RecordWalk(keys.Index, CompactedRevision, Revision);
         keys.Pins.Add(CompactedRevision);
         isPinned = true;
     }
@@ -109,23 +107,12 @@ public sealed class MvccExport
     {
         for (var left = MaxRecordsPerChunk; left > 0 && frame.Length < maxBytes; left--)
         {
-            if (history is null)
-            {
-                if (!walk.MoveNext())
-                    return true;
-                history = walk.Current!;
-                last = (0, 0);
-            }
-            var index = last.Mod == 0 ? history.FirstKept(CompactedRevision) : history.FirstAfter(last.Mod, last.Sub);
-            if (index == history.Count || history[index].ModRevision > Revision)
-            {
-                history = null;
+            if (!walk.Step(out var record))
+                return true;
+            if (record is null)
                 continue;
-            }
-            var record = history[index];
             frame.Write(record);
             recordsWritten++;
-            last = (record.ModRevision, record.SubRevision);
         }
         return false;
     }

@@ -18,10 +18,8 @@ namespace Divvy.Consensus.Mvcc.Hashing;
 public sealed class HashCursor
 {
     private readonly KeySpace keys;
-    private KeyWalk walk;
+    private readonly RecordWalk walk;
     private StateHash hash = new();
-    private KeyHistory? history;
-    private (long Mod, int Sub) last;
     private bool isPinned;
 
     internal HashCursor(KeySpace keys, long revision)
@@ -30,10 +28,11 @@ public sealed class HashCursor
         CompactedRevision = keys.CompactedRevision;
         Revision = revision > 0 ? revision : keys.Revision;
         Outcome = Check(keys, revision);
-        walk = new KeyWalk(keys.Index, KeyRange.From(default));
+        walk = new RecordWalk(keys.Index, CompactedRevision, Revision);
         IsDone = Outcome != MvccOutcome.Ok;
-        if (!IsDone)
-            Pin(true);
+        isPinned = !IsDone;
+        if (isPinned)
+            keys.Pins.Add(CompactedRevision);
     }
 
     /// <summary>Compacted and FutureRevision are etcd's rejections. A revision that was asked for must be above the
@@ -56,7 +55,11 @@ public sealed class HashCursor
     public bool Step(int maxRecords)
     {
         for (var left = maxRecords; left > 0 && !IsDone; left--)
-            IsDone = !TryHashOne();
+        {
+            IsDone = !walk.Step(out var record);
+            if (record is not null)
+                Add(record);
+        }
         if (IsDone)
             Release();
         return !IsDone;
@@ -66,7 +69,8 @@ public sealed class HashCursor
     public void Release()
     {
         if (isPinned)
-            Pin(false);
+            keys.Pins.Remove(CompactedRevision);
+        isPinned = false;
         IsDone = true;
     }
 
@@ -93,27 +97,6 @@ public sealed class HashCursor
         return revision > keys.Revision ? MvccOutcome.FutureRevision : MvccOutcome.Ok;
     }
 
-    /// <summary>Hashes the next record, or passes a key that has none to hash; false at the end.</summary>
-    private bool TryHashOne()
-    {
-        if (history is null)
-        {
-            if (!walk.MoveNext())
-                return false;
-            history = walk.Current!;
-            last = (0, 0);
-        }
-        var index = last.Mod == 0 ? history.FirstKept(CompactedRevision) : history.FirstAfter(last.Mod, last.Sub);
-        if (index == history.Count || history[index].ModRevision > Revision)
-        {
-            history = null;
-            return true;
-        }
-        Add(history[index]);
-        last = (history[index].ModRevision, history[index].SubRevision);
-        return true;
-    }
-
     private void Add(KeyRecord record)
     {
         hash.Add(record.History.Key);
@@ -123,14 +106,5 @@ public sealed class HashCursor
         hash.Add(record.Version);
         hash.Add(record.Lease);
         hash.Add(record.Octets);
-    }
-
-    private void Pin(bool wanted)
-    {
-        isPinned = wanted;
-        if (wanted)
-            keys.Pins.Add(CompactedRevision);
-        else
-            keys.Pins.Remove(CompactedRevision);
     }
 }

@@ -224,7 +224,7 @@ internal sealed partial class LeaseLoop : IDisposable
     private void Grant(LeaseAction.Grant grant)
     {
         var row = grant.Row;
-        var stream = options.StreamOf(row.Key) ?? options.Streams[0];
+        var stream = options.Keys.StreamOf(row.Key) ?? options.Streams[0];
         var held = new HeldTerm(row.Key, grant.Term, ended => new LeaseTerm(
             stream.Name, StreamIdentity.ShardOf(row.Key), row, row.Counter, ended));
         lock (gate)
@@ -265,7 +265,7 @@ internal sealed partial class LeaseLoop : IDisposable
             var reading = table.ReadBeatsAsync(timeout.Token);
             var rows = await table.ReadAllAsync(isConsistent: false, timeout.Token).ConfigureAwait(false);
             var beats = await reading.ConfigureAwait(false);
-            rows = [.. rows.Where(row => options.StreamOf(row.Key) is not null)];
+            rows = [.. rows.Where(row => options.Keys.StreamOf(row.Key) is not null)];
             int overload;
             lock (gate)
             {

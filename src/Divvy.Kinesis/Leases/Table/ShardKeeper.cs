@@ -105,7 +105,8 @@ internal sealed partial class ShardKeeper(
             [
                 .. ShardSync.Missing(
                     look.Shards, leases, options.ParentsFirst, look.Beginning(options.InitialPosition, hasNamesake),
-                    shard => options.KeyOf(stream, shard)).Select(lease => lease with { StreamEpoch = look.Epoch }),
+                    shard => options.Keys.KeyOf(stream, shard))
+                    .Select(lease => lease with { StreamEpoch = look.Epoch }),
             ];
         }
         while (missing.Count > 0
@@ -130,7 +131,7 @@ internal sealed partial class ShardKeeper(
         {
             var all = await table.ReadAllAsync(isConsistent: true, token).ConfigureAwait(false);
             hasNamesake = all.Any(row => stream.IsNamesake(row.Key));
-            return [.. all.Where(row => options.StreamOf(row.Key) == stream)];
+            return [.. all.Where(row => options.Keys.StreamOf(row.Key) == stream)];
         }
     }
 

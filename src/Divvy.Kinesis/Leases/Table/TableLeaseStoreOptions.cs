@@ -102,12 +102,6 @@ public sealed class TableLeaseStoreOptions
         set;
     }
 
-    /// <inheritdoc cref="LeaseKeys.KeyOf"/>
-    internal string KeyOf(StreamIdentity stream, string shard) => Keys.KeyOf(stream, shard);
-
-    /// <inheritdoc cref="LeaseKeys.StreamOf"/>
-    internal StreamIdentity? StreamOf(string leaseKey) => Keys.StreamOf(leaseKey);
-
     /// <summary>Checks them.
     /// <exception cref="ArgumentException">Lists everything that is wrong.</exception></summary>
     internal void Validate()

@@ -297,7 +297,7 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
     private async Task FinishAsync(
         HeldLease lease, IReadOnlyList<StreamShard> named, CancellationToken cancellationToken)
     {
-        var stream = options.StreamOf(lease.Row.Key)
+        var stream = options.Keys.StreamOf(lease.Row.Key)
             ?? throw new InvalidOperationException($"{lease.Row.Key} belongs to no stream of this worker");
         while (true)
         {

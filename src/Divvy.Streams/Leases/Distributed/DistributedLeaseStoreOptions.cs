@@ -81,12 +81,6 @@ public sealed class DistributedLeaseStoreOptions
         set;
     }
 
-    /// <inheritdoc cref="LeaseKeys.KeyOf"/>
-    internal string KeyOf(StreamIdentity stream, string shard) => Keys.KeyOf(stream, shard);
-
-    /// <inheritdoc cref="LeaseKeys.StreamOf"/>
-    internal StreamIdentity? StreamOf(string leaseKey) => Keys.StreamOf(leaseKey);
-
     /// <summary>The same for the host of the session.</summary>
     internal ShardHostOptions ToHostOptions() => new()
     {

@@ -44,7 +44,7 @@ internal sealed partial class LeaseGranter(
     public async ValueTask AddAsync(ShardContext shard, HandOver? state, CancellationToken cancellationToken)
     {
         var key = shard.Shard.Value;
-        if (options.StreamOf(key) is not { } stream)
+        if (options.Keys.StreamOf(key) is not { } stream)
         {
             LogForeign(key, options.Namespace);
             return;
@@ -96,7 +96,7 @@ internal sealed partial class LeaseGranter(
     {
         foreach (var lease in Held)
         {
-            if (options.StreamOf(lease.Row.Key) is not { } stream
+            if (options.Keys.StreamOf(lease.Row.Key) is not { } stream
                 || keeper.InPresentStream(stream, lease.Row)?.Counter == lease.Row.Counter)
                 continue;
             try

@@ -121,18 +121,18 @@ internal sealed partial class ShardKeeper(
         var read = await client.ReadAllAsync(cancellationToken).ConfigureAwait(false);
         // The end of a former stream's shard is not that of the other parent of a merged one.
         var leases = ToLeases(read.Shards)
-            .Where(row => options.StreamOf(row.Key) == stream && row.Key != finished.Key)
+            .Where(row => options.Keys.StreamOf(row.Key) == stream && row.Key != finished.Key)
             .Where(row => !(row.StreamEpoch < finished.StreamEpoch)
-                || children.Exists(child => options.KeyOf(stream, child.Id) == row.Key))
+                || children.Exists(child => options.Keys.KeyOf(stream, child.Id) == row.Key))
             .Append(finished).ToList();
         var ready = Missing(stream, listed, leases, options.InitialPosition)
-            .Where(lease => children.Exists(child => options.KeyOf(stream, child.Id) == lease.Key))
+            .Where(lease => children.Exists(child => options.Keys.KeyOf(stream, child.Id) == lease.Key))
             .Select(lease => lease with
             {
                 Checkpoint = reached.IsRecord ? Checkpoint.TrimHorizon : lease.Checkpoint,
                 StreamEpoch = finished.StreamEpoch,
             });
-        return ([.. children.Select(child => options.KeyOf(stream, child.Id))], [.. ready.Select(ToShard)]);
+        return ([.. children.Select(child => options.Keys.KeyOf(stream, child.Id))], [.. ready.Select(ToShard)]);
     }
 
     /// <summary>Shards as leases, with those who hold them now. One that an operator finished is finished.</summary>
@@ -141,7 +141,7 @@ internal sealed partial class ShardKeeper(
         var leases = new List<StreamLease>(shards.Count);
         foreach (var shard in shards)
         {
-            if (options.StreamOf(shard.Shard.Value) is null)
+            if (options.Keys.StreamOf(shard.Shard.Value) is null)
                 continue;
             var (lease, _) = LeaseRow.Decode(shard.Shard.Value, shard.State);
             leases.Add(shard.IsFinished
@@ -219,7 +219,7 @@ internal sealed partial class ShardKeeper(
         {
             all = (await client.ReadAllAsync(token).ConfigureAwait(false)).Shards;
             hasNamesake = all.Any(shard => stream.IsNamesake(shard.Shard.Value));
-            return [.. ToLeases(all).Where(row => options.StreamOf(row.Key) == stream)];
+            return [.. ToLeases(all).Where(row => options.Keys.StreamOf(row.Key) == stream)];
         }
     }
 
@@ -244,7 +244,7 @@ internal sealed partial class ShardKeeper(
         IReadOnlyList<StreamShard> listed,
         IReadOnlyList<StreamLease> leases,
         Checkpoint initial) =>
-        ShardSync.Missing(listed, leases, options.ParentsFirst, initial, shard => options.KeyOf(stream, shard));
+        ShardSync.Missing(listed, leases, options.ParentsFirst, initial, shard => options.Keys.KeyOf(stream, shard));
 
     /// <summary>All shards of the stream; what the last read named counts although the listing may not have it
     /// yet.</summary>

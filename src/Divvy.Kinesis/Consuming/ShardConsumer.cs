@@ -462,14 +462,8 @@ internal sealed class ShardConsumer
     /// <summary>Waits until the time is over or the shard is given up or lost.</summary>
     private async Task WaitAsync(TimeSpan delay)
     {
-        try
-        {
-            await Task.Delay(delay, time, leave.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            // The next step says what follows.
-        }
+        // After a cancellation, the next step says what follows.
+        await Task.Delay(delay, time, leave.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private void ReleaseBatch()

@@ -8,13 +8,7 @@ internal static class Patience
 
     public static async Task PauseAsync(CancellationToken stop)
     {
-        try
-        {
-            await Task.Delay(pause, stop);
-        }
-        catch (OperationCanceledException)
-        {
-            // The round is over.
-        }
+        // A cancellation means that the round is over.
+        await Task.Delay(pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -222,7 +222,7 @@ internal sealed class KclStage(
     {
         var run = string.Create(CultureInfo.InvariantCulture, $"lab{Environment.ProcessId}");
         var events = new EventSource(run, settings.Keys, new Random(1));
-        var producer = new Producer(kinesis, stream, run, events, TimeProvider.System);
+        var producer = new Producer(kinesis.PutRecordsAsync, stream, run, events, TimeProvider.System);
         var (batch, pause) = ProduceSettings.ForRate(settings.RecordsPerSecond, settings.Keys);
         return Task.Run(() => producer.RunAsync(new(batch, pause, null, null), _ => { }, stop), CancellationToken.None);
     }

@@ -40,7 +40,7 @@ internal static class ProduceCommand
                 var random = call.Parsed.GetValue(seed) is { } given ? new Random(given) : new Random();
                 var run = random.Next(0x1000000).ToString("x6", CultureInfo.InvariantCulture);
                 var events = new EventSource(run, call.Parsed.GetValue(keys), random);
-                var producer = new Producer(call.Client, call.Stream, run, events, TimeProvider.System);
+                var producer = new Producer(call.Client.PutRecordsAsync, call.Stream, run, events, TimeProvider.System);
                 await call.WaitUntilActiveAsync(stop);
                 var report = await producer.RunAsync(settings, Progress(call.Console.Error), stop);
                 call.Say(report, Sentence("Produced", report));

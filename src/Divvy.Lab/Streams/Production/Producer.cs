@@ -1,11 +1,9 @@
-using Divvy.Streams.Kinesis;
-
 namespace Divvy.Lab.Streams.Production;
 
 /// <summary>Writes batches of events at their times until there are enough. A batch that is late is not waited for by
 /// the next: what was missed is made up for at once, but no more than <see cref="MaxCatchUp"/>.</summary>
 internal sealed class Producer(
-    IKinesisClient client, string stream, string run, EventSource events, TimeProvider clock)
+    PutRecords put, string stream, string run, EventSource events, TimeProvider clock)
 {
     public static readonly TimeSpan MaxCatchUp = TimeSpan.FromSeconds(1);
 
@@ -23,7 +21,7 @@ internal sealed class Producer(
         {
             var left = settings.Count - report.Records ?? settings.Batch;
             var batch = events.Next((int)Math.Min(settings.Batch, left), clock.GetUtcNow());
-            await client.PutRecordsAsync(stream, batch, CancellationToken.None);
+            await put(stream, batch, CancellationToken.None);
             var elapsed = clock.GetElapsedTime(start);
             report = report with
             {

@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-using Divvy.Core.Streams;
 using Divvy.Lab.Streams.Production;
 using Divvy.Streams.Kinesis;
 using Divvy.TestKit;
@@ -12,7 +10,7 @@ public sealed class ProducerTests
     private static readonly TimeSpan pause = TimeSpan.FromMilliseconds(100);
 
     private readonly ManualTimeProvider clock = new();
-    private readonly CountingClient client = new();
+    private readonly List<int> batches = [];
 
     [Fact]
     public async Task Run_Duration_WritesABatchEachPauseAndNoneMore()
@@ -21,14 +19,14 @@ public sealed class ProducerTests
         for (var batch = 1; batch < 10; batch++)
         {
             await clock.WaitForTimerAsync(pause);
-            client.Batches.Count.ShouldBe(batch);
+            batches.Count.ShouldBe(batch);
             clock.Advance(pause);
         }
 
         var report = await run.WaitAsync(ManualTimeProvider.DefaultWait);
 
         report.Records.ShouldBe(500);
-        client.Batches.ShouldAllBe(size => size == 50);
+        batches.ShouldAllBe(size => size == 50);
     }
 
     [Fact]
@@ -37,7 +35,7 @@ public sealed class ProducerTests
         var report = await RunAsync(new ProduceSettings(50, TimeSpan.Zero, 120, null), default);
 
         report.Records.ShouldBe(120);
-        client.Batches.ShouldBe([50, 50, 20]);
+        batches.ShouldBe([50, 50, 20]);
     }
 
     [Fact]
@@ -53,78 +51,13 @@ public sealed class ProducerTests
     }
 
     private Task<ProduceReport> RunAsync(ProduceSettings settings, CancellationToken stop) =>
-        new Producer(client, "s", "run", new EventSource("run", 100, new Random(1)), clock)
+        new Producer(PutAsync, "s", "run", new EventSource("run", 100, new Random(1)), clock)
             .RunAsync(settings, _ => { }, stop);
 
     /// <summary>Stores nothing, and says how large the batches were.</summary>
-    private sealed class CountingClient : IKinesisClient
+    private Task PutAsync(string stream, IReadOnlyList<PutEntry> entries, CancellationToken cancellationToken)
     {
-        public List<int> Batches { get; } = [];
-
-        public Task<IReadOnlyList<PutReceipt>> PutRecordsAsync(
-            string stream, IReadOnlyList<PutEntry> entries, CancellationToken cancellationToken)
-        {
-            Batches.Add(entries.Count);
-            return Task.FromResult<IReadOnlyList<PutReceipt>>([]);
-        }
-
-        public void Dispose()
-        {
-            // It holds nothing.
-        }
-
-        public ValueTask<IReadOnlyList<StreamShard>> ListShardsAsync(string stream, CancellationToken cancellationToken) =>
-            throw Unexpected();
-
-        public Task<string> GetShardIteratorAsync(
-            string stream, string shard, ShardIteratorRequest position, CancellationToken cancellationToken) =>
-            throw Unexpected();
-
-        public Task<RecordBatch> GetRecordsAsync(
-            string iterator,
-            int limit,
-            Func<long, CancellationToken, ValueTask>? admit,
-            CancellationToken cancellationToken) =>
-            throw Unexpected();
-
-        public Task<PutReceipt> PutRecordAsync(string stream, PutEntry entry, CancellationToken cancellationToken) =>
-            throw Unexpected();
-
-        public Task CreateStreamAsync(string stream, int shards, CancellationToken cancellationToken) =>
-            throw Unexpected();
-
-        public Task DeleteStreamAsync(string stream, CancellationToken cancellationToken) => throw Unexpected();
-
-        public Task<StreamSummary> DescribeStreamAsync(string stream, CancellationToken cancellationToken) =>
-            throw Unexpected();
-
-        public Task SplitShardAsync(
-            string stream, string shard, UInt128 newStartingHashKey, CancellationToken cancellationToken) =>
-            throw Unexpected();
-
-        public Task MergeShardsAsync(
-            string stream, string shard, string adjacentShard, CancellationToken cancellationToken) =>
-            throw Unexpected();
-
-        public Task UpdateShardCountAsync(string stream, int shards, CancellationToken cancellationToken) =>
-            throw Unexpected();
-
-        public Task<StreamConsumer> RegisterStreamConsumerAsync(
-            string streamArn, string consumerName, CancellationToken cancellationToken) =>
-            throw Unexpected();
-
-        public Task DeregisterStreamConsumerAsync(string consumerArn, CancellationToken cancellationToken) =>
-            throw Unexpected();
-
-        public IAsyncEnumerable<RecordBatch> SubscribeToShardAsync(
-            string consumerArn,
-            string shard,
-            ShardIteratorRequest position,
-            Func<int, CancellationToken, ValueTask>? admit,
-            CancellationToken cancellationToken) =>
-            throw Unexpected();
-
-        private static InvalidOperationException Unexpected([CallerMemberName] string call = "") =>
-            new($"a producer does not call {call}");
+        batches.Add(entries.Count);
+        return Task.CompletedTask;
     }
 }

@@ -1,5 +1,4 @@
 using Divvy.Client.Etcd;
-using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Coordination.Values;
 using Divvy.Rpc;
 using Divvy.TestKit;

@@ -1,8 +1,7 @@
-using Divvy.Client.Etcd;
-
-namespace Divvy.Coordination.Tests.Fixtures;
+namespace Divvy.Client.Etcd;
 
 /// <summary>Passes every call on; a test overrides the one it wants to disturb.</summary>
+/// <remarks>The simulator and the coordination tests each compile this file.</remarks>
 internal abstract class DelegatingEtcdClient(IEtcdClient inner) : IEtcdClient
 {
     public IReadOnlyList<string> Endpoints => inner.Endpoints;

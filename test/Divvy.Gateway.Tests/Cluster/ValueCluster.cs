@@ -35,9 +35,6 @@ internal sealed class ValueCluster() : LocalCluster(Space)
     /// <summary>Runs in each request at the owner, before anything else.</summary>
     public Func<HttpContext, Task> Before { get; set; } = _ => Task.CompletedTask;
 
-    /// <summary>Runs in each write before the value is there.</summary>
-    public Func<string, Task> Writing { get; set; } = _ => Task.CompletedTask;
-
     /// <summary>What a stream of events ends with.</summary>
     public TaskCompletionSource<string> Events { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -129,7 +126,6 @@ internal sealed class ValueCluster() : LocalCluster(Space)
         {
             using var reader = new StreamReader(request.Body);
             var value = await reader.ReadToEndAsync();
-            await Writing(key);
             // A write that was given up may come late.
             Values.AddOrUpdate(key, value, (_, known) => IsOlder(value, known) ? known : value);
         }).RequireShard("key");

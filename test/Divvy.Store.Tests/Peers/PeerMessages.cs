@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Divvy.Consensus.Raft;
 using Divvy.Consensus.Raft.Membership;
 
@@ -44,8 +43,6 @@ internal static class PeerMessages
         new Random(seed).NextBytes(bytes);
         return bytes;
     }
-
-    public static ImmutableArray<Message> Only(Message message) => [message];
 
     /// <summary>The message as its receiver sees it.</summary>
     public static Message From(this Message message, NodeId sender) => message with { From = sender };

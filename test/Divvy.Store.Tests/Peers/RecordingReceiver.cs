@@ -17,16 +17,7 @@ internal sealed class RecordingReceiver : IPeerReceiver
     public Func<NodeId, ReadOnlyMemory<byte>, CancellationToken, ValueTask<ReadOnlyMemory<byte>>> Answer { get; set; } =
         static (_, request, _) => ValueTask.FromResult(request);
 
-    /// <summary>Called with each message on the reader's thread.</summary>
-    public Action<Message> OnMessage { get; set; } = static _ => { };
-
-    public int Unreachables { get; private set; }
-
-    public void Receive(Message message)
-    {
-        OnMessage(message);
-        messages.Writer.TryWrite(message);
-    }
+    public void Receive(Message message) => messages.Writer.TryWrite(message);
 
     /// <summary>Why snapshots cannot be used; null: they can.</summary>
     public string? RefusesSnapshots { get; set; }
@@ -37,11 +28,7 @@ internal sealed class RecordingReceiver : IPeerReceiver
         return RefusesSnapshots;
     }
 
-    public void Unreachable(NodeId peer)
-    {
-        Unreachables++;
-        unreachable.Writer.TryWrite(peer);
-    }
+    public void Unreachable(NodeId peer) => unreachable.Writer.TryWrite(peer);
 
     public void SnapshotSent(NodeId peer, bool succeeded) => sent.Writer.TryWrite((peer, succeeded));
 

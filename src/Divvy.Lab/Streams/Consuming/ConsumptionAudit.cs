@@ -6,9 +6,6 @@ internal sealed class ConsumptionAudit
 {
     private readonly Dictionary<(string Run, string Key), KeyHistory> keys = [];
 
-    /// <summary>Records, repeated ones included.</summary>
-    public long Deliveries { get; private set; }
-
     /// <summary>Deliveries of records that had been delivered before: at least once allows them after a failure.
     /// </summary>
     public long Duplicates { get; private set; }
@@ -21,7 +18,6 @@ internal sealed class ConsumptionAudit
     {
         if (entry.Event != ConsumeEvent.Record)
             return;
-        Deliveries++;
         if (!keys.TryGetValue((entry.Run, entry.Key), out var history))
             keys[(entry.Run, entry.Key)] = history = new();
         if (!history.Seen.Add(entry.Number))

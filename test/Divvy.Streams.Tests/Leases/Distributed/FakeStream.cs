@@ -17,9 +17,6 @@ internal sealed class FakeStream : IShardSource
     /// <summary>Not null: what asking for the shards ends with.</summary>
     public Exception? Failure { get; set; }
 
-    /// <summary>How often the shards were asked for.</summary>
-    public int Listings { get; private set; }
-
     public void Create(int count)
     {
         var width = (UInt128.MaxValue / (uint)count) + 1;
@@ -64,7 +61,6 @@ internal sealed class FakeStream : IShardSource
     {
         lock (gate)
         {
-            Listings++;
             return Failure is { } failure
                 ? ValueTask.FromException<IReadOnlyList<StreamShard>>(failure)
                 : ValueTask.FromResult<IReadOnlyList<StreamShard>>([.. shards.Values]);

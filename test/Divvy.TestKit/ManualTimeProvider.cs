@@ -96,6 +96,13 @@ public sealed class ManualTimeProvider : TimeProvider
     /// <summary>Waits until a timer is armed that fires after exactly this time.</summary>
     public Task WaitForTimerAsync(TimeSpan timeLeft) => WaitForTimerAsync(left => left == timeLeft, $"{timeLeft}");
 
+    /// <summary>Waits until a timer is armed that fires after exactly this time, and lets that time pass.</summary>
+    public async Task PassAsync(TimeSpan timeLeft)
+    {
+        await WaitForTimerAsync(timeLeft);
+        Advance(timeLeft);
+    }
+
     internal void Arm(ManualTimer timer, TimeSpan dueTime)
     {
         TaskCompletionSource signal;

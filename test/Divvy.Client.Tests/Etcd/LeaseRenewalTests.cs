@@ -79,8 +79,7 @@ public sealed class LeaseRenewalTests
         var silent = client.KeepAliveOnceAsync(1);
         await (await NextStreamAsync()).NextRequestAsync();
 
-        await time.WaitForTimerAsync(TimeSpan.FromSeconds(5));
-        time.Advance(TimeSpan.FromSeconds(5));
+        await time.PassAsync(TimeSpan.FromSeconds(5));
 
         (await Should.ThrowAsync<EtcdException>(silent)).OutcomeUnknown.ShouldBeTrue();
         var next = client.KeepAliveOnceAsync(1);
@@ -98,8 +97,7 @@ public sealed class LeaseRenewalTests
         Stream? stream = null;
         for (var i = 0; i < 10; i++)
         {
-            await time.WaitForTimerAsync(ttl / 3);
-            time.Advance(ttl / 3);
+            await time.PassAsync(ttl / 3);
             stream ??= await NextStreamAsync();
             await stream.NextRequestAsync();
             await stream.AnswerAsync(keeper.LeaseId, 9);
@@ -115,8 +113,7 @@ public sealed class LeaseRenewalTests
     {
         await using var client = Client();
         await using var keeper = await LeaseKeeper.GrantAsync(client, ttl, time);
-        await time.WaitForTimerAsync(ttl / 3);
-        time.Advance(ttl / 3);
+        await time.PassAsync(ttl / 3);
         var stream = await NextStreamAsync();
         await stream.NextRequestAsync();
         // The answer takes a second, which does not count in the lease's favour.
@@ -140,8 +137,7 @@ public sealed class LeaseRenewalTests
         await using var keeper = await LeaseKeeper.GrantAsync(client, ttl, time);
         var lost = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = keeper.Lost.Register(() => lost.SetResult(true));
-        await time.WaitForTimerAsync(ttl / 3);
-        time.Advance(ttl / 3);
+        await time.PassAsync(ttl / 3);
         var stream = await NextStreamAsync();
         await stream.NextRequestAsync();
 

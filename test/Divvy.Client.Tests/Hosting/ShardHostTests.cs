@@ -221,8 +221,7 @@ public sealed class ShardHostTests
     {
         await using var fixture = new HostFixture();
         var stream = await ActiveAsync(fixture, ttlMs: 9_000);
-        await fixture.Time.WaitForTimerAsync(TimeSpan.FromSeconds(3));
-        fixture.Time.Advance(TimeSpan.FromSeconds(3));
+        await fixture.Time.PassAsync(TimeSpan.FromSeconds(3));
         var heartbeat = await stream.ReadHeartbeatAsync();
         fixture.Time.Advance(TimeSpan.FromSeconds(2));
         await stream.AcknowledgeAsync(heartbeat, 9_000);
@@ -347,8 +346,7 @@ public sealed class ShardHostTests
         var stopping = fixture.Host.StopAsync();
         await fixture.Handler.ExpectAsync("drop");
         fixture.Host.HasSession.ShouldBeFalse();
-        await fixture.Time.WaitForTimerAsync(TimeSpan.FromSeconds(20));
-        fixture.Time.Advance(TimeSpan.FromSeconds(20));
+        await fixture.Time.PassAsync(TimeSpan.FromSeconds(20));
         await stream.ReadHeartbeatAsync();
         stream.Read.ShouldNotContain(InstanceMessage.MessageOneofCase.Deregister);
 

@@ -197,8 +197,7 @@ public sealed class ShardRoutingHandlerTests : IAsyncLifetime
         await fixture.StartAsync(address: null);
         using var client = Client(new StubHandler((_, _) => StubHandler.Answer(HttpStatusCode.OK)), Quick, time);
         var sending = client.SendAsync(Request("GET").SetShardDeadline(TimeSpan.FromSeconds(3)));
-        await time.WaitForTimerAsync(TimeSpan.FromSeconds(3));
-        time.Advance(TimeSpan.FromSeconds(3));
+        await time.PassAsync(TimeSpan.FromSeconds(3));
 
         var failure = await Should.ThrowAsync<HttpRequestException>(sending.WaitAsync(Eventually.Patience));
         failure.Message.ShouldContain("shard s1");

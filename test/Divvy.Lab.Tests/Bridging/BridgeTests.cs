@@ -107,8 +107,7 @@ public sealed class BridgeTests
         await using var rig = BridgeRig.With(new LinkShape(Bandwidth: new(1)));
         var (client, server) = await rig.ConnectAsync();
         client.Send("abc"u8);
-        await rig.Time.WaitForTimerAsync(second);
-        rig.Time.Advance(second);
+        await rig.Time.PassAsync(second);
         (await BridgeRig.ReadAsync(server, 1)).ShouldBe("a");
         await rig.Time.WaitForTimerAsync(second);
         server.Available.ShouldBe(0);

@@ -185,8 +185,7 @@ public sealed class StreamWorkerTests
         await entered.Task.WaitAsync(Limit);
 
         world.Leases.Lose(term);
-        await world.Time.WaitForTimerAsync(world.Options.CancellationGrace);
-        world.Time.Advance(world.Options.CancellationGrace);
+        await world.Time.PassAsync(world.Options.CancellationGrace);
         await world.Reports.WaitForAsync($"CancellationIgnored {Shard} a");
         world.Script.Process = (_, _) => Task.CompletedTask;
         world.Grant();
@@ -205,8 +204,7 @@ public sealed class StreamWorkerTests
 
         for (var times = 1; times <= 2; times++)
         {
-            await world.Time.WaitForTimerAsync(world.Options.ProcessorLimit);
-            world.Time.Advance(world.Options.ProcessorLimit);
+            await world.Time.PassAsync(world.Options.ProcessorLimit);
             await world.Reports.WaitForAsync($"ProcessorHangs {Shard} slow", times);
         }
         go.SetResult();
@@ -366,10 +364,7 @@ public sealed class StreamWorkerTests
         world.Grant();
 
         foreach (var pause in new[] { 100, 200, 400, 800, 1600, 3200 })
-        {
-            await world.Time.WaitForTimerAsync(TimeSpan.FromMilliseconds(pause));
-            world.Time.Advance(TimeSpan.FromMilliseconds(pause));
-        }
+            await world.Time.PassAsync(TimeSpan.FromMilliseconds(pause));
 
         await world.Log.WaitForAsync($"{Shard} a");
         world.Reports.Events.ShouldBe([$"ReadFailing {Shard}"]);
@@ -433,8 +428,7 @@ public sealed class StreamWorkerTests
 
         world.Kinesis.Create(ConsumerWorld.Stream, 1);
         world.Put("new");
-        await world.Time.WaitForTimerAsync(TimeSpan.FromSeconds(30));
-        world.Time.Advance(TimeSpan.FromSeconds(30));
+        await world.Time.PassAsync(TimeSpan.FromSeconds(30));
 
         await world.Log.WaitForAsync($"{Shard} new");
     }

@@ -75,18 +75,11 @@ internal sealed class ConsumerWorld : IAsyncDisposable
     public async Task PassBackoffsAsync(int times)
     {
         for (var pause = Options.Poison.FirstBackoff; times > 0; times--, pause *= 2)
-        {
-            await Time.WaitForTimerAsync(pause);
-            Time.Advance(pause);
-        }
+            await Time.PassAsync(pause);
     }
 
     /// <summary>Waits until the reader has nothing to do for the idle time, then lets that pass.</summary>
-    public async Task PassIdleTimeAsync()
-    {
-        await Time.WaitForTimerAsync(Options.IdleTime);
-        Time.Advance(Options.IdleTime);
-    }
+    public Task PassIdleTimeAsync() => Time.PassAsync(Options.IdleTime);
 
     /// <summary>Lets time pass, step by step, until something has happened.</summary>
     public async Task AdvanceUntilAsync(Task happened, TimeSpan step)

@@ -6,7 +6,6 @@ using Divvy.Streams.Tests.Consuming.Fakes;
 using Divvy.Streams.Tests.Kinesis;
 using Divvy.TestKit.Kinesis;
 using Divvy.TestKit.Kinesis.Faithful;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Streams.Tests.Consuming;
 
@@ -39,13 +38,12 @@ public abstract class EmulatorWorkerTests(EmulatorFixture emulator)
                 return Task.CompletedTask;
             },
         };
-        await using var worker = new StreamWorker(
+        await using var worker = RecordingProcessor.NewWorker(
             new() { ApplicationName = "app", Streams = [stream], IdleTime = TimeSpan.FromMilliseconds(50) },
             leases,
             kinesis,
-            () => new RecordingProcessor(new EventLog(), script),
-            TimeProvider.System,
-            NullLogger<StreamWorker>.Instance);
+            new EventLog(),
+            script);
         await worker.StartAsync(default);
         foreach (var shard in await kinesis.ListShardsAsync(stream, default))
             leases.Grant(stream, shard.Id);
@@ -93,13 +91,7 @@ public abstract class EmulatorWorkerTests(EmulatorFixture emulator)
             GetRecordsLimit = 50,
             ReadInterval = TimeSpan.Zero,
         };
-        await using var worker = new StreamWorker(
-            options,
-            leases,
-            kinesis,
-            () => new RecordingProcessor(log, new ProcessorScript()),
-            TimeProvider.System,
-            NullLogger<StreamWorker>.Instance);
+        await using var worker = RecordingProcessor.NewWorker(options, leases, kinesis, log, new ProcessorScript());
         await worker.StartAsync(default);
         var shard = FakeKinesisClient.Id(0);
         leases.Grant(stream, shard);

@@ -14,8 +14,7 @@ public sealed class FanOutConsumersTests
         await using var world = new ConsumerWorld(shards: 2);
         world.Options.FanOutConsumer = "billing";
         world.Kinesis.ConsumerStatus = () => throw new KinesisException("unknown", "UnknownOperationException");
-        await world.StartAsync();
-        world.Put("a");
+        await world.StartAsync("a");
         var other = FakeKinesisClient.Id(1);
         world.Kinesis.Put(ConsumerWorld.Stream, other, "b");
 
@@ -34,8 +33,7 @@ public sealed class FanOutConsumersTests
         world.Options.FanOutConsumer = "billing";
         var looks = 0;
         world.Kinesis.ConsumerStatus = () => ++looks < 3 ? StreamStatus.Creating : StreamStatus.Active;
-        await world.StartAsync();
-        world.Put("a");
+        await world.StartAsync("a");
         world.Grant();
 
         await world.AdvanceUntilAsync(world.Log.WaitForAsync($"{Shard} a"), TimeSpan.FromSeconds(1));
@@ -49,8 +47,7 @@ public sealed class FanOutConsumersTests
     {
         await using var world = new ConsumerWorld();
         world.Options.FanOutConsumer = "billing";
-        await world.StartAsync();
-        world.Put("a");
+        await world.StartAsync("a");
         world.Kinesis.FailNext(new StreamNotFoundException("the consumer is gone"));
         world.Grant();
 

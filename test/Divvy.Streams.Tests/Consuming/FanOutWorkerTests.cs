@@ -4,7 +4,6 @@ using Divvy.Streams.Kinesis;
 using Divvy.Streams.Tests.Consuming.Fakes;
 using Divvy.Streams.Tests.Kinesis;
 using Divvy.TestKit.Kinesis;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Streams.Tests.Consuming;
 
@@ -35,13 +34,7 @@ public sealed class FanOutWorkerTests : IAsyncLifetime
             FirstReadBackoff = TimeSpan.FromMilliseconds(1),
             OnReport = report => reports.Add($"{report.Kind}"),
         };
-        worker = new(
-            options,
-            leases,
-            client,
-            () => new RecordingProcessor(log, script),
-            TimeProvider.System,
-            NullLogger<StreamWorker>.Instance);
+        worker = RecordingProcessor.NewWorker(options, leases, client, log, script);
         await worker.StartAsync(default);
     }
 

@@ -70,9 +70,7 @@ public sealed class MisplacedAggregateTests
 
     private static async Task BeginAsync(ConsumerWorld world)
     {
-        await world.StartAsync();
-        world.Put("a");
-        world.Put("b");
+        await world.StartAsync("a", "b");
         PutAggregate("x");
         world.Put("c");
         PutAggregate("y");

@@ -82,13 +82,8 @@ public abstract class SharedStreamTests(EmulatorFixture emulator)
                 return Task.CompletedTask;
             },
         };
-        return new StreamWorker(
-            options,
-            LeaseStores.Create(options, kinesis, TimeProvider.System, NullLoggerFactory.Instance),
-            kinesis,
-            () => new RecordingProcessor(new EventLog(), script),
-            TimeProvider.System,
-            NullLogger<StreamWorker>.Instance);
+        var leases = LeaseStores.Create(options, kinesis, TimeProvider.System, NullLoggerFactory.Instance);
+        return RecordingProcessor.NewWorker(options, leases, kinesis, new EventLog(), script);
     }
 
     [Collection(EmulatorCollection.Name)]

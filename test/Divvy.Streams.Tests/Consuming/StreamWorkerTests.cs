@@ -249,10 +249,7 @@ public sealed class StreamWorkerTests
         world.Script.Process = (batch, _) => batch.Records.Any(record => RecordingProcessor.TextOf(record) == "bad")
             ? throw new FormatException("not a number")
             : Task.CompletedTask;
-        await world.StartAsync();
-        world.Put("a");
-        world.Put("bad");
-        world.Put("c");
+        await world.StartAsync("a", "bad", "c");
         world.Grant();
 
         await world.PassBackoffsAsync(1);
@@ -297,8 +294,7 @@ public sealed class StreamWorkerTests
         world.Options.Poison.Action = PoisonAction.Skip;
         world.Options.Poison.MaxAttempts = 1;
         world.Script.Checkpoints = true;
-        await world.StartAsync();
-        world.Put("a");
+        await world.StartAsync("a");
         world.Leases.FailNext(new LeaseStoreException("busy"), new LeaseStoreException("busy"));
         world.Grant();
 
@@ -316,8 +312,7 @@ public sealed class StreamWorkerTests
         var times = 0;
         world.Script.Initialize = (_, _) =>
             times++ == 0 ? throw new TimeoutException("no database") : Task.CompletedTask;
-        await world.StartAsync();
-        world.Put("a");
+        await world.StartAsync("a");
         world.Grant();
 
         await world.PassBackoffsAsync(1);
@@ -332,8 +327,7 @@ public sealed class StreamWorkerTests
     {
         await using var world = new ConsumerWorld();
         world.Options.AutoCheckpoint = TimeSpan.Zero;
-        await world.StartAsync();
-        world.Put("a");
+        await world.StartAsync("a");
         world.Grant();
 
         await world.Leases.Writes.WaitForAsync($"checkpoint {Shard}");
@@ -562,9 +556,7 @@ public sealed class StreamWorkerTests
     private static async Task<ConsumerWorld> StartAsync(params string[] records)
     {
         var world = new ConsumerWorld();
-        await world.StartAsync();
-        foreach (var record in records)
-            world.Put(record);
+        await world.StartAsync(records);
         return world;
     }
 }

@@ -16,8 +16,7 @@ public sealed class TermCheckpointerTests
     public async Task Write_LeaseOverBeforeTheStoreKnows_IsRefused()
     {
         await using var world = new ConsumerWorld();
-        await world.StartAsync();
-        world.Put("a");
+        await world.StartAsync("a");
         LeaseTerm? term = null;
         Exception? refused = null;
         world.Script.Process = async (batch, _) =>
@@ -90,8 +89,7 @@ public sealed class TermCheckpointerTests
     public async Task Write_RecordNotDelivered_IsRefused()
     {
         await using var world = new ConsumerWorld();
-        await world.StartAsync();
-        world.Put("a");
+        await world.StartAsync("a");
         Exception? refused = null;
         world.Script.Process = async (batch, token) => refused = await Record.ExceptionAsync(
             async () => await batch.Checkpointer.CheckpointAsync(
@@ -107,8 +105,7 @@ public sealed class TermCheckpointerTests
     public async Task Write_Twice_IsWrittenOnceAndAnnouncementsPass()
     {
         await using var world = new ConsumerWorld();
-        await world.StartAsync();
-        world.Put("a");
+        await world.StartAsync("a");
         world.Script.Process = async (batch, token) =>
         {
             await batch.Checkpointer.AnnounceAsync(batch.Records[0], new byte[] { 7 }, token);

@@ -3,7 +3,6 @@ using Divvy.Streams.Consuming;
 using Divvy.Streams.Kinesis;
 using Divvy.Streams.Leases;
 using Divvy.TestKit;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Streams.Tests.Consuming.Fakes;
 
@@ -47,16 +46,13 @@ internal sealed class ConsumerWorld : IAsyncDisposable
 
     public StreamWorker Worker => worker!;
 
-    public async Task StartAsync()
+    /// <summary>Starts the worker, and puts these records into the first shard.</summary>
+    public async Task StartAsync(params string[] records)
     {
-        worker = new(
-            Options,
-            Leases,
-            Kinesis,
-            () => new RecordingProcessor(Log, Script),
-            Time,
-            NullLogger<StreamWorker>.Instance);
+        worker = RecordingProcessor.NewWorker(Options, Leases, Kinesis, Log, Script, Time);
         await worker.StartAsync(default);
+        foreach (var record in records)
+            Put(record);
     }
 
     /// <summary>What was put into the first shard.</summary>

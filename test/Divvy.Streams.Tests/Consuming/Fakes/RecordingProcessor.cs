@@ -1,6 +1,8 @@
 using System.Text;
 using Divvy.Streams.Consuming;
 using Divvy.Streams.Kinesis;
+using Divvy.Streams.Leases;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Streams.Tests.Consuming.Fakes;
 
@@ -8,6 +10,13 @@ namespace Divvy.Streams.Tests.Consuming.Fakes;
 internal sealed class RecordingProcessor(EventLog log, ProcessorScript script) : IRecordProcessor, IDisposable
 {
     private string shard = "";
+
+    /// <summary>A worker whose processors all write to one log and follow one script.</summary>
+    public static StreamWorker NewWorker(
+        StreamConsumerOptions options, ILeaseStore leases, IKinesisClient kinesis, EventLog log, ProcessorScript script,
+        TimeProvider? time = null) =>
+        new(options, leases, kinesis, () => new RecordingProcessor(log, script), time ?? TimeProvider.System,
+            NullLogger<StreamWorker>.Instance);
 
     public Task InitializeAsync(ShardStart start, CancellationToken cancellationToken)
     {

@@ -15,8 +15,7 @@ public sealed class DistributedLeaseStoreTests
     [Fact]
     public async Task Start_TheFirstWorker_GetsALeaseOfEveryShardAtTheInitialPosition()
     {
-        await using var cluster = await LeaseCluster.StartAsync();
-        cluster.Stream.Create(3);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 3);
 
         var a = await cluster.JoinAsync("a");
 
@@ -44,8 +43,7 @@ public sealed class DistributedLeaseStoreTests
     [Fact]
     public async Task Checkpoint_OfATerm_NeverGoesBack()
     {
-        await using var cluster = await LeaseCluster.StartAsync();
-        cluster.Stream.Create(1);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 1);
         var a = await cluster.JoinAsync("a");
         await a.HoldsAsync("s000");
         var term = a.Held["s000"];
@@ -60,8 +58,7 @@ public sealed class DistributedLeaseStoreTests
     [Fact]
     public async Task Announce_NotMadeBeforeTheOwnerDies_IsToldToTheNextOwner()
     {
-        await using var cluster = await LeaseCluster.StartAsync();
-        cluster.Stream.Create(1);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 1);
         var a = await cluster.JoinAsync("a");
         await a.HoldsAsync("s000");
         await a.Store.CheckpointAsync(a.Held["s000"], new Checkpoint("5"), default);
@@ -85,8 +82,7 @@ public sealed class DistributedLeaseStoreTests
     [Fact]
     public async Task Finish_ASplitShard_BringsItsChildrenAndTakesNoPlace()
     {
-        await using var cluster = await LeaseCluster.StartAsync();
-        cluster.Stream.Create(2);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 2);
         var a = await cluster.JoinAsync("a");
         await a.HoldsAsync("s000", "s001");
         cluster.Stream.Split("s000");
@@ -112,8 +108,7 @@ public sealed class DistributedLeaseStoreTests
     [Fact]
     public async Task Finish_ParentsOfAMerge_BringTheChildWithTheSecond()
     {
-        await using var cluster = await LeaseCluster.StartAsync();
-        cluster.Stream.Create(2);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 2);
         var a = await cluster.JoinAsync("a");
         await a.HoldsAsync("s000", "s001");
         cluster.Stream.Merge("s000", "s001", "m");
@@ -128,8 +123,7 @@ public sealed class DistributedLeaseStoreTests
     [Fact]
     public async Task Finish_ChildrenThatOnlyTheLastReadNames_BringsThem()
     {
-        await using var cluster = await LeaseCluster.StartAsync();
-        cluster.Stream.Create(1);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 1);
         var a = await cluster.JoinAsync("a");
         await a.HoldsAsync("s000");
         cluster.Stream.Failure = new KinesisException("throttled", "LimitExceededException");
@@ -143,26 +137,22 @@ public sealed class DistributedLeaseStoreTests
     [Fact]
     public async Task Sync_ParentsNeedNotComeFirst_BringsChildrenBesideTheirParent()
     {
-        await using var cluster = await LeaseCluster.StartAsync();
-        cluster.Stream.Create(1);
-        var a = cluster.Add(With(cluster.Options("a"), parentsFirst: false));
-        await a.Store.StartAsync(a, default);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 1);
+        var a = await cluster.JoinAsync(With(cluster.Options("a"), parentsFirst: false));
         await a.HoldsAsync("s000");
 
         cluster.Stream.Split("s000");
         await a.HoldsAsync("s000", "s000-a", "s000-b");
 
         // A child that ran beside its parent can be moved while the parent is still here.
-        var b = cluster.Add(With(cluster.Options("b"), parentsFirst: false));
-        await b.Store.StartAsync(b, default);
+        var b = await cluster.JoinAsync(With(cluster.Options("b"), parentsFirst: false));
         await b.UntilAsync(self => self.Held.Count > 0, "a share");
     }
 
     [Fact]
     public async Task Sync_ByTheLowestWorkerAlone_FollowsTheStream()
     {
-        await using var cluster = await LeaseCluster.StartAsync();
-        cluster.Stream.Create(1);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 1);
         var b = await cluster.JoinAsync("b");
         await b.HoldsAsync("s000");
         cluster.Stream.Split("s000");
@@ -177,8 +167,7 @@ public sealed class DistributedLeaseStoreTests
     [Fact]
     public async Task Sync_StreamIsMadeAgainWhileWorkersRun_AllLeasesBeginAnew()
     {
-        await using var cluster = await LeaseCluster.StartAsync();
-        cluster.Stream.Create(3);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 3);
         var a = await cluster.JoinAsync("a");
         await a.HoldsAsync("s000", "s001", "s002");
         cluster.Stream.Split("s000");
@@ -211,8 +200,7 @@ public sealed class DistributedLeaseStoreTests
     [Fact]
     public async Task Start_StatesOfAnOlderVersion_AreReadAndSayTheirStreamFromThenOn()
     {
-        await using var cluster = await LeaseCluster.StartAsync();
-        cluster.Stream.Create(1);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 1);
         var old = """
             {"leaseOwner":"w","leaseCounter":7,"checkpoint":"41","checkpointSubSequenceNumber":0,
             "ownerSwitchesSinceCheckpoint":0,"startingHashKey":"0",
@@ -230,10 +218,8 @@ public sealed class DistributedLeaseStoreTests
     [Fact]
     public async Task Clean_FinishedLeasesNobodyNeeds_AreForgotten()
     {
-        await using var cluster = await LeaseCluster.StartAsync();
-        cluster.Stream.Create(1);
-        var a = cluster.Add(With(cluster.Options("a"), cleanup: TimeSpan.FromMilliseconds(1)));
-        await a.Store.StartAsync(a, default);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 1);
+        var a = await cluster.JoinAsync(With(cluster.Options("a"), cleanup: TimeSpan.FromMilliseconds(1)));
         await a.HoldsAsync("s000");
         cluster.Stream.Split("s000");
         await a.Store.FinishAsync(a.Held["s000"], [], default);
@@ -251,8 +237,7 @@ public sealed class DistributedLeaseStoreTests
     [Fact]
     public async Task Stop_OneOfTwo_HandsOverEverythingAtOnce()
     {
-        await using var cluster = await LeaseCluster.StartAsync();
-        cluster.Stream.Create(8);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 8);
         var a = await cluster.JoinAsync("a");
         var b = await cluster.JoinAsync("b");
         await a.UntilAsync(self => self.Held.Count == 4, "half of the leases");
@@ -270,8 +255,7 @@ public sealed class DistributedLeaseStoreTests
     [Fact]
     public async Task Stop_TheLastWorker_YieldsAndLeavesWithoutWaitingForOthers()
     {
-        await using var cluster = await LeaseCluster.StartAsync();
-        cluster.Stream.Create(3);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 3);
         var a = await cluster.JoinAsync("a");
         await a.HoldsAsync("s000", "s001", "s002");
 
@@ -285,8 +269,7 @@ public sealed class DistributedLeaseStoreTests
     [Fact]
     public async Task Rebalance_ThreeToFiveWorkers_MovesTwelveOfThirty()
     {
-        await using var cluster = await LeaseCluster.StartAsync();
-        cluster.Stream.Create(30);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 30);
         await Task.WhenAll(cluster.JoinAsync("w1"), cluster.JoinAsync("w2"), cluster.JoinAsync("w3"));
         foreach (var worker in cluster.Workers)
             await worker.UntilAsync(self => self.Held.Count == 10, "ten leases each");
@@ -347,8 +330,7 @@ public sealed class DistributedLeaseStoreTests
 
     private static async Task PlannedHandoverAsync(bool onEtcd)
     {
-        await using var cluster = await LeaseCluster.StartAsync(onEtcd);
-        cluster.Stream.Create(2);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 2, onEtcd);
         var a = await cluster.JoinAsync("a");
         await a.HoldsAsync("s000", "s001");
         var mayYield = new TaskCompletionSource();
@@ -380,12 +362,10 @@ public sealed class DistributedLeaseStoreTests
     /// as a process that was stopped, in the moment after it goes on.</summary>
     private static async Task LateCheckpointAsync(bool onEtcd)
     {
-        await using var cluster = await LeaseCluster.StartAsync(onEtcd);
-        cluster.Stream.Create(1);
+        await using var cluster = await LeaseCluster.StartAsync(shards: 1, onEtcd);
         var muted = new MutedChannel(cluster.Channels[0]);
-        var a = cluster.Add(
+        var a = await cluster.JoinAsync(
             With(cluster.Options("a"), time: new ManualTimeProvider()), new Divvy.Client.Servers.ServerChannels([muted]));
-        await a.Store.StartAsync(a, default);
         await a.HoldsAsync("s000");
         var term = a.Held["s000"];
         await a.Store.CheckpointAsync(term, new Checkpoint("1"), default);

@@ -24,7 +24,8 @@ internal sealed class LeaseCluster() : LocalCluster(Application)
 
     public IReadOnlyList<TestWorker> Workers => workers;
 
-    public static async Task<LeaseCluster> StartAsync(bool onEtcd = false)
+    /// <summary>Starts the server, and gives the stream so many shards.</summary>
+    public static async Task<LeaseCluster> StartAsync(int shards = 0, bool onEtcd = false)
     {
         var cluster = new LeaseCluster();
         var etcd = onEtcd ? cluster.Own(await EtcdProcess.StartNewAsync()) : null;
@@ -32,6 +33,8 @@ internal sealed class LeaseCluster() : LocalCluster(Application)
             ? cluster.StartStore(new EmbeddedStoreOptions { PollInterval = TimeSpan.FromMilliseconds(20) })
             : cluster.Own(new EtcdClient(new EtcdClientOptions { Endpoints = EtcdEndpoints.Parse(etcd.Endpoint) }));
         await cluster.StartServerAsync(listens: false, store);
+        if (shards > 0)
+            cluster.Stream.Create(shards);
         return cluster;
     }
 
@@ -46,18 +49,13 @@ internal sealed class LeaseCluster() : LocalCluster(Application)
         ShardSyncInterval = TimeSpan.FromMilliseconds(200),
     };
 
-    public TestWorker Add(DistributedLeaseStoreOptions options, ServerChannels? channels = null)
+    public Task<TestWorker> JoinAsync(string worker) => JoinAsync(Options(worker));
+
+    public async Task<TestWorker> JoinAsync(DistributedLeaseStoreOptions options, ServerChannels? channels = null)
     {
         var worker = new TestWorker(options, channels ?? Channels);
         workers.Add(worker);
-        Own(worker.Store);
+        await Own(worker.Store).StartAsync(worker, default);
         return worker;
-    }
-
-    public async Task<TestWorker> JoinAsync(string worker)
-    {
-        var joined = Add(Options(worker));
-        await joined.Store.StartAsync(joined, default);
-        return joined;
     }
 }

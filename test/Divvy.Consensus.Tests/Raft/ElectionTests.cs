@@ -44,8 +44,7 @@ public sealed class ElectionTests
     [Fact]
     public void RequestVote_ShorterLog_IsRefused()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster.Isolate(3);
         cluster.Propose(1, "x");
         cluster.Settle();
@@ -100,8 +99,7 @@ public sealed class ElectionTests
     [Fact]
     public void CheckQuorum_LeaderWithoutQuorum_StepsDown()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster.Isolate(1);
         cluster.TickAll(25);
         cluster[1].Node.Role.ShouldNotBe(RaftRole.Leader);
@@ -121,8 +119,7 @@ public sealed class ElectionTests
     [Fact]
     public void Step_OldTermLeader_StepsDownOnTheAnswer()
     {
-        var cluster = new SimulatedCluster(3, options => options with { CheckQuorum = false });
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3, options => options with { CheckQuorum = false });
         cluster.Isolate(1);
         cluster.Elect(2);
         cluster.Heal();

@@ -9,8 +9,7 @@ public sealed class MembershipTests
     [Fact]
     public void ProposeMembership_LearnerThenVoter_JoinsAndCounts()
     {
-        var cluster = new SimulatedCluster(1);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(1);
         cluster.Propose(1, "before");
         cluster.Settle();
         cluster.Join(2);
@@ -30,8 +29,7 @@ public sealed class MembershipTests
     [Fact]
     public void ProposeMembership_ReplaceTwoOfThree_GoesThroughAJointChangeAndLeavesIt()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster.Join(4);
         cluster.Join(5);
         Change(
@@ -55,8 +53,7 @@ public sealed class MembershipTests
     [Fact]
     public void ProposeMembership_LeaderRemovesItself_StepsDownAfterCommit()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         Change(cluster, 1, (MembershipOperation.Remove, 1));
         cluster[1].Node.Role.ShouldBe(RaftRole.Follower);
         cluster.TickAll(40);
@@ -67,8 +64,7 @@ public sealed class MembershipTests
     [Fact]
     public void ProposeMembership_WhileOneIsPending_IsRefused()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster.Isolate(1);
         Propose(cluster, (MembershipOperation.AddLearner, 7)).ShouldBeNull();
         Propose(cluster, (MembershipOperation.AddLearner, 8)).ShouldNotBeNull().ShouldContain("not applied");
@@ -77,8 +73,7 @@ public sealed class MembershipTests
     [Fact]
     public void ProposeMembership_LastVoterRemoved_IsRefused()
     {
-        var cluster = new SimulatedCluster(1);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(1);
         Propose(cluster, (MembershipOperation.Remove, 1)).ShouldBe("the change removes the last voter");
     }
 
@@ -154,8 +149,7 @@ public sealed class MembershipTests
     [Fact]
     public void TransferLeadership_ToAnUpToDateVoter_HappensAtOnce()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster.Act(cluster[1], member => member.Node.TransferLeadership(new NodeId(3)).ShouldBeTrue());
         cluster.Settle();
         cluster.Leader!.Id.ShouldBe(new NodeId(3));
@@ -165,8 +159,7 @@ public sealed class MembershipTests
     [Fact]
     public void TransferLeadership_TargetMissesTheOrder_IsToldAgainAfterAHeartbeat()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster.Act(cluster[1], member => member.Node.TransferLeadership(new NodeId(3)));
         cluster.Network.RemoveAll(message => message.Kind == MessageKind.TimeoutNow).ShouldBe(1);
         cluster.TickAll(2);
@@ -176,8 +169,7 @@ public sealed class MembershipTests
     [Fact]
     public void TransferLeadership_TargetDead_RefusesProposalsThenGivesUp()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster[3].Crash();
         cluster.Act(cluster[1], member => member.Node.TransferLeadership(new NodeId(3)));
         cluster.Propose(1, "x").Outcome.ShouldBe(ProposalOutcome.Refused);

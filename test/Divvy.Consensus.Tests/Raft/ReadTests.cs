@@ -8,8 +8,7 @@ public sealed class ReadTests
     [Fact]
     public void ReadIndex_OnTheLeader_WaitsForAQuorum()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster.Act(cluster[1], member => member.Node.ReadIndex(5).ShouldBeTrue());
         cluster[1].Reads.ShouldBeEmpty();
         cluster.Settle();
@@ -19,8 +18,7 @@ public sealed class ReadTests
     [Fact]
     public void ReadIndex_OnAFollower_IsAnsweredByTheLeader()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster.TickAll();
         cluster.Act(cluster[2], member => member.Node.ReadIndex(6).ShouldBeTrue());
         cluster.Settle();
@@ -30,8 +28,7 @@ public sealed class ReadTests
     [Fact]
     public void ReadIndex_DeposedLeader_FailsInsteadOfAnswering()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster.Isolate(1);
         cluster.Act(cluster[1], member => member.Node.ReadIndex(7));
         cluster.TickAll(25);
@@ -41,8 +38,7 @@ public sealed class ReadTests
     [Fact]
     public void ReadIndex_NewLeader_AnswersNothingBeforeItsTermHasACommit()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster.Act(cluster[2], member => member.Node.Campaign());
         cluster.Settle();
         cluster.TickAll(25);
@@ -59,8 +55,7 @@ public sealed class ReadTests
     [Fact]
     public void LeaseReads_QuorumHeardRecently_AnswersWithoutARound()
     {
-        var cluster = new SimulatedCluster(3, options => options with { LeaseReads = true });
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3, options => options with { LeaseReads = true });
         cluster.TickAll(2);
         cluster.Act(cluster[1], member => member.Node.ReadIndex(9));
         cluster[1].Reads.ShouldHaveSingleItem();

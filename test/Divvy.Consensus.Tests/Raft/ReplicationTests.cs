@@ -8,8 +8,7 @@ public sealed class ReplicationTests
     [Fact]
     public void Propose_ThreeMembers_AllApply()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster.Propose(1, "a").Outcome.ShouldBe(ProposalOutcome.Appended);
         cluster.Propose(1, "b");
         cluster.Settle();
@@ -20,8 +19,7 @@ public sealed class ReplicationTests
     [Fact]
     public void Propose_SingleMember_CommitsOnlyWhatItsDiskHolds()
     {
-        var cluster = new SimulatedCluster(1);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(1);
         cluster.Propose(1, "a");
         SimulatedCluster.Commands(cluster[1]).ShouldBeEmpty();
         cluster.Settle();
@@ -31,8 +29,7 @@ public sealed class ReplicationTests
     [Fact]
     public void AppendEntries_DivergedFollower_IsRepaired()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster.Isolate(1);
         for (var i = 0; i < 20; i++)
             cluster.Propose(1, $"lost {i}");
@@ -51,8 +48,7 @@ public sealed class ReplicationTests
     [Fact]
     public void Commit_EntryOfAnEarlierTermOnAMajority_WaitsForOneOfTheLeadersTerm()
     {
-        var cluster = new SimulatedCluster(5, options => options with { PreVote = false, CheckQuorum = false });
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(5, options => options with { PreVote = false, CheckQuorum = false });
         var before = cluster[1].Node.CommittedIndex;
 
         // (a) S1 leads and reaches only S2 with an entry.
@@ -104,8 +100,7 @@ public sealed class ReplicationTests
     [Fact]
     public void Send_FollowerSilent_StopsAtTheWindowAndRecovers()
     {
-        var cluster = new SimulatedCluster(3, options => options with { MaxInflightMessages = 4, MaxMessageBytes = 64 });
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3, options => options with { MaxInflightMessages = 4, MaxMessageBytes = 64 });
         cluster.Cut(1, 3);
         for (var i = 0; i < 50; i++)
             cluster.Propose(1, $"command {i}");
@@ -126,8 +121,7 @@ public sealed class ReplicationTests
     public void Send_MessagesArriveInAnyOrder_AnswersBreedNoMessages(ulong seed)
     {
         const int Missed = 400;
-        var cluster = new SimulatedCluster(3, options => options with { MaxMessageBytes = 1 });
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3, options => options with { MaxMessageBytes = 1 });
         cluster.Cut(1, 3);
         for (var i = 0; i < Missed; i++)
             cluster.Propose(1, $"command {i}");
@@ -158,8 +152,7 @@ public sealed class ReplicationTests
     [Fact]
     public void Send_AfterAGap_HalfTheWindowWidensWithEachArrival()
     {
-        var cluster = new SimulatedCluster(2, options => options with { MaxInflightMessages = 4, MaxMessageBytes = 1 });
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(2, options => options with { MaxInflightMessages = 4, MaxMessageBytes = 1 });
         cluster.TickAll();
 
         // What is behind the one that is lost is refused; the probe after it arrives, and lets the rest go.
@@ -201,8 +194,7 @@ public sealed class ReplicationTests
     [Fact]
     public void Propose_TooMuchUncommitted_IsRefusedUntilItCommits()
     {
-        var cluster = new SimulatedCluster(3, options => options with { MaxUncommittedBytes = 200 });
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3, options => options with { MaxUncommittedBytes = 200 });
         cluster.Isolate(1);
         var outcomes = Enumerable.Range(0, 10).Select(_ => cluster.Propose(1, new string('x', 30)).Outcome).ToList();
         outcomes.ShouldContain(ProposalOutcome.Refused);
@@ -214,8 +206,7 @@ public sealed class ReplicationTests
     [Fact]
     public void Propose_OnAFollower_IsForwardedAndReported()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster.TickAll();
         cluster.Propose(2, "from two", request: 42).Outcome.ShouldBe(ProposalOutcome.Forwarded);
         cluster.Settle();
@@ -227,8 +218,7 @@ public sealed class ReplicationTests
     [Fact]
     public void Propose_ForwardedToADeadLeader_IsReportedUnknownWhenTheNextOneLeads()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster.TickAll();
         cluster[1].Crash();
         cluster.Propose(2, "lost", request: 7).Outcome.ShouldBe(ProposalOutcome.Forwarded);

@@ -41,6 +41,14 @@ internal sealed class SimulatedCluster
         .Where(member => member.IsUp && member.Node.Role == RaftRole.Leader)
         .MaxBy(member => member.Node.Term.Value);
 
+    /// <summary>A cluster in which member 1 has been elected.</summary>
+    public static SimulatedCluster WithLeader(int members, Func<RaftOptions, RaftOptions>? configure = null)
+    {
+        var cluster = new SimulatedCluster(members, configure);
+        cluster.Elect(1);
+        return cluster;
+    }
+
     /// <summary>A member that knows nobody yet: it is brought up by a leader that adds it.</summary>
     public SimulatedMember Join(ulong id)
     {

@@ -8,8 +8,7 @@ public sealed class SnapshotTests
     [Fact]
     public void InstallSnapshot_FollowerBehindTheCompactedLog_CatchesUp()
     {
-        var cluster = new SimulatedCluster(3);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3);
         cluster.Isolate(3);
         for (var i = 0; i < 30; i++)
             cluster.Propose(1, $"{i}");
@@ -28,8 +27,7 @@ public sealed class SnapshotTests
     [Fact]
     public void InstallSnapshot_WindowOfLostMessagesBehindTheCompactedLog_CatchesUp()
     {
-        var cluster = new SimulatedCluster(3, options => options with { MaxInflightMessages = 4, MaxMessageBytes = 64 });
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(3, options => options with { MaxInflightMessages = 4, MaxMessageBytes = 64 });
         cluster.Cut(1, 3);
         for (var i = 0; i < 50; i++)
             cluster.Propose(1, $"{i}");
@@ -44,8 +42,7 @@ public sealed class SnapshotTests
     [Fact]
     public void Restart_AfterASnapshot_GoesOnFromIt()
     {
-        var cluster = new SimulatedCluster(1);
-        cluster.Elect(1);
+        var cluster = SimulatedCluster.WithLeader(1);
         for (var i = 0; i < 10; i++)
             cluster.Propose(1, $"{i}");
         cluster.Settle();

@@ -5,7 +5,7 @@ using Divvy.TestKit;
 
 namespace Divvy.Store.Tests.Peers;
 
-public sealed class PeerConnectionTests
+public sealed class PeerConnectionTests : PeerPairs
 {
     private static readonly TimeSpan longestBackoff = TimeSpan.FromSeconds(3);
 
@@ -149,10 +149,8 @@ public sealed class PeerConnectionTests
     [Fact]
     public async Task Send_AMessageBeyondTheFrameLimit_IsDroppedAndNamed()
     {
-        var (first, second) = await PeerHost.PairAsync(
+        var (first, second) = await PairAsync(
             options => options with { Limits = new PeerLimits { FrameBytes = 200_000 } });
-        await using var one = first;
-        await using var two = second;
         first.Transport.Send([PeerMessages.Append(second.Id, 1, 1, 200_001), PeerMessages.Heartbeat(second.Id, 4)]);
         (await second.Receiver.NextMessageAsync()).Context.ShouldBe(4UL);
         (await first.Receiver.NextUnreachableAsync()).ShouldBe(second.Id);
@@ -198,11 +196,9 @@ public sealed class PeerConnectionTests
     public async Task RequestAsync_NoAnswerInTime_SaysSo()
     {
         var time = new ManualTimeProvider();
-        var (first, second) = await PeerHost.PairAsync(
+        var (first, second) = await PairAsync(
             options => options with { DeadAfter = TimeSpan.FromHours(1), RequestTimeout = TimeSpan.FromMinutes(5) },
             time);
-        await using var one = first;
-        await using var two = second;
         var asked = new TaskCompletionSource();
         second.Receiver.Answer = async (_, _, cancellationToken) =>
         {

@@ -4,7 +4,7 @@ using Divvy.Store.Replication;
 
 namespace Divvy.Store.Tests.Peers;
 
-public sealed class PeerHelloTests
+public sealed class PeerHelloTests : PeerPairs
 {
     [Fact]
     public async Task Connect_ToAnotherCluster_IsRefusedAndNamedOnBothSides()
@@ -38,9 +38,7 @@ public sealed class PeerHelloTests
     [Fact]
     public async Task Connect_AfterRemoval_IsRefusedAndTold()
     {
-        var (first, second) = await PeerHost.PairAsync();
-        await using var one = first;
-        await using var two = second;
+        var (first, second) = await PairAsync();
 
         first.Transport.SetPeers([]);
 

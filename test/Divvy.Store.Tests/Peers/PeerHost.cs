@@ -57,18 +57,6 @@ internal sealed class PeerHost : IAsyncDisposable
 
     public PeerAddress AddressAt(Uri url) => new(Id, Name, [url]);
 
-    public static async Task<(PeerHost First, PeerHost Second)> PairAsync(
-        Func<PeerTransportOptions, PeerTransportOptions>? configure = null, TimeProvider? time = null)
-    {
-        var first = new PeerHost(1, configure, time);
-        var second = new PeerHost(2, configure, time);
-        first.Transport.SetPeers([second.Address]);
-        second.Transport.SetPeers([first.Address]);
-        await first.Observer.NextConnectedAsync();
-        await second.Observer.NextConnectedAsync();
-        return (first, second);
-    }
-
     public async ValueTask DisposeAsync()
     {
         await Transport.DisposeAsync();

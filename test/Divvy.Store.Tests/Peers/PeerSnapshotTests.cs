@@ -5,16 +5,14 @@ using Divvy.TestKit;
 
 namespace Divvy.Store.Tests.Peers;
 
-public sealed class PeerSnapshotTests
+public sealed class PeerSnapshotTests : PeerPairs
 {
     private static readonly byte[] content = PeerMessages.Bytes(1, (3 << 20) + 12_345);
 
     [Fact]
     public async Task SendSnapshot_WholeFile_IsDeliveredThenConfirmed()
     {
-        var (first, second) = await PeerHost.PairAsync();
-        await using var one = first;
-        await using var two = second;
+        var (first, second) = await PairAsync();
         var source = new SnapshotBytes(content);
 
         first.Transport.SendSnapshot(PeerMessages.Install(second.Id), source);
@@ -33,9 +31,7 @@ public sealed class PeerSnapshotTests
     [Fact]
     public async Task SendSnapshot_ThatTheMemberCannotUse_FailsWithItsReason()
     {
-        var (first, second) = await PeerHost.PairAsync();
-        await using var one = first;
-        await using var two = second;
+        var (first, second) = await PairAsync();
         second.Receiver.RefusesSnapshots = "it is of no use";
 
         first.Transport.SendSnapshot(PeerMessages.Install(second.Id), new SnapshotBytes(content));
@@ -47,9 +43,7 @@ public sealed class PeerSnapshotTests
     [Fact]
     public async Task SendSnapshot_Empty_IsDelivered()
     {
-        var (first, second) = await PeerHost.PairAsync();
-        await using var one = first;
-        await using var two = second;
+        var (first, second) = await PairAsync();
         first.Transport.SendSnapshot(PeerMessages.Install(second.Id), new SnapshotBytes([]));
         var (_, path) = await second.Receiver.NextSnapshotAsync();
         new FileInfo(path).Length.ShouldBe(0);
@@ -60,8 +54,6 @@ public sealed class PeerSnapshotTests
     {
         var file = new TaskCompletionSource<BlockedFile>();
         var (first, second) = await BlockedPairAsync(file);
-        await using var one = first;
-        await using var two = second;
 
         first.Transport.SendSnapshot(PeerMessages.Install(second.Id), new SnapshotBytes(content));
         var blocked = await Eventually.Within(file.Task, "the file of the snapshot");
@@ -87,8 +79,6 @@ public sealed class PeerSnapshotTests
     {
         var file = new TaskCompletionSource<BlockedFile>();
         var (first, second) = await BlockedPairAsync(file);
-        await using var one = first;
-        await using var two = second;
         first.Transport.SendSnapshot(PeerMessages.Install(second.Id), new SnapshotBytes(content));
         await Eventually.Within(file.Task, "the file of the snapshot");
         var other = new SnapshotBytes(content);
@@ -122,8 +112,6 @@ public sealed class PeerSnapshotTests
                 SnapshotStallTimeout = TimeSpan.FromSeconds(10),
             },
             time);
-        await using var one = first;
-        await using var two = second;
         first.Transport.SendSnapshot(PeerMessages.Install(second.Id), new SnapshotBytes(content));
         await Eventually.Within((await Eventually.Within(file.Task, "the file")).Blocked, "the first write");
 
@@ -145,8 +133,6 @@ public sealed class PeerSnapshotTests
     {
         var file = new TaskCompletionSource<BlockedFile>();
         var (first, second) = await BlockedPairAsync(file);
-        await using var one = first;
-        await using var two = second;
         first.Transport.SendSnapshot(PeerMessages.Install(second.Id), new SnapshotBytes(content));
         await Eventually.Within((await Eventually.Within(file.Task, "the file")).Blocked, "the first write");
 
@@ -221,11 +207,11 @@ public sealed class PeerSnapshotTests
         Directory.GetFiles(folder.Path).ShouldBe([folder.File("c.snap")]);
     }
 
-    private static Task<(PeerHost First, PeerHost Second)> BlockedPairAsync(
+    private Task<(PeerHost First, PeerHost Second)> BlockedPairAsync(
         TaskCompletionSource<BlockedFile> file,
         Func<PeerTransportOptions, PeerTransportOptions>? configure = null,
         TimeProvider? time = null) =>
-        PeerHost.PairAsync(
+        PairAsync(
             options => (configure?.Invoke(options) ?? options) with
             {
                 CreateFile = path =>

@@ -3,15 +3,13 @@ using Divvy.Store.Replication;
 
 namespace Divvy.Store.Tests.Peers;
 
-public sealed class PeerTransportTests
+public sealed class PeerTransportTests : PeerPairs
 {
     [Fact]
     public async Task Send_BothLanes_ArriveInTheOrderOfTheirLane()
     {
         const int Count = 500;
-        var (first, second) = await PeerHost.PairAsync();
-        await using var one = first;
-        await using var two = second;
+        var (first, second) = await PairAsync();
 
         for (var i = 1UL; i <= Count; i++)
             first.Transport.Send([PeerMessages.Append(second.Id, i), PeerMessages.Heartbeat(second.Id, i)]);
@@ -37,9 +35,7 @@ public sealed class PeerTransportTests
     public async Task Send_ManyAtOnce_ShareSocketWrites()
     {
         const int Count = 2_000;
-        var (first, second) = await PeerHost.PairAsync();
-        await using var one = first;
-        await using var two = second;
+        var (first, second) = await PairAsync();
 
         first.Transport.Send([.. Enumerable.Range(1, Count).Select(i => PeerMessages.Heartbeat(second.Id, (ulong)i))]);
         for (var i = 0; i < Count; i++)
@@ -75,9 +71,7 @@ public sealed class PeerTransportTests
     [Fact]
     public async Task RequestAsync_AnsweredOrFailed_SaysWhich()
     {
-        var (first, second) = await PeerHost.PairAsync();
-        await using var one = first;
-        await using var two = second;
+        var (first, second) = await PairAsync();
         second.Receiver.Answer = (from, request, _) => request.Length == 0
             ? throw new InvalidOperationException("nothing was asked")
             : ValueTask.FromResult<ReadOnlyMemory<byte>>((byte[])[.. request.Span, (byte)from.Value]);

@@ -47,13 +47,5 @@ public sealed class PackageFeed : IAsyncLifetime
         return string.Join('\n', child.Lines);
     }
 
-    public static string Repository(string path)
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            if (File.Exists(Path.Combine(folder.FullName, "Divvy.slnx")))
-                return Path.Combine(folder.FullName, path);
-        }
-        throw new InvalidOperationException($"Divvy.slnx is in no folder above {AppContext.BaseDirectory}");
-    }
+    public static string Repository(string path) => Path.Combine(Checkout.Root, path);
 }

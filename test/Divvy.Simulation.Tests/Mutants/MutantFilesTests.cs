@@ -1,11 +1,12 @@
 using Divvy.Simulation.Mutants;
+using Divvy.TestKit;
 
 namespace Divvy.Simulation.Tests.Mutants;
 
 /// <summary>The mutants in sim/mutants are about the code as it is: none of them goes stale unnoticed.</summary>
 public sealed class MutantFilesTests
 {
-    private static readonly string root = FindRoot();
+    private static readonly string root = Checkout.Root;
 
     private static readonly string folder = Path.Combine(root, "sim", "mutants");
 
@@ -32,16 +33,5 @@ public sealed class MutantFilesTests
         var names = MutantFile.LoadAll(folder).Select(mutant => mutant.Name).ToList();
         for (var reading = 1; reading <= 17; reading++)
             names.ShouldContain(name => name.StartsWith($"c{reading:00}-", StringComparison.Ordinal), $"C{reading}");
-    }
-
-    private static string FindRoot()
-    {
-        for (var at = new DirectoryInfo(AppContext.BaseDirectory); at is not null; at = at.Parent)
-        {
-            if (File.Exists(Path.Combine(at.FullName, "Divvy.slnx")))
-                return at.FullName;
-        }
-
-        throw new DirectoryNotFoundException($"Divvy.slnx is in no folder above {AppContext.BaseDirectory}");
     }
 }

@@ -14,7 +14,7 @@ public partial class EmulatorFixture : IAsyncLifetime
     private ChildProcess? process;
 
     /// <summary>Why tests that need the emulators are skipped, or null if they are not.</summary>
-    public static string? SkipReason { get; } = IsOnPath("node") && IsOnPath("npm")
+    public static string? SkipReason { get; } = NodeProject.CanRun
         ? null
         : "NOT TESTED AGAINST KINESIS AND DYNAMODB EMULATORS: node and npm are missing on the PATH";
 
@@ -43,10 +43,6 @@ public partial class EmulatorFixture : IAsyncLifetime
         if (process is not null)
             await process.DisposeAsync();
     }
-
-    private static bool IsOnPath(string program) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-        .Any(directory => File.Exists(Path.Combine(directory, program)));
 
     [GeneratedRegex(@"^ready kinesis=(\d+) dynamodb=(\d+)$")]
     private static partial Regex Ready();

@@ -6,13 +6,9 @@ namespace Divvy.TestKit.Node;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class NodeFactAttribute : FactAttribute
 {
-    private static readonly string? Missing = IsOnPath("node") && IsOnPath("npm")
+    private static readonly string? Missing = NodeProject.CanRun
         ? null
         : "NOT TESTED AGAINST THE OFFICIAL JAVASCRIPT CLIENTS: node and npm are missing on the PATH";
 
     public NodeFactAttribute() => Skip = Missing;
-
-    private static bool IsOnPath(string program) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-        .Any(directory => File.Exists(Path.Combine(directory, program)));
 }

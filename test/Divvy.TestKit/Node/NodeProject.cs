@@ -10,6 +10,9 @@ public sealed class NodeProject
     /// <param name="folder">Its folder, below one that the tests are in, for example <c>node</c>.</param>
     public NodeProject(string folder) => installed = new(() => InstallAsync(folder));
 
+    /// <summary>Whether node and npm are on the PATH.</summary>
+    public static bool CanRun { get; } = IsOnPath("node") && IsOnPath("npm");
+
     /// <summary>Starts a script of the project.</summary>
     public async Task<ChildProcess> StartAsync(string script, params string[] arguments)
     {
@@ -17,9 +20,13 @@ public sealed class NodeProject
         return ChildProcess.Start("node", [Path.Combine(directory, script), .. arguments], null, directory);
     }
 
+    private static bool IsOnPath(string program) =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+        .Any(directory => File.Exists(Path.Combine(directory, program)));
+
     private static async Task<string> InstallAsync(string folder)
     {
-        var directory = Find(folder);
+        var directory = Path.GetDirectoryName(Checkout.Find(Path.Combine(folder, "package.json")))!;
         // Several test processes may start at once; npm may not.
         await using var only = await LockAsync(Path.Combine(directory, "node_modules.lock"));
         var wanted = Path.Combine(directory, "package-lock.json");
@@ -29,19 +36,6 @@ public sealed class NodeProject
         await using var npm = ChildProcess.Start("npm", ["ci", "--no-audit", "--no-fund"], null, directory);
         var code = await npm.WaitForExitAsync(InstallLimit);
         return code == 0 ? directory : throw new InvalidOperationException($"npm ci ended with {code}. {npm.Tail()}");
-    }
-
-    private static string Find(string folder)
-    {
-        for (var at = new DirectoryInfo(AppContext.BaseDirectory); at is not null; at = at.Parent)
-        {
-            var candidate = Path.Combine(at.FullName, folder);
-            if (File.Exists(Path.Combine(candidate, "package.json")))
-                return candidate;
-        }
-
-        throw new DirectoryNotFoundException(
-            $"no folder '{folder}' with a package.json above {AppContext.BaseDirectory}");
     }
 
     private static async Task<FileStream> LockAsync(string path)

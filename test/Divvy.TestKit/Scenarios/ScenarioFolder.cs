@@ -7,17 +7,7 @@ public sealed class ScenarioFolder
     private readonly string path;
 
     /// <param name="below">The folder, from the test project on, for example <c>Raft/testdata</c>.</param>
-    public ScenarioFolder(string below)
-    {
-        for (var at = new DirectoryInfo(AppContext.BaseDirectory); at is not null; at = at.Parent)
-        {
-            path = Path.Combine(at.FullName, below);
-            if (Directory.Exists(path))
-                return;
-        }
-
-        throw new DirectoryNotFoundException($"no folder {below} above {AppContext.BaseDirectory}");
-    }
+    public ScenarioFolder(string below) => path = Checkout.Find(below);
 
     /// <summary>The file names, in ordinal order.</summary>
     public IEnumerable<string> Names =>

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Divvy.TestKit;
 
 namespace Divvy.Simulation.Tests.Commands;
 
@@ -8,25 +8,8 @@ internal static class SimulatorProcess
     /// <summary>Runs it to its end. Returns its exit code and all that it printed.</summary>
     public static async Task<(int ExitCode, string Output)> RunAsync(TimeSpan limit, params string[] arguments)
     {
-        var start = new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "divvy-sim"), arguments)
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using var process = Process.Start(start)!;
-        using var over = new CancellationTokenSource(limit);
-        try
-        {
-            var errors = process.StandardError.ReadToEndAsync(over.Token);
-            var output = await process.StandardOutput.ReadToEndAsync(over.Token);
-            output += await errors;
-            await process.WaitForExitAsync(over.Token);
-            return (process.ExitCode, output);
-        }
-        finally
-        {
-            if (!process.HasExited)
-                process.Kill(entireProcessTree: true);
-        }
+        await using var simulator = ChildProcess.Start(Path.Combine(AppContext.BaseDirectory, "divvy-sim"), arguments);
+        var exitCode = await simulator.WaitForExitAsync(limit);
+        return (exitCode, string.Join('\n', simulator.Lines));
     }
 }

@@ -88,8 +88,8 @@ public sealed class MalformedResponseTests
         (body[2], body[3], body[4]) = (3, 0x0D, 0x40);
         // One bytes field that fills the message: tag, three bytes of length, 199,996 bytes.
         (body[5], body[6], body[7], body[8]) = (0x12, 0xBC, 0x9A, 0x0C);
-        await using var server = await StrangeServer.StartAsync(http => AnswerAsync(http, body, "0"));
-        await using var channel = new HttpChannel(server.Address, new() { MaxReceiveMessageSize = 200_000 });
+        await using var server = await TestApplication.ServeAsync(http => AnswerAsync(http, body, "0"));
+        await using var channel = new HttpChannel(new Uri(server.Urls.First()), new() { MaxReceiveMessageSize = 200_000 });
         (await channel.UnaryAsync(EchoMethods.Unary, new Ping())).Payload.Length.ShouldBe(199_996);
     }
 
@@ -105,8 +105,8 @@ public sealed class MalformedResponseTests
 
     private static async Task<RpcException> CallAsync(RequestDelegate answer)
     {
-        await using var server = await StrangeServer.StartAsync(answer);
-        await using var channel = new HttpChannel(server.Address, new() { MaxReceiveMessageSize = 1000 });
+        await using var server = await TestApplication.ServeAsync(answer);
+        await using var channel = new HttpChannel(new Uri(server.Urls.First()), new() { MaxReceiveMessageSize = 1000 });
         return await Eventually.Failure(channel.UnaryAsync(EchoMethods.Unary, new Ping()), "the call");
     }
 }

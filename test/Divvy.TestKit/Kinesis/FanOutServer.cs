@@ -1,9 +1,6 @@
 using System.Collections.Concurrent;
-using System.Net;
 using System.Text.Json.Nodes;
-using Divvy.Rpc.Listening;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 
 namespace Divvy.TestKit.Kinesis;
@@ -16,15 +13,17 @@ namespace Divvy.TestKit.Kinesis;
 /// here <see cref="EndSubscriptions"/> does.</remarks>
 public sealed class FanOutServer : IAsyncDisposable
 {
-    private readonly WebApplication application;
     private readonly ConcurrentDictionary<string, FanOutShard> shards = new();
     private readonly ConcurrentDictionary<string, string> consumers = new();
     private readonly ConcurrentDictionary<string, bool> subscribed = new();
     private readonly ConcurrentQueue<JsonNode> positions = new();
     private readonly ConcurrentQueue<Action<FanOutEvents>> disturbances = new();
+    private WebApplication application = null!;
     private int registrations;
 
-    private FanOutServer(WebApplication application) => this.application = application;
+    private FanOutServer()
+    {
+    }
 
     /// <summary>Where clients connect, without TLS, with HTTP/2 from the start.</summary>
     public Uri Address { get; private set; } = new("http://127.0.0.1:1");
@@ -44,13 +43,9 @@ public sealed class FanOutServer : IAsyncDisposable
     /// <summary>Begins to serve on a free port.</summary>
     public static async Task<FanOutServer> StartAsync()
     {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().ListenDual(new IPEndPoint(IPAddress.Loopback, 0));
-        var application = builder.Build();
-        var server = new FanOutServer(application);
-        application.Run(server.HandleAsync);
-        await application.StartAsync();
-        server.Address = new Uri(application.Urls.First());
+        var server = new FanOutServer();
+        server.application = await TestApplication.ServeAsync(server.HandleAsync);
+        server.Address = new Uri(server.application.Urls.First());
         return server;
     }
 

@@ -1,8 +1,5 @@
-using System.Net;
 using System.Text.Json.Nodes;
-using Divvy.Rpc.Listening;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 
 namespace Divvy.TestKit.Kinesis.Faithful;
@@ -16,10 +13,7 @@ public sealed class FaithfulServer(WebApplication application, FaithfulKinesis s
 
     public static async Task<FaithfulServer> StartAsync(FaithfulKinesis service)
     {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().ListenDual(new IPEndPoint(IPAddress.Loopback, 0));
-        var application = builder.Build();
-        application.Run(async context =>
+        var application = await TestApplication.ServeAsync(async context =>
         {
             var call = await JsonNode.ParseAsync(context.Request.Body);
             var (status, body, date) = service.Answer(context.Request.Headers["X-Amz-Target"].ToString(), call!);
@@ -29,7 +23,6 @@ public sealed class FaithfulServer(WebApplication application, FaithfulKinesis s
             context.Response.ContentLength = body.Length;
             await context.Response.WriteAsync(body);
         });
-        await application.StartAsync();
         return new FaithfulServer(application, service);
     }
 

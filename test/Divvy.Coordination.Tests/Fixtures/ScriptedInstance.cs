@@ -123,22 +123,8 @@ internal sealed class ScriptedInstance(string id) : IAsyncDisposable
         SendAsync(new InstanceMessage { Deregister = new Deregister { Session = Session } });
 
     /// <summary>Acknowledges a role the instance has.</summary>
-    public Task AnswerAsync(string shard, Acknowledgement? kind = null, string error = "", bool handedOver = false)
-    {
-        var role = Roles[shard];
-        return SendAsync(new InstanceMessage
-        {
-            Acknowledge = new Acknowledge
-            {
-                Session = Session,
-                Shard = shard,
-                Revision = role.Revision,
-                Kind = kind ?? AnswerTo(role),
-                Error = error,
-                HandedOver = handedOver,
-            },
-        });
-    }
+    public Task AnswerAsync(string shard, Acknowledgement? kind = null, string error = "", bool handedOver = false) =>
+        SendAnswerAsync(Roles[shard], kind, error, handedOver);
 
     public async Task SendAsync(InstanceMessage message)
     {
@@ -192,16 +178,19 @@ internal sealed class ScriptedInstance(string id) : IAsyncDisposable
         }
     }
 
-    private Task SendAnswerAsync(Role role) => SendAsync(new InstanceMessage
-    {
-        Acknowledge = new Acknowledge
+    private Task SendAnswerAsync(Role role, Acknowledgement? kind = null, string error = "", bool handedOver = false) =>
+        SendAsync(new InstanceMessage
         {
-            Session = Session,
-            Shard = role.Shard,
-            Revision = role.Revision,
-            Kind = AnswerTo(role),
-        },
-    });
+            Acknowledge = new Acknowledge
+            {
+                Session = Session,
+                Shard = role.Shard,
+                Revision = role.Revision,
+                Kind = kind ?? AnswerTo(role),
+                Error = error,
+                HandedOver = handedOver,
+            },
+        });
 
     private List<Role> Take(ServerMessage message)
     {

@@ -49,10 +49,7 @@ public sealed class ListedShardsTests(StoreFixture stores) : IClassFixture<Store
     public async Task Finish_ByItsOwner_TakesTheShardAwayAndBringsItsChildren(StoreKind kind)
     {
         await using var cluster = await TestCluster.StartAsync(stores, kind, NamespaceConfig.Listed);
-        var a = await cluster.JoinAsync("a");
-        var client = Client(cluster);
-        await client.AddAsync([Shard("p"), Shard("other")]);
-        await a.UntilAsync(self => self.Active == 2, "both shards");
+        var (a, client) = await JoinOwnerAsync(cluster, "p", "other");
         var parent = (await client.ReadAsync(new ShardId("p")))!;
 
         var finished = await client.FinishAsync(
@@ -77,10 +74,7 @@ public sealed class ListedShardsTests(StoreFixture stores) : IClassFixture<Store
     public async Task FinishAndWrite_ByAFormerOwner_AreRefused(StoreKind kind)
     {
         await using var cluster = await TestCluster.StartAsync(stores, kind, NamespaceConfig.Listed);
-        var a = await cluster.JoinAsync("a");
-        var client = Client(cluster);
-        await client.AddAsync([Shard("x")]);
-        await a.UntilAsync(self => self.Active == 1, "the shard");
+        var (a, client) = await JoinOwnerAsync(cluster, "x");
         var former = (await client.ReadAsync(new ShardId("x")))!;
         var b = await cluster.JoinAsync("b");
         await a.DeregisterAsync();
@@ -104,10 +98,7 @@ public sealed class ListedShardsTests(StoreFixture stores) : IClassFixture<Store
     public async Task Write_ByTheOwner_NamesTheStateItReplaces(StoreKind kind)
     {
         await using var cluster = await TestCluster.StartAsync(stores, kind, NamespaceConfig.Listed);
-        var a = await cluster.JoinAsync("a");
-        var client = Client(cluster);
-        await client.AddAsync([Shard("x")]);
-        await a.UntilAsync(self => self.Active == 1, "the shard");
+        var (a, client) = await JoinOwnerAsync(cluster, "x");
         var read = (await client.ReadAsync(new ShardId("x")))!;
 
         var first = await Write("1"u8.ToArray(), read.StateRevision);
@@ -131,10 +122,7 @@ public sealed class ListedShardsTests(StoreFixture stores) : IClassFixture<Store
     public async Task Write_WhileTheShardYields_IsStillTheOwners(StoreKind kind)
     {
         await using var cluster = await TestCluster.StartAsync(stores, kind, NamespaceConfig.Listed);
-        var a = await cluster.JoinAsync("a");
-        var client = Client(cluster);
-        await client.AddAsync([Shard("x"), Shard("y")]);
-        await a.UntilAsync(self => self.Active == 2, "both shards");
+        var (a, client) = await JoinOwnerAsync(cluster, "x", "y");
         a.Answers = role => role.Kind != RoleKind.RoleYielding;
         var b = await cluster.JoinAsync("b");
         await a.UntilAsync(self => self.Roles.Values.Any(role => role.Kind == RoleKind.RoleYielding), "a yielding shard");
@@ -271,10 +259,7 @@ public sealed class ListedShardsTests(StoreFixture stores) : IClassFixture<Store
     public async Task Finish_WhileAMoveIsUnderWay_EndsTheMove()
     {
         await using var cluster = await TestCluster.StartAsync(stores, StoreKind.Embedded, NamespaceConfig.Listed);
-        var a = await cluster.JoinAsync("a");
-        var client = Client(cluster);
-        await client.AddAsync([Shard("x"), Shard("y")]);
-        await a.UntilAsync(self => self.Active == 2, "both shards");
+        var (a, client) = await JoinOwnerAsync(cluster, "x", "y");
         var b = await cluster.JoinAsync("b", prepare: self => self.Answers = role => role.Kind == RoleKind.RoleActive);
         await b.UntilAsync(self => self.Roles.Values.Any(role => role.Kind == RoleKind.RolePreparing), "a move to b");
         var shard = (await client.ReadAsync(new ShardId(b.Roles.Values.First().Shard)))!;
@@ -302,6 +287,17 @@ public sealed class ListedShardsTests(StoreFixture stores) : IClassFixture<Store
             new ListedShardClientOptions { Timeout = TimeSpan.FromMilliseconds(200) });
         (await Should.ThrowAsync<ListedShardException>(() => alone.ReadAllAsync())).Message
             .ShouldContain("no server succeeded in 0.2 s");
+    }
+
+    /// <summary>Joins instance a, adds the shards, and waits until it owns them.</summary>
+    private static async Task<(ScriptedInstance A, ListedShardClient Client)> JoinOwnerAsync(
+        TestCluster cluster, params string[] shards)
+    {
+        var a = await cluster.JoinAsync("a");
+        var client = Client(cluster);
+        await client.AddAsync([.. shards.Select(Shard)]);
+        await a.UntilAsync(self => self.Active == shards.Length, "every shard");
+        return (a, client);
     }
 
     private static NewShard Shard(string name) => new(new ShardId(name));

@@ -185,8 +185,7 @@ public sealed class StreamWorkerTests
         await entered.Task.WaitAsync(Limit);
 
         world.Leases.Lose(term);
-        await world.Time.WaitForTimerAsync(world.Options.CancellationGrace);
-        world.Time.Advance(world.Options.CancellationGrace);
+        await world.Time.PassAsync(world.Options.CancellationGrace);
         await world.Reports.WaitForAsync($"CancellationIgnored {Shard} a");
         world.Script.Process = (_, _) => Task.CompletedTask;
         world.Grant();
@@ -205,8 +204,7 @@ public sealed class StreamWorkerTests
 
         for (var times = 1; times <= 2; times++)
         {
-            await world.Time.WaitForTimerAsync(world.Options.ProcessorLimit);
-            world.Time.Advance(world.Options.ProcessorLimit);
+            await world.Time.PassAsync(world.Options.ProcessorLimit);
             await world.Reports.WaitForAsync($"ProcessorHangs {Shard} slow", times);
         }
         go.SetResult();
@@ -251,10 +249,7 @@ public sealed class StreamWorkerTests
         world.Script.Process = (batch, _) => batch.Records.Any(record => RecordingProcessor.TextOf(record) == "bad")
             ? throw new FormatException("not a number")
             : Task.CompletedTask;
-        await world.StartAsync();
-        world.Put("a");
-        world.Put("bad");
-        world.Put("c");
+        await world.StartAsync("a", "bad", "c");
         world.Grant();
 
         await world.PassBackoffsAsync(1);
@@ -299,8 +294,7 @@ public sealed class StreamWorkerTests
         world.Options.Poison.Action = PoisonAction.Skip;
         world.Options.Poison.MaxAttempts = 1;
         world.Script.Checkpoints = true;
-        await world.StartAsync();
-        world.Put("a");
+        await world.StartAsync("a");
         world.Leases.FailNext(new LeaseStoreException("busy"), new LeaseStoreException("busy"));
         world.Grant();
 
@@ -318,8 +312,7 @@ public sealed class StreamWorkerTests
         var times = 0;
         world.Script.Initialize = (_, _) =>
             times++ == 0 ? throw new TimeoutException("no database") : Task.CompletedTask;
-        await world.StartAsync();
-        world.Put("a");
+        await world.StartAsync("a");
         world.Grant();
 
         await world.PassBackoffsAsync(1);
@@ -334,8 +327,7 @@ public sealed class StreamWorkerTests
     {
         await using var world = new ConsumerWorld();
         world.Options.AutoCheckpoint = TimeSpan.Zero;
-        await world.StartAsync();
-        world.Put("a");
+        await world.StartAsync("a");
         world.Grant();
 
         await world.Leases.Writes.WaitForAsync($"checkpoint {Shard}");
@@ -366,10 +358,7 @@ public sealed class StreamWorkerTests
         world.Grant();
 
         foreach (var pause in new[] { 100, 200, 400, 800, 1600, 3200 })
-        {
-            await world.Time.WaitForTimerAsync(TimeSpan.FromMilliseconds(pause));
-            world.Time.Advance(TimeSpan.FromMilliseconds(pause));
-        }
+            await world.Time.PassAsync(TimeSpan.FromMilliseconds(pause));
 
         await world.Log.WaitForAsync($"{Shard} a");
         world.Reports.Events.ShouldBe([$"ReadFailing {Shard}"]);
@@ -433,8 +422,7 @@ public sealed class StreamWorkerTests
 
         world.Kinesis.Create(ConsumerWorld.Stream, 1);
         world.Put("new");
-        await world.Time.WaitForTimerAsync(TimeSpan.FromSeconds(30));
-        world.Time.Advance(TimeSpan.FromSeconds(30));
+        await world.Time.PassAsync(TimeSpan.FromSeconds(30));
 
         await world.Log.WaitForAsync($"{Shard} new");
     }
@@ -568,9 +556,7 @@ public sealed class StreamWorkerTests
     private static async Task<ConsumerWorld> StartAsync(params string[] records)
     {
         var world = new ConsumerWorld();
-        await world.StartAsync();
-        foreach (var record in records)
-            world.Put(record);
+        await world.StartAsync(records);
         return world;
     }
 }

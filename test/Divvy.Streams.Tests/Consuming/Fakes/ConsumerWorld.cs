@@ -3,7 +3,6 @@ using Divvy.Streams.Consuming;
 using Divvy.Streams.Kinesis;
 using Divvy.Streams.Leases;
 using Divvy.TestKit;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Streams.Tests.Consuming.Fakes;
 
@@ -47,16 +46,13 @@ internal sealed class ConsumerWorld : IAsyncDisposable
 
     public StreamWorker Worker => worker!;
 
-    public async Task StartAsync()
+    /// <summary>Starts the worker, and puts these records into the first shard.</summary>
+    public async Task StartAsync(params string[] records)
     {
-        worker = new(
-            Options,
-            Leases,
-            Kinesis,
-            () => new RecordingProcessor(Log, Script),
-            Time,
-            NullLogger<StreamWorker>.Instance);
+        worker = RecordingProcessor.NewWorker(Options, Leases, Kinesis, Log, Script, Time);
         await worker.StartAsync(default);
+        foreach (var record in records)
+            Put(record);
     }
 
     /// <summary>What was put into the first shard.</summary>
@@ -75,18 +71,11 @@ internal sealed class ConsumerWorld : IAsyncDisposable
     public async Task PassBackoffsAsync(int times)
     {
         for (var pause = Options.Poison.FirstBackoff; times > 0; times--, pause *= 2)
-        {
-            await Time.WaitForTimerAsync(pause);
-            Time.Advance(pause);
-        }
+            await Time.PassAsync(pause);
     }
 
     /// <summary>Waits until the reader has nothing to do for the idle time, then lets that pass.</summary>
-    public async Task PassIdleTimeAsync()
-    {
-        await Time.WaitForTimerAsync(Options.IdleTime);
-        Time.Advance(Options.IdleTime);
-    }
+    public Task PassIdleTimeAsync() => Time.PassAsync(Options.IdleTime);
 
     /// <summary>Lets time pass, step by step, until something has happened.</summary>
     public async Task AdvanceUntilAsync(Task happened, TimeSpan step)

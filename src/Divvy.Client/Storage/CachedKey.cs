@@ -3,7 +3,11 @@ namespace Divvy.Client.Storage;
 /// <summary>A key whose values are in memory or are being loaded. Guarded by its shard's lock.</summary>
 internal sealed class CachedKey(string key)
 {
+    private NamedValues values;
+
     public string Key => key;
+
+    public ref NamedValues Values => ref values;
 
     /// <summary>What its stored values count towards the budget.</summary>
     public long Bytes { get; set; }

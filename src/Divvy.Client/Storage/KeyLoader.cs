@@ -17,6 +17,9 @@ internal sealed class KeyLoader(
 {
     public const int MaxLoads = 4096;
 
+    /// <summary>A request's read can share a round trip with these.</summary>
+    private const int WarmReadSize = 64;
+
     /// <summary>For each key, the last of the transactions that wait for its load.</summary>
     private readonly Dictionary<string, Task> turns = [];
 
@@ -117,16 +120,21 @@ internal sealed class KeyLoader(
             cache.Sweep(values.Forget);
     }
 
-    /// <summary>Loads keys that will probably be used, one read after the other.</summary>
-    public async Task WarmAsync(IEnumerable<string> keys)
+    /// <summary>Loads keys that will probably be used, one read after the other. It rests between them, because the
+    /// requests that have waited for the move need the database first.</summary>
+    public async Task WarmAsync(IEnumerable<string> keys, TimeProvider time)
     {
         try
         {
-            foreach (var some in keys.Chunk(ShardArrival.ReadSize))
+            var rest = TimeSpan.Zero;
+            foreach (var some in keys.Chunk(WarmReadSize))
             {
+                await Task.Delay(rest, time).ConfigureAwait(false);
+                var start = time.GetTimestamp();
                 var hold = Take(some, isUse: false);
                 Release(hold);
                 await hold.Loaded.ConfigureAwait(false);
+                rest = 2 * time.GetElapsedTime(start);
             }
         }
         catch (Exception failure) when (failure is ShardStoreException or ArgumentException)

@@ -8,7 +8,7 @@ namespace Divvy.Client.Storage;
 /// engine. Thread-safe.</summary>
 internal sealed class OpenShard
 {
-    private const int MaxWarmKeys = 32_768;
+    private const int MaxWarmKeys = 8192;
 
     private readonly Lock gate = new();
     private readonly Dictionary<StateKey, Action?> watchers = [];

@@ -249,7 +249,7 @@ internal sealed partial class OpenShards : IShardKeeper, IDisposable
     private static void Warm(OpenShard shard, IEnumerable<string> keys)
     {
         if (shard.Loader is { } loader)
-            _ = loader.WarmAsync(keys.Where(key => shard.Shard.Range.Contains(KeyHash.Of(key))));
+            _ = loader.WarmAsync(keys.Where(key => shard.Shard.Range.Contains(KeyHash.Of(key))), shard.Time);
     }
 
     private void Tick()

@@ -13,8 +13,9 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
 {
     public const int MaxBatches = 64;
 
-    private readonly Dictionary<StateKey, StoredValue> stored = [];
-    private readonly SortedSet<StateKey> order = [];
+    /// <summary>Empty if there is a cache, whose keys then hold their values.</summary>
+    private readonly Dictionary<string, NamedValues> resident = [];
+
     private readonly SortedSet<(long AtMs, StateKey Key)> expiries = [];
     private readonly List<WriteBatch> batches = [];
     private long storedBytes;
@@ -26,7 +27,7 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
 
     public KeyCache? Cache => cache;
 
-    public int Count => stored.Count;
+    public int Count { get; private set; }
 
     public long Bytes => storedBytes;
 
@@ -39,7 +40,7 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
         if (nowMs < lastNowMs)
         {
             foreach (var (_, key) in expiries.TakeWhile(expiry => expiry.AtMs <= lastNowMs).ToList())
-                Store(key, stored[key] with { ExpiresMs = 1 });
+                Store(key, Of(key.Key).Find(key.Name)! with { ExpiresMs = 1 });
             foreach (var batch in batches)
             {
                 foreach (var (key, value) in batch.Changes.Where(one => one.Value?.IsLive(lastNowMs) == false).ToList())
@@ -51,7 +52,7 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     }
 
     public StoredValue? Read(StateKey key, long nowMs) =>
-        stored.TryGetValue(key, out var value) && value.IsLive(nowMs) ? value : null;
+        Of(key.Key).Find(key.Name) is { } value && value.IsLive(nowMs) ? value : null;
 
     /// <summary>The value as it will be, expired or not.</summary>
     public StoredValue? ReadAhead(StateKey key)
@@ -62,20 +63,23 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
                 return value;
         }
 
-        return stored.GetValueOrDefault(key);
+        return Of(key.Key).Find(key.Name);
     }
 
     /// <summary>The application's values of a key, or of all for null, in order.</summary>
     public List<StateKey> List(string? key, long nowMs) =>
     [
-        .. (key is null ? order : order.GetViewBetween(key, key + '\0'))
-            .Where(one => (key is null || one.Key == key) && !Bookkeeping.Includes(one) && stored[one].IsLive(nowMs)),
+        .. from one in key is null ? resident.Keys.Order(StringComparer.Ordinal).AsEnumerable() : [key]
+           from value in Of(one).All
+           let found = new StateKey(one, value.Name)
+           where value.Value.IsLive(nowMs) && !Bookkeeping.Includes(found)
+           select found,
     ];
 
     /// <summary>The stored values of a key whose names have a prefix, in order, from one of them on.</summary>
     public IEnumerable<(StateKey Key, StoredValue Value)> From(StateKey first, string prefix, long nowMs) =>
-        order.GetViewBetween(first, first with { Name = prefix + char.MaxValue })
-            .Select(key => (Key: key, Value: stored[key])).Where(one => one.Value.IsLive(nowMs));
+        Of(first.Key).Between(first.Name, prefix + char.MaxValue).Where(one => one.Value.IsLive(nowMs))
+            .Select(one => (first with { Name = one.Name }, one.Value));
 
     /// <summary>The stored values that expire in a period, in order.</summary>
     public IEnumerable<(long AtMs, StateKey Key)> Expiring((long AtMs, StateKey Key) after, long untilMs) =>
@@ -179,27 +183,30 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     /// <summary>Removes the values of a key from memory. No batch may change them.</summary>
     public void Forget(string key)
     {
-        foreach (var one in order.GetViewBetween(key, key + '\0').Where(one => one.Key == key).ToList())
-            Store(one, null);
+        foreach (var (name, _) in Of(key).All.ToList())
+            Store(new(key, name), null);
     }
+
+    private NamedValues Of(string key) =>
+        cache is null ? resident.GetValueOrDefault(key) : cache.Find(key)?.Values ?? default;
 
     private void Store(StateKey key, StoredValue? value)
     {
-        if (stored.Remove(key, out var former) && former.ExpiresMs != 0)
-            expiries.Remove((former.ExpiresMs, key));
+        ref var values = ref cache is null
+            ? ref CollectionsMarshal.GetValueRefOrAddDefault(resident, key.Key, out _)
+            : ref cache.Find(key.Key)!.Values;
+        var former = values.Set(key.Name, value);
+        if (values.IsEmpty)
+            resident.Remove(key.Key);
+        Count += (value is null ? 0 : 1) - (former is null ? 0 : 1);
         var growth = RoomOf(key, value) - RoomOf(key, former);
         storedBytes += growth;
         cache?.Resize(key.Key, growth);
-        if (value is null)
-        {
-            order.Remove(key);
+        if (former?.ExpiresMs == value?.ExpiresMs)
             return;
-        }
-
-        stored[key] = value;
-        if (former is null)
-            order.Add(key);
-        if (value.ExpiresMs != 0)
+        if (former is { ExpiresMs: not 0 })
+            expiries.Remove((former.ExpiresMs, key));
+        if (value is { ExpiresMs: not 0 })
             expiries.Add((value.ExpiresMs, key));
     }
 

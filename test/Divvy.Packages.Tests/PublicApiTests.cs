@@ -11,7 +11,7 @@ public sealed class PublicApiTests
         Directory.GetDirectories(PackageFeed.Repository("src"))
             .Where(project => !File.Exists(Path.Combine(project, "PublicAPI.Shipped.txt")))
             .Select(Path.GetFileName)
-            .ShouldBe(["Divvy.Cli", "Divvy.Commands", "Divvy.Lab", "Divvy.Sdk"], ignoreOrder: true);
+            .ShouldBe(["Divvy.Cli", "Divvy.Commands", "Divvy.Entities.Generator", "Divvy.Lab", "Divvy.Sdk"], ignoreOrder: true);
 
     /// <summary>Other types of these libraries are public only for Divvy's own packages.</summary>
     [Theory]

@@ -15,6 +15,8 @@ public sealed class NamingTests
         ["src/Divvy.Client/Registration"] = "Divvy.Client.Hosting",
         ["src/Divvy.Client/Registration/Routing"] = "Divvy.Client.Routing",
         ["src/Divvy.Gateway/Registration"] = "Divvy.Gateway",
+        ["src/Divvy.Entities/Registration"] = "Microsoft.Extensions.DependencyInjection",
+        ["src/Divvy.Streams/Registration"] = "Microsoft.Extensions.DependencyInjection",
         ["src/Divvy.PostgreSql/Registration"] = "Microsoft.Extensions.DependencyInjection",
     };
 

@@ -18,13 +18,15 @@ public sealed class ReferenceTests
         ["Divvy.Coordination"] = ["Divvy.Access", "Divvy.Core", "Divvy.Etcd", "Divvy.Rpc"],
         ["Divvy.Gateway"] = ["Divvy.Client", "Divvy.Core"],
         ["Divvy.PostgreSql"] = ["Divvy.Client"],
+        ["Divvy.Entities.Generator"] = [],
+        ["Divvy.Entities"] = ["Divvy.Client", "Divvy.Entities.Generator"],
         ["Divvy.Kinesis"] = ["Divvy.Configuration", "Divvy.Streams.Core"],
-        ["Divvy.Streams"] = ["Divvy.Client", "Divvy.Kinesis"],
-        ["Divvy.WebConsole"] = ["Divvy.Coordination"],
+        ["Divvy.Streams"] = ["Divvy.Client", "Divvy.Entities", "Divvy.Kinesis"],
+        ["Divvy.WebConsole"] = ["Divvy.Coordination", "Divvy.Entities"],
         ["Divvy.Server"] = ["Divvy.Configuration", "Divvy.Coordination", "Divvy.Store", "Divvy.WebConsole"],
         ["Divvy.Node"] = ["Divvy.Client", "Divvy.Server"],
-        ["Divvy.Sdk"] = ["Divvy.Node"],
-        ["Divvy.Testing"] = ["Divvy.Node"],
+        ["Divvy.Sdk"] = ["Divvy.Entities", "Divvy.Node"],
+        ["Divvy.Testing"] = ["Divvy.Entities", "Divvy.Node"],
         ["Divvy.Commands"] = ["Divvy.Client", "Divvy.Server", "Divvy.Streams"],
         ["Divvy.Lab"] =
         [
@@ -35,15 +37,16 @@ public sealed class ReferenceTests
         [
             "Divvy.Client", "Divvy.Commands", "Divvy.Coordination", "Divvy.Etcd", "Divvy.Gateway", "Divvy.Kinesis",
             "Divvy.Lab", "Divvy.Node", "Divvy.PostgreSql", "Divvy.Server", "Divvy.Store",
-            "Divvy.Streams",
+            "Divvy.Entities", "Divvy.Streams",
         ],
     };
 
-    /// <summary>Used without being named in the code: see <c>ILeaseStoreMaker</c>.</summary>
-    private const string FoundByName = "Divvy.Streams";
+    /// <summary>Used without being named in the code: see <c>ILeaseStoreMaker</c>. The generator is only packed.</summary>
+    private static readonly string[] FoundByName = ["Divvy.Streams", "Divvy.Entities.Generator"];
 
     /// <summary>Divvy.Sdk, samples that need no using for a package, and the tests that compile the manual.</summary>
-    private static readonly string[] UseByImplicitUsings = ["Divvy.Sdk", "Scores", "DocumentCache", "Divvy.Packages.Tests"];
+    private static readonly string[] UseByImplicitUsings =
+        ["Divvy.Sdk", "Scores", "Entities", "StreamTotals", "DocumentCache", "Divvy.Packages.Tests"];
 
     [Fact]
     public void ShippedProjects_References_PointOneWay()
@@ -63,7 +66,7 @@ public sealed class ReferenceTests
          where !UseByImplicitUsings.Contains(project.Name)
          let used = project.Sources.SelectMany(source => source.Namespaces).ToHashSet(StringComparer.Ordinal)
          from reference in Repository.Projects.Where(other => project.References.Contains(other.Name))
-         where !reference.IsProgram && reference.Name != FoundByName && !used.Overlaps(NamespacesOf(reference))
+         where !reference.IsProgram && !FoundByName.Contains(reference.Name) && !used.Overlaps(NamespacesOf(reference))
          select $"{project.Path} does not use {reference.Name}").ShouldBeEmpty();
 
     /// <summary>Those of its files, and of its messages, which are generated.</summary>

@@ -10,6 +10,7 @@ using Divvy.Server;
 using Divvy.Streams.Consuming;
 using Divvy.Streams.Hosting;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Packages.Tests.Pages;
 
@@ -30,7 +31,7 @@ public sealed class ConfigurationPageTests
     public void Page_ListsEverySetting()
     {
         var builder = WebApplication.CreateSlimBuilder().AddShardNode("game");
-        builder.Services.AddDivvyServer().AddShardGateway("game");
+        builder.Services.AddDivvyServer().AddShardGateway("game").AddEntityClient("game");
         builder.Services.AddStreamConsumer<IRecordProcessor>(_ => { });
         var sections = builder.Services.Where(service => service.ServiceType == typeof(SettingsSection))
             .Select(service => (SettingsSection)service.ImplementationInstance!)

@@ -1,4 +1,5 @@
 using System.Xml.Linq;
+using Divvy.Entities.Generator;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 
@@ -53,10 +54,16 @@ public sealed class SnippetTests
             let usings = webUsings.Concat(ProjectUsings(block.code)).Concat(hasSdk(block.page) ? SdkUsings() : [])
             let generated = string.Concat(usings.Select(one => $"global using {one};")) + "public partial class Program;"
             let trees = given.Append(CSharpSyntaxTree.ParseText(generated)).Append(CSharpSyntaxTree.ParseText(block.code, path: name))
-            from found in empty.AddSyntaxTrees(trees).GetDiagnostics()
+            from found in Diagnose(empty.AddSyntaxTrees(trees))
             where found.Severity == DiagnosticSeverity.Error && !allowed.Contains(found.Id)
             select $"{found}";
         return string.Join('\n', errors.Distinct());
+    }
+
+    private static IEnumerable<Diagnostic> Diagnose(Compilation code)
+    {
+        CSharpGeneratorDriver.Create(new EntityGenerator()).RunGeneratorsAndUpdateCompilation(code, out var whole, out var reported);
+        return reported.Concat(whole.GetDiagnostics());
     }
 
     /// <summary>What the templates of test projects and of Aspire app hosts add.</summary>

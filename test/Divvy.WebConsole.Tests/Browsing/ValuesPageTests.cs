@@ -2,6 +2,8 @@ using Divvy.Access.Audit;
 using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
 using Divvy.Coordination.Admin;
+using Divvy.Entities;
+using Divvy.TestKit;
 using Divvy.WebConsole.Tests.Clusters;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -44,4 +46,46 @@ public sealed class ValuesPageTests(Chromium chromium)
         cluster.WriteUsers((TestCluster.Admin, "view,host"));
         await tab.SeeAsync("^Values This needs the role operate:game");
     }
+
+    [BrowserFact]
+    public async Task ParkedMessages_AreShownAsTextRetriedAndDropped()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.SendAsync("namespaces", new { name = "game", shards = 4 });
+        var instance = await cluster.RunAsync(services => services.AddShardStore("game").AddEntity<Gate>()
+            .AddEntityClient("game", options => options.MaxAttempts = 1)
+            .Configure<ShardHostOptions>(options =>
+                (options.InstanceId, options.Servers, options.Credentials.Token) = ("a", [cluster.AddressOf(0)], TestCluster.Admin)));
+        await cluster.SettleAsync("game", "a=4");
+        await using var tab = await chromium.OpenAsync(cluster);
+        var gate = instance.Services.GetRequiredService<EntityClient>().Get<Gate>("east");
+
+        foreach (var (verb, guests) in new[] { ("Drop", ""), ("Retry", "<b>ann") })
+        {
+            await gate.KnockAsync("<b>ann");
+            await Eventually.Until(async () => (await cluster.GetAsync<ValuePage>("namespaces/game/values")).Values.Any(one => one.Name.Contains("/parked/")), "a parked message");
+            await gate.OpenAsync();
+            await tab.GoAsync("values", @"Gate/east parked from Gate/east \w+ Enter\(.*ann.*It is closed to <b>ann");
+            await tab.CheckAccessibilityAsync();
+            await tab.DoAsync(verb, "The message");
+            await Eventually.Until(async () => !(await cluster.GetAsync<ValuePage>("namespaces/game/values")).Values.Any(one => one.Name.Contains("/parked/")), verb);
+            (await gate.GuestsAsync()).ShouldBe(guests);
+        }
+    }
+}
+
+public sealed class Gate : Entity<List<string>>
+{
+    public void Knock(string guest)
+    {
+        State.Clear();
+        Send<Gate>(Key).Enter(guest);
+    }
+
+    public void Open() => State.Add("");
+
+    public void Enter(string guest) => State.Add(State.Count > 0 ? guest : throw new InvalidOperationException($"It is closed to {guest}."));
+
+    [ReadOnly]
+    public string Guests() => string.Concat(State);
 }

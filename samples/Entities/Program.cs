@@ -9,7 +9,7 @@ app.UseWebSockets();
 var entities = app.Services.GetRequiredService<EntityClient>();
 
 app.MapGet("/accounts/{id}", (string id) => entities.Get<Account>(id).BalanceAsync());
-app.MapPost("/accounts/{id}/deposit", (string id, decimal amount) => entities.Get<Account>(id).DepositAsync(amount));
+app.MapPost("/accounts/{id}/deposit", (string id, decimal amount) => entities.Get<Account>(id).DepositAsync(amount)).WithIdempotencyKey();
 app.MapPost("/accounts/{id}/transfer", async (string id, string to, decimal amount) =>
 {
     try
@@ -21,7 +21,7 @@ app.MapPost("/accounts/{id}/transfer", async (string id, string to, decimal amou
     {
         return Results.Conflict(failure.Reason);
     }
-});
+}).WithIdempotencyKey();
 
 app.MapGet("/carts/{id}", (string id) => entities.Get<Cart>(id).ItemsAsync());
 app.MapPost("/carts/{id}/{item}", (string id, string item) => entities.Get<Cart>(id).AddAsync(item));

@@ -12,8 +12,8 @@ public sealed class EntityException : Exception, IHttpFailure
 
     public EntityFailure Failure => (EntityFailure)(Reply.Outcome - Outcome.MethodFailed);
 
-    /// <summary>Whether the call may have taken effect, or still may. With an idempotency key it is safe to repeat.
-    /// </summary>
+    /// <summary>Whether the call may have taken effect or still may, or its method has called other entities before it
+    /// failed. With an idempotency key it is safe to repeat.</summary>
     public bool MayHaveRun { get; }
 
     /// <summary>The message of the exception that the method threw, or the cause of another failure.</summary>
@@ -23,6 +23,7 @@ public sealed class EntityException : Exception, IHttpFailure
     {
         EntityFailure.KeyReused => StatusCodes.Status422UnprocessableEntity,
         EntityFailure.TooLarge => StatusCodes.Status413PayloadTooLarge,
+        _ when Reply.IsFault => 0,
         _ when MayHaveRun => StatusCodes.Status504GatewayTimeout,
         EntityFailure.Full => StatusCodes.Status507InsufficientStorage,
         EntityFailure.Overloaded => StatusCodes.Status429TooManyRequests,

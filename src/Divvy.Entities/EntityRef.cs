@@ -15,8 +15,8 @@ public sealed class EntityRef<T>
     internal string? IdempotencyKey { get; }
 
     /// <summary>A reference for a call that you may repeat. Within <see cref="EntityOptions.IdempotencyRetention"/> it
-    /// takes effect once, and returns the first result. Calls in an HTTP request use its <c>Idempotency-Key</c> header
-    /// by themselves.</summary>
+    /// takes effect once, and returns the first result. For the <c>Idempotency-Key</c> header of HTTP, call
+    /// <c>WithIdempotencyKey</c> on the endpoint.</summary>
     public EntityRef<T> WithIdempotencyKey(string key)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);

@@ -10,6 +10,11 @@ namespace Divvy.Entities;
 /// Thread-safe.</summary>
 internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) : IDisposable
 {
+    /// <summary>Messages are deleted in one transaction.</summary>
+    private const int MaxBatch = 64;
+
+    private const int MaxBatchBytes = 512 * 1024;
+
     private static readonly TimeSpan firstPause = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan longestPause = TimeSpan.FromMilliseconds(250);
 
@@ -20,11 +25,20 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
 
     public string Namespace => calls.Router.Namespace;
 
-    public IShardCallSerializer Serializer => calls.Serializer;
+    public IShardCallSerializer Serializer => calls.Options.Serializer;
 
     public TimeProvider Time => calls.Router.Time;
 
     public Random Dice => calls.Router.Dice;
+
+    public int MaxMessageBytes => calls.Options.MaxMessageBytes;
+
+    /// <summary>As many of the first items as one request or reply carries, and at least one.</summary>
+    public List<T> TakeBatch<T>(IEnumerable<T> items, Func<T, int> sizeOf)
+    {
+        var left = Math.Min(MaxBatchBytes, MaxMessageBytes / 2);
+        return [.. items.Take(MaxBatch).TakeWhile((one, index) => (left -= sizeOf(one)) >= 0 || index == 0)];
+    }
 
     /// <exception cref="EntityException">The call failed.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -62,7 +76,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         return reply.IsDone ? reply : throw new EntityException(
             $"{type}/{key}.{call.Invocation.Method}: {reply.Cause}",
             reply,
-            mayHaveRun: call.Slot != "" && request.IsRetry && !reply.IsFault);
+            mayHaveRun: call.Slot != "" && (reply.MayHaveRun || (request.IsRetry && !reply.IsFault)));
     }
 
     /// <summary>A failure is a reply too. Only cancellation throws.</summary>
@@ -80,8 +94,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         }
         catch (ShardCallException failure)
         {
-            request.IsRetry |= failure.MayHaveRun;
-            return ReplyOf(failure);
+            return new(ReplyOf(failure)) { MayHaveRun = request.IsRetry || failure.MayHaveRun };
         }
     }
 

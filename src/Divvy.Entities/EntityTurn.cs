@@ -53,6 +53,9 @@ public sealed class EntityTurn
 
     internal bool HasTimedOut { get; set; }
 
+    /// <summary>It has made a call that its own failure does not undo.</summary>
+    internal bool HasCalled => calls is not null;
+
     internal bool WasCancelled => ending?.IsCancellationRequested == true;
 
     /// <summary>All that the turn has seen is stored when this batch is; null: it is already.</summary>
@@ -148,6 +151,7 @@ public sealed class EntityTurn
         var ((lane, id), number) = (Source.Identity, LazyInitializer.EnsureInitialized(ref calls).Next(target));
         var name = ValueNames.Digest($"{number}/{call.Chain[^1]}/{lane}");
         call.Once = new() { Name = name, Id = id, Generation = Shard.Shard.Generation.Value };
+        call.Once.IsLasting = Source.IsLasting;
     }
 
     private static EntityException Failure(Outcome outcome, string error) =>

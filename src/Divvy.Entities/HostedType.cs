@@ -7,7 +7,7 @@ namespace Divvy.Entities;
 /// <param name="HasServices">Its constructor has parameters, so each object needs a scope.</param>
 internal sealed record HostedType(EntityType Type, Type Class, Func<IServiceProvider, Entity> Create, bool HasServices)
 {
-    /// <summary>The state of the first new object. A new object with another state, such as a random identifier, is
-    /// stored even if its turn changes nothing.</summary>
+    /// <summary>A new state. One that differs from it, for example by a random identifier, is stored even if its turn
+    /// changes nothing.</summary>
     public byte[]? Initial { get; set; }
 }

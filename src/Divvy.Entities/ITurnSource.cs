@@ -13,6 +13,9 @@ internal interface ITurnSource
     /// <summary>The same when the turn runs again. A lane has one turn at a time.</summary>
     (string Lane, string Id) Identity { get; }
 
+    /// <summary>The turn can run again after the deadline of a call.</summary>
+    bool IsLasting => true;
+
     /// <summary>The entities that wait for the turn.</summary>
     IEnumerable<string> Chain => [];
 

@@ -14,10 +14,6 @@ internal sealed class IdempotentRequest(HttpContext context)
     private readonly CallCounter calls = new();
     private volatile HttpContext? request = context;
 
-    /// <summary>The middleware that tracks such requests.</summary>
-    public static Task TrackAsync(HttpContext context, RequestDelegate next) =>
-        HasKey(context) ? RunAsync(context, next) : next(context);
-
     /// <summary>A WebSocket makes many calls that are not repeats of those of another.</summary>
     public static bool HasKey(HttpContext context) =>
         context.Request.Headers[Header] is [{ Length: > 0 }, ..]
@@ -36,7 +32,8 @@ internal sealed class IdempotentRequest(HttpContext context)
         ? new() { Name = ValueNames.Digest($"{current.calls.Next(new() { Type = type, Key = key })}/{KeyOf(context)}") }
         : null;
 
-    private static async Task RunAsync(HttpContext context, RequestDelegate next)
+    /// <summary>Runs an endpoint whose calls to entities use the request's key.</summary>
+    public static async Task RunAsync(HttpContext context, RequestDelegate next)
     {
         var current = ambient.Value = new(context);
         try

@@ -8,6 +8,9 @@ namespace Divvy.Entities;
 /// <summary>What a turn changes. It reaches the store in one transaction, or not at all (E2). Thread-safe.</summary>
 internal sealed class TurnChanges(EntityContext context, string type, string key)
 {
+    /// <summary>For the addresses and the last error that are stored with a message.</summary>
+    private const int Reserve = 10 * 1024;
+
     /// <summary>Positions follow the clock, so a later one is higher even after this counter has expired.</summary>
     private static readonly TimeSpan positionLasts = TimeSpan.FromDays(1);
 
@@ -39,6 +42,7 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
             // It throws if the sender was kept for a later turn.
             if (EntityTurn.Current is not { IsRunning: true } turn || turn.Changes != this)
                 throw new InvalidOperationException("The turn that called Send or Schedule has ended.");
+            CheckSize(invocation.CalculateSize());
             add(new() { Invocation = invocation, Trace = Activity.Current?.Id ?? "" });
             Interlocked.Decrement(ref unfinished);
         });
@@ -52,6 +56,7 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
 
     public void Publish(ByteString value)
     {
+        CheckSize(value.Length);
         lock (gate)
             (events ??= []).Add(value);
     }
@@ -95,6 +100,18 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
         }
 
         long Last(string kind) => CountOf(transaction.Find(new(key, ValueNames.Of(type, ValueNames.Last, kind))));
+    }
+
+    /// <summary>What is stored must also be deliverable, and parkable.</summary>
+    private void CheckSize(int bytes)
+    {
+        var limit = Math.Min(context.Store.MaxValueBytes, context.Transport.MaxMessageBytes);
+        if (bytes > (limit -= Math.Min(Reserve, limit / 2)))
+        {
+            throw new ShardStoreException(
+                ShardStoreFailure.TooLarge,
+                $"A message, timer or event has {bytes} bytes. MaxValueBytes and MaxMessageBytes allow {limit}.");
+        }
     }
 
     private void Set(string name, StoredValue? value)

@@ -42,6 +42,25 @@ public sealed class CallTests
     }
 
     [Fact]
+    public async Task Call_OfATurnThatFailsAfterIt_IsNotRepeatedByItsRetriesOrAnOperator()
+    {
+        await using var world = await World.StartAsync(options: options => options.MaxAttempts = 3);
+        world.Script.Fail("asked");
+        (await Should.ThrowAsync<EntityException>(world["k"].AskAsync("other", "direct"))).MayHaveRun.ShouldBeTrue();
+        await world["k"].AskLaterAsync("other", "x");
+        for (var attempt = 0; attempt < 4; attempt++)
+            await world.AdvanceAsync(TimeSpan.FromMinutes(10));
+        world.Script.Steps.Clear();
+
+        var (order, expiresMs) = EntityItem.RetryOrder("Probe", (await world.ValuesAsync("k", ValueNames.Parked)).Keys.Single());
+        await world.WriteAsync("k", order, new([], expiresMs));
+        await world.Cluster.WaitForEntitiesAsync();
+
+        (await world["k"].ItemsAsync()).ShouldBe(["asked"]);
+        (await world["other"].ItemsAsync()).ShouldBe(["direct", "x"]);
+    }
+
+    [Fact]
     public async Task Attempt_ThatArrivesLate_HasNoEffect()
     {
         await using var world = await World.StartAsync();

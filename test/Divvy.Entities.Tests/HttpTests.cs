@@ -59,6 +59,34 @@ public sealed class HttpTests
     }
 
     [Fact]
+    public async Task Endpoint_WhoseClientHasGivenUp_KeepsItsResponseForTheRepeat()
+    {
+        await using var world = await StartAsync();
+        using var patience = new CancellationTokenSource();
+        var held = world.Script.Hold("written");
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/plain/a?amount=5") { Headers = { { "Idempotency-Key", "one" }, { "User", "ann" } } };
+        var first = world.Cluster.OwnerOf("a").CreateClient().SendAsync(request, patience.Token);
+        await world.EnteredAsync("written");
+
+        await patience.CancelAsync();
+        await Should.ThrowAsync<OperationCanceledException>(first);
+        await world.EnteredAsync("aborted");
+        held.SetResult();
+
+        (await PostAsync(world, "/plain/a?amount=5", "one")).ShouldBe("200 5");
+    }
+
+    [Fact]
+    public async Task Header_AtAnEndpointThatHasNotAskedForIt_DoesNotSwitchOffTheLimiter()
+    {
+        await using var world = await StartAsync();
+        for (var request = 0; request < 10; request++)
+            await PostAsync(world, "/limits/ann", "one");
+
+        (await PostAsync(world, "/limits/ann", "one")).ShouldStartWith("429");
+    }
+
+    [Fact]
     public async Task Failures_ThatAnEndpointDoesNotCatch_HaveTheirStatus()
     {
         await using var world = await StartAsync();
@@ -85,6 +113,8 @@ public sealed class HttpTests
             next(app.Use((context, inner) =>
             {
                 context.User = new(new ClaimsIdentity([new("sub", $"{context.Request.Headers["User"]}")], "test"));
+                var script = context.RequestServices.GetRequiredService<Script>();
+                context.RequestAborted.Register(() => script.RunAsync("aborted", default));
                 return inner(context);
             }));
             app.UseEndpoints(endpoints => endpoints.MapPost("/plain/{key}", async (string key, int amount, ShardStore store, Script script) =>

@@ -1,7 +1,9 @@
 using System.Text;
+using Divvy.Client.Calls;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
+using Divvy.TestKit;
 using Google.Protobuf;
 
 namespace Divvy.Entities.Tests;
@@ -90,6 +92,32 @@ public sealed class MessageTests
         await world.Cluster.WaitForEntitiesAsync();
 
         (await world["to"].ItemsAsync()).ShouldBe(["1", "2", "3", "4"]);
+    }
+
+    [Fact]
+    public async Task Outbox_ThatIsFullOfMessagesThatSend_Drains()
+    {
+        await using var world = await World.StartAsync(1, options => options.MaxOutbox = 1);
+
+        await world["k"].EchoAsync(5);
+        await world.Cluster.WaitForEntitiesAsync();
+
+        (await world["k"].ItemsAsync()).ShouldBe(["echo"]);
+    }
+
+    [Fact]
+    public async Task Backlog_LargerThanOneCall_IsDeliveredInParts()
+    {
+        await using var world = await World.StartAsync(more: services => services.AddShardCalls(World.Space, calls => calls.MaxMessageBytes = 32_000));
+        var held = world.Script.Hold("first");
+        await world["from"].TellAsync("to", "first");
+        for (var message = 0; message < 10; message++)
+            await world["from"].TellAsync("to", new string('x', 10_000));
+
+        held.SetResult();
+        await world.Cluster.WaitForEntitiesAsync();
+
+        (await world["to"].ReadEventsAsync(after: 0).Take(11).CountAsync().AsTask().Within("the events")).ShouldBe(11);
     }
 
     [Fact]

@@ -86,6 +86,40 @@ public sealed class TimerTests
     }
 
     [Fact]
+    public async Task Timers_OfOneSlowEntity_LeaveRoomForOthersInItsShard()
+    {
+        await using var world = await World.StartAsync(1);
+        var held = world.Script.Hold("slow");
+        await Task.WhenAll(Enumerable.Range(0, 200).Select(timer => world["k"].InAsync($"{timer}", Hour, "slow")));
+        await Task.WhenAll(Enumerable.Range(0, 40).Select(key => world[$"key-{key}"].InAsync("timer", 2 * Hour, "quick")));
+
+        world.Clock.Advance(2 * Hour);
+        await world.EnteredAsync("quick", 40);
+
+        world.Script.RunsOf("slow").ShouldBe(1);
+        held.SetResult();
+        await world.Cluster.WaitForEntitiesAsync();
+        world.Script.RunsOf("slow").ShouldBe(200);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task RecurringTimers_MoreThanAScanQueues_AllFire()
+    {
+        const int Timers = 13_000;
+        await using var world = await World.StartAsync(1);
+        var shard = world.ShardsOf("k").Require(Core.Keys.KeyHash.Of("k")).Shard.Range;
+        foreach (var keys in Enumerable.Range(0, 100 * Timers).Select(key => $"{key}").Where(key => shard.Contains(Core.Keys.KeyHash.Of(key))).Take(Timers).Chunk(500))
+            await Task.WhenAll(keys.Select(key => world[key].EveryAsync("tick", TimeSpan.FromSeconds(15))));
+        await world["k"].InAsync("timer", Hour, "late");
+
+        await world.AdvanceAsync(TimeSpan.FromSeconds(15));
+        await world.AdvanceAsync(Hour);
+
+        (world.Script.RunsOf("tick"), world.Script.RunsOf("late")).ShouldBe((2 * Timers, 1));
+    }
+
+    [Fact]
     public async Task Job_RunsOnceInTheCluster_AndFollowsEachVersion()
     {
         string? version = "old";
@@ -129,8 +163,8 @@ public sealed class TimerTests
     private static async Task FireThroughACrashAsync(World world, int timers)
     {
         string[] keys = [.. Enumerable.Range(0, timers).Select(number => $"key-{number}")];
-        await Parallel.ForEachAsync(keys, new ParallelOptions { MaxDegreeOfParallelism = 200 }, async (key, _) =>
-            await world[key].InAsync("timer", Hour + TimeSpan.FromTicks(1), "x"));
+        await Parallel.ForEachAsync(keys, new ParallelOptions { MaxDegreeOfParallelism = 200 }, async (key, token) =>
+            await world[key].InAsync("timer", Hour + TimeSpan.FromTicks(1), "x", token));
         await world.Cluster.Instances[0].CrashAsync();
 
         await world.AdvanceAsync(Hour);

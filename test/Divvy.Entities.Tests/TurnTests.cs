@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Divvy.Client.Storage;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.TestKit;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Entities.Tests;
 
@@ -100,6 +101,15 @@ public sealed class TurnTests
     }
 
     [Fact]
+    public async Task State_WithARandomDefault_IsStoredByItsFirstTurn()
+    {
+        await using var world = await World.StartAsync(1, options => options.MaxIdleBytes = 0, more: services => services.AddEntity<Token>());
+        var token = world.ClientFor("k").Get<Token>("k");
+
+        (await token.TakeAsync()).ShouldBe(await token.TakeAsync());
+    }
+
+    [Fact]
     public async Task State_AboveTheLimit_FailsAndKeepsTheFormerState()
     {
         await using var world = await World.StartAsync();
@@ -109,6 +119,7 @@ public sealed class TurnTests
 
         failure.Failure.ShouldBe(EntityFailure.TooLarge);
         failure.Message.ShouldContain("MaxValueBytes");
+        (await Should.ThrowAsync<EntityException>(world["k"].TellAsync("k", new string('x', 260_000)))).Message.ShouldContain("allow 251904");
         (await world["k"].ItemsAsync()).ShouldBe(["kept"]);
     }
 
@@ -221,7 +232,7 @@ public sealed class TurnTests
         await world["only called"].CancelAsync("none");
 
         (await world.ClientFor("k").ListAsync<Probe>().ToListAsync()).ShouldBe(keys, ignoreOrder: true);
-        var store = (ShardStore)world.Cluster.OwnerOf("key-0").Services.GetService(typeof(ShardStore))!;
+        var store = world.Cluster.OwnerOf("key-0").Services.GetRequiredService<ShardStore>();
         (await store.ListAsync("key-0")).ShouldBe([new("key-0", "Probe")]);
         (await store.ListOwnedAsync().ToListAsync()).ShouldAllBe(value => value.Name == "Probe");
     }

@@ -8,7 +8,7 @@ internal interface IProtocolMessage : IMessage
 {
     private static readonly ProtobufCallSerializer protobuf = new();
 
-    public static IShardCallSerializer SerializerOf<T>(IShardCallSerializer configured) =>
+    static IShardCallSerializer SerializerOf<T>(IShardCallSerializer configured) =>
         Kind<T>.IsProtocol ? protobuf : configured;
 
     /// <summary>The request is sent again after an attempt that may have run.</summary>

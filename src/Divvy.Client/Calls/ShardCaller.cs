@@ -55,7 +55,7 @@ public sealed class ShardCaller : IDisposable
 
     internal ShardRouter Router => router;
 
-    internal IShardCallSerializer Serializer => options.Serializer;
+    internal ShardCallOptions Options => options;
 
     /// <inheritdoc cref="ShardCallOptions.ForEntities"/>
     internal ShardCaller ForEntities(TimeSpan deadline) =>

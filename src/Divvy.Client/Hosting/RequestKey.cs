@@ -17,6 +17,8 @@ internal sealed class RequestKey(string space, ShardAdmission admission, string?
 
     public string? Key => key;
 
+    public CancellationToken OwnershipEnded => admission.OwnershipEnded;
+
     /// <summary>The key as the request's path spells it, if that differs.</summary>
     private string? Written { get; init; }
 

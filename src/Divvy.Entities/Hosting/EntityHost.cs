@@ -20,7 +20,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
     /// <summary>Create it before the first shard opens.</summary>
     public EntityHost(EntityContext context, OpenShards shards)
     {
-        (this.context, this.shards, polls) = (context, shards, new(context.Options));
+        (this.context, this.shards, polls) = (context, shards, new(context));
         shards.Accompany = shard => new EntityShard(context, shard);
     }
 

@@ -7,11 +7,8 @@ namespace Divvy.Entities.Hosting;
 
 /// <summary>Responds to subscribers' polls with stored events (E10). A poll that waits ends as soon as its shard is to
 /// move. Thread-safe.</summary>
-internal sealed class EventPolls(EntityOptions options)
+internal sealed class EventPolls(EntityContext context)
 {
-    private const int MaxEvents = 256;
-    private const int MaxBytes = 512 * 1024;
-
     /// <summary>Half of the calls that an instance takes by default. Further polls do not wait, and are repeated.
     /// </summary>
     private const int MaxWaiting = 8192;
@@ -19,7 +16,8 @@ internal sealed class EventPolls(EntityOptions options)
     private const int BusyPauseMs = 500;
     private const int MovePauseMs = 10;
 
-    private readonly TimeSpan longest = TimeSpan.FromSeconds(Math.Min(options.CallTimeout.TotalSeconds / 3, 10));
+    private readonly TimeSpan longest =
+        TimeSpan.FromSeconds(Math.Min(context.Options.CallTimeout.TotalSeconds / 3, 10));
     private int waiting;
 
     public async Task<EntityReply> ReadAsync(
@@ -55,20 +53,19 @@ internal sealed class EventPolls(EntityOptions options)
         }
     }
 
-    private static EntityReply Read(OpenShard open, StateKey last, EntityRequest request)
+    private EntityReply Read(OpenShard open, StateKey last, EntityRequest request)
     {
         using var view = open.View();
         var reply = new EntityReply { Sequence = TurnChanges.CountOf(view.Stored(last)) };
-        var (after, bytes) = (request.EventsAfter, 0);
+        var after = request.EventsAfter;
         if (after < 0 || after >= reply.Sequence)
             return reply;
         var prefix = ValueNames.Of(request.Type, ValueNames.Event);
-        foreach (var (key, value) in view.From(last with { Name = prefix + ValueNames.Position(after + 1) }, prefix))
+        var kept = view.From(last with { Name = prefix + ValueNames.Position(after + 1) }, prefix);
+        foreach (var (key, value) in context.Transport.TakeBatch(kept, one => one.Value.Bytes.Length))
         {
             var sequence = Convert.ToInt64(key.Name[prefix.Length..], 16);
-            bytes += value.Bytes.Length;
-            if (reply.Events.Count > 0
-                && (sequence != reply.Sequence + 1 || bytes > MaxBytes || reply.Events.Count == MaxEvents))
+            if (reply.Events.Count > 0 && sequence != reply.Sequence + 1)
                 break;
             reply.Events.Add(UnsafeByteOperations.UnsafeWrap(value.Bytes));
             reply.Sequence = sequence;

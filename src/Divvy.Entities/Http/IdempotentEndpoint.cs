@@ -12,10 +12,10 @@ using Microsoft.Net.Http.Headers;
 
 namespace Divvy.Entities.Http;
 
-/// <summary>Lets an endpoint that writes to a <see cref="ShardStore"/> take effect once for an idempotency key (E5).
-/// Thread-safe.</summary>
-/// <remarks>Each write of the request also stores a receipt without a response, and the response is added before it is
-/// sent. So a repeat runs the endpoint again only if nothing was written.</remarks>
+/// <summary>Lets an endpoint take effect once for an idempotency key (E5). Thread-safe.</summary>
+/// <remarks>Entities keep the receipts of its calls. If it runs in a shard, each write to the store also stores a receipt
+/// without a response, and the response is added before it is sent. So a repeat runs the endpoint again only if nothing
+/// was written.</remarks>
 internal sealed class IdempotentEndpoint(RequestDelegate endpoint)
 {
     /// <summary>For the headers and the framing of a response.</summary>
@@ -25,21 +25,18 @@ internal sealed class IdempotentEndpoint(RequestDelegate endpoint)
 
     private readonly ConcurrentDictionary<StateKey, Task> running = [];
 
-    public async Task InvokeAsync(HttpContext context)
+    public Task InvokeAsync(HttpContext context)
     {
-        if (RequestKey.Current is not { Key: { } key } request
-            || context.RequestServices.GetKeyedService<ShardStore>(request.Namespace) is not { } store)
-        {
-            throw new InvalidOperationException(
-                $"{context.GetEndpoint()} has WithIdempotencyKey, so it needs RequireShard and a ShardStore.");
-        }
-
         if (!IdempotentRequest.HasKey(context))
-        {
-            await endpoint(context).ConfigureAwait(false);
-            return;
-        }
+            return endpoint(context);
+        return RequestKey.Current is { Key: { } key } request
+            && context.RequestServices.GetKeyedService<ShardStore>(request.Namespace) is { } store
+            ? RunOnceAsync(context, store, request, key)
+            : IdempotentRequest.RunAsync(context, endpoint);
+    }
 
+    private async Task RunOnceAsync(HttpContext context, ShardStore store, RequestKey request, string key)
+    {
         var digest = ValueNames.Digest(IdempotentRequest.KeyOf(context));
         var name = new StateKey(key, ValueNames.Of(type: "", ValueNames.Once, digest));
         var hash = await HashAsync(context).ConfigureAwait(false);
@@ -51,7 +48,7 @@ internal sealed class IdempotentEndpoint(RequestDelegate endpoint)
             // A transaction, because it waits for the writes in flight.
             var stored = await store.TransactAsync(key, transaction => transaction.Find(name)).ConfigureAwait(false);
             await (stored is null
-                ? RunAsync(context, store, name, hash, request.Namespace)
+                ? RunAsync(context, store, name, hash, request)
                 : ReplayAsync(context, StoredResponse.Parser.ParseFrom(stored.Bytes), hash)).ConfigureAwait(false);
         }
         finally
@@ -89,46 +86,46 @@ internal sealed class IdempotentEndpoint(RequestDelegate endpoint)
             await context.Response.Body.WriteAsync(stored.Body.Memory, context.RequestAborted).ConfigureAwait(false);
     }
 
-    private async Task RunAsync(HttpContext context, ShardStore store, StateKey name, ByteString hash, string space)
+    private async Task RunAsync(
+        HttpContext context, ShardStore store, StateKey name, ByteString hash, RequestKey request)
     {
-        var (services, response) = (context.RequestServices, context.Response);
+        var (services, response, space) = (context.RequestServices, context.Response, request.Namespace);
         var shards = services.GetRequiredKeyedService<OpenShards>(space);
         var life = services.GetRequiredService<IOptionsMonitor<EntityOptions>>().Get(space).IdempotencyRetention;
         var expiresMs = (shards.Time.GetUtcNow() + life).ToUnixTimeMilliseconds();
-        var (receipt, isRunning, hasWritten) = (new StoredResponse { RequestHash = hash }, true, false);
+        var (receipt, isRunning) = (new StoredResponse { RequestHash = hash }, true);
         ShardStore.AfterChanges(transaction =>
         {
-            if (!isRunning)
-                return;
-            transaction.Store(name, new(receipt.ToByteArray(), expiresMs));
-            hasWritten = true;
+            // Not in the handler of a call that the endpoint makes within this process.
+            if (isRunning && RequestKey.Current == request)
+                transaction.Store(name, new(receipt.ToByteArray(), expiresMs));
         });
         using var body = new MemoryStream();
-        (var wire, response.Body) = (response.Body, body);
+        var (wire, aborted) = (response.Body, context.RequestAborted);
+        // A client that has given up will repeat the request, and needs the response then.
+        (response.Body, context.RequestAborted) = (body, request.OwnershipEnded);
         try
         {
-            await endpoint(context).ConfigureAwait(false);
-            await response.BodyWriter.FlushAsync(context.RequestAborted).ConfigureAwait(false);
+            await IdempotentRequest.RunAsync(context, endpoint).ConfigureAwait(false);
+            await response.BodyWriter.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+            request.OwnershipEnded.ThrowIfCancellationRequested();
         }
         finally
         {
-            (response.Body, isRunning) = (wire, false);
+            (response.Body, context.RequestAborted, isRunning) = (wire, aborted, false);
         }
 
         var bytes = body.GetBuffer().AsMemory(0, (int)body.Length);
-        if (hasWritten || response.StatusCode < StatusCodes.Status400BadRequest)
+        if (bytes.Length + ResponseOverhead <= shards.Options.MaxValueBytes)
+            (receipt.Status, receipt.Body) = (response.StatusCode, ByteString.CopyFrom(bytes.Span));
+        foreach (var header in keptHeaders.Where(response.Headers.ContainsKey))
+            receipt.Headers[header] = response.Headers[header];
+        await store.TransactAsync(name.Key, transaction =>
         {
-            if (bytes.Length + ResponseOverhead <= shards.Options.MaxValueBytes)
-                (receipt.Status, receipt.Body) = (response.StatusCode, ByteString.CopyFrom(bytes.Span));
-            foreach (var header in keptHeaders.Where(response.Headers.ContainsKey))
-                receipt.Headers[header] = response.Headers[header];
-            await store.TransactAsync(name.Key, transaction =>
-            {
+            if (response.StatusCode < StatusCodes.Status400BadRequest || transaction.Contains(name))
                 transaction.Store(name, new(receipt.ToByteArray(), expiresMs));
-                return true;
-            }).ConfigureAwait(false);
-        }
-
+            return true;
+        }, CancellationToken.None).ConfigureAwait(false);
         if (!bytes.IsEmpty)
             await wire.WriteAsync(bytes, context.RequestAborted).ConfigureAwait(false);
     }

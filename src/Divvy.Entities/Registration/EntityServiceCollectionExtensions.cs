@@ -7,10 +7,7 @@ using Divvy.Client.Storage;
 using Divvy.Configuration;
 using Divvy.Entities;
 using Divvy.Entities.Hosting;
-using Divvy.Entities.Http;
 using Divvy.Entities.Protocol;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -96,7 +93,6 @@ public static class EntityServiceCollectionExtensions
         services.AddKeyedSingleton(
             space, (provider, _) => new EntityClient(provider.GetRequiredKeyedService<EntityTransport>(space)));
         HostedNamespaces.Of(services).AddDefault<EntityClient>(services, space);
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, IdempotencyFilter>());
         StoreFailureFilter.AddTo(services);
         return services;
     }

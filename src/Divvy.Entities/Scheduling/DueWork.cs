@@ -11,8 +11,6 @@ namespace Divvy.Entities.Scheduling;
 /// durable (E3). Each method returns when to come back, if it knows.</summary>
 internal sealed partial class DueWork(EntityContext context, OpenShard shard, TurnRunner turns)
 {
-    private const int MaxMessages = 64;
-    private const int MaxDeliveryBytes = 512 * 1024;
     private const long PauseMs = 1000;
     private const long LogEveryMs = 60_000;
 
@@ -66,23 +64,18 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
         var startMs = context.NowMs;
         var reply = await context.Transport.SendAsync(own.Key, new() { Type = own.Type, Fire = value.Name }, default)
             .ConfigureAwait(false);
-        if (reply.IsDone || reply.IsFault)
-            return Read(value) == stored ? context.NowMs + 1 : null;
-        return Delay(own.Text, reply, startMs);
+        if (Read(value) != stored)
+            return null;
+        // It is due within this millisecond.
+        return reply.IsDone ? context.NowMs + 1 : Delay(own.Text, reply, startMs);
     }
 
     private async Task<long?> DeliverAsync(Address own, StateKey outbox)
     {
-        var (delivery, bytes) = (new Delivery { Sender = own, SentMs = context.NowMs }, 0);
+        var delivery = new Delivery { Sender = own, SentMs = context.NowMs };
         List<(StateKey Key, StoredValue Value)> queued;
         using (var view = shard.View())
-        {
-            queued =
-            [
-                .. view.From(outbox, outbox.Name).Take(MaxMessages)
-                    .TakeWhile((one, index) => (bytes += one.Value.Bytes.Length) <= MaxDeliveryBytes || index == 0),
-            ];
-        }
+            queued = context.Transport.TakeBatch(view.From(outbox, outbox.Name), one => one.Value.Bytes.Length);
 
         // The session is checked after the clock was read: at that time no later owner had deleted the messages.
         if (queued.Count == 0 || !context.HasSession())

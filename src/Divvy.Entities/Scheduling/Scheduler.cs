@@ -15,24 +15,28 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
     private const long WindowMs = 2 * ScanEveryMs;
     private const long RetryMs = 1000;
 
-    /// <summary>A scan pauses at this many queued items. At twice as many, new ones are left to the next scan.
-    /// </summary>
+    /// <summary>At this many queued items, a scan waits until its last page has started. At twice as many, new items
+    /// are left to the next scan.</summary>
     private const int MaxQueued = 10_000;
 
     /// <summary>Few enough that a backlog leaves room for calls, and enough to fill the store's batches.</summary>
     private const int MaxRunning = 128;
 
+    private const int MaxForOneEntity = 16;
+
     private readonly Lock gate = new();
 
     // Separate, so that receivers that do not respond cannot delay timers.
-    private readonly WakeQueue timers = new(MaxRunning);
-    private readonly WakeQueue messages = new(MaxRunning);
+    private readonly WakeQueue timers = new(MaxRunning, MaxForOneEntity, value => value.Key);
+    private readonly WakeQueue messages =
+        new(MaxRunning, MaxForOneEntity, value => ValueNames.Parse(value.Name)!.Value.Tail);
 
     private ITimer? alarm;
     private long alarmMs = long.MaxValue;
     private long scanMs;
     private bool isScanning;
     private TaskCompletionSource? room;
+    private long scannedMs;
     private long started;
 
     /// <summary>How much work it has started; null: some is running or due.</summary>
@@ -51,6 +55,8 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
 
     private int Queued => timers.Count + messages.Count;
 
+    private bool HasRoom => Queued < MaxQueued || Math.Min(timers.EarliestMs, messages.EarliestMs) > scannedMs;
+
     public void Add(StateKey value, long dueMs)
     {
         lock (gate)
@@ -68,10 +74,9 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
         lock (gate)
         {
             var nowMs = context.NowMs;
-            if (room is not null && (Queued < MaxQueued || !shard.IsOpen))
-                Interlocked.Exchange(ref room, null).SetResult();
             if (!shard.IsOpen)
             {
+                Interlocked.Exchange(ref room, null)?.SetResult();
                 alarm?.Dispose();
                 return;
             }
@@ -85,7 +90,9 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
 
             Start(timers, nowMs);
             Start(messages, nowMs);
-            var nextMs = Math.Min(timers.NextMs ?? long.MaxValue, messages.NextMs ?? long.MaxValue);
+            if (room is not null && HasRoom)
+                Interlocked.Exchange(ref room, null).SetResult();
+            var nextMs = Math.Min(timers.NextMs, messages.NextMs);
             SetAlarm(Math.Min(nextMs, isScanning ? nowMs + ScanEveryMs : scanMs), nowMs);
         }
     }
@@ -167,9 +174,8 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
                 lock (gate)
                 {
                     page.ForEach(one => Queue(one.Key, one.DueMs));
-                    pause = Queued < MaxQueued
-                        ? null
-                        : (room = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+                    scannedMs = page.Count > 0 ? page.Max(one => one.DueMs) : 0;
+                    pause = HasRoom ? null : (room = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
                 }
 
                 Run();

@@ -4,19 +4,26 @@ namespace Divvy.Entities.Scheduling;
 
 /// <summary>Which work is due when, and which is running. A piece of work never runs twice at once. Reads no clock,
 /// sends nothing, not thread-safe.</summary>
-internal sealed class WakeQueue(int maxRunning)
+/// <param name="maxRunning">How much runs at once.</param>
+/// <param name="maxInGroup">How much of that can be of one group, so that a slow group leaves room for others.</param>
+/// <param name="groupOf">The entity that a piece of work waits for.</param>
+internal sealed class WakeQueue(int maxRunning, int maxInGroup, Func<StateKey, string> groupOf)
 {
     private readonly Dictionary<StateKey, long> due = [];
     private readonly PriorityQueue<StateKey, (long DueMs, long Order)> order = new();
     private readonly HashSet<StateKey> running = [];
+    private readonly Dictionary<string, Group> groups = [];
     private long added;
 
     public int Count => due.Count;
 
     public int RunningCount => running.Count;
 
-    /// <summary>When <see cref="TryTake"/> may next succeed; null: not before something is added or ends.</summary>
-    public long? NextMs => running.Count < maxRunning && order.TryPeek(out _, out var next) ? next.DueMs : null;
+    /// <summary>When the first work is due, except what waits for its group.</summary>
+    public long EarliestMs => order.TryPeek(out _, out var next) ? next.DueMs : long.MaxValue;
+
+    /// <summary>When <see cref="TryTake"/> may next succeed, unless something is added or ends.</summary>
+    public long NextMs => running.Count < maxRunning ? EarliestMs : long.MaxValue;
 
     /// <summary>The earlier of two times counts. Work that finds itself early adds itself again.</summary>
     public void Add(StateKey work, long dueMs)
@@ -32,8 +39,19 @@ internal sealed class WakeQueue(int maxRunning)
     {
         while (NextMs <= nowMs && order.TryDequeue(out work, out var at))
         {
-            if (due.TryGetValue(work, out var dueMs) && dueMs == at.DueMs && running.Add(work))
-                return due.Remove(work);
+            if (!IsWaiting(work, at.DueMs))
+                continue;
+            var name = groupOf(work);
+            var group = groups.GetValueOrDefault(name) ?? (groups[name] = new());
+            if (group.Running == maxInGroup)
+            {
+                (group.Held ??= []).Enqueue((work, at));
+                continue;
+            }
+
+            group.Running++;
+            running.Add(work);
+            return due.Remove(work);
         }
 
         work = default;
@@ -45,5 +63,27 @@ internal sealed class WakeQueue(int maxRunning)
         running.Remove(work);
         if (due.TryGetValue(work, out var dueMs))
             order.Enqueue(work, (dueMs, added++));
+        var name = groupOf(work);
+        var group = groups[name];
+        while (group.Held?.TryDequeue(out var held) == true)
+        {
+            if (!IsWaiting(held.Work, held.At.DueMs))
+                continue;
+            order.Enqueue(held.Work, held.At);
+            break;
+        }
+
+        if (--group.Running == 0 && group.Held is not { Count: > 0 })
+            groups.Remove(name);
+    }
+
+    private bool IsWaiting(StateKey work, long atMs) =>
+        due.TryGetValue(work, out var dueMs) && dueMs == atMs && !running.Contains(work);
+
+    private sealed class Group
+    {
+        public int Running { get; set; }
+
+        public Queue<(StateKey Work, (long DueMs, long Order) At)>? Held { get; set; }
     }
 }

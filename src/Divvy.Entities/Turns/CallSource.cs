@@ -21,6 +21,8 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         ? (once.Name, once.Id is "" ? "key" : once.Id)
         : (call.Slot, ValueNames.Position(call.Number));
 
+    public bool IsLasting => call.Once is { Id: "" } or { IsLasting: true };
+
     public IEnumerable<string> Chain => call.Chain;
 
     private ByteString Hash => field ??= ByteString.CopyFrom(ValueNames.Digest(call.Invocation.ToByteArray()));
@@ -33,21 +35,24 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
             return last.Number == call.Number ? last.Reply : Obsolete();
         if (call.Once is not { } once || Read(view.Ahead(turn.KeyOf(ValueNames.Once, once.Name))) is not { } first)
             return null;
-        if (first.Once.Id == once.Id && first.RequestHash == Hash)
-            return first.Reply;
-        if (once.Id is "")
-            return EntityReply.Failed(Outcome.KeyReused, "The idempotency key was used for another request.");
-        return once.Generation < first.Once.Generation ? Obsolete() : null;
+        if (first.Once.Id != once.Id)
+            return once.Generation < first.Once.Generation ? Obsolete() : null;
+        return first.RequestHash == Hash ? first.Reply : EntityReply.Failed(
+            Outcome.KeyReused,
+            once.Id is ""
+                ? "The idempotency key was used for another request."
+                : "An earlier run of the calling turn has made this call with other arguments. Use Send instead.");
     }
 
     public void End(EntityTurn turn, EntityReply reply)
     {
+        reply.MayHaveRun = !reply.IsDone && turn.HasCalled;
         var (context, life) = (turn.Context, TimeSpan.FromMilliseconds(call.PatienceMs) + margin);
         if (reply.IsDone && call.Once is { } once)
         {
             turn.Changes.Set(
                 ValueNames.Once, once.Name, new Receipt { Reply = reply, Once = once, RequestHash = Hash },
-                context.ExpiryAfter(once.Id is "" ? context.Options.IdempotencyRetention : life));
+                context.ExpiryAfter(IsLasting ? context.Options.IdempotencyRetention : life));
         }
 
         if (turn.Staged is not null || request.IsRetry)

@@ -15,8 +15,9 @@ internal static class Parking
     public static void Park(EntityTurn turn, string id, Message message, EntityReply failure, string origin)
     {
         var failed = Failed(message, failure);
-        turn.Changes.Set(
-            ValueNames.Parked, id, new Parked { Message = failed, Origin = origin, ParkedMs = turn.Context.NowMs }, 0);
+        var parked = new Parked { Message = failed, Origin = origin, ParkedMs = turn.Context.NowMs };
+        (parked.Lane, parked.Id) = turn.Source.Identity;
+        turn.Changes.Set(ValueNames.Parked, id, parked, 0);
         EntityTelemetry.Parks(turn, id, failed);
     }
 }

@@ -19,10 +19,16 @@ internal sealed partial class Resident
         try
         {
             Entity = type.Create(scope?.ServiceProvider ?? context.Services);
+            if (type.Initial is null)
+            {
+                Entity.Load(key, null, context.Store);
+                type.Initial = context.Save(Entity);
+            }
+
             Entity.Load(key, stored, context.Store);
             var current = context.Save(Entity);
             (Stored, Loaded) = (stored?.Bytes, current);
-            Unchanged = stored is null ? type.Initial ??= current : current;
+            Unchanged = stored is null ? type.Initial : current;
             if (current.AsSpan().SequenceEqual(Stored))
                 Unchanged = Loaded = Stored;
         }

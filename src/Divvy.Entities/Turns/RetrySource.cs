@@ -11,7 +11,7 @@ internal sealed class RetrySource(string id) : ITurnSource
 
     public Invocation Invocation => parked.Message.Invocation;
 
-    public (string Lane, string Id) Identity => ($"parked/{id}", parked.Message.Position);
+    public (string Lane, string Id) Identity => (parked.Lane, parked.Id);
 
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {

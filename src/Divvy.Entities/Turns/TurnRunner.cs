@@ -139,13 +139,15 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
 
     private void RejectIfOutboxIsFull(EntityTurn turn)
     {
-        var (outbox, most) = (turn.KeyOf(ValueNames.Outbox), context.Options.MaxOutbox);
+        // Two full outboxes would wait for each other. So a message has more room, and beyond that it fails.
+        var (outbox, isMessage) = (turn.KeyOf(ValueNames.Outbox), turn.Source is MessageSource);
+        var most = (int)Math.Min(int.MaxValue, (isMessage ? 2L : 1) * context.Options.MaxOutbox);
         using var view = shard.View();
         if (view.From(outbox, outbox.Name).Skip(most - 1).Any())
         {
             throw new ShardStoreException(
-                ShardStoreFailure.Overloaded,
-                $"The entity has {most} undelivered messages, which is Divvy:Entities:MaxOutbox; retry later.");
+                isMessage ? ShardStoreFailure.TooLarge : ShardStoreFailure.Overloaded,
+                $"The entity has {most} undelivered messages; see Divvy:Entities:MaxOutbox.");
         }
     }
 }

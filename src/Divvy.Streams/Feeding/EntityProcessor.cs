@@ -12,8 +12,6 @@ internal sealed class EntityProcessor<T>(RecordRoute<T> route, TimeProvider time
     where T : Entity
 {
     private const int MaxKeysInFlight = 256;
-    private const int MaxMessages = 256;
-    private const int MaxDeliveryBytes = 512 * 1024;
 
     /// <summary>How long an entity remembers its last record of a shard. A worker repeats only the batch after the
     /// checkpoint, so this is the longest outage after which that batch is still recognized.</summary>
@@ -68,17 +66,12 @@ internal sealed class EntityProcessor<T>(RecordRoute<T> route, TimeProvider time
     {
         for (var failures = 0; left.Count > 0;)
         {
-            var bytes = 0;
             var delivery = new Delivery
             {
                 Sender = sender,
                 SentMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
                 KeepMs = (long)remembered.TotalMilliseconds,
-                Messages =
-                {
-                    left.Take(MaxMessages)
-                        .TakeWhile((one, index) => (bytes += one.CalculateSize()) <= MaxDeliveryBytes || index == 0),
-                },
+                Messages = { route.Transport.TakeBatch(left, one => one.CalculateSize()) },
             };
             var request = new EntityRequest { Type = EntityType.Of<T>().Name, Delivery = delivery };
             var reply = await route.Transport.SendAsync(key, request, cancellation).ConfigureAwait(false);

@@ -10,7 +10,7 @@ builder.Services.AddHealthChecks().AddShardHost(failureStatus: HealthStatus.Unhe
 var app = builder.Build();
 
 // Any replica takes a request. With an Idempotency-Key header, a client can safely repeat it.
-var accounts = app.MapGroup("/accounts/{id}");
+var accounts = app.MapGroup("/accounts/{id}").WithIdempotencyKey();
 accounts.MapGet("/", (string id, EntityClient entities) => entities.Get<Account>(id).BalanceAsync());
 accounts.MapPost("/deposit", (string id, decimal amount, EntityClient entities) =>
     entities.Get<Account>(id).DepositAsync(amount));

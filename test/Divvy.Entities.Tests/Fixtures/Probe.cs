@@ -61,6 +61,16 @@ public sealed class Probe(Script script, EntityClient entities, Scoped scoped) :
         State.Items.Add("asked");
     }
 
+    public void AskLater(string to, string item) => Schedule<Probe>("ask", TimeSpan.Zero).Ask(to, item);
+
+    public void Echo(int times)
+    {
+        if (times > 0)
+            Send<Probe>(Key).Echo(times - 1);
+        else
+            State.Items.Add("echo");
+    }
+
     public void Grow(int length) => State.Items.Add(new('x', length));
 
     public void Misuse(string how)
@@ -79,6 +89,16 @@ public sealed class Probe(Script script, EntityClient entities, Scoped scoped) :
 public sealed class ProbeState
 {
     public List<string> Items { get; set; } = [];
+}
+
+public sealed class Token : Entity<Token.Random>
+{
+    public Guid Take() => State.Id;
+
+    public sealed class Random
+    {
+        public Guid Id { get; set; } = Guid.NewGuid();
+    }
 }
 
 public sealed class Unhosted : Entity

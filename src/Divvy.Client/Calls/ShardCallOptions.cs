@@ -63,8 +63,8 @@ public sealed class ShardCallOptions
 
     internal ConnectionConfig ForConnections() => new(ConnectTimeout, MaxMessageBytes, PrepareConnection, HttpHandler);
 
-    /// <summary>The caller's side of calls to entities. Their owner limits the calls of each key, and the latency of one
-    /// key says nothing about the others. So they have a lane of their own, whose limit does not adapt.</summary>
+    /// <summary>The caller's side of calls to entities. Their owner limits the calls of each key, and one key's
+    /// latency says nothing about the others. So they have a lane of their own, whose limit does not adapt.</summary>
     internal ShardCallOptions ForEntities(TimeSpan deadline)
     {
         var own = (ShardCallOptions)MemberwiseClone();

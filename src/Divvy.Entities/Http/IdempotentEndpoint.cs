@@ -13,9 +13,9 @@ using Microsoft.Net.Http.Headers;
 namespace Divvy.Entities.Http;
 
 /// <summary>Lets an endpoint take effect once for an idempotency key (E5). Thread-safe.</summary>
-/// <remarks>Entities keep the receipts of its calls. If it runs in a shard, each write to the store also stores a receipt
-/// without a response, and the response is added before it is sent. So a repeat runs the endpoint again only if nothing
-/// was written.</remarks>
+/// <remarks>Entities keep the receipts of its calls. If it runs in a shard, each write to the store also stores a
+/// receipt without a response, and the response is added before it is sent. So a repeat runs the endpoint again only if
+/// nothing was written.</remarks>
 internal sealed class IdempotentEndpoint(RequestDelegate endpoint)
 {
     /// <summary>For the headers and the framing of a response.</summary>

@@ -15,6 +15,9 @@ internal sealed class Visit
     /// <summary>Nobody, until the request's caller is known.</summary>
     public Caller Caller { get; set; } = new(Caller.AnonymousName, static () => null);
 
+    /// <summary>How many orders were carried out.</summary>
+    public int Deeds { get; set; }
+
     public Task AskAsync(Order order) => Asked?.Invoke(order) ?? Task.CompletedTask;
 
     public Task TickAsync() => Ticked?.Invoke() ?? Task.CompletedTask;

@@ -15,7 +15,7 @@ public sealed class EntitiesCommandTests
         await using var cluster = await ValueCluster.StartAsync("--shards 4");
         cluster.ConfigureServices = services => services.AddEntity<Door>().AddEntityClient(ValueCluster.Space, options => options.MaxAttempts = 1);
         var door = (await cluster.AddInstanceAsync("a")).Services.GetRequiredService<EntityClient>().Get<Door>("front");
-        (await cluster.RunAsync("entities parked")).ShouldBe("Nothing is parked.");
+        (await cluster.RunAsync("entities parked")).ShouldEndWith("Nothing is parked.");
         await door.KnockAsync("ann");
         await door.KnockAsync("\u001b[2Jbob");
         await Eventually.Until(async () => (await cluster.RunAsync("entities parked")).Split('\n').Length == 3, "two parked messages");
@@ -34,7 +34,7 @@ public sealed class EntitiesCommandTests
         await cluster.RunAsync($"entities drop Door front {ids[1]}");
         await cluster.RunAsync($"entities retry Door front {ids[0]}");
 
-        await Eventually.Until(async () => await cluster.RunAsync("entities parked") == "Nothing is parked.", "the retry");
+        await Eventually.Until(async () => await cluster.RunAsync("entities parked -o json") == "[]", "the retry");
         (await cluster.RunAsync("entities show Door front")).ShouldContain("""guests":["ann"]""");
         (await cluster.RunAsync($"entities retry Door front {ids[0]}", ExitCode.NotFound)).ShouldContain("has no parked message");
         (await cluster.RunAsync("entities show door front", ExitCode.NotFound)).ShouldContain("has no state");

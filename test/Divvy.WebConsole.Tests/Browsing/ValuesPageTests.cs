@@ -63,14 +63,21 @@ public sealed class ValuesPageTests(Chromium chromium)
         foreach (var (verb, guests) in new[] { ("Drop", ""), ("Retry", "<b>ann") })
         {
             await gate.KnockAsync("<b>ann");
-            await Eventually.Until(async () => (await cluster.GetAsync<ValuePage>("namespaces/game/values")).Values.Any(one => one.Name.Contains("/parked/")), "a parked message");
+            await Eventually.HoldsAsync(async () => (await NamesAsync()).ShouldContain("/parked/"));
             await gate.OpenAsync();
-            await tab.GoAsync("values", @"Gate/east parked from Gate/east \w+ Enter\(.*ann.*It is closed to <b>ann");
+            await tab.GoAsync("values", "^Values");
+            await tab.Button("Refresh").ClickAsync();
+            await tab.SeeAsync(@"Gate/east parked \w+ from Gate/east Enter\(.*ann.*It is closed to <b>ann");
             await tab.CheckAccessibilityAsync();
             await tab.DoAsync(verb, "The message");
-            await Eventually.Until(async () => !(await cluster.GetAsync<ValuePage>("namespaces/game/values")).Values.Any(one => one.Name.Contains("/parked/")), verb);
+            await Eventually.HoldsAsync(async () => (await NamesAsync()).ShouldNotContain("/parked/"));
+            if (verb == "Drop")
+                await tab.SeeAsync("^Values (?!.*parked).*east Gate");
             (await gate.GuestsAsync()).ShouldBe(guests);
         }
+
+        async Task<string> NamesAsync() =>
+            string.Join(' ', (await cluster.GetAsync<ValuePage>("namespaces/game/values")).Values.Select(one => one.Name));
     }
 }
 

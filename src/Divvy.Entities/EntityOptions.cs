@@ -38,6 +38,9 @@ public sealed class EntityOptions
     /// states. Default: 64 MiB.</summary>
     public long MaxIdleBytes { get; set; } = 64 << 20;
 
+    /// <summary>Whether timers and messages wait, as they must during an export or import. Default: false.</summary>
+    public bool IsPaused { get; set; }
+
     internal IEnumerable<string> Errors()
     {
         var (errors, least, month) = (new OptionErrors(), TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(30));

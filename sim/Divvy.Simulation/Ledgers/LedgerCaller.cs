@@ -82,11 +82,18 @@ internal sealed class LedgerCaller(NodeRun run, LedgerProcess process, LedgerBoo
     private async Task SubscribeAsync(string key)
     {
         long after = book.FloorOf(key);
-        await foreach (var next in process.Client.Get<Ledger>(key).ReadEventsAsync(after))
+        try
         {
-            book.Received(key, next, after);
-            after = next.Sequence;
-            run.Report.Count("events received");
+            await foreach (var next in process.Client.Get<Ledger>(key).ReadEventsAsync(after))
+            {
+                book.Received(key, next, after);
+                after = next.Sequence;
+                run.Report.Count("events received");
+            }
+        }
+        catch (EventGapException gap)
+        {
+            run.Report.Violated("events", $"a subscriber was at {after}, but {gap.Message}");
         }
     }
 

@@ -7,7 +7,9 @@ internal sealed class CacheBudget(long maxBytes)
 
     public long UsedBytes => Volatile.Read(ref used);
 
-    public bool IsExceeded => UsedBytes > maxBytes;
+    /// <summary>A third is left for evicted values, which stay in memory until the next full garbage collection.
+    /// </summary>
+    public bool IsExceeded => UsedBytes > maxBytes / 3 * 2;
 
     public void Add(long bytes) => Interlocked.Add(ref used, bytes);
 }

@@ -3,6 +3,9 @@ namespace Divvy.Client.Storage;
 /// <summary>Work that lasts for one stay of a shard's values in this instance.</summary>
 internal interface IShardCompanion
 {
+    /// <summary>It acts on values when they are due.</summary>
+    bool IsActive { get; }
+
     /// <summary>The shard can be found by its keys.</summary>
     void Start();
 

@@ -17,7 +17,7 @@ internal sealed class KeyLoader(
 {
     public const int MaxLoads = 4096;
 
-    /// <summary>A request's read can share a round trip with these.</summary>
+    /// <summary>Few, because the reads of requests need the same connections.</summary>
     private const int WarmReadSize = 64;
 
     /// <summary>For each key, the last of the transactions that wait for its load.</summary>

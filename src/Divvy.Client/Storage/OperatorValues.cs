@@ -134,8 +134,12 @@ internal sealed class OperatorValues(ShardHost host, RawValues values)
         }
     }
 
-    private async Task<bool> WriteAsync(OperatorValue change, bool isDelete) => await values.WriteAsync(
-        new StateKey(change.Key, change.Name),
-        isDelete ? null : new StoredValue(change.Bytes.ToByteArray(), change.ExpiresMs),
-        CancellationToken.None).ConfigureAwait(false);
+    private async Task<bool> WriteAsync(OperatorValue change, bool isDelete)
+    {
+        var key = new StateKey(change.Key, change.Name);
+        var value = isDelete ? null : new StoredValue(change.Bytes.ToByteArray(), change.ExpiresMs);
+        if (value is not null && values.WouldRun(key, value))
+            throw new ArgumentException("to import the timers and messages of entities, set Divvy:Entities:IsPaused");
+        return await values.WriteAsync(key, value, CancellationToken.None).ConfigureAwait(false);
+    }
 }

@@ -20,6 +20,12 @@ internal sealed class RawValues(OpenShards shards)
             return existed;
         }, cancellationToken);
 
+    /// <summary>Whether an imported timer or message would run while other values are still being replaced. An order to
+    /// retry has no bytes.</summary>
+    public bool WouldRun(StateKey key, StoredValue value) =>
+        value.Bytes.Length > 0 && Bookkeeping.DueOf(key, value.ExpiresMs) is not null
+        && shards.Require(KeyHash.Of(key.Key)).Companion?.IsActive == true;
+
     /// <summary>A page of the values of the shard with this range, in the order of their keys' hashes.</summary>
     /// <exception cref="ArgumentException"><paramref name="from"/> is not a cursor.</exception>
     public ValueTask<StatePage> ScanAsync(HashRange range, string from, CancellationToken cancellationToken) =>

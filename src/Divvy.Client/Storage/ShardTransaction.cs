@@ -109,6 +109,9 @@ public sealed class ShardTransaction
     internal static void CheckText(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
+        // No character needs more than three bytes.
+        if (key.Length <= MaxKeyBytes / 3 && !key.AsSpan().ContainsAnyInRange('\ud800', '\udfff'))
+            return;
         var status = Utf8.FromUtf16(key, stackalloc byte[MaxKeyBytes], out _, out _, replaceInvalidSequences: false);
         if (status == OperationStatus.InvalidData)
             throw new ArgumentException("A key or name must not contain an unpaired surrogate.", nameof(key));

@@ -9,9 +9,11 @@ internal sealed class EntityShard : IShardCompanion
 {
     public EntityShard(EntityContext context, OpenShard shard)
     {
-        Turns = new(context, shard);
+        (Turns, IsActive) = (new(context, shard), !context.Options.IsPaused);
         Scheduler = new(context, shard, new DueWork(context, shard, Turns));
     }
+
+    public bool IsActive { get; }
 
     public TurnRunner Turns { get; }
 

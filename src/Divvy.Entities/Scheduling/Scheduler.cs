@@ -74,7 +74,7 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
         lock (gate)
         {
             var nowMs = context.NowMs;
-            if (!shard.IsOpen)
+            if (!shard.IsOpen || context.Options.IsPaused)
             {
                 Interlocked.Exchange(ref room, null)?.SetResult();
                 alarm?.Dispose();

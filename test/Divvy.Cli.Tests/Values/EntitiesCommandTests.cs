@@ -2,6 +2,7 @@ using System.Text.Json;
 using Divvy.Commands.Output;
 using Divvy.Entities;
 using Divvy.TestKit;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Cli.Tests.Values;
@@ -38,6 +39,35 @@ public sealed class EntitiesCommandTests
         (await cluster.RunAsync("entities show Door front")).ShouldContain("""guests":["ann"]""");
         (await cluster.RunAsync($"entities retry Door front {ids[0]}", ExitCode.NotFound)).ShouldContain("has no parked message");
         (await cluster.RunAsync("entities show door front", ExitCode.NotFound)).ShouldContain("has no state");
+    }
+
+    [Fact]
+    public async Task Import_OfMessages_NeedsAPause_AndTheyThenRunOnce()
+    {
+        await using var source = await ValueCluster.StartAsync("--shards 4");
+        var door = (await StartAsync(source, "a", isPaused: true)).Services.GetRequiredService<EntityClient>().Get<Door>("front");
+        await door.OpenAsync(true);
+        await door.KnockAsync("ann");
+        var lines = await source.ExportAsync();
+        await using var target = await ValueCluster.StartAsync("--shards 2");
+
+        var running = await StartAsync(target, "a", isPaused: false);
+        (await target.ImportAsync(lines, ExitCode.Usage)).ShouldContain("set Divvy:Entities:IsPaused");
+        await target.EndInstanceAsync(running, isKilled: false);
+        var paused = await StartAsync(target, "b", isPaused: true);
+        await target.ImportAsync(lines);
+        (await target.RunAsync("entities show Door front")).ShouldMatch("""(?s)guests":\[].*message +Door/front +Enter""");
+        await target.EndInstanceAsync(paused, isKilled: false);
+        await StartAsync(target, "c", isPaused: false);
+
+        await Eventually.HoldsAsync(async () => (await target.RunAsync("entities show Door front")).ShouldContain("""guests":["ann"]"""));
+
+        static async Task<WebApplication> StartAsync(ValueCluster cluster, string id, bool isPaused)
+        {
+            cluster.ConfigureServices = services =>
+                services.AddEntity<Door>().AddEntityClient(ValueCluster.Space, options => options.IsPaused = isPaused);
+            return await cluster.AddInstanceAsync(id);
+        }
     }
 }
 

@@ -1,3 +1,4 @@
+using Divvy.Entities.Generator;
 using Divvy.Packages.Tests.Programs;
 using Divvy.TestKit;
 
@@ -7,13 +8,14 @@ namespace Divvy.Packages.Tests.Platforms;
 public sealed class TrimmingTests
 {
     [Fact]
-    public async Task Node_PublishedTrimmed_HasNoWarningsAndStoresAndCalls()
+    public async Task Node_PublishedTrimmed_HasNoWarningsAndStoresCallsAndRunsEntities()
     {
         await using var stage = new Stage();
         var (published, url, admin) = (stage.Folder.File("published"), $"http://{Stage.FreeAddress()}", Stage.FreeAddress());
         await TestProgram.BuildAsync(
             stage.Folder, "Trimmed", TestProgram.SourceOf("Trimmed"), "-t:Publish", "-p:PublishTrimmed=true",
-            "-p:TreatWarningsAsErrors=true", "-p:_IsPublishing=true", $"-p:PublishDir={published}/");
+            "-p:TreatWarningsAsErrors=true", "-p:_IsPublishing=true", $"-p:PublishDir={published}/",
+            $"-p:Generator={typeof(EntityGenerator).Assembly.Location}");
 
         var node = stage.Start(
             $"{published}/Trimmed",
@@ -23,6 +25,7 @@ public sealed class TrimmingTests
         node.HasExited.ShouldBeFalse(node.Tail(60));
         (await stage.Http.GetStringAsync($"{url}/add")).ShouldBe("1 True");
         (await stage.Http.GetStringAsync($"{url}/add")).ShouldBe("2 True");
+        (await stage.Http.GetStringAsync($"{url}/relay")).ShouldContain("Item = Trimmed 1 True");
         (await stage.Http.GetStringAsync($"{url}/unknown/ann")).ShouldContain("[JsonSerializable(typeof(Version))]");
         (await stage.Http.GetStringAsync($"http://{admin}/api/v1/namespaces")).ShouldContain("carts");
         (await (await stage.Http.GetAsync($"http://{admin}/console/")).Content.ReadAsStringAsync()).ShouldContain("trimmed");

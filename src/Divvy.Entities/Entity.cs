@@ -64,6 +64,9 @@ public abstract class Entity
     /// <summary>False: the entity has no state.</summary>
     internal virtual bool Save(IBufferWriter<byte> output, ShardStoreOptions options) => false;
 
+    /// <summary>Whether the state is no longer the one that was serialized as these bytes.</summary>
+    internal virtual bool HasChanged(byte[]? loaded, ShardStoreOptions options) => false;
+
     private static string CheckName(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);

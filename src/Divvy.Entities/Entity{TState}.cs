@@ -45,6 +45,12 @@ public abstract class Entity<TState> : Entity
         options.Serializer.Write(output, state);
         return true;
     }
+
+    // A computed property can depend on the time, so a copy that is serialized in between must differ too.
+    internal override bool HasChanged(byte[]? loaded, ShardStoreOptions options) =>
+        options.Serializer.ToBytes(state) is var current && !current.Span.SequenceEqual(loaded)
+        && options.Serializer.ToBytes(options.Serializer.Read<TState>(loaded)) != current
+        && options.Serializer.ToBytes(state) == current;
 }
 
 /// <summary>An <see cref="Entity{TState}"/> that publishes events to live subscribers.</summary>

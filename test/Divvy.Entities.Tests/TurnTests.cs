@@ -110,6 +110,14 @@ public sealed class TurnTests
     }
 
     [Fact]
+    public async Task State_WithAPropertyThatFollowsTheClock_CanBeRead()
+    {
+        await using var world = await World.StartAsync(1, more: services => services.AddEntity<Aging>());
+
+        (await world.ClientFor("k").Get<Aging>("k").AgeAsync()).ShouldBePositive();
+    }
+
+    [Fact]
     public async Task State_AboveTheLimit_FailsAndKeepsTheFormerState()
     {
         await using var world = await World.StartAsync();

@@ -22,7 +22,7 @@ internal sealed class SimValues
     public ShardStoreOptions NewOptions() => new()
     {
         Loading = random.Chance(0.35) ? ValueLoading.OnDemand : ValueLoading.Resident,
-        CacheBytes = 1000,
+        CacheBytes = 2000,
         MinValuesForNote = 0,
     };
 

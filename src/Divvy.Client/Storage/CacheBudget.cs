@@ -7,9 +7,8 @@ internal sealed class CacheBudget(long maxBytes)
 
     public long UsedBytes => Volatile.Read(ref used);
 
-    /// <summary>A third is left for evicted values, which stay in memory until the next full garbage collection.
-    /// </summary>
-    public bool IsExceeded => UsedBytes > maxBytes / 3 * 2;
+    /// <summary>Half is left for evicted values, because the garbage collector lets its heap about double.</summary>
+    public bool IsExceeded => UsedBytes > maxBytes / 2;
 
     public void Add(long bytes) => Interlocked.Add(ref used, bytes);
 }

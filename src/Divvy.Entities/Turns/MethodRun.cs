@@ -109,7 +109,7 @@ internal static class MethodRun
         turn.Leave();
         if (method.IsReadOnly)
         {
-            if (method.IsDueForCheck() && !Resident.AreEqual(turn.Context.Save(resident.Entity), resident.Loaded))
+            if (method.IsDueForCheck() && resident.Entity.HasChanged(resident.Loaded, turn.Context.Store))
                 throw new InvalidOperationException("The state has changed in a method that is marked [ReadOnly].");
         }
         else if (turn.Changes.IsUnfinished)
@@ -119,11 +119,10 @@ internal static class MethodRun
         else if (turn.Context.Save(resident.Entity) is { } state)
         {
             var isCleared = Resident.AreEqual(state, turn.Changes.ClearedState);
-            if (isCleared ? resident.Stored is not null : !Resident.AreEqual(state, resident.Unchanged))
-            {
-                turn.Changes.SetState(isCleared ? null : state);
-                resident.Written(isCleared ? null : state, state);
-            }
+            var stored = isCleared ? null : Resident.AreEqual(state, resident.Unchanged) ? resident.Stored : state;
+            if (stored != resident.Stored)
+                turn.Changes.SetState(stored);
+            resident.Written(stored, state);
         }
 
         return turn.Result is { } result ? new() { Result = result } : new();

@@ -101,6 +101,19 @@ public sealed class Token : Entity<Token.Random>
     }
 }
 
+public sealed class Aging : Entity<Aging.Birth>
+{
+    [ReadOnly]
+    public long Age() => State.Age;
+
+    public sealed class Birth
+    {
+        public long At { get; set; }
+
+        public long Age => DateTime.UtcNow.Ticks - At;
+    }
+}
+
 public sealed class Unhosted : Entity
 {
     public void Touch()

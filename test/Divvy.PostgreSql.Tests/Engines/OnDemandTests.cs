@@ -52,7 +52,7 @@ public sealed class OnDemandTests : IAsyncLifetime
         {
             await store.SetAsync($"{key}", key);
             await store.GetAsync<int>("hot");
-            instance.Budget!.UsedBytes.ShouldBeLessThanOrEqualTo(Budget);
+            instance.Budget!.UsedBytes.ShouldBeLessThanOrEqualTo(Budget / 2);
         }
 
         engine.ReadKeys.Count(key => key == "hot").ShouldBe(1);

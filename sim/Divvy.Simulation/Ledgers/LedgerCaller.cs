@@ -57,7 +57,8 @@ internal sealed class LedgerCaller(NodeRun run, LedgerProcess process, LedgerBoo
             if (!failure.MayHaveRun && kind <= 3 && (kind == 3 || !isKeyed))
                 book.Rejected(key, operation);
             var isExpected = kind == 11 ? failure.Failure == EntityFailure.Cycle : kind == 3 && failure.Is<InvalidDataException>();
-            if (isCalm && !isExpected && failure.Failure != EntityFailure.Overloaded)
+            // The short queue can also reject a call that the method makes.
+            if (isCalm && !isExpected && !failure.Reason.Contains(nameof(EntityOptions.MaxQueuedTurns), StringComparison.Ordinal))
                 run.Report.Violated(kind == 11 ? "cycles" : "no call fails", failure.Message);
         }
 

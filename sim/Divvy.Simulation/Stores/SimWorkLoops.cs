@@ -19,21 +19,37 @@ internal sealed class SimWorkLoops(SimProcess process, Func<string, TimeSpan> st
         SimProcess process, Func<TimeSpan> stepTime, Func<bool> hangs, Func<bool> step, Action<Exception> failed)
         : IWorkLoop
     {
+        private static readonly TimeSpan longStep = TimeSpan.FromSeconds(1);
+
         private bool isAwake;
+        private int steps;
+
+        /// <summary>The pending step is long and only looks for more work. Work that comes meanwhile takes its own time,
+        /// or one slow disk would seem seconds faster than another.</summary>
+        private bool isLooking;
+
         private bool hasEnded;
 
-        public void Wake()
-        {
-            if (isAwake || hasEnded)
-                return;
-            isAwake = true;
-            process.Schedule(stepTime(), Run);
-        }
+        public void Wake() => Begin(hasWork: true);
 
         public void Dispose() => hasEnded = true;
 
+        private void Begin(bool hasWork)
+        {
+            if ((isAwake && !isLooking) || hasEnded)
+                return;
+            var (time, number) = (stepTime(), ++steps);
+            (isAwake, isLooking) = (true, !hasWork && time >= longStep);
+            process.Schedule(time, () =>
+            {
+                if (number == steps)
+                    Run();
+            });
+        }
+
         private void Run()
         {
+            isLooking = false;
             if (!hasEnded && hangs())
             {
                 process.Schedule(TimeSpan.FromMilliseconds(50), Run);
@@ -46,7 +62,7 @@ internal sealed class SimWorkLoops(SimProcess process, Func<string, TimeSpan> st
             try
             {
                 if (step())
-                    Wake();
+                    Begin(hasWork: false);
             }
             catch (Exception failure) when (failure is not OutOfMemoryException)
             {

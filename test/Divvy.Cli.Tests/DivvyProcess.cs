@@ -9,6 +9,9 @@ internal static class DivvyProcess
 
     public static ChildProcess Start(params string[] arguments) => ChildProcess.Start(binary, arguments);
 
+    public static ChildProcess Start(Dictionary<string, string?> environment, params string[] arguments) =>
+        ChildProcess.Start(binary, arguments, environment);
+
     /// <summary>Starts a server on the embedded store with one namespace, "default", and waits until it is ready.</summary>
     public static async Task<(ChildProcess Process, string Address)> StartServerAsync(params string[] more)
     {

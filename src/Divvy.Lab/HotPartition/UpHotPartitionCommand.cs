@@ -68,6 +68,8 @@ internal static class UpHotPartitionCommand
             : "  Prometheus   not started; it starts if installed (Debian: prometheus)";
         yield return stack.HasViewer
             ? $"  traces       {HotSettings.At(settings.TracePort)}"
+            : HotPrograms.OwnCollector is { } collector
+            ? $"  traces       sent to {collector} ({HotPrograms.CollectorVariable})"
             : "  traces       no viewer started; eng/trace-viewer.sh installs one";
         yield return $"  logs         {settings.Folder}";
         yield return $"Make a key hot:   {divvy} load --profile celebrity --target {settings.Gateway}";

@@ -14,11 +14,16 @@ public sealed class HotPartitionTests
     public async Task Up_AskedAsTheRunbookAsks_AnswersAndEndsWithZero()
     {
         var (gateway, shards, server) = (Ports.Find(), Ports.Find(4), Ports.Find());
+        using var jaeger = new System.Net.Sockets.TcpListener(IPAddress.Loopback, 0);
+        jaeger.Start();
+        var own = $"{((IPEndPoint)jaeger.LocalEndpoint).Port}";
         await using var up = DivvyProcess.Start(
+            new Dictionary<string, string?> { ["OTEL_EXPORTER_OTLP_ENDPOINT"] = $"http://127.0.0.1:{FreePort.Probe()}" },
             "lab", "hot-partition", "up", "--port", $"{gateway}", "--shard-port", $"{shards}",
             "--listen-port", $"{Ports.Find()}", "--http-port", $"{server}",
-            "--prometheus-port", "0", "--trace-port", "0");
+            "--prometheus-port", "0", "--trace-port", own, "--otlp-port", own);
         await up.WaitForLineAsync(line => line.Contains("The hot-partition lab is up"), "the lab is up");
+        await up.WaitForLineAsync(line => line.Contains("sent to http://127.0.0.1"), "where traces go");
         using var http = new HttpClient();
 
         // As curl -d sends it: without a content type for JSON, and to any shard.

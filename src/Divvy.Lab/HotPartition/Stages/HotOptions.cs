@@ -39,6 +39,8 @@ internal sealed class HotOptions(bool usesKnownPorts)
     /// taken.</exception></summary>
     public HotSettings Read(ParseResult parsed)
     {
+        // The ports of a viewer that is not started can belong to the user's own.
+        var startsViewer = HotPrograms.OwnCollector is null && HotPrograms.HasViewer;
         return new HotSettings
         {
             Folder = "",
@@ -47,8 +49,8 @@ internal sealed class HotOptions(bool usesKnownPorts)
             ListenPort = Choose(listen, Standard.ListenPort),
             HttpPort = Choose(http, Standard.HttpPort),
             PrometheusPort = Choose(prometheus, Standard.PrometheusPort),
-            TracePort = Choose(traces, Standard.TracePort),
-            OtlpPort = Choose(otlp, Standard.OtlpPort),
+            TracePort = startsViewer ? Choose(traces, Standard.TracePort) : 0,
+            OtlpPort = startsViewer ? Choose(otlp, Standard.OtlpPort) : 0,
             ServiceTime = parsed.GetValue(serviceTime).Value,
             Slots = parsed.GetValue(slots),
             Places = parsed.GetValue(queue),

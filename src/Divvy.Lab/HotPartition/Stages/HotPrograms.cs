@@ -8,6 +8,7 @@ namespace Divvy.Lab.HotPartition.Stages;
 internal static class HotPrograms
 {
     public const string ViewerVariable = "DIVVY_TRACE_VIEWER";
+    public const string CollectorVariable = "OTEL_EXPORTER_OTLP_ENDPOINT";
     private const string PrometheusName = "prometheus";
     private const string ViewerPath = "artifacts/aspire-dashboard/Aspire.Dashboard";
 
@@ -24,6 +25,12 @@ internal static class HotPrograms
             $"--web.listen-address=127.0.0.1:{settings.PrometheusPort}",
         ]);
     }
+
+    /// <summary>Where the user has asked for traces; null: nowhere.</summary>
+    public static string? OwnCollector =>
+        Environment.GetEnvironmentVariable(CollectorVariable) is { Length: > 0 } url ? url : null;
+
+    public static bool HasViewer => FindViewer() is not null;
 
     /// <summary>The standalone Aspire dashboard. Null: it is not installed, see eng/trace-viewer.sh.</summary>
     public static ChildProcess? StartViewer(HotSettings settings, LabProcesses processes) =>

@@ -13,7 +13,6 @@ namespace Divvy.Lab.HotPartition.Stages;
 /// <summary>The processes of the lab: a server, four data shards, the gateway, and what watches them.</summary>
 internal sealed class HotStack : IAsyncDisposable
 {
-    private const string CollectorVariable = "OTEL_EXPORTER_OTLP_ENDPOINT";
     private const string GatewayPhrase = "gateway at http";
 
     /// <summary>As many keys as surely reach every shard.</summary>
@@ -86,18 +85,17 @@ internal sealed class HotStack : IAsyncDisposable
     {
         if (settings.Collector is { } collector)
         {
-            environment[CollectorVariable] = collector.ToString();
+            environment[HotPrograms.CollectorVariable] = collector.ToString();
             environment["OTEL_EXPORTER_OTLP_PROTOCOL"] = "http/protobuf";
             environment["OTEL_METRICS_EXPORTER"] = environment["OTEL_LOGS_EXPORTER"] = "none";
             environment["OTEL_BSP_SCHEDULE_DELAY"] = "500";
             return;
         }
-        // Whoever has a collector already wants the traces there.
-        if (settings.TracePort == 0 || Environment.GetEnvironmentVariable(CollectorVariable) is { Length: > 0 })
+        if (settings.TracePort == 0)
             return;
         HasViewer = HotPrograms.StartViewer(settings, processes) is not null;
         if (HasViewer)
-            environment[CollectorVariable] = HotSettings.At(settings.OtlpPort).ToString();
+            environment[HotPrograms.CollectorVariable] = HotSettings.At(settings.OtlpPort).ToString();
     }
 
     private async Task StartServerAsync(CancellationToken cancellationToken) => own.Add(await processes.StartAsync(

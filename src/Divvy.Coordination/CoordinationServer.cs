@@ -180,6 +180,7 @@ public sealed class CoordinationServer : IAsyncDisposable
             SuperviseAsync("mirror", mirror.RunAsync),
             SuperviseAsync("step queue", steps.RunAsync),
             SuperviseAsync("restores", restores.RunAsync),
+            SuperviseAsync("leaseless keys", new LeaselessKeyLoop(AdminServices.Store, mirror, time, logger).RunAsync),
             SuperviseAsync("loads", loadPublisher.RunAsync),
             SuperviseAsync("probes", stop => publisher.PublishAsync(probes, stop)),
             SuperviseAsync("progress", stop => publisher.PublishAsync(progress, stop)),

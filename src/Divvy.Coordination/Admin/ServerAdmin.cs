@@ -9,6 +9,9 @@ internal sealed class ServerAdmin(AdminServices services)
     /// <summary>How long a readiness check waits for the store.</summary>
     public static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
 
+    /// <summary>When a readiness check first found each namespace without a controller.</summary>
+    private volatile Dictionary<string, long> leaderlessSince = [];
+
     public ServerView View()
     {
         var snapshot = services.Mirror.Current;
@@ -55,6 +58,24 @@ internal sealed class ServerAdmin(AdminServices services)
                 $"the store at {string.Join(", ", services.Store.Endpoints)} did not complete a linearizable read"
                     + $" within {ProbeTimeout.TotalSeconds:0.#} s");
         }
+        missing.AddRange(FindLeaderless());
         return missing;
+    }
+
+    /// <summary>An election that takes less than the controller's TTL is ordinary.</summary>
+    private List<string> FindLeaderless()
+    {
+        var (snapshot, before, now) = (services.Mirror.Current, leaderlessSince, services.Time.GetTimestamp());
+        var found = snapshot.Names.Where(name => snapshot.Get(name).Leader is null)
+            .ToDictionary(name => name, name => before.GetValueOrDefault(name, now));
+        leaderlessSince = found;
+        return
+        [
+            .. from one in found
+               where services.Time.GetElapsedTime(one.Value, now) >= services.Options.ControllerTtl
+               let blocker = snapshot.Get(one.Key).ForeignCandidates.Keys.FirstOrDefault()
+               select $"namespace {one.Key} has no controller"
+                   + (blocker is null ? "" : $": no server wrote {services.Layout.Election(one.Key)}/{blocker}"),
+        ];
     }
 }

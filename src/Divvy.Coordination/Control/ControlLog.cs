@@ -63,4 +63,12 @@ internal static partial class ControlLog
 
     [LoggerMessage(LogLevel.Warning, "Failed to raise the generations after a restore; retrying: {Reason}")]
     public static partial void RaiseFailed(this ILogger logger, string reason);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Deleted {Key}, which had no lease and would never have expired. It was probably copied from another store")]
+    public static partial void LeaselessKeyDeleted(this ILogger logger, string key);
+
+    [LoggerMessage(LogLevel.Warning, "Failed to delete {Key}, which has no lease; retrying: {Reason}")]
+    public static partial void LeaselessKeyStays(this ILogger logger, string key, string reason);
 }

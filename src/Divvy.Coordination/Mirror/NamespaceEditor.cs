@@ -36,6 +36,7 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
     private ImmutableSortedDictionary<string, long> viewers = before.Viewers;
     private ImmutableSortedDictionary<string, ProbeRecord> probes = before.Probes;
     private ImmutableSortedDictionary<string, ProgressRecord> progress = before.Progress;
+    private ImmutableSortedDictionary<string, Revision> foreign = before.ForeignCandidates;
     private int eventCount = before.EventCount;
 
     public void Put(in StoreKey key, Kv kv)
@@ -56,13 +57,7 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
                 PutShard(new ShardId(key.Name), kv);
                 break;
             case StoreKeyKind.Leader:
-                if (Read(kv, StoreCodec.TryDecode(kv.Value.Span, out LeaderRecord? leader, out error), error))
-                {
-                    candidates[key.Name] = new MirroredCandidate(leader!.Server, new Revision(kv.CreateRevision))
-                    {
-                        IssuesCredentials = leader.IssuesCredentials,
-                    };
-                }
+                PutCandidate(key.Name, kv);
                 break;
             case StoreKeyKind.Load:
                 if (Read(kv, StoreCodec.TryDecode(kv.Value.Span, out LoadRecord? load, out error), error))
@@ -106,6 +101,7 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
                 break;
             case StoreKeyKind.Leader:
                 candidates.Remove(key.Name);
+                foreign = foreign.Remove(key.Name);
                 break;
             case StoreKeyKind.Load:
                 loads.Remove(key.Name);
@@ -137,6 +133,7 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
             Unreadable = unreadable.ToImmutable(),
             Unsettled = unsettled.ToImmutable(),
             Candidates = candidates.ToImmutable(),
+            ForeignCandidates = foreign,
             Events = events.ToImmutable(),
             Loads = loads.ToImmutable(),
             Viewers = viewers,
@@ -170,6 +167,22 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
         else
         {
             instances.Remove(instance);
+        }
+    }
+
+    private void PutCandidate(string name, Kv kv)
+    {
+        var created = new Revision(kv.CreateRevision);
+        if (Read(kv, StoreCodec.TryDecode(kv.Value.Span, out LeaderRecord? leader, out var error), error)
+            && kv.Lease != 0)
+        {
+            candidates[name] = new(leader!.Server, created) { IssuesCredentials = leader.IssuesCredentials };
+            foreign = foreign.Remove(name);
+        }
+        else
+        {
+            candidates.Remove(name);
+            foreign = foreign.SetItem(name, created);
         }
     }
 

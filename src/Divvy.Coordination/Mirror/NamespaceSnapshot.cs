@@ -38,6 +38,11 @@ public sealed record NamespaceSnapshot : ISessionDirectory
     public ImmutableSortedDictionary<string, MirroredCandidate> Candidates { get; init; } =
         ImmutableSortedDictionary.Create<string, MirroredCandidate>(StringComparer.Ordinal);
 
+    /// <summary>The keys in the election that are no server's, with the revisions that created them. While one is the
+    /// oldest, no server leads.</summary>
+    internal ImmutableSortedDictionary<string, Revision> ForeignCandidates { get; init; } =
+        ImmutableSortedDictionary.Create<string, Revision>(StringComparer.Ordinal);
+
     /// <summary>The event history, by key.</summary>
     public ImmutableSortedDictionary<string, MirroredEvents> Events { get; init; } =
         ImmutableSortedDictionary.Create<string, MirroredEvents>(StringComparer.Ordinal);
@@ -77,12 +82,14 @@ public sealed record NamespaceSnapshot : ISessionDirectory
 
     /// <summary>The server whose controller leads, or null.</summary>
     public string? Leader =>
-        Candidates.Count == 0 ? null : Candidates.Values.MinBy(candidate => candidate.Created)!.Server;
+        Candidates.Values.MinBy(candidate => candidate.Created) is { } first
+        && ForeignCandidates.Values.All(created => created >= first.Created) ? first.Server : null;
 
     /// <summary>Nothing but loads, which go by themselves, is no namespace.</summary>
     internal bool IsEmpty =>
         Config is null && Instances.Count == 0 && Statuses.Count == 0 && Shards.Count == 0
-        && Unreadable.Count == 0 && Candidates.Count == 0 && Events.Count == 0 && Viewers.Count == 0;
+        && Unreadable.Count == 0 && Candidates.Count == 0 && Events.Count == 0 && Viewers.Count == 0
+        && ForeignCandidates.IsEmpty;
 
     public static NamespaceSnapshot Empty(string name) => new(name);
 

@@ -12,7 +12,7 @@ internal sealed class SnapshotEditor(StoreLayout layout, Action<string, string> 
     public MirrorUpdate Apply(StoreSnapshot before, Revision revision, IReadOnlyList<WatchEvent> batch)
     {
         var editors = new SortedDictionary<string, NamespaceEditor>(StringComparer.Ordinal);
-        var cluster = before.Cluster;
+        var (cluster, leaseless) = (before.Cluster, before.Leaseless);
         foreach (var change in batch)
         {
             var key = layout.Parse(change.Key);
@@ -20,6 +20,12 @@ internal sealed class SnapshotEditor(StoreLayout layout, Action<string, string> 
             {
                 cluster = cluster.With(layout, change.Key, change.IsDelete ? null : change.Kv);
                 continue;
+            }
+            if (NeedsLease(key))
+            {
+                leaseless = change is { IsDelete: false, Kv.Lease: 0 }
+                    ? leaseless.Add(change.Key)
+                    : leaseless.Remove(change.Key);
             }
             var editor = Open(editors, before, key.Namespace);
             if (change.IsDelete)
@@ -36,17 +42,20 @@ internal sealed class SnapshotEditor(StoreLayout layout, Action<string, string> 
             else
                 namespaces[change.Name] = change.After;
         }
-        return new MirrorUpdate(new StoreSnapshot(revision, namespaces.ToImmutable()) { Cluster = cluster }, changes);
+        var after = new StoreSnapshot(revision, namespaces.ToImmutable()) { Cluster = cluster, Leaseless = leaseless };
+        return new MirrorUpdate(after, changes);
     }
 
     /// <summary>The snapshot after everything was read anew, and how it differs from the one before.</summary>
     public MirrorUpdate Replace(StoreSnapshot before, Revision revision, IReadOnlyList<Kv> everything)
     {
         var editors = new SortedDictionary<string, NamespaceEditor>(StringComparer.Ordinal);
-        var cluster = ClusterFacts.None;
+        var (cluster, leaseless) = (ClusterFacts.None, StoreSnapshot.Empty.Leaseless);
         foreach (var kv in everything)
         {
             var key = layout.Parse(kv.Key);
+            if (kv.Lease == 0 && NeedsLease(key))
+                leaseless = leaseless.Add(kv.Key);
             if (key.Kind != StoreKeyKind.Unknown)
                 Open(editors, StoreSnapshot.Empty, key.Namespace).Put(key, kv);
             else
@@ -55,11 +64,13 @@ internal sealed class SnapshotEditor(StoreLayout layout, Action<string, string> 
         var namespaces = StoreSnapshot.Empty.Namespaces.ToBuilder();
         foreach (var (name, editor) in editors)
             namespaces[name] = editor.Finish().After;
-        var after = new StoreSnapshot(revision, namespaces.ToImmutable()) { Cluster = cluster };
+        var after = new StoreSnapshot(revision, namespaces.ToImmutable()) { Cluster = cluster, Leaseless = leaseless };
         var names = new SortedSet<string>(before.Namespaces.Keys.Concat(after.Namespaces.Keys), StringComparer.Ordinal);
         return new MirrorUpdate(
             after, [.. names.Select(name => NamespaceDifference.Between(before.Get(name), after.Get(name)))]);
     }
+
+    private static bool NeedsLease(in StoreKey key) => key.Kind is StoreKeyKind.Leader or StoreKeyKind.Service;
 
     private NamespaceEditor Open(
         SortedDictionary<string, NamespaceEditor> editors, StoreSnapshot before, string name)

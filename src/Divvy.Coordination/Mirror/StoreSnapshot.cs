@@ -35,4 +35,8 @@ public sealed record StoreSnapshot(
     /// <summary>Whatever is known of a namespace, also if it does not exist.</summary>
     public NamespaceSnapshot Get(string name) =>
         Namespaces.GetValueOrDefault(name) ?? NamespaceSnapshot.Empty(name);
+
+    /// <summary>The election and session keys that have no lease.</summary>
+    internal ImmutableSortedSet<string> Leaseless { get; init; } =
+        ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 }

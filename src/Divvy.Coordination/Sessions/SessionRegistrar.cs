@@ -114,7 +114,7 @@ internal sealed class SessionRegistrar(IEtcdClient store, StoreLayout layout, st
             return null;
         StoreCodec.TryDecode(held.Value.Span, out ServiceRecord? holder, out _);
         var until = lease is null
-            ? "its key has no lease: delete it by hand"
+            ? "its key has no lease and is about to be deleted"
             : $"it expires in {lease.TimeLeft.TotalSeconds:0} s unless renewed";
         throw new RpcException(
             RpcStatusCode.AlreadyExists,

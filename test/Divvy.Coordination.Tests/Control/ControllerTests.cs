@@ -4,6 +4,7 @@ using Divvy.Coordination.Layout;
 using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
+using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
 
 namespace Divvy.Coordination.Tests.Control;
@@ -54,6 +55,44 @@ public sealed class ControllerTests(StoreFixture stores) : IClassFixture<StoreFi
         // The new leader works: a third instance gets its share.
         var c = await cluster.JoinAsync("c", second);
         await c.UntilAsync(self => self.Active >= 2, "its share from the new leader");
+    }
+
+    [Theory, MemberData(nameof(Stores))]
+    public async Task KeysWithoutALease_AreReportedAndDeleted(StoreKind kind)
+    {
+        IEtcdClient? store = null;
+        await using var cluster = new TestCluster(stores, kind);
+        await cluster.AddServerAsync(wrap: client => store = client);
+        var layout = cluster.First.Server.AdminServices.Layout;
+        var (leader, session) = ($"{layout.Election(TestCluster.Space)}/1", layout.Service(TestCluster.Space, new InstanceId("a")));
+
+        await store!.PutAsync(leader, StoreCodec.Encode(new LeaderRecord("gone")));
+        await store.PutAsync(session, "{}"u8.ToArray());
+        await cluster.First.Server.EnsureNamespaceAsync(TestCluster.Space, new NamespaceConfig { Shards = 2 });
+
+        await cluster.First.Log.WaitForAsync($"Deleted {leader}, which had no lease");
+        await cluster.First.Log.WaitForAsync($"Deleted {session}, which had no lease");
+        await cluster.JoinAsync("a");
+        await cluster.SettledAsync(2);
+    }
+
+    [Fact]
+    public async Task ForeignKeyLeadsTheElection_NamespaceHasNoLeaderAndServerIsNotReady()
+    {
+        IEtcdClient? store = null;
+        await using var cluster = new TestCluster(stores, StoreKind.Embedded);
+        await cluster.AddServerAsync(options => options with { ControllerTtl = TimeSpan.FromSeconds(2) }, wrap: client => store = client);
+        var admin = new Coordination.Admin.ServerAdmin(cluster.First.Server.AdminServices);
+        var key = $"{cluster.First.Server.AdminServices.Layout.Election(TestCluster.Space)}/1";
+        var lease = await store!.GrantAsync(TimeSpan.FromMinutes(10));
+        await store.PutAsync(key, "etcdctl"u8.ToArray(), lease.Id);
+        await cluster.First.Server.EnsureNamespaceAsync(TestCluster.Space, new NamespaceConfig { Shards = 2 });
+
+        await cluster.UntilAsync(space => space is { Candidates.Count: 1, Leader: null }, "a waiting server");
+        await Eventually.Until(async () => (await admin.MissingAsync(default)).Any(text => text.EndsWith(key)), "the cause");
+
+        await store.RevokeAsync(lease.Id);
+        await Eventually.Until(async () => (await admin.MissingAsync(default)).Count == 0, "readiness");
     }
 
     [Theory, MemberData(nameof(Stores))]

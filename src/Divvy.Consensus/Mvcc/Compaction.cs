@@ -43,6 +43,7 @@ internal sealed class Compaction(KeyIndex index, RevisionLog log, RevisionPins p
         {
             if (dealtWith > 0 && log[0].ModRevision < floor)
             {
+                index.Pack(log[0]);
                 log.RemoveFirst();
                 dealtWith--;
             }

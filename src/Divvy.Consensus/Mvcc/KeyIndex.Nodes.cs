@@ -13,15 +13,41 @@ internal sealed partial class KeyIndex
 
     private sealed class Leaf : Node
     {
-        /// <summary>The keys once more, beside the histories: a search would miss the cache twice at each
-        /// comparison.</summary>
+        /// <summary>Packed keys are packed again when a split lets them leave out this many bytes more.</summary>
+        private const int WorthwhileBytes = 8;
+
+        /// <summary>A packed key, or the key of a history once more: a search would otherwise miss the cache twice at
+        /// each comparison.</summary>
         private readonly byte[][] keys = new byte[Fanout][];
 
-        public KeyHistory[] Histories { get; } = new KeyHistory[Fanout];
+        /// <summary>Null where the key is packed.</summary>
+        private readonly KeyHistory?[] histories = new KeyHistory[Fanout];
+
+        private byte[] stem = [];
 
         public Leaf? Next { get; private set; }
 
         private Leaf? Previous { get; set; }
+
+        public IndexEntry this[int position] => new(histories[position], new(keys[position], stem));
+
+        public bool Holds(int position, KeyHistory history) => histories[position] == history;
+
+        /// <summary>The history of a key, to change it.</summary>
+        public KeyHistory Open(int position)
+        {
+            var history = histories[position] ??= this[position].ToHistory();
+            keys[position] = history.Key;
+            return history;
+        }
+
+        public void Pack(int position)
+        {
+            var history = histories[position]!;
+            if (stem.Length == 0)
+                stem = history.Key;
+            (keys[position], histories[position]) = (PackedKey.Pack(history[0], stem), null);
+        }
 
         /// <summary>Where the key is, or would be.</summary>
         public bool Search(ReadOnlySpan<byte> key, out int position)
@@ -30,7 +56,9 @@ internal sealed partial class KeyIndex
             while (low < high)
             {
                 var middle = (low + high) >>> 1;
-                var order = key.SequenceCompareTo(keys[middle]);
+                var order = histories[middle] is null
+                    ? new PackedKey(keys[middle], stem).OrderOf(key)
+                    : key.SequenceCompareTo(keys[middle]);
                 if (order == 0)
                 {
                     position = middle;
@@ -47,9 +75,9 @@ internal sealed partial class KeyIndex
 
         public void InsertAt(int position, KeyHistory history)
         {
-            Array.Copy(Histories, position, Histories, position + 1, Count - position);
+            Array.Copy(histories, position, histories, position + 1, Count - position);
             Array.Copy(keys, position, keys, position + 1, Count - position);
-            Histories[position] = history;
+            histories[position] = history;
             keys[position] = history.Key;
             Count++;
         }
@@ -58,9 +86,9 @@ internal sealed partial class KeyIndex
         {
             Search(key, out var position);
             Count--;
-            Array.Copy(Histories, position + 1, Histories, position, Count - position);
+            Array.Copy(histories, position + 1, histories, position, Count - position);
             Array.Copy(keys, position + 1, keys, position, Count - position);
-            Histories[Count] = null!;
+            histories[Count] = null;
             keys[Count] = null!;
         }
 
@@ -68,17 +96,19 @@ internal sealed partial class KeyIndex
         {
             // Keys that arrive in order leave the left node nearly full instead of half empty.
             var keep = Next is null ? Fanout * 7 / 8 : Fanout / 2;
-            var right = new Leaf { Next = Next, Previous = this };
+            var right = new Leaf { Next = Next, Previous = this, stem = stem };
             right.Count = Count - keep;
-            Array.Copy(Histories, keep, right.Histories, 0, right.Count);
+            Array.Copy(histories, keep, right.histories, 0, right.Count);
             Array.Copy(keys, keep, right.keys, 0, right.Count);
-            Array.Clear(Histories, keep, right.Count);
+            Array.Clear(histories, keep, right.Count);
             Array.Clear(keys, keep, right.Count);
             Count = keep;
             if (Next is not null)
                 Next.Previous = right;
             Next = right;
-            right.Separator = right.keys[0];
+            right.Separator = right[0].ToKey();
+            ImproveStem();
+            right.ImproveStem();
             return right;
         }
 
@@ -88,6 +118,22 @@ internal sealed partial class KeyIndex
                 Previous.Next = Next;
             if (Next is not null)
                 Next.Previous = Previous;
+        }
+
+        private void ImproveStem()
+        {
+            if (stem.Length == 0)
+                return;
+            var first = this[0].ToKey();
+            var common = first.AsSpan().CommonPrefixLength(this[Count - 1].ToKey());
+            if (common < first.AsSpan().CommonPrefixLength(stem) + WorthwhileBytes)
+                return;
+            for (var position = 0; position < Count; position++)
+            {
+                if (histories[position] is null)
+                    keys[position] = PackedKey.Pack(this[position].ToHistory()[0], first);
+            }
+            stem = first;
         }
     }
 

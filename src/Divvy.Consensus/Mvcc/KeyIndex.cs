@@ -6,6 +6,8 @@ namespace Divvy.Consensus.Mvcc;
 /// <para>A node splits when full and is taken out when empty; nodes are not merged, as a store that shrinks usually
 /// grows again. A separator is the first key that a child held when it was split off. The first child of a node has
 /// none that counts: it takes every key below the second one's.</para>
+/// <para>A key that has not changed since before the last compaction is a <see cref="PackedKey"/> until its next
+/// change.</para>
 /// </summary>
 internal sealed partial class KeyIndex
 {
@@ -17,20 +19,25 @@ internal sealed partial class KeyIndex
     /// <summary>Changes when a place that was found may not be one any more.</summary>
     public long Version { get; private set; }
 
+    /// <summary>False for a store that is only converted, where packing would cost time and save nothing.</summary>
+    public bool Packs { get; init; } = true;
+
     /// <summary>Number of keys, deleted ones that compaction has not reached included.</summary>
     public int Count { get; private set; }
 
+    /// <summary>The history of a key, only for reading.</summary>
     public KeyHistory? Find(ReadOnlySpan<byte> key)
     {
         var leaf = LeafFor(key);
-        return leaf.Search(key, out var position) ? leaf.Histories[position] : null;
+        return leaf.Search(key, out var position) ? leaf[position].ToHistory() : null;
     }
 
+    /// <summary>The history of a key, to change it.</summary>
     public KeyHistory GetOrAdd(ReadOnlySpan<byte> key)
     {
         var leaf = LeafFor(key);
         if (leaf.Search(key, out var position))
-            return leaf.Histories[position];
+            return leaf.Open(position);
         var history = new KeyHistory(key.ToArray());
         if (leaf.Count < Fanout - 1)
             leaf.InsertAt(position, history);
@@ -58,11 +65,23 @@ internal sealed partial class KeyIndex
         Version++;
     }
 
+    /// <summary>Packs the key of a record that is older than every revision that can be read, unless the key has other
+    /// records.</summary>
+    public void Pack(KeyRecord record)
+    {
+        var history = record.History;
+        if (!Packs || !PackedKey.Fits(history) || history[0] != record)
+            return;
+        var leaf = LeafFor(history.Key);
+        if (leaf.Search(history.Key, out var position) && leaf.Holds(position, history))
+            leaf.Pack(position);
+    }
+
     /// <summary>Takes out a history; false when the key has another one by now or none.</summary>
     public bool Remove(KeyHistory history)
     {
         var leaf = LeafFor(history.Key);
-        if (!leaf.Search(history.Key, out var position) || leaf.Histories[position] != history)
+        if (!leaf.Search(history.Key, out var position) || !leaf.Holds(position, history))
             return false;
         Remove(root, history.Key);
         while (root is Inner { Count: 1 } inner)
@@ -79,7 +98,7 @@ internal sealed partial class KeyIndex
     public void Visit(KeyRange range, Func<KeyHistory, bool> visitor)
     {
         var walk = new KeyWalk(this, range);
-        while (walk.MoveNext() && visitor(walk.Current!))
+        while (walk.MoveNext() && visitor(walk.Current.ToHistory()))
         {
         }
     }
@@ -164,15 +183,15 @@ internal sealed partial class KeyIndex
             this.position = position;
         }
 
-        /// <summary>The history after this place, which moves behind it; null at the end.</summary>
-        public KeyHistory? TakeNext()
+        /// <summary>The key after this place, which moves behind it; null at the end.</summary>
+        public IndexEntry? TakeNext()
         {
             while (leaf is not null && position == leaf.Count)
             {
                 leaf = leaf.Next;
                 position = 0;
             }
-            return leaf?.Histories[position++];
+            return leaf?[position++];
         }
     }
 }

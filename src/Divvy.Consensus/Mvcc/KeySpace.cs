@@ -85,12 +85,16 @@ internal sealed class KeySpace
             Version = (live?.Version ?? 0) + 1,
             Lease = put.IgnoreLease && live is not null ? live.Lease : put.Lease,
         };
-        leases.Move(history.Key, live?.Lease ?? 0, record.Lease);
         Counters.Puts++;
-        Counters.Keys += live is null ? 1 : 0;
-        Counters.BytesInUse += record.EstimatedBytes - (live?.EstimatedBytes ?? 0);
         Append(record);
         return live;
+    }
+
+    /// <summary>Appends a record from another store, outside any revision.</summary>
+    public void Restore(KeyRecord record)
+    {
+        Append(record);
+        changes.Clear();
     }
 
     /// <summary>Deletes what exists of a range, in key order, and returns how many keys that were.</summary>
@@ -103,7 +107,7 @@ internal sealed class KeySpace
         var walk = new KeyWalk(Index, range);
         while (walk.MoveNext())
         {
-            if (walk.Current!.Live is { } live)
+            if (walk.Current.ToHistory().Live is { } live)
                 deleted += Delete(live);
         }
         return deleted;
@@ -122,16 +126,17 @@ internal sealed class KeySpace
 
     private int Delete(KeyRecord live)
     {
-        leases.Move(live.History.Key, live.Lease, 0);
         Counters.Deletes++;
-        Counters.Keys--;
-        Counters.BytesInUse -= live.EstimatedBytes;
-        Append(new KeyRecord(live.History, Revision + 1, changes.Count));
+        Append(new KeyRecord(Index.GetOrAdd(live.Key.Span), Revision + 1, changes.Count));
         return 1;
     }
 
     private void Append(KeyRecord record)
     {
+        var before = record.History.Live;
+        leases.Move(record.History.Key, before?.Lease ?? 0, record.Lease);
+        Counters.Keys += (record.IsTombstone ? 0 : 1) - (before is null ? 0 : 1);
+        Counters.BytesInUse += (record.IsTombstone ? 0 : record.EstimatedBytes) - (before?.EstimatedBytes ?? 0);
         record.History.Append(record);
         Log.Append(record);
         changes.Add(record);

@@ -9,7 +9,7 @@ internal struct KeyWalk(KeyIndex index, KeyRange range)
     private long version = -1;
     private bool isOver;
 
-    public KeyHistory? Current { get; private set; }
+    public IndexEntry Current { get; private set; }
 
     /// <summary>Goes to the next history; false at the end of the range.</summary>
     public bool MoveNext()
@@ -18,14 +18,20 @@ internal struct KeyWalk(KeyIndex index, KeyRange range)
             return false;
         if (version != index.Version)
         {
-            place = Current is null ? index.SeekAtOrAfter(range.Start.Span) : index.SeekAfter(Current.Key);
+            place = version < 0 ? index.SeekAtOrAfter(range.Start.Span) : index.SeekAfter(Current.ToKey());
             version = index.Version;
         }
-        var next = place.TakeNext();
-        isOver = next is null || range.IsPast(next.Key)
-            || (range.Kind == KeyRangeKind.Single && !next.Key.AsSpan().SequenceEqual(range.Start.Span));
-        if (!isOver)
+        if (place.TakeNext() is { } next && !IsPast(next))
             Current = next;
+        else
+            isOver = true;
         return !isOver;
     }
+
+    private readonly bool IsPast(IndexEntry entry) => range.Kind switch
+    {
+        KeyRangeKind.Single => entry.OrderOf(range.Start.Span) != 0,
+        KeyRangeKind.Interval => entry.OrderOf(range.End.Span) <= 0,
+        _ => false,
+    };
 }

@@ -70,6 +70,23 @@ public sealed class MvccStore
 
     internal RevisionLog Log => keys.Log;
 
+    /// <summary>Every record that can be read or watched, in the order of revisions.</summary>
+    internal List<KeyRecord> RecordsByRevision()
+    {
+        var records = new List<KeyRecord>();
+        keys.Visit(KeyRange.From(default), CompactedRevision, record =>
+        {
+            if (record.ModRevision < CompactedRevision)
+                records.Add(record);
+            return true;
+        });
+        records.Sort(static (one, other) =>
+            (one.ModRevision, one.SubRevision).CompareTo((other.ModRevision, other.SubRevision)));
+        for (var place = Log.FirstAtOrAfter(CompactedRevision); place < Log.Count; place++)
+            records.Add(Log[place]);
+        return records;
+    }
+
     public Lease? FindLease(long id) => leases.Find(id);
 
     public MvccStatistics Statistics() =>
@@ -110,7 +127,7 @@ public sealed class MvccStore
     /// cref="Begin"/>.</summary>
     public RangeResult Range(RangeOperation operation) => RangeReader.Read(keys, operation);
 
-    /// <summary>Reads one key and allocates nothing.</summary>
+    /// <summary>Reads one key, without a result object.</summary>
     /// <param name="key">The key.</param>
     /// <param name="revision">The revision to read at; 0 or less: the current one.</param>
     /// <param name="record">The key's record; null when it did not exist.</param>

@@ -50,7 +50,7 @@ public sealed class RangeCursor
         for (var left = maxKeys; left > 0 && !IsDone; left--)
         {
             if (walk.MoveNext())
-                Look(walk.Current!);
+                Look(walk.Current);
             else
                 IsDone = true;
         }
@@ -79,9 +79,14 @@ public sealed class RangeCursor
         isReleased = !IsDone;
     }
 
-    private void Look(KeyHistory history)
+    private void Look(IndexEntry entry)
     {
-        if (history.At(Revision) is not { } record)
+        if (entry.IsPacked && records.Count >= fetchLimit)
+        {
+            count++;
+            return;
+        }
+        if (entry.ToHistory().At(Revision) is not { } record)
             return;
         count++;
         if (records.Count < fetchLimit && RangeRules.IsWithinBounds(operation, record))

@@ -16,7 +16,7 @@ internal sealed class RecordWalk(KeyIndex keys, long compacted, long revision)
         {
             if (!walk.MoveNext())
                 return false;
-            history = walk.Current!;
+            history = walk.Current.ToHistory();
             last = (0, 0);
         }
         var index = last.Mod == 0 ? history.FirstKept(compacted) : history.FirstAfter(last.Mod, last.Sub);

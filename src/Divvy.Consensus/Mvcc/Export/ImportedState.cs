@@ -158,6 +158,8 @@ internal sealed class ImportedState(MvccOptions options)
         if (live.Lease != 0 && leases.Find(live.Lease) is null)
             throw Damage($"a key hangs on lease {live.Lease}, which is not there");
         leases.Move(history.Key, 0, live.Lease);
+        if (live.ModRevision < compactedRevision)
+            index.Pack(live);
     }
 
     /// <summary>Puts the records of the log in their places. Every revision after the compacted one changed
@@ -166,7 +168,8 @@ internal sealed class ImportedState(MvccOptions options)
     private RevisionLog OrderLog()
     {
         var first = Math.Max(compactedRevision, FirstChange);
-        if (revision - first >= logged.Count)
+        // A store that came from etcd can lack the changes of the compacted revision itself.
+        if (revision - Math.Max(compactedRevision, FirstChange - 1) > logged.Count)
             throw Damage($"{logged.Count} changes cannot be all from revision {first} to {revision}");
         var starts = new int[Math.Max(0, revision - first + 1) + 1];
         foreach (var record in logged)

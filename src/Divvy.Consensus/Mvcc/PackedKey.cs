@@ -1,0 +1,74 @@
+namespace Divvy.Consensus.Mvcc;
+
+/// <summary>A key and its only record in one array, which takes a third of the memory of their four objects. The start
+/// of the key is left out where it equals a <i>stem</i> that neighboring keys share. Immutable.</summary>
+/// <remarks>The array has the length of that start (one byte), the length of the rest (one byte), the rest, four
+/// unsigned LEB128 numbers (mod revision, sub revision, mod less create revision, version), and the value.</remarks>
+internal readonly struct PackedKey(byte[] octets, byte[] stem)
+{
+    /// <summary>A larger value would gain little, and each read copies it.</summary>
+    private const int MaxValueBytes = 1024;
+
+    private const int MaxNumberBytes = 10;
+
+    private int Shared => octets[0];
+
+    private ReadOnlySpan<byte> Rest => octets.AsSpan(2, octets[1]);
+
+    public static bool Fits(KeyHistory history) =>
+        history is { Count: 1, Key.Length: <= byte.MaxValue, Live: { Lease: 0, Octets.Length: <= MaxValueBytes } };
+
+    public static byte[] Pack(KeyRecord record, byte[] stem)
+    {
+        var key = record.Key.Span;
+        var shared = key.CommonPrefixLength(stem);
+        Span<byte> numbers = stackalloc byte[4 * MaxNumberBytes];
+        var length = 0;
+        Write(record.ModRevision, numbers, ref length);
+        Write(record.SubRevision, numbers, ref length);
+        Write(record.ModRevision - record.CreateRevision, numbers, ref length);
+        Write(record.Version, numbers, ref length);
+        return [(byte)shared, (byte)(key.Length - shared), .. key[shared..], .. numbers[..length], .. record.Octets];
+    }
+
+    /// <summary>Less than zero if <paramref name="key"/> comes before this key.</summary>
+    public int OrderOf(ReadOnlySpan<byte> key) =>
+        key[..Math.Min(Shared, key.Length)].SequenceCompareTo(stem.AsSpan(0, Shared)) is not 0 and var order
+            ? order
+            : key[Shared..].SequenceCompareTo(Rest);
+
+    public byte[] ToKey() => [.. stem.AsSpan(0, Shared), .. Rest];
+
+    /// <summary>A new history with the record.</summary>
+    public KeyHistory Unpack()
+    {
+        var (history, at) = (new KeyHistory(ToKey()), 2 + Rest.Length);
+        var revision = Read(ref at);
+        history.Append(new KeyRecord(history, revision, (int)Read(ref at))
+        {
+            CreateRevision = revision - Read(ref at),
+            Version = Read(ref at),
+            Octets = octets[at..],
+        });
+        return history;
+    }
+
+    private static void Write(long value, Span<byte> target, ref int at)
+    {
+        var left = (ulong)value;
+        for (; left >= 0x80; left >>= 7)
+            target[at++] = (byte)(left | 0x80);
+        target[at++] = (byte)left;
+    }
+
+    private long Read(ref int at)
+    {
+        var value = 0L;
+        for (var shift = 0; ; shift += 7)
+        {
+            value |= (long)(octets[at] & 0x7f) << shift;
+            if (octets[at++] < 0x80)
+                return value;
+        }
+    }
+}

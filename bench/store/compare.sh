@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures the embedded store against the etcd on the PATH (Debian: apt-get install etcd-server) and prints a table.
+# Measures the embedded store against the etcd on the PATH, or in the directory DIVVY_ETCD, and prints a table.
 #
 #   bench/store/compare.sh                              the whole table, medians of 5: about 40 minutes
 #   bench/store/compare.sh --quick                      short runs, to see that it works
@@ -11,4 +11,4 @@
 # the servers are in src/Divvy.Lab/Benchmarking/Comparison/Contender.cs. Leave the machine alone while it runs.
 set -eu
 root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.." && pwd)
-exec "$root/divvy" bench compare "$@"
+PATH=${DIVVY_ETCD:+$DIVVY_ETCD:}$PATH exec "$root/divvy" bench compare "$@"

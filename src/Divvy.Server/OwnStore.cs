@@ -23,6 +23,7 @@ internal sealed class OwnStore : IAsyncDisposable
         this.failpoints = failpoints;
         var own = new RpcServices();
         store.MapInternalTo(own);
+        store.Metrics.Rpc.Observe(own);
         Channel = new InProcessChannel(own);
     }
 

@@ -106,9 +106,10 @@ public sealed class ShardServer : IAsyncDisposable
             front = own.Store.CreateFront(services, gateway);
             // Both have /health: clients of etcd find etcd's where they connect, and operators theirs.
             var etcdPorts = settings.AlsoListen.Append(settings.Listen).Select(address => address.Port).ToHashSet();
-            if (settings.HasHttp)
-                etcdPorts.Remove(settings.Http.Port);
-            application.UseEtcdFront(front, etcdPorts.Contains, metrics.AnswerAsync);
+            application.UseWhen(
+                http => !settings.HasHttp || http.Connection.LocalPort != settings.Http.Port
+                    || http.Request.Path != "/health",
+                etcd => etcd.UseEtcdFront(front, etcdPorts.Contains, metrics.AnswerAsync));
         }
         coordination.MapAdmin(application);
         console = ServerConsole.Map(application, coordination, Door, settings, (own?.Store, front));

@@ -25,8 +25,8 @@ namespace Divvy.Store;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EmbeddedStore : IAsyncDisposable
 {
-    /// <summary>The version that the store reports: the etcd whose behaviour it follows.</summary>
-    public const string Version = ApiVersion.Text;
+    /// <summary>The version of etcd that the store reports while a member runs an earlier release of Divvy.</summary>
+    public const string Version = ApiVersion.Earlier;
 
     private readonly EmbeddedStoreOptions options;
     private readonly StoreIdentity identity;
@@ -68,7 +68,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
         node = new StoreNode(start, options, timeProvider, LoggerOf(loggers));
         if (peers is not null)
             peers.Node = node;
-        gate = new MemberGate(node, 3 * options.ElectionTimeout);
+        gate = new MemberGate(node, options.ElectionTimeout);
         node.Start();
         polling = options.PollInBackground
             ? PollAsync(new PeriodicTimer(PollIntervalOf(options), timeProvider))
@@ -182,7 +182,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
             Signed = options.SignedTokens,
             Clock = timeProvider,
         };
-        var gated = new GatedServices(services, gate);
+        var gated = new GatedServices(services, gate) { AdmitsWatchesDuringElections = true };
         MapData(gated, callers, headers);
         new ClusterService(node, callers, headers, timeProvider).MapTo(gated);
         new AuthService(node, callers, hasher, headers.Now).MapTo(gated);

@@ -116,7 +116,11 @@ public sealed class ShardNodeTests : IAsyncLifetime
         (await http.PostAsync($"http://127.0.0.1:{port}/node", new StringContent("{"))).StatusCode.ShouldBe(HttpStatusCode.BadRequest);
         (await http.GetStringAsync($"http://{admin}/api/v1/namespaces")).ShouldContain("game");
         (await http.GetStringAsync($"http://{admin}/api/v1/namespaces/game/instances")).ShouldContain("\"member\":\"voter\"");
-        (await http.GetStringAsync($"http://{admin}/metrics")).ShouldContain("etcd_server_has_leader 1");
+        var metrics = await http.GetStringAsync($"http://{admin}/metrics");
+        metrics.ShouldContain("etcd_server_has_leader 1");
+        metrics.ShouldMatch("grpc_server_started_total{grpc_method=\"Txn\"[^}]*} [1-9]", "the node's own calls count");
+        (await http.PostAsync($"http://{admin}/v3/kv/range", new StringContent("""{"key":"YQ=="}"""))).StatusCode.ShouldBe(HttpStatusCode.OK);
+        (await http.GetStringAsync($"http://{admin}/health")).ShouldContain("\"status\":\"ok\"");
         await using var etcd = new EtcdClient(new() { Endpoints = [new Uri($"http://{admin}")], Timeout = Eventually.Patience });
         (await etcd.GetAsync(EtcdRange.Prefix("/values/game/"))).Count.ShouldBe(1);
         await RefusedAsync(Node("twin", FreePort.Probe(), "Name=a", $"Peers={port}"), "two nodes are named 'a'");

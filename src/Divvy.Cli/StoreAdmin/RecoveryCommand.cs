@@ -29,8 +29,8 @@ internal static class RecoveryCommand
         var bump = new RevisionBumpOptions();
         return verb.Offline(
             "restore",
-            "Create a new cluster member's data directory from a snapshot. Each member restores the same file with"
-                + " the same --peers.",
+            "Create a new cluster member's data directory from a snapshot of the embedded store or of etcd. Each"
+                + " member restores the same file with the same --peers.",
             [file, folder, name, peers, token, .. bump.All],
             parsed =>
             {
@@ -42,7 +42,9 @@ internal static class RecoveryCommand
                     InitialCluster = parsed.GetValue(peers)?.Members ?? [],
                     ClusterToken = parsed.GetRequiredValue(token),
                 };
-                var ids = StoreRecovery.Restore(Existing(parsed.GetRequiredValue(file)), options, bump.Read(parsed));
+                using var bar = verb.Progress("Reading");
+                var ids = StoreRecovery.Restore(
+                    Existing(parsed.GetRequiredValue(file)), options, bump.Read(parsed), bar.Report);
                 return new Restored(target, options.Name, StoreCall.Id(ids.ClusterId), StoreCall.Id(ids.MemberId));
             },
             done => $"Restored member {done.Name} ({done.MemberId}) of the new cluster {done.ClusterId} into"

@@ -8,7 +8,8 @@ namespace Divvy.Cli.StoreAdmin;
 /// <summary><c>divvy store snapshot</c>.</summary>
 internal static class SnapshotCommand
 {
-    public static Command Create(StoreVerb verb) => new("snapshot", "Backups.") { Save(verb), Status(verb) };
+    public static Command Create(StoreVerb verb) =>
+        new("snapshot", "Backups.") { Save(verb), Status(verb), Export(verb) };
 
     private static Command Save(StoreVerb verb)
     {
@@ -29,16 +30,52 @@ internal static class SnapshotCommand
         var file = RecoveryCommand.FileArgument();
         return verb.Offline(
             "status",
-            "Verify a snapshot of the embedded store and show what it contains.",
+            "Verify a snapshot of the embedded store or of etcd, and show what it contains.",
             [file],
             parsed => StoreRecovery.Inspect(RecoveryCommand.Existing(parsed.GetRequiredValue(file))),
             Describe);
     }
 
+    private static Command Export(StoreVerb verb)
+    {
+        var file = RecoveryCommand.FileArgument();
+        var target = new Argument<string>("TARGET") { Description = "The file to write. Must not exist." };
+        var passwords = new Option<string>("--passwords")
+        {
+            Description = "A file with lines USER:PASSWORD. Needed for passwords that were set on the embedded store.",
+            HelpName = "FILE",
+        };
+        return verb.Offline(
+            "export",
+            "Convert a snapshot for 'etcdutl snapshot restore'.",
+            [file, target, passwords],
+            parsed =>
+            {
+                using var bar = verb.Progress("Writing");
+                var (revision, keys) = Backups.Export(
+                    RecoveryCommand.Existing(parsed.GetRequiredValue(file)), parsed.GetRequiredValue(target),
+                    ReadPasswords(parsed.GetValue(passwords)), bar.Report);
+                return new Exported(parsed.GetRequiredValue(target), revision, keys);
+            },
+            done => $"Exported {done.Keys} keys at revision {done.Revision} to {done.File}.");
+    }
+
+    private static Dictionary<string, string> ReadPasswords(string? path)
+    {
+        var passwords = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (index, line) in (path is null ? [] : File.ReadLines(RecoveryCommand.Existing(path))).Index())
+        {
+            if (!string.IsNullOrWhiteSpace(line)
+                && (line.Split(':', 2) is not [var user, [_, ..] password] || !passwords.TryAdd(user, password)))
+                throw new ArgumentException($"line {index + 1} of {path} is not USER:PASSWORD, or repeats a user");
+        }
+        return passwords;
+    }
+
     private static string Describe(SnapshotSummary summary) => string.Create(
         CultureInfo.InvariantCulture,
         $"""
-        cluster    {summary.ClusterId:x}
+        cluster    {(summary.ClusterId == 0 ? "etcd" : $"{summary.ClusterId:x}")}
         members    {string.Join(", ", summary.Members)}
         revision   {summary.Revision} (compacted: {summary.CompactedRevision})
         keys       {summary.Keys} in {summary.Records} records
@@ -47,4 +84,6 @@ internal static class SnapshotCommand
         log        term {summary.RaftTerm}, index {summary.RaftIndex}
         size       {summary.Bytes} bytes, whole and undamaged
         """);
+
+    private sealed record Exported(string File, long Revision, long Keys);
 }

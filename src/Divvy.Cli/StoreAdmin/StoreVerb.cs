@@ -8,6 +8,8 @@ namespace Divvy.Cli.StoreAdmin;
 /// running store.</summary>
 internal sealed class StoreVerb(CommandConsole console)
 {
+    public ProgressBar Progress(string label) => new(console, label, TimeProvider.System);
+
     /// <summary>A command to a running store.</summary>
     public Command Running(
         string name,

@@ -2,11 +2,13 @@ using Divvy.Rpc.Etcd;
 
 namespace Divvy.Rpc;
 
-/// <summary>The methods of etcd's v3 API (as of 3.5), shared by the client and the embedded store.</summary>
+/// <summary>The methods of etcd's v3 API (as of 3.7), shared by the client and the embedded store.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class EtcdMethods
 {
     public static readonly RpcMethod<RangeRequest, RangeResponse> Range = new("etcdserverpb.KV", "Range");
+    public static readonly RpcMethod<RangeRequest, RangeStreamResponse> RangeStream =
+        new("etcdserverpb.KV", "RangeStream");
     public static readonly RpcMethod<PutRequest, PutResponse> Put = new("etcdserverpb.KV", "Put");
     public static readonly RpcMethod<DeleteRangeRequest, DeleteRangeResponse> DeleteRange =
         new("etcdserverpb.KV", "DeleteRange");

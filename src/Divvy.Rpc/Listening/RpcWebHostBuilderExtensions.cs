@@ -51,6 +51,9 @@ public static class RpcWebHostBuilderExtensions
     private static void ApplyLimits(KestrelServerOptions kestrel, RpcListenOptions options)
     {
         kestrel.AddServerHeader = false;
+        var others = kestrel.RequestHeaderEncodingSelector;
+        kestrel.RequestHeaderEncodingSelector =
+            name => name == AuthorityEncoding.Header ? AuthorityEncoding.Instance : others(name);
         var limits = kestrel.Limits;
         limits.Http2.MaxStreamsPerConnection = options.MaxStreamsPerConnection;
         limits.Http2.KeepAlivePingDelay = options.KeepAlivePingDelay;

@@ -6,9 +6,9 @@ namespace Divvy.Store.Auth;
 
 /// <summary>
 /// Hashes passwords so that whoever reads the log or a snapshot cannot tell them: PBKDF2 with HMAC-SHA-256 (RFC 8018),
-/// a salt for each, as <c>pbkdf2-sha256$ITERATIONS$SALT$HASH</c>, the last two in base64. etcd uses bcrypt, which the
-/// framework does not have; hashes do not travel between the two. The count is kept with each hash, so raising it
-/// leaves the old ones valid.
+/// a salt for each, as <c>pbkdf2-sha256$ITERATIONS$SALT$HASH</c>, the last two in base64. Users who came from
+/// etcd keep their <see cref="Bcrypt"/> hashes. The count is kept with each hash, so raising it leaves the old ones
+/// valid.
 /// <para>A hash costs a good part of a second of one core by design. At most half of the cores hash at a time; the rest
 /// wait in line, each with the call that it belongs to. A password that was right before costs neither the hash nor the
 /// wait; a wrong one always costs both.</para>
@@ -40,6 +40,8 @@ internal sealed class PasswordHasher(int iterations) : IDisposable
 
     private static bool Verify(string password, string hash)
     {
+        if (Bcrypt.IsItsKind(hash))
+            return Bcrypt.Verify(password, hash);
         if (hash.Split('$') is not [Algorithm, var count, var salt, var expected]
             || !int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out var iterations))
         {

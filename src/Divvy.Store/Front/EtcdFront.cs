@@ -64,7 +64,8 @@ public sealed class EtcdFront
 
     private Task AnswerVersionAsync(HttpContext http)
     {
-        var body = $$"""{"etcdserver":"{{ApiVersion.Text}}","etcdcluster":"{{member.ClusterVersion}}"}""";
+        var (server, cluster) = (member.Version.Text, member.Version.Storage);
+        var body = $$"""{"etcdserver":"{{server}}","etcdcluster":"{{cluster}}","storage":"{{cluster}}"}""";
         return PlainText.AnswerAsync(http.Response, body, "application/json");
     }
 

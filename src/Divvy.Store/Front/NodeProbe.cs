@@ -24,7 +24,7 @@ internal sealed class NodeProbe(StoreNode node, MemberOptions options)
             alarm => new AlarmMember { MemberID = alarm.Member.Value, Alarm = (AlarmType)alarm.Kind }),
     ];
 
-    public string ClusterVersion => $"{StoreVersion.Cluster}.0";
+    public ClusterVersion Version => node.Version;
 
     public TimeSpan RequestTimeout => options.RequestTimeout;
 
@@ -48,6 +48,9 @@ internal sealed class NodeProbe(StoreNode node, MemberOptions options)
         return new MemberReading
         {
             MemberId = node.Identity.MemberId,
+            Version = Version.Text,
+            MinorVersion = ApiVersion.MinorOf(Version.Text),
+            Alarms = [.. Alarms.Select(alarm => (alarm.MemberID, alarm.Alarm.ToString().ToUpperInvariant()))],
             Store = store,
             HasLeader = leadership.HasLeader,
             IsLeader = leadership.IsLeader,

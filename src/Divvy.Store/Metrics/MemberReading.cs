@@ -5,6 +5,14 @@ internal sealed record MemberReading
 {
     public required ulong MemberId { get; init; }
 
+    /// <summary>The version of etcd that clients are told.</summary>
+    public required string Version { get; init; }
+
+    /// <summary>The same without its patch level.</summary>
+    public required string MinorVersion { get; init; }
+
+    public IReadOnlyList<(ulong Member, string Kind)> Alarms { get; init; } = [];
+
     /// <summary>Keys, revisions, sizes, watchers and leases.</summary>
     public required StoreSnapshot Store { get; init; }
 

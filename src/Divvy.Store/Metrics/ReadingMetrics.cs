@@ -6,6 +6,7 @@ internal static class ReadingMetrics
     public static void Write(ExpositionWriter writer, MemberReading reading)
     {
         WriteMember(writer, reading);
+        WriteAlarms(writer, reading);
         WriteStore(writer, reading);
         WriteLeases(writer, reading.Store);
         WriteWatches(writer, reading.Store);
@@ -27,10 +28,10 @@ internal static class ReadingMetrics
         Labeled("etcd_server_id", "Server or member ID in hexadecimal format. 1 for 'server_id' label with current ID.",
             "server_id", reading.MemberId.ToString("x"));
         Labeled("etcd_server_version", "Which version is running. 1 for 'server_version' label with current version.",
-            "server_version", StoreVersion.Own);
+            "server_version", $"{reading.Version}+divvy");
         Labeled("etcd_cluster_version",
             "Which version is running. 1 for 'cluster_version' label with current cluster version",
-            "cluster_version", StoreVersion.Cluster);
+            "cluster_version", reading.MinorVersion);
         writer.Gauge("etcd_debugging_auth_revision", "The current revision of auth store.", reading.AuthRevision);
 
         void Gauge(string name, string help, bool value) => writer.Gauge(name, help, value ? 1 : 0);
@@ -39,6 +40,18 @@ internal static class ReadingMetrics
         {
             writer.Family(name, MetricKind.Gauge, help);
             writer.Sample(name, ExpositionWriter.Label(label, value), 1);
+        }
+    }
+
+    private static void WriteAlarms(ExpositionWriter writer, MemberReading reading)
+    {
+        const string Name = "etcd_debugging_server_alarms";
+        if (reading.Alarms.Count > 0)
+            writer.Family(Name, MetricKind.Gauge, "The active alarms, by member and kind.");
+        foreach (var (member, kind) in reading.Alarms)
+        {
+            var id = ExpositionWriter.Label("server_id", member.ToString("x"));
+            writer.Sample(Name, $"{ExpositionWriter.Label("alarm_type", kind)},{id}", 1);
         }
     }
 

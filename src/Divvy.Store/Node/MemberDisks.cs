@@ -30,8 +30,8 @@ internal sealed class MemberDisks : IDisposable
         if (File.Exists(Path.Combine(dataDirectory, "member", "snap", "db")))
         {
             throw new DiskException(
-                $"{dataDirectory} holds the data of an etcd, which this store cannot read: choose another directory,"
-                + " and copy the keys with 'etcdctl make-mirror'");
+                $"{dataDirectory} holds the data of an etcd, which this store cannot read: save a snapshot with"
+                + " 'etcdctl snapshot save', and restore it into another directory with 'divvy store restore'");
         }
 
         var wal = new PhysicalDisk(Path.Combine(dataDirectory, "member", "wal"));

@@ -15,7 +15,11 @@ internal sealed class PeerWatch(StoreMetrics metrics, ILogger logger) : IPeerObs
 
     public void RoundTrip(NodeId peer, TimeSpan time) => metrics.Peers.RoundTrip(peer.Value, time);
 
-    public void Connected(NodeId peer) => metrics.Peers.SetActive(peer.Value, isActive: true);
+    public void Connected(NodeId peer)
+    {
+        metrics.Peers.SetActive(peer.Value, isActive: true);
+        Node?.Version.Ask(peer);
+    }
 
     public void Disconnected(NodeId peer, string reason)
     {

@@ -55,6 +55,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
         Leases = new LeaseRequests(State, leaseKeeper, leaseIds, replica, leader);
         Members = new MemberRequests(State, replica, leader, options.RequestTimeout, timeProvider);
         DiskReports = new DiskReports(id, State, replica, logger);
+        Version = new ClusterVersion(id, State, replica, timeProvider);
     }
 
     public StoreIdentity Identity { get; }
@@ -75,6 +76,12 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
     public SnapshotUpkeep Snapshots { get; }
 
     public DiskReports DiskReports { get; }
+
+    public ClusterVersion Version { get; }
+
+    public long QuotaBytes => options.QuotaBytes;
+
+    public StoreMetrics Metrics => options.Metrics;
 
     /// <summary>See <see cref="Replica.DiskProblem"/>.</summary>
     public string? DiskProblem => replica.DiskProblem;
@@ -160,6 +167,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
     {
         replica.Poll();
         DiskReports.Poll();
+        Version.Poll();
         Watches.Poll();
         leaseDuty.Poll();
         retention.Poll();
@@ -250,5 +258,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
     Task<(Snapshot Snapshot, ISnapshotSource Source)> IReplicatedState.SnapshotForPeerAsync() => Snapshots.OpenAsync();
 
     ValueTask<ReadOnlyMemory<byte>> IReplicatedState.AnswerPeerAsync(ReadOnlyMemory<byte> request) =>
-        DiskReports.IsRequest(request) ? new(DiskReports.Respond()) : leader.AnswerPeerAsync(request);
+        DiskReports.IsRequest(request) ? new(DiskReports.Respond())
+        : ClusterVersion.IsRequest(request) ? new(Version.Respond())
+        : leader.AnswerPeerAsync(request);
 }

@@ -21,7 +21,8 @@ internal static class Restoring
 
     /// <exception cref="SnapshotDamagedException">The snapshot is not as it was written.</exception>
     /// <exception cref="DiskException">The folder is not empty, or cannot be written.</exception>
-    public static StoreIdentity Restore(string path, EmbeddedStoreOptions options, long bumpRevision)
+    public static StoreIdentity Restore(
+        string path, EmbeddedStoreOptions options, long bumpRevision, Action<double>? progress)
     {
         var folder = options.DataDirectory!;
         if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
@@ -31,7 +32,7 @@ internal static class Restoring
                 + " the old one when the new one works");
         }
 
-        var (head, state) = KeptSnapshot.Load(path, options.WatchLimits);
+        var (head, state) = Backups.Load(path, options.WatchLimits, progress);
         using var disks = MemberDisks.Open(folder);
         return Restore(head, state, disks, options, bumpRevision);
     }

@@ -1,7 +1,7 @@
 namespace Divvy.Store.Recovery;
 
 /// <summary>What a snapshot file holds. All of it was read and checked.</summary>
-/// <param name="ClusterId">The cluster it was taken from.</param>
+/// <param name="ClusterId">The cluster it was taken from; 0 in a snapshot of etcd.</param>
 /// <param name="RaftTerm">Term of the last log entry in it.</param>
 /// <param name="RaftIndex">Index of the last log entry in it.</param>
 /// <param name="Revision">The store's revision.</param>

@@ -12,14 +12,14 @@ public static class StoreRecovery
     /// <summary>The most that the revision can be raised by at a time.</summary>
     public const long MaxRevisionBump = 1_000_000_000_000;
 
-    /// <summary>Reads and checks a snapshot, as the Maintenance API sent it or as it lies in a data directory.
-    /// </summary>
+    /// <summary>Reads and checks a snapshot of this store or of etcd, as the Maintenance API sent it or as it lies in
+    /// a data directory.</summary>
     /// <exception cref="SnapshotDamagedException">It is not as it was written; names the file.</exception>
     /// <exception cref="DiskException">It cannot be opened.</exception>
     public static SnapshotSummary Inspect(string path)
     {
         var options = new EmbeddedStoreOptions();
-        var (head, state) = KeptSnapshot.Load(path, options.WatchLimits);
+        var (head, state) = Backups.Load(path, options.WatchLimits, null);
         var data = state.Mvcc.Statistics();
         return new SnapshotSummary(
             head.ClusterId,
@@ -54,12 +54,15 @@ public static class StoreRecovery
     /// compacted, so that clients never see a revision twice and watchers read from scratch. 0: neither is done. Every
     /// member needs the same value.</summary>
     public static (ulong ClusterId, ulong MemberId) Restore(
-        string path, EmbeddedStoreOptions options, long bumpRevision)
+        string path, EmbeddedStoreOptions options, long bumpRevision) => Restore(path, options, bumpRevision, null);
+
+    internal static (ulong ClusterId, ulong MemberId) Restore(
+        string path, EmbeddedStoreOptions options, long bumpRevision, Action<double>? progress)
     {
         Require(options, bumpRevision);
         if (options.InitialCluster.Count > 0 && options.InitialCluster.Count(one => one.Name == options.Name) != 1)
             throw new ArgumentException($"the members must name this one, '{options.Name}', once", nameof(options));
-        var identity = Restoring.Restore(path, options, bumpRevision);
+        var identity = Restoring.Restore(path, options, bumpRevision, progress);
         return (identity.ClusterId, identity.MemberId);
     }
 

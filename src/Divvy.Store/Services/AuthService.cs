@@ -58,11 +58,7 @@ internal sealed class AuthService(
             EtcdMethods.RoleDelete,
             request => new RoleDeleteCommand(request.Role),
             now => new() { Header = now });
-        Change(
-            services,
-            EtcdMethods.RoleGrantPermission,
-            request => new RoleGrantPermissionCommand(request.Name, AuthMapping.ToPermission(request.Perm)),
-            now => new() { Header = now });
+        services.Unary(EtcdMethods.RoleGrantPermission, GrantPermissionAsync);
         Change(
             services,
             EtcdMethods.RoleRevokePermission,
@@ -130,10 +126,27 @@ internal sealed class AuthService(
         AuthUserChangePasswordRequest request, RpcServerContext context)
     {
         await callers.CheckRootAsync(context).ConfigureAwait(false);
-        var hash = await hasher.HashAsync(request.Password, context.CancellationToken).ConfigureAwait(false);
+        var hash = request.HashedPassword.Length > 0
+            ? AuthMapping.ToHash(request.HashedPassword)
+            : await hasher.HashAsync(request.Password, context.CancellationToken).ConfigureAwait(false);
         var command = new UserChangePasswordCommand(request.Name, hash);
         await callers.ProposeAsync(command, context).ConfigureAwait(false);
         return new AuthUserChangePasswordResponse { Header = header() };
+    }
+
+    /// <summary>The range is checked before the log, which can hold empty ones from earlier releases.</summary>
+    private async ValueTask<AuthRoleGrantPermissionResponse> GrantPermissionAsync(
+        AuthRoleGrantPermissionRequest request, RpcServerContext context)
+    {
+        var permission = AuthMapping.ToPermission(request.Perm);
+        if (permission.Key.IsEmpty || !permission.Keys.Contains(permission.Key.Span))
+        {
+            await callers.CheckRootAsync(context).ConfigureAwait(false);
+            throw EtcdErrors.ToException(AuthOutcome.InvalidManagement);
+        }
+        await callers.ProposeAsync(new RoleGrantPermissionCommand(request.Name, permission), context)
+            .ConfigureAwait(false);
+        return new AuthRoleGrantPermissionResponse { Header = header() };
     }
 
     private async ValueTask<AuthStatusResponse> StatusAsync(AuthStatusRequest request, RpcServerContext context)

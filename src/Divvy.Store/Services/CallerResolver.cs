@@ -111,14 +111,18 @@ internal sealed class CallerResolver(IAuthNode node, TokenBook tokens, bool trus
             if (tokens.Use(token) is { } late)
                 return new Caller(late, revision);
         }
-        throw EtcdErrors.InvalidToken();
+        return Unknown();
     }
+
+    /// <summary>A token does not matter while authentication is off.</summary>
+    private Caller? Unknown() =>
+        node.ReadAuth(static (auth, _) => auth.IsEnabled) ? throw EtcdErrors.InvalidToken() : null;
 
     private async ValueTask<Caller?> BySignatureAsync(
         SignedTokens signed, string token, CancellationToken cancellationToken)
     {
-        var caller = await signed.ReadAsync(token, Clock.GetUtcNow()).ConfigureAwait(false)
-            ?? throw EtcdErrors.InvalidToken();
+        if (await signed.ReadAsync(token, Clock.GetUtcNow()).ConfigureAwait(false) is not { } caller)
+            return Unknown();
         // The member that signed it knew of users or rights that are still on their way here.
         if (caller.AuthRevision > node.AuthRevision)
             await node.ReadBarrierAsync(cancellationToken).ConfigureAwait(false);

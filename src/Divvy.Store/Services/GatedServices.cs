@@ -6,6 +6,9 @@ namespace Divvy.Store.Services;
 /// <summary>Binds methods behind the <see cref="MemberGate"/>.</summary>
 internal sealed class GatedServices(RpcServices services, MemberGate gate, bool isForLearners = false)
 {
+    /// <summary>etcd's clients give up a watch that is rejected for lack of a leader.</summary>
+    public bool AdmitsWatchesDuringElections { get; init; }
+
     public GatedServices Unary<TRequest, TResponse>(
         RpcMethod<TRequest, TResponse> method, Func<TRequest, RpcServerContext, ValueTask<TResponse>> handler)
         where TRequest : class, IMessage<TRequest>, new()
@@ -39,11 +42,12 @@ internal sealed class GatedServices(RpcServices services, MemberGate gate, bool 
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
+        var outlastsElection = AdmitsWatchesDuringElections && method.Path == EtcdMethods.Watch.Path;
         services.Duplex(
             method,
             (requests, responses, context) =>
             {
-                if (gate.Refuse(context, isForLearners) is { } refusal)
+                if (gate.Refuse(context, isForLearners, outlastsElection) is { } refusal)
                     return ValueTask.FromException(refusal);
                 if (MemberGate.NeedsLeader(context))
                     requests = new LeaderBoundReader<TRequest>(requests, gate.LeaderLost);

@@ -10,8 +10,12 @@ namespace Divvy.Store.Services;
 internal sealed class KvService(
     StoreNode node, CallerResolver callers, HeaderFactory headers, RequestLimits limits)
 {
+    /// <summary>A message of a streamed range ends with the key that takes it beyond this.</summary>
+    private const int ChunkBytes = 512 * 1024;
+
     public void MapTo(GatedServices services) => services
         .Unary(EtcdMethods.Range, RangeAsync)
+        .ServerStream(EtcdMethods.RangeStream, RangeStreamAsync)
         .Unary(EtcdMethods.Put, PutAsync)
         .Unary(EtcdMethods.DeleteRange, DeleteRangeAsync)
         .Unary(EtcdMethods.Txn, TxnAsync)
@@ -20,10 +24,54 @@ internal sealed class KvService(
     private async ValueTask<RangeResponse> RangeAsync(RangeRequest request, RpcServerContext context)
     {
         var operation = request.ToOperation();
-        Check(operation);
-        await SeeWhatWasAcknowledgedAsync(request.Serializable, context).ConfigureAwait(false);
-        var result = (RangeResult)await ReadAsync(operation, context).ConfigureAwait(false);
+        var result = await ReadRangeAsync(operation, request.Serializable, context).ConfigureAwait(false);
         return result.ToResponse(operation, headers.At(result.Revision));
+    }
+
+    /// <summary>The merged messages equal the response to a range. Only the last has a header and a count.</summary>
+    private async ValueTask RangeStreamAsync(
+        RangeRequest request, IRpcWriter<RangeStreamResponse> responses, RpcServerContext context)
+    {
+        var operation = request.ToOperation();
+        Check(operation);
+        if (operation is not ({ Order: SortOrder.None } or { Order: SortOrder.Ascend, Target: SortTarget.Key }))
+            throw new RpcException(RpcStatusCode.Unimplemented, "RangeStream does not support custom sort orders");
+        if (operation is not { MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 })
+            throw new RpcException(RpcStatusCode.Unimplemented, "RangeStream does not support revision filters");
+        var result = await ReadRangeAsync(operation, request.Serializable, context).ConfigureAwait(false);
+        var (chunk, bytes) = (new RangeResponse(), 0);
+        foreach (var record in result.Records)
+        {
+            if (bytes >= ChunkBytes)
+            {
+                await SendAsync(chunk).ConfigureAwait(false);
+                (chunk, bytes) = (new RangeResponse(), 0);
+            }
+            chunk.Kvs.Add(record.ToKeyValue(withValue: !operation.KeysOnly));
+            bytes += chunk.Kvs[^1].CalculateSize();
+        }
+        (chunk.Header, chunk.Count, chunk.More) = (headers.At(result.Revision), result.Count, result.More);
+        await SendAsync(chunk).ConfigureAwait(false);
+
+        ValueTask SendAsync(RangeResponse part) =>
+            responses.WriteAsync(new RangeStreamResponse { RangeResponse = part }, context.CancellationToken);
+    }
+
+    private async ValueTask<RangeResult> ReadRangeAsync(
+        RangeOperation operation, bool isSerializable, RpcServerContext context)
+    {
+        Check(operation);
+        await SeeWhatWasAcknowledgedAsync(isSerializable, context).ConfigureAwait(false);
+        var began = node.Now;
+        RangeResult? result = null;
+        try
+        {
+            return result = (RangeResult)await ReadAsync(operation, context).ConfigureAwait(false);
+        }
+        finally
+        {
+            node.Metrics.Ranges.Observe(result is null ? 0ul : 1, (node.Now - began).TotalSeconds);
+        }
     }
 
     /// <summary>Anywhere, for a linearizable read; by this member before it was restarted, for a serializable

@@ -33,7 +33,10 @@ internal sealed class MaintenanceService(StoreNode node, CallerResolver callers,
         return new StatusResponse
         {
             Header = headers.At(store.Revision),
-            Version = ApiVersion.Text,
+            Version = node.Version.Text,
+            StorageVersion = node.Version.Storage,
+            DbSizeQuota = node.QuotaBytes,
+            DowngradeInfo = new(),
             DbSize = node.AllocatedBytes,
             DbSizeInUse = Math.Min(store.Data.Bytes, node.AllocatedBytes),
             Leader = raft.Leader.Value,
@@ -152,7 +155,7 @@ internal sealed class MaintenanceService(StoreNode node, CallerResolver callers,
                 Header = headers.Now(),
                 RemainingBytes = (ulong)remaining,
                 Blob = UnsafeByteOperations.UnsafeWrap(piece),
-                Version = ApiVersion.Text,
+                Version = node.Version.Storage,
             },
             context.CancellationToken);
     }

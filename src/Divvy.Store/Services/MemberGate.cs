@@ -8,13 +8,18 @@ namespace Divvy.Store.Services;
 /// <summary>What every call passes first, as etcd's interceptors do: a learner answers next to nothing, and a call
 /// whose metadata says <c>hasleader: true</c> would rather fail than wait for a leader. Thread-safe.</summary>
 /// <param name="member">The member that is called.</param>
-/// <param name="patience">How long streams that need a leader go on without one; etcd's is three election
-/// timeouts.</param>
-internal sealed class MemberGate(IMemberState member, TimeSpan patience)
+/// <param name="electionTimeout">Streams that need a leader go on without one for three times as long, as in etcd.
+/// </param>
+internal sealed class MemberGate(IMemberState member, TimeSpan electionTimeout)
 {
     // Not disposed: no timer and no wait handle is ever made of them, and streams may still hold their tokens.
     private CancellationTokenSource leaderLost = new();
     private TimeSpan? leaderlessSince;
+    private long electionEndTicks;
+
+    /// <summary>The leader was lost so recently that a follower of etcd could still count on it. This store notices a
+    /// crash at once, and the clients of the dead leader arrive just then.</summary>
+    public bool IsElecting => member.Now.Ticks < Volatile.Read(ref electionEndTicks);
 
     /// <summary>Cancelled when there has been no leader for too long; the next one is another token.</summary>
     public CancellationToken LeaderLost => Volatile.Read(ref leaderLost).Token;
@@ -22,11 +27,14 @@ internal sealed class MemberGate(IMemberState member, TimeSpan patience)
     /// <summary>Null, or why the call is refused.</summary>
     /// <param name="context">The call.</param>
     /// <param name="isForLearners">A learner answers it too.</param>
-    public RpcException? Refuse(RpcServerContext context, bool isForLearners)
+    /// <param name="outlastsElection">It is admitted during an ordinary election.</param>
+    public RpcException? Refuse(RpcServerContext context, bool isForLearners, bool outlastsElection = false)
     {
         if (member.IsLearner && !isForLearners)
             return EtcdErrors.NotForLearners();
-        return !member.HasLeader && NeedsLeader(context) ? ReplicaErrors.NoLeader() : null;
+        return !member.HasLeader && NeedsLeader(context) && !(outlastsElection && IsElecting)
+            ? ReplicaErrors.NoLeader()
+            : null;
     }
 
     public static bool NeedsLeader(RpcServerContext context) => context.FindMetadata("hasleader") == "true";
@@ -42,11 +50,12 @@ internal sealed class MemberGate(IMemberState member, TimeSpan patience)
         if (member.HasLeader)
         {
             leaderlessSince = null;
+            Volatile.Write(ref electionEndTicks, (member.Now + (2 * electionTimeout)).Ticks);
             return;
         }
 
         leaderlessSince ??= member.Now;
-        if (member.Now - leaderlessSince < patience)
+        if (member.Now - leaderlessSince < 3 * electionTimeout)
             return;
         leaderlessSince = member.Now;
         Interlocked.Exchange(ref leaderLost, new CancellationTokenSource()).Cancel();

@@ -56,7 +56,7 @@ internal static class ResponseMapping
         };
     }
 
-    private static KeyValue ToKeyValue(this KeyRecord record, bool withValue = true) => new()
+    public static KeyValue ToKeyValue(this KeyRecord record, bool withValue = true) => new()
     {
         Key = UnsafeByteOperations.UnsafeWrap(record.Key),
         Value = withValue ? UnsafeByteOperations.UnsafeWrap(record.Value) : ByteString.Empty,

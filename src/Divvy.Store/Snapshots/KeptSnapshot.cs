@@ -35,6 +35,15 @@ internal static class KeptSnapshot
         var covered = (reader.Position + Block - 1) / Block * Block;
         if (file.Length != covered + SHA256.HashSizeInBytes)
             throw reader.Damaged($"{file.Length - reader.Position} bytes behind the last section are no checksum");
+        if (!HasChecksum(file, covered))
+            throw reader.Damaged("the SHA-256 at its end does not match");
+    }
+
+    /// <summary>Whether the first bytes of a file are followed by their SHA-256.</summary>
+    public static bool HasChecksum(IDiskFile file, long covered)
+    {
+        if (covered < 0)
+            return false;
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var buffer = new byte[ReadSize];
         for (var at = 0L; at < covered; at += buffer.Length)
@@ -46,7 +55,6 @@ internal static class KeptSnapshot
 
         var expected = buffer.AsSpan(0, SHA256.HashSizeInBytes);
         file.Read(covered, expected);
-        if (!hash.GetHashAndReset().AsSpan().SequenceEqual(expected))
-            throw reader.Damaged("the SHA-256 at its end does not match");
+        return hash.GetHashAndReset().AsSpan().SequenceEqual(expected);
     }
 }

@@ -25,8 +25,11 @@ public sealed class NodeUpgradeTests(ITestOutputHelper output)
         await nodes.PlayAsync([], 0, 1, 2);
 
         List<(string Player, long Score)> scores = [];
+        string[] admins = [.. nodes.All.Select(_ => $"127.0.0.1:{FreePort.Probe()}")];
         foreach (var node in nodes.All)
         {
+            if (node > 0)
+                (await VersionAsync()).ShouldContain("3.4.23", customMessage: "a member is still of the release");
             // As behind a load balancer: requests go to the other two nodes, which forward to the one that is replaced.
             var load = new SteadyLoad<(string, long)>(200, async number =>
             {
@@ -38,7 +41,7 @@ public sealed class NodeUpgradeTests(ITestOutputHelper output)
                 await UntilMoreAsync(load);
                 nodes[node].Terminate();
                 (await nodes[node].WaitForExitAsync(Stage.Patience)).ShouldBe(0, nodes[node].Tail());
-                nodes.Start(node, newer, patient);
+                nodes.Start(node, newer, [.. patient, $"--Divvy:Node:Admin={admins[node]}"]);
                 await nodes.UntilStartedAsync(node);
                 await UntilMoreAsync(load);
             }
@@ -56,6 +59,9 @@ public sealed class NodeUpgradeTests(ITestOutputHelper output)
                 (await stage.Http.GetAsync($"{url}/_divvy/calls/game")).StatusCode == HttpStatusCode.Unauthorized);
         }
         (await nodes.ScoreAsync(0, "p1", "tallies")).ShouldBe(scores.Count(score => score.Player == "tallies/p1") + 1);
+        await stage.UntilAsync("the current version", async () => (await VersionAsync()).Contains("3.6.0"));
+
+        Task<string> VersionAsync() => stage.Http.GetStringAsync($"http://{admins[0]}/version");
 
         Task UntilMoreAsync(SteadyLoad<(string, long)> load)
         {

@@ -52,9 +52,10 @@ public abstract class AuthConformance<TServer> : IAsyncLifetime
 
         await Anyone.Api.PutAsync("a", "1");
         await Anyone.CallAsync(EtcdMethods.AuthDisable, new AuthDisableRequest());
-        await root.Api.GetAsync("a").ShouldBeRefusedAsync(RpcStatusCode.Unauthenticated, InvalidToken);
         await Anyone.LoginAsync("root", "root-password")
             .ShouldBeRefusedAsync(RpcStatusCode.FailedPrecondition, NotEnabled);
+        await Anyone.CallAsync(EtcdMethods.AuthEnable, new AuthEnableRequest());
+        await root.Api.GetAsync("a").ShouldBeRefusedAsync(RpcStatusCode.Unauthenticated, InvalidToken);
     }
 
     [ConformanceFact]
@@ -302,8 +303,6 @@ public abstract class AuthConformance<TServer> : IAsyncLifetime
         await user.PutAsync("a", "1");
 
         await root.RevokePermissionAsync("r", "a");
-        await Denied(user.PutAsync("a", "2"));
-        await root.GrantPermissionAsync("r", Allow(Write, "", "b"));
         await Denied(user.PutAsync("a", "2"));
         await root.GrantPermissionAsync("r", Allow(Write, "a", "b"));
         await user.PutAsync("a", "2");

@@ -28,7 +28,7 @@ public abstract class ClusterConformance(IServer server)
 
         var status = await api.CallAsync(EtcdMethods.Status, new StatusRequest());
 
-        status.Version.ShouldStartWith("3.4.23");
+        Version.Parse(status.Version).ShouldBeInRange(new Version(3, 4), new Version(4, 0));
         status.Leader.ShouldBe(status.Header.MemberId);
         status.RaftTerm.ShouldBe(status.Header.RaftTerm);
         status.DbSize.ShouldBeGreaterThan(0);

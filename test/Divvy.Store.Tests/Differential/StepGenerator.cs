@@ -1,5 +1,6 @@
 using Divvy.Rpc.Etcd;
 using Divvy.Store.Tests.Conformance;
+using Divvy.TestKit.Etcd;
 using Google.Protobuf;
 
 namespace Divvy.Store.Tests.Differential;
@@ -31,7 +32,8 @@ internal sealed class StepGenerator
         {
             case 0:
                 planned.Enqueue(new(Api.NewPut("a", "open"), Step.Nobody));
-                planned.Enqueue(new(Api.NewRange("a"), NewUser()));
+                // etcd 3.4 rejects an old token even while authentication is off.
+                planned.Enqueue(new(Api.NewRange("a"), NewUser() is var user && !EtcdBinary.IsVersion34 ? user : Step.Nobody));
                 planned.Enqueue(NewLogin());
                 PlanEnabling();
                 return new(new AuthDisableRequest());

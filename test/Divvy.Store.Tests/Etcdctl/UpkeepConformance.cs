@@ -10,9 +10,9 @@ namespace Divvy.Store.Tests.Etcdctl;
 public abstract class UpkeepConformance<TServer> : ControlTests<TServer>
     where TServer : IStoreServer, new()
 {
-    /// <summary>Without a scheme: with one, etcdctl 3.4 sends all of the URL as the authority of the calls that are for
-    /// one endpoint, which is malformed, and servers that check it (Kestrel, nghttp2) refuse it.</summary>
-    private string Authorities => string.Join(',', Server.Members.Select(member => member.Address.Authority));
+    /// <summary>With a scheme, as <c>--cluster</c> finds them: etcdctl 3.4 then sends the whole URL as the authority.
+    /// </summary>
+    private string Authorities => string.Join(',', Server.Members.Select(member => member.Endpoint));
 
     [EtcdFact]
     public async Task Endpoint_StatusHealthAndHash_AreThoseOfEveryMember()
@@ -22,7 +22,7 @@ public abstract class UpkeepConformance<TServer> : ControlTests<TServer>
 
         var status = (await RunAtAsync(Authorities, "endpoint", "status")).Split('\n');
         status.Length.ShouldBe(Server.Members.Count);
-        status.ShouldAllBe(line => line.Contains($", {EmbeddedStore.Version}, ", StringComparison.Ordinal));
+        status.ShouldAllBe(line => line.Contains(", 3.6.0, ", StringComparison.Ordinal));
         status.Count(line => line.Contains(", true, false, ", StringComparison.Ordinal)).ShouldBe(1, "one leads");
         foreach (var member in Server.Members)
             (await RunAsync("endpoint", "health")).ShouldContain($"{member.Endpoint} is healthy");

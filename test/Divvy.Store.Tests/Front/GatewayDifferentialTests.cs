@@ -149,13 +149,13 @@ public sealed class GatewayDifferentialTests
         ("", "{}"),
     ];
 
-    [EtcdFact]
+    [EtcdFact(NeedsVersion34 = true)]
     public async Task Requests_OnAFreshServer_AreAnsweredAsByEtcd() => await CompareAsync(data);
 
-    [EtcdFact]
+    [EtcdFact(NeedsVersion34 = true)]
     public async Task WrongRequests_AreRefusedAsByEtcd() => await CompareAsync(wrong);
 
-    [EtcdFact]
+    [EtcdFact(NeedsVersion34 = true)]
     public async Task OtherMethods_AreRefusedAsByEtcd() => await WithBothAsync(async (etcd, store) =>
     {
         foreach (var path in new[] { "/v3/kv/range", "/v3beta/kv/range", "/v3/watch", "/v3/nope", "/v3/", "/version" })
@@ -169,11 +169,11 @@ public sealed class GatewayDifferentialTests
         }
     });
 
-    [EtcdFact]
+    [EtcdFact(NeedsVersion34 = true)]
     public async Task Tokens_InEveryHeader_CountAsWithEtcd() => await WithBothAsync(async (etcd, store) =>
         (await PutWithTokensAsync(store)).ShouldBe(await PutWithTokensAsync(etcd)));
 
-    [EtcdFact]
+    [EtcdFact(NeedsVersion34 = true)]
     public async Task OldPrefix_IsTheSameApi() => await WithBothAsync(async (etcd, store) =>
     {
         var right = await HttpAnswer.PostAsync(etcd, "/v3beta/kv/put", """{"key":"Zm9v"}""");

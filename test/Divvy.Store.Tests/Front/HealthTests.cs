@@ -31,7 +31,7 @@ public sealed class HealthTests
         using var client = new HttpClient { BaseAddress = host.Address };
 
         (await client.GetStringAsync("/version"))
-            .ShouldBe("""{"etcdserver":"3.4.23","etcdcluster":"3.4.0"}""");
+            .ShouldBe("""{"etcdserver":"3.6.0","etcdcluster":"3.6.0","storage":"3.6.0"}""");
     }
 
     [Fact]

@@ -88,7 +88,7 @@ public sealed class ClusterMetricsTests : IAsyncLifetime
             var scrape = await HavingAsync(member, static one => names.All(one.HasName));
             names.Where(name => !scrape.HasName(name)).ShouldBeEmpty();
             scrape["etcd_server_has_leader"].ShouldBe(1);
-            scrape["etcd_cluster_version{cluster_version=\"3.4\"}"].ShouldBe(1);
+            scrape["etcd_cluster_version{cluster_version=\"3.6\"}"].ShouldBe(1);
         }
 
         var leader = await cluster.LeaderAsync();

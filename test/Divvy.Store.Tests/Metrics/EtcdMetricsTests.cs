@@ -49,7 +49,8 @@ public sealed class EtcdMetricsTests
         var right = await ScrapeAsync(new Uri(process.Endpoint));
         var actual = await ScrapeAsync(host.Address);
 
-        foreach (var name in names)
+        // Later versions have dropped this old name.
+        foreach (var name in names.Except(EtcdBinary.IsVersion34 ? [] : ["etcd_debugging_mvcc_db_total_size_in_bytes"]))
         {
             actual.Families.ShouldContainKey(name);
             actual.Families[name].ToString().ShouldBe(right.Families[name].ToString(), name);

@@ -1,6 +1,6 @@
 namespace Divvy.TestKit.Etcd;
 
-/// <summary>Where the real etcd is, if it is installed.</summary>
+/// <summary>Where the real etcd is: in the directory that <c>DIVVY_ETCD</c> names, or else on the PATH.</summary>
 public static class EtcdBinary
 {
     /// <summary>Path of <c>etcd</c>, or null.</summary>
@@ -15,8 +15,14 @@ public static class EtcdBinary
         : "NOT TESTED AGAINST A REAL ETCD: etcd and etcdctl are not on the PATH"
             + " (Debian: apt-get install etcd-server etcd-client)";
 
+    /// <summary>Path of <c>etcdutl</c>; before 3.5 its commands were those of <c>etcdctl</c>.</summary>
+    public static string? Utility { get; } = Find("etcdutl") ?? Control;
+
+    /// <summary>Whether it is etcd 3.4, which has no <c>etcdutl</c>.</summary>
+    public static bool IsVersion34 => Utility == Control;
+
     private static string? Find(string name) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-            .Append("/usr/bin").Where(directory => directory.Length > 0)
+        (Environment.GetEnvironmentVariable("DIVVY_ETCD") ?? $"{Environment.GetEnvironmentVariable("PATH")}{Path.PathSeparator}/usr/bin")
+            .Split(Path.PathSeparator).Where(directory => directory.Length > 0)
             .Select(directory => Path.Combine(directory, name)).FirstOrDefault(File.Exists);
 }

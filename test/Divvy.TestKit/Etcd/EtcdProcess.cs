@@ -74,6 +74,16 @@ public sealed class EtcdProcess : IAsyncDisposable
         return StartAsync();
     }
 
+    /// <summary>Checks a snapshot with etcd's own tool, restores it, and starts on it.</summary>
+    public async Task RestoreAsync(string snapshot)
+    {
+        await ChildProcess.RunAsync(EtcdBinary.Utility!, ["snapshot", "status", snapshot]).ConfigureAwait(false);
+        string[] member = ["--name=test", $"--initial-cluster=test={peerUrl}", $"--initial-advertise-peer-urls={peerUrl}"];
+        await ChildProcess.RunAsync(EtcdBinary.Utility!, ["snapshot", "restore", snapshot, $"--data-dir={directory.File("data")}", .. member])
+            .ConfigureAwait(false);
+        await StartAsync().ConfigureAwait(false);
+    }
+
     /// <summary>SIGKILL: nothing is flushed, connections break.</summary>
     public Task KillAsync() => Running.KillAsync();
 

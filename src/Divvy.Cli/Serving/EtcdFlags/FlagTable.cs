@@ -1,6 +1,6 @@
 namespace Divvy.Cli.Serving.EtcdFlags;
 
-/// <summary>Every flag of etcd 3.4.</summary>
+/// <summary>Every flag of etcd 3.4 to 3.6.</summary>
 internal static class FlagTable
 {
     private const string NoBackend = "the store has no bbolt";
@@ -10,6 +10,8 @@ internal static class FlagTable
     private const string OwnCertificates = "the server does not generate certificates: specify their files";
     private const string AuthorityOnly = "every certificate from the CA is accepted";
     private const string ByHand = "'divvy store hash' compares the members";
+    private const string SystemTls = "the system's TLS settings choose them";
+    private const string ByVariables = "set OTEL_EXPORTER_OTLP_ENDPOINT for traces";
     private const string Always = "it is always on";
 
     public static readonly IReadOnlyList<Flag> All =
@@ -59,6 +61,33 @@ internal static class FlagTable
         .. Idle(NoDiscovery, "discovery-fallback", "discovery-proxy", "discovery-srv-name"),
         .. Idle(NoV2, "proxy-failure-wait", "proxy-refresh-interval", "proxy-dial-timeout"),
         .. Idle(NoV2, "proxy-write-timeout", "proxy-read-timeout"),
+        .. Idle(NoBackend, "backend-bbolt-freelist-type", "compaction-batch-limit"),
+        .. Idle(NoBackend, AlsoExperimental("compaction-sleep-interval", "bootstrap-defrag-threshold-megabytes")),
+        .. Idle(OneLog, "log-format", "log-rotation-config-json"),
+        .. Idle("slow requests show in the metrics", "warning-apply-duration"),
+        .. Idle("slow requests show in the metrics", AlsoExperimental("warning-unary-request-duration")),
+        .. Idle(ByHand, ["corrupt-check-time", .. AlsoExperimental("compact-hash-check-time")]),
+        .. Idle("members keep 5,000 entries", AlsoExperimental("snapshot-catchup-entries")),
+        .. Idle("there is no downgrade procedure", AlsoExperimental("downgrade-check-time")),
+        .. Idle("peer connections have heartbeats", "raft-read-timeout", "raft-write-timeout"),
+        .. Idle("the store has no feature gates", "feature-gates"),
+        .. Idle("the JSON gateway runs inside the server", "client-cert-file", "client-key-file"),
+        .. Idle(OwnCertificates, "self-signed-cert-validity"),
+        .. Idle(NoV2, "v2-deprecation"),
+        .. Idle(NoDiscovery, Prefixed("discovery-", "dial-timeout", "request-timeout", "user", "password")),
+        .. Idle(NoDiscovery, Prefixed("discovery-", "keepalive-time", "keepalive-timeout", "cert", "key", "cacert")),
+        .. Idle(ByVariables, AlsoExperimental(
+            Prefixed("distributed-tracing-", "address", "service-name", "instance-id", "sampling-rate"))),
+        .. Switches(Idle(ByVariables, AlsoExperimental("enable-distributed-tracing"))),
+        .. Switches(Idle(NoDiscovery, "discovery-insecure-transport", "discovery-insecure-skip-tls-verify")),
+        .. Switches(Idle(NoBackend, AlsoExperimental("memory-mlock"))),
+        .. Switches(Idle(NoBackend, "experimental-txn-mode-write-with-shared-buffer")),
+        .. Switches(Idle("requests continue during a defragmentation", "experimental-stop-grpc-service-on-defrag")),
+        .. Switches(Idle("a restarted server can take its ports at once", "socket-reuse-port", "socket-reuse-address")),
+        .. Switches(Idle(OneLog, "enable-log-rotation")),
+        .. Switches(Idle(ByHand, "experimental-compact-hash-check-enabled")),
+        .. Switches(Idle(AuthorityOnly, "peer-skip-client-san-verification")),
+        .. Switches(Idle(Always, "experimental-enable-lease-checkpoint-persist")),
         .. Switches(Idle(Always, "pre-vote", "strict-reconfig-check", "experimental-enable-lease-checkpoint")),
         .. Switches(Idle(ByHand, "experimental-initial-corrupt-check")),
         .. Switches(Idle("the first election is like any other", "initial-election-tick-advance")),
@@ -74,7 +103,13 @@ internal static class FlagTable
         .. Refused(NoV2, "off", "proxy"),
         .. Refused(AuthorityOnly, "", "client-crl-file", "client-cert-allowed-hostname"),
         .. Refused(AuthorityOnly, "", "peer-crl-file", "peer-cert-allowed-cn", "peer-cert-allowed-hostname"),
-        .. Refused("the system's TLS settings choose them", "", "cipher-suites"),
+        .. Refused(SystemTls, "", "cipher-suites"),
+        .. Refused(SystemTls, "TLS1.2", "tls-min-version"),
+        .. Refused(SystemTls, "TLS1.3", "tls-max-version"),
+        .. Refused(NoDiscovery, "", "discovery-token", "discovery-endpoints"),
+        .. Refused("--listen-client-urls serves both gRPC and HTTP", "", "listen-client-http-urls"),
+        .. Refused("--peer-cert-file serves both directions", "", "peer-client-cert-file", "peer-client-key-file"),
+        .. Refused("add one learner at a time", "1", AlsoExperimental("max-learners")),
         .. Refused("programs are served under every host name, and web pages under none", "*", "host-whitelist"),
         .. Switches(Refused(NoV2, "false", "enable-v2")),
         .. Switches(Refused(OwnCertificates, "false", "auto-tls", "peer-auto-tls")),
@@ -94,6 +129,10 @@ internal static class FlagTable
 
     private static IEnumerable<Flag> Refused(string why, string harmless, params string[] names) =>
         names.Select(name => new RefusedFlag(name, why, harmless));
+
+    private static string[] Prefixed(string prefix, params string[] names) => [.. names.Select(name => prefix + name)];
+
+    private static string[] AlsoExperimental(params string[] names) => [.. names, .. Prefixed("experimental-", names)];
 
     private static IEnumerable<Flag> Switches(IEnumerable<Flag> flags) =>
         flags.Select(flag => flag with { IsSwitch = true });

@@ -35,8 +35,7 @@ public sealed class HashCursor
             keys.Pins.Add(CompactedRevision);
     }
 
-    /// <summary>Compacted and FutureRevision are etcd's rejections. A revision that was asked for must be above the
-    /// compacted one: unlike a range, a hash at the compacted revision is rejected.</summary>
+    /// <summary>Compacted and FutureRevision are etcd's rejections.</summary>
     public MvccOutcome Outcome { get; }
 
     /// <summary>The revision that is hashed.</summary>
@@ -92,7 +91,7 @@ public sealed class HashCursor
 
     private static MvccOutcome Check(KeySpace keys, long revision)
     {
-        if (revision > 0 && revision <= keys.CompactedRevision)
+        if (revision > 0 && revision < keys.CompactedRevision)
             return MvccOutcome.Compacted;
         return revision > keys.Revision ? MvccOutcome.FutureRevision : MvccOutcome.Ok;
     }

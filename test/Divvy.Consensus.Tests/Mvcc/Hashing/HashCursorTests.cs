@@ -60,8 +60,8 @@ public sealed class HashCursorTests
         var driver = Fill(new Driver());
         driver.Compact(5);
 
-        driver.Store.BeginHashKv(5).Outcome.ShouldBe(MvccOutcome.Compacted, "etcd: not even the revision itself");
-        driver.Store.BeginHashKv(6).Outcome.ShouldBe(MvccOutcome.Ok);
+        driver.Store.BeginHashKv(4).Outcome.ShouldBe(MvccOutcome.Compacted);
+        driver.Store.BeginHashKv(5).Outcome.ShouldBe(MvccOutcome.Ok);
         var future = driver.Store.BeginHashKv(driver.Store.Revision + 1);
         future.Outcome.ShouldBe(MvccOutcome.FutureRevision);
         future.Step(1).ShouldBeFalse();

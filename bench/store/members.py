@@ -1,0 +1,59 @@
+"""Three members of the embedded store or of etcd on loopback, for the scripts beside this file."""
+import contextlib, json, os, pathlib, socket, subprocess, tempfile, time
+
+DIVVY = os.environ.get("DIVVY") or str(pathlib.Path(__file__).resolve().parents[2] / "src/Divvy.Cli/bin/Release/net10.0/divvy")
+os.environ["PATH"] = os.pathsep.join(filter(None, [os.environ.get("DIVVY_ETCD"), os.environ["PATH"]]))
+
+
+def free_port():
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return probe.getsockname()[1]
+
+
+def run(*command):
+    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def until(condition, what, seconds=120):
+    deadline = time.monotonic() + seconds
+    while time.monotonic() < deadline:
+        with contextlib.suppress(OSError):
+            if result := condition():
+                return result
+        time.sleep(0.2)
+    raise SystemExit(f"not within {seconds} s: {what}")
+
+
+class Members(contextlib.ExitStack):
+    """Stops its processes and deletes their data at the end of a `with`."""
+
+    def __init__(self, system, count=3):
+        super().__init__()
+        self.system, self.folder = system, self.enter_context(tempfile.TemporaryDirectory(prefix="divvy-members-"))
+        self.clients, self.peers = ([f"http://127.0.0.1:{free_port()}" for _ in range(count)] for _ in range(2))
+        self.cluster = ",".join(f"m{number}={url}" for number, url in enumerate(self.peers))
+        self.endpoints, self.processes, self.login = ",".join(self.clients), [], []
+
+    def spawn(self, name, *command):
+        with open(f"{self.folder}/{name}.log", "a") as log:
+            process = subprocess.Popen(command, stdout=log, stderr=log)
+        self.callback(lambda: (process.kill(), process.wait()))
+        return process
+
+    def start(self):
+        for number, (client, peer) in enumerate(zip(self.clients, self.peers)):
+            self.processes.append(self.spawn(
+                f"m{number}", *([DIVVY, "server"] if self.system == "divvy" else ["etcd"]), f"--name=m{number}",
+                f"--data-dir={self.folder}/m{number}", f"--listen-client-urls={client}", f"--advertise-client-urls={client}",
+                f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}", f"--initial-cluster={self.cluster}"))
+        health = ["etcdctl", "--endpoints", self.endpoints, *self.login, "endpoint", "health"]
+        until(lambda: subprocess.run(health, capture_output=True).returncode == 0, f"healthy members of {self.system}")
+
+    def control(self, *arguments):
+        return run("etcdctl", "--endpoints", self.clients[0], "--command-timeout=5m", *self.login, *arguments)
+
+    def kill_leader(self):
+        statuses = json.loads(run("etcdctl", "--endpoints", self.endpoints, "endpoint", "status", "-w", "json"))
+        leader = next(one for one in statuses if one["Status"]["leader"] == one["Status"]["header"]["member_id"])
+        self.processes[self.clients.index(leader["Endpoint"])].kill()

@@ -1,0 +1,59 @@
+using Divvy.Consensus.Mvcc.Watching;
+using Divvy.Consensus.State;
+using Divvy.Store.Bolt;
+using Divvy.Store.Disk;
+using Divvy.Store.Recovery.EtcdSnapshots;
+using Divvy.Store.Snapshots;
+
+namespace Divvy.Store.Recovery;
+
+/// <summary>Reads snapshots of this store or of etcd, and converts them for etcd.</summary>
+internal static class Backups
+{
+    private const int BufferBytes = 1 << 20;
+
+    /// <exception cref="SnapshotDamagedException">It is not as it was written.</exception>
+    /// <exception cref="DiskException">It cannot be opened.</exception>
+    public static (SnapshotHead Head, StateMachine State) Load(
+        string path, WatchLimits limits, Action<double>? progress)
+    {
+        using var file = new SourceFile(path);
+        return BoltReader.Recognizes(file)
+            ? EtcdSnapshotReader.Load(file.Name, file, limits, progress)
+            : KeptSnapshot.Load(path, limits);
+    }
+
+    /// <summary>Writes a snapshot for etcd, with the sessions ended as in a restore. The file gets its name only when
+    /// it is complete.</summary>
+    /// <exception cref="IOException">The source is damaged, or the target exists or cannot be written.</exception>
+    /// <exception cref="ArgumentException">A password is missing, or is for nobody.</exception>
+    public static (long Revision, long Keys) Export(
+        string source, string target, IReadOnlyDictionary<string, string> passwords, Action<double>? progress)
+    {
+        if (Path.Exists(target))
+            throw new DiskException($"{target} exists: backups are not overwritten");
+        var (_, state) = Load(source, new(), null);
+        var users = EtcdSnapshotWriter.UsersOf(state.Auth, passwords);
+        RestoreFence.Apply(state.Mvcc, bumpRevision: 0);
+        var part = $"{target}.part";
+        try
+        {
+            using (var file = new FileStream(part, FileMode.Create, FileAccess.ReadWrite, FileShare.None, BufferBytes))
+            {
+                EtcdSnapshotWriter.Write(state, users, file, progress);
+                file.Flush();
+                DiskSync.SyncFile(file.SafeFileHandle, part);
+            }
+            // Without overwrite, .NET replaces a failed rename by a copy, which is not synced.
+            File.Move(part, target, overwrite: !File.Exists(target));
+            DiskSync.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(target))!);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            if (File.Exists(part))
+                File.Delete(part);
+            throw new DiskException($"cannot write {target}: {failure.Message}", failure);
+        }
+        return (state.Mvcc.Revision, state.Mvcc.Statistics().Keys);
+    }
+}

@@ -28,7 +28,7 @@ public sealed class LeaderLossTests
         put.IsCompleted.ShouldBeFalse();
         store.Pass(0.1);
 
-        await put.ShouldBeRefusedAsync(RpcStatusCode.Unknown, "context deadline exceeded");
+        await put.ShouldBeRefusedAsync(RpcStatusCode.DeadlineExceeded, "context deadline exceeded");
         await taken.ShouldBeRefusedAsync(RpcStatusCode.Unavailable, "etcdserver: request timed out");
         await range.ShouldBeRefusedAsync(RpcStatusCode.Unavailable, "etcdserver: request timed out");
     }

@@ -127,7 +127,7 @@ internal sealed class StoreClient(IReadOnlyList<Uri> endpoints, HttpChannelOptio
         var code = failure.Code switch
         {
             RpcStatusCode.Unavailable or RpcStatusCode.DeadlineExceeded => ExitCode.Unreachable,
-            // A write that found no leader.
+            // A write that found no leader, on etcd 3.4 or an earlier release.
             RpcStatusCode.Unknown when failure.Detail == "context deadline exceeded" => ExitCode.Unreachable,
             _ when failure.IsDenial && !failure.Detail.StartsWith("etcdserver:", StringComparison.Ordinal) =>
                 ExitCode.Denied,

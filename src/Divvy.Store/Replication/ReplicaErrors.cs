@@ -16,7 +16,7 @@ internal static class ReplicaErrors
 
     /// <summary>A write has waited all its time for a leader. The code is etcd's too: clients choose by it whether
     /// to repeat.</summary>
-    public static RpcException NeverTaken() => new(RpcStatusCode.Unknown, "context deadline exceeded");
+    public static RpcException NeverTaken() => new(RpcStatusCode.DeadlineExceeded, "context deadline exceeded");
 
     public static RpcException NoLeader() => Unavailable("no leader");
 

@@ -144,8 +144,8 @@ public sealed class ConnectionLossTests
         public async ValueTask DisposeAsync()
         {
             await stop.CancelAsync();
-            listener.Stop();
             await serving;
+            listener.Stop();
         }
 
         private async Task ServeAsync()

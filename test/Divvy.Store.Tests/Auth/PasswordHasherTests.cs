@@ -62,7 +62,7 @@ public sealed class PasswordHasherTests : IDisposable
 
     [Theory]
     [InlineData("")]
-    [InlineData("$2a$10$N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy")]
+    [InlineData("$argon2id$v=19$c2FsdA$aGFzaA")]
     [InlineData("pbkdf2-sha256$x$c2FsdA==$aGFzaA==")]
     public async Task Verify_ForeignHash_SaysSo(string hash) =>
         await Should.ThrowAsync<FormatException>(() => hasher.VerifyAsync("secret", hash, default));

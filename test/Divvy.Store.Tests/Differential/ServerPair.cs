@@ -94,6 +94,8 @@ internal sealed class ServerPair : IAsyncDisposable
     {
         var answers = await Task.WhenAll(ask(left), ask(right));
         var (actual, expected) = (answers[0], answers[1]);
+        // etcd 3.4 has no code for it.
+        expected = expected.Replace("Unknown: context deadline", "DeadlineExceeded: context deadline");
         var outcome = expected is [>= 'A' and <= 'Z', ..] ? expected : "OK";
         lock (outcomes)
             outcomes[outcome] = outcomes.GetValueOrDefault(outcome) + 1;

@@ -14,16 +14,11 @@ public sealed class HotPartitionTests
     public async Task Up_AskedAsTheRunbookAsks_AnswersAndEndsWithZero()
     {
         var (gateway, shards, server) = (Ports.Find(), Ports.Find(4), Ports.Find());
-        using var jaeger = new System.Net.Sockets.TcpListener(IPAddress.Loopback, 0);
-        jaeger.Start();
-        var own = $"{((IPEndPoint)jaeger.LocalEndpoint).Port}";
         await using var up = DivvyProcess.Start(
-            new Dictionary<string, string?> { ["OTEL_EXPORTER_OTLP_ENDPOINT"] = $"http://127.0.0.1:{FreePort.Probe()}" },
             "lab", "hot-partition", "up", "--port", $"{gateway}", "--shard-port", $"{shards}",
             "--listen-port", $"{Ports.Find()}", "--http-port", $"{server}",
-            "--prometheus-port", "0", "--trace-port", own, "--otlp-port", own);
+            "--prometheus-port", "0", "--trace-port", "0");
         await up.WaitForLineAsync(line => line.Contains("The hot-partition lab is up"), "the lab is up");
-        await up.WaitForLineAsync(line => line.Contains("sent to http://127.0.0.1"), "where traces go");
         using var http = new HttpClient();
 
         // As curl -d sends it: without a content type for JSON, and to any shard.
@@ -80,6 +75,25 @@ public sealed class HotPartitionTests
 
         async Task<JsonElement> GetAsync(string target) =>
             JsonSerializer.Deserialize<JsonElement>(await http.GetStringAsync(target));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Up_BesideTheUsersOwnViewer_StartsAndSaysWhereTracesGo()
+    {
+        using var viewer = new System.Net.Sockets.TcpListener(IPAddress.Loopback, 0);
+        viewer.Start();
+        var (taken, collector) = ($"{((IPEndPoint)viewer.LocalEndpoint).Port}", $"http://127.0.0.1:{Ports.Find()}");
+
+        await using var up = DivvyProcess.Start(
+            new Dictionary<string, string?> { ["OTEL_EXPORTER_OTLP_ENDPOINT"] = collector },
+            "lab", "hot-partition", "up", "--port", $"{Ports.Find()}", "--shard-port", $"{Ports.Find(4)}",
+            "--listen-port", $"{Ports.Find()}", "--http-port", $"{Ports.Find()}",
+            "--prometheus-port", "0", "--trace-port", taken, "--otlp-port", taken);
+
+        await up.WaitForLineAsync(line => line.Contains($"sent to {collector}"), "where traces go");
+        up.Terminate();
+        (await up.WaitForExitAsync()).ShouldBe(0);
     }
 
     [Fact]

@@ -36,6 +36,8 @@ public sealed class CallerResolverTests
     [InlineData("secret.-1")]
     public async Task Resolve_UnknownToken_IsRefusedWithoutAskingOthers(string token)
     {
+        Enable();
+
         await callers.ResolveAsync(new CallContext(null, ("token", token))).AsTask()
             .ShouldBeRefusedAsync(RpcStatusCode.Unauthenticated, "etcdserver: invalid auth token");
         member.Barriers.ShouldBe(0);

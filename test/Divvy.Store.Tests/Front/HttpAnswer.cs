@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 namespace Divvy.Store.Tests.Front;
 
 /// <summary>What a server answered over HTTP, as two servers can be compared by it: without the ids of cluster and
-/// member, the term and the version.</summary>
+/// member, the term and the versions.</summary>
 public sealed partial record HttpAnswer(HttpStatusCode Status, string? ContentType, string Body)
 {
     public static async Task<HttpAnswer> PostAsync(HttpClient client, string path, string body) =>
@@ -21,7 +21,7 @@ public sealed partial record HttpAnswer(HttpStatusCode Status, string? ContentTy
     {
         using var owned = request;
         using var response = await SendNamedAsync(client, request);
-        var body = await response.Content.ReadAsStringAsync();
+        var body = StorageVersion().Replace(await response.Content.ReadAsStringAsync(), "");
         return new HttpAnswer(
             response.StatusCode, response.Content.Headers.ContentType?.ToString(), Ids().Replace(body, "\"$1\":\"?\""));
     }
@@ -39,6 +39,9 @@ public sealed partial record HttpAnswer(HttpStatusCode Status, string? ContentTy
         }
     }
 
-    [GeneratedRegex("\"(cluster_id|member_id|raft_term|etcdserver)\":\"[^\"]*\"")]
+    [GeneratedRegex(",\"storage\":\"[^\"]*\"")]
+    private static partial Regex StorageVersion();
+
+    [GeneratedRegex("\"(cluster_id|member_id|raft_term|etcdserver|etcdcluster)\":\"[^\"]*\"")]
     private static partial Regex Ids();
 }

@@ -57,7 +57,7 @@ internal static class SnapshotCommand
                     ReadPasswords(parsed.GetValue(passwords)), bar.Report);
                 return new Exported(parsed.GetRequiredValue(target), revision, keys);
             },
-            done => $"Exported {done.Keys} keys at revision {done.Revision} to {done.File}.");
+            done => $"Exported revision {done.Revision} to {done.File}; keys: {done.Keys}.");
     }
 
     private static Dictionary<string, string> ReadPasswords(string? path)

@@ -58,7 +58,7 @@ internal sealed class StoreVerb(CommandConsole console)
         {
             throw new CommandException(ExitCode.Conflict, $"{failure.Message} Stop the server first.", failure);
         }
-        catch (IOException failure)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new CommandException(ExitCode.Failed, failure.Message, failure);
         }

@@ -1,6 +1,6 @@
 namespace Divvy.Consensus.Mvcc;
 
-/// <summary>A key and its only record in one array, which takes a third of the memory of their four objects. The start
+/// <summary>A key and its only record in one array, which takes less memory than their four objects. The start
 /// of the key is left out where it equals a <i>stem</i> that neighboring keys share. Immutable.</summary>
 /// <remarks>The array has the length of that start (one byte), the length of the rest (one byte), the rest, four
 /// unsigned LEB128 numbers (mod revision, sub revision, mod less create revision, version), and the value.</remarks>

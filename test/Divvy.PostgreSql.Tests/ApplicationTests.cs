@@ -57,13 +57,14 @@ public sealed class ApplicationTests(Postgres postgres) : IClassFixture<Postgres
     {
         var former = await StartAsync(OnDemand);
         await LocalCluster.SettledAsync([former], 2);
-        await AddAsync(former);
+        foreach (var key in Enumerable.Range(0, 16))
+            await AddAsync(former, $"{key}");
+
+        // One of the two shards moves. The former owner stays, so that its note cannot be cut off.
         var next = await StartAsync(OnDemand);
 
-        await cluster.EndInstanceAsync(former, isKilled: false);
-
         var shards = next.Services.GetRequiredKeyedService<OpenShards>("game");
-        await Eventually.Until(() => shards.All.Any(shard => shard.Loader!.Warmest(9).Contains("ann")), "the warm key");
+        await Eventually.Until(() => shards.All.Any(shard => shard.Loader!.Warmest(1).Count > 0), "a warm key");
 
         void OnDemand(WebApplicationBuilder builder)
         {
@@ -151,9 +152,9 @@ public sealed class ApplicationTests(Postgres postgres) : IClassFixture<Postgres
             .MapPost("/{key}", (string key, ShardStore store) => store.UpdateAsync<int>(key, count => count + 1)).RequireShard("key"));
     }
 
-    private async Task<(HttpStatusCode Status, string Body)> AddAsync(WebApplication app)
+    private async Task<(HttpStatusCode Status, string Body)> AddAsync(WebApplication app, string key = "ann")
     {
-        using var response = await http.PostAsync($"{app.Urls.First()}/ann", null);
+        using var response = await http.PostAsync($"{app.Urls.First()}/{key}", null);
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 }

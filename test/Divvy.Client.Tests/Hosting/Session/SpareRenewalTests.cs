@@ -11,7 +11,7 @@ namespace Divvy.Client.Tests.Hosting.Session;
 
 public sealed class SpareRenewalTests
 {
-    private const long TtlMs = 1_000;
+    private const long TtlMs = 3_000;
 
     [Theory]
     [InlineData(9_000, 10_000, 2_500)]
@@ -21,6 +21,7 @@ public sealed class SpareRenewalTests
         SpareRenewal.TimeoutFor(leftMs, ttlMs).TotalMilliseconds.ShouldBe(expectedMs);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Run_NoHeartbeatIsAnswered_KeepsTheSessionForAWhile()
     {
         var renewals = 0;

@@ -38,4 +38,7 @@ public abstract class RpcServerContext
 
     /// <summary>Sends initial metadata now instead of with the first response.</summary>
     public abstract ValueTask WriteHeadersAsync(RpcMetadata headers);
+
+    /// <summary>Throws if the call is known to be over. That costs less than asking for its token.</summary>
+    internal virtual void ThrowIfCancelled() => CancellationToken.ThrowIfCancellationRequested();
 }

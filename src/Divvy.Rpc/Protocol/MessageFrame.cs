@@ -59,6 +59,8 @@ internal static class MessageFrame
     public static int Write<T>(T message, IBufferWriter<byte> output)
         where T : class, IMessage<T>
     {
+        if ((message as ISharesEncoding)?.Split() is var (head, tail))
+            return Write(head, tail, output);
         var size = message.CalculateSize();
         if (size <= OneSpanLimit)
         {
@@ -84,6 +86,24 @@ internal static class MessageFrame
     public static RpcException Truncated(long bytes) => new(
         RpcStatusCode.Internal,
         $"the stream ended inside a message ({bytes} bytes of an unfinished frame)");
+
+    private static int Write(IMessage head, List<byte[]> tail, IBufferWriter<byte> output)
+    {
+        var size = head.CalculateSize();
+        var whole = size;
+        foreach (var part in tail)
+            whole += part.Length;
+        var span = output.GetSpan(HeaderSize + Math.Max(size, Math.Min(whole, OneSpanLimit)));
+        WriteHeader(span, whole);
+        head.WriteTo(span.Slice(HeaderSize, size));
+        var (used, next) = (HeaderSize + size, 0);
+        while (next < tail.Count && tail[next].AsSpan().TryCopyTo(span[used..]))
+            used += tail[next++].Length;
+        output.Advance(used);
+        while (next < tail.Count)
+            output.Write(tail[next++]);
+        return whole;
+    }
 
     private static T Parse<T>(MessageParser<T> parser, in ReadOnlySequence<byte> data)
         where T : class, IMessage<T>

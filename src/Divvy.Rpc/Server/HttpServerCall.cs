@@ -62,6 +62,8 @@ internal sealed class HttpServerCall<TRequest, TResponse>
 
     public override CancellationToken CancellationToken => lifetime.Token;
 
+    internal override void ThrowIfCancelled() => lifetime.ThrowIfCancelled();
+
     /// <summary>Takes a request that is here already, as that of a unary call usually is.</summary>
     public bool TryRead([NotNullWhen(true)] out TRequest? request)
     {

@@ -12,6 +12,9 @@ internal sealed class WatchSessions(GuardedState state, Replica replica)
     /// <summary>The watchers that are behind, going on.</summary>
     public SideWork Syncing { get; } = new(replica.RunsInline);
 
+    /// <summary>False for a store in memory, which does everything at once.</summary>
+    public bool HasThreads => !replica.RunsInline;
+
     public WatchSession Open()
     {
         lock (state.Gate)

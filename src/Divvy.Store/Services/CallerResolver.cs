@@ -53,8 +53,12 @@ internal sealed class CallerResolver(IAuthNode node, TokenBook tokens, bool trus
     /// <summary>Proposes a command for whoever makes a call.
     /// <exception cref="RpcException">The caller is not known, or may not do this.</exception></summary>
     public ValueTask<StoreResult> ProposeAsync(StoreCommand command, RpcServerContext context) => RunAsync(
-        static (caller, at) => at.node.ProposeAsync(at.command, caller, at.CancellationToken),
-        (node, command, context.CancellationToken),
+        static (caller, at) =>
+        {
+            at.context.ThrowIfCancelled();
+            return at.node.ProposeAsync(at.command, caller, CancellationToken.None);
+        },
+        (node, command, context),
         context);
 
     /// <summary>Does something for whoever makes a call, anew while users and roles change meanwhile. What is done

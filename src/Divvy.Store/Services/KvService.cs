@@ -75,11 +75,11 @@ internal sealed class KvService(
     }
 
     /// <summary>Anywhere, for a linearizable read; by this member before it was restarted, for a serializable
-    /// one.</summary>
+    /// one. A barrier has its own time limit, and asking for the call's token is costly.</summary>
     private ValueTask SeeWhatWasAcknowledgedAsync(bool isSerializable, RpcServerContext context) =>
         isSerializable
             ? node.WhenCaughtUpAsync(context.CancellationToken)
-            : node.ReadBarrierAsync(context.CancellationToken);
+            : node.ReadBarrierAsync(CancellationToken.None);
 
     private async ValueTask<PutResponse> PutAsync(PutRequest request, RpcServerContext context)
     {

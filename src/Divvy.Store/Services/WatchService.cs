@@ -16,13 +16,18 @@ internal sealed class WatchService(
     CallerResolver callers,
     HeaderFactory headers,
     MemberOptions options,
+    TimeProvider time,
     CancellationToken stopping)
 {
     /// <summary>Messages taken from the hub at a time.</summary>
-    private const int SendBatch = 64;
+    private const int SendBatch = 1024;
 
     /// <summary>What etcd adds to the largest request to get the largest message that it fragments at.</summary>
     private const int MessageOverheadBytes = 512 * 1024;
+
+    /// <summary>A stream that has just served many watchers rests, so that their next revisions share responses.
+    /// </summary>
+    private static readonly TimeSpan fanOutPause = TimeSpan.FromMilliseconds(5);
 
     private readonly Failpoint beforeSend = options.Instruments.Points.BeforeWatchSend;
 
@@ -117,37 +122,32 @@ internal sealed class WatchService(
     private async Task SendAsync(
         WatchSession session, IRpcWriter<WatchResponse> responses, CancellationToken cancellationToken)
     {
-        var messages = new List<WatchMessage>(SendBatch);
-        var answers = new List<WatchResponse>(SendBatch);
+        var messages = new List<WatchMessage>();
+        var mapping = new WatchResponses(headers.At, options.MaxRequestBytes + MessageOverheadBytes);
         while (true)
         {
             await session.Signal.WaitAsync(cancellationToken).ConfigureAwait(false);
             if (session.IsAbandoned)
                 throw ReplicaErrors.StateReplaced();
+            List<WatchResponse> answers;
             bool more;
             do
             {
                 messages.Clear();
-                answers.Clear();
                 more = watches.Take(session, messages, SendBatch);
                 session.Room.Set();
-                foreach (var message in messages)
-                    AddAnswer(message, answers);
+                answers = mapping.From(messages);
+                foreach (var answer in answers)
+                {
+                    if (answer.Events.Count > 0)
+                        options.Metrics.Watches.Sent(answer.Events.Count);
+                    beforeSend.Hit();
+                }
                 await responses.WriteAsync(answers, cancellationToken).ConfigureAwait(false);
             }
             while (more);
+            if (answers.Count >= WatchResponses.Backlog && watches.HasThreads)
+                await Task.Delay(fanOutPause, time, cancellationToken).ConfigureAwait(false);
         }
-    }
-
-    private void AddAnswer(WatchMessage message, List<WatchResponse> answers)
-    {
-        var response = message.ToResponse(headers.At(message.Revision));
-        if (response.Events.Count > 0)
-            options.Metrics.Watches.Sent(response.Events.Count);
-        beforeSend.Hit();
-        if (message is WatchEvents { Fragment: true })
-            answers.AddRange(WatchFragments.Cut(response, options.MaxRequestBytes + MessageOverheadBytes));
-        else
-            answers.Add(response);
     }
 }

@@ -4,8 +4,8 @@ namespace Divvy.Consensus.Mvcc.Watching;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WatchLimits
 {
-    /// <summary>Messages waiting on a stream before its watchers fall behind; etcd's number.</summary>
-    public int MaxQueuedMessages { get; init; } = 128;
+    /// <summary>Messages waiting on a stream before its watchers fall behind.</summary>
+    public int MaxQueuedMessages { get; init; } = 1024;
 
     /// <summary>Bytes of events waiting on a stream before its watchers fall behind.</summary>
     public long MaxQueuedBytes { get; init; } = 8 * 1024 * 1024;

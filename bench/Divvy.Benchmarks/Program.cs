@@ -2,6 +2,7 @@ using System.Globalization;
 using BenchmarkDotNet.Running;
 using Divvy.Benchmarks.HotKeys;
 using Divvy.Benchmarks.Mvcc;
+using Divvy.Benchmarks.Routing;
 using Divvy.Benchmarks.Rpc;
 
 if (args is ["mvcc-memory"])
@@ -10,5 +11,7 @@ else if (args is ["hot-keys"])
     HotKeyReport.Print();
 else if (args is [("store-server" or "rpc-server") and var server, var port])
     await StoreServer.RunAsync(int.Parse(port, CultureInfo.InvariantCulture), withStore: server == "store-server");
+else if (args is ["routers", var address, var space, var count])
+    await RouterCrowd.RunAsync(new Uri(address), space, int.Parse(count, CultureInfo.InvariantCulture));
 else
     BenchmarkSwitcher.FromAssembly(typeof(Program).Assembly).Run(args);

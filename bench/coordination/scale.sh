@@ -5,6 +5,7 @@
 #   bench/coordination/scale.sh                    100,000 shards on 100 instances
 #   bench/coordination/scale.sh 10000 100          so many shards, so many instances
 #   SERVER_OPTIONS="--standbys 1" bench/coordination/scale.sh      with these options of the server
+#   ROUTERS=1000 bench/coordination/scale.sh       connects so many routers before the drain; build bench/Divvy.Benchmarks
 #   LOG=DIR bench/coordination/scale.sh            keeps the logs of both processes there
 #
 # Needs Linux and curl. Builds nothing: run ./divvy --help once before.
@@ -28,17 +29,20 @@ cpu() { awk '{ sub(/.*\) /, ""); print ($12 + $13) * 10 }' "/proc/$server/stat";
 in_phase() { curl -s "$admin/metrics" | awk -v p="phase=\"$1\"" '/^divvy_shards[{]/ && index($0, p) { print int($2) }'; }
 owned() { curl -s "$admin/api/v1/namespaces/big/instances/$1" | grep -o '"shards":[0-9]*' | cut -d: -f2; }
 until_true() {
-    for ((try = 0; try < 600; try++)); do
+    for ((try = 0; try < 3000; try++)); do
         "$@" && return
         sleep 0.2
     done
-    echo "not within 2 minutes: $*; the logs are in ${LOG:=$logs}" >&2
+    echo "not within 10 minutes: $*; the logs are in ${LOG:=$logs}" >&2
     exit 1
 }
 is_ready() { curl -sf "$admin/ready" > /dev/null; }
 is_shared_out() { [ "$(in_phase stable)" = "$shards" ]; }
 is_empty() { [ "$(owned instance-7)" = 0 ] && is_shared_out; }
-report() { printf '%-50s %6d ms, server %6d ms of processor time\n' "$1" $(($(now) - began)) $(($(cpu) - used)); }
+report() {
+    printf '%-50s %6d ms, server %6d ms of processor time, %5d MB\n' "$1" $(($(now) - began)) $(($(cpu) - used)) \
+        "$(awk '/^VmRSS/ { print int($2 / 1000) }' "/proc/$server/status")"
+}
 
 "$divvy" server --listen "127.0.0.1:$port" --http "127.0.0.1:$http" --namespace big --shards "$shards" ${SERVER_OPTIONS:-} \
     > "$logs/server.log" 2>&1 &
@@ -51,6 +55,14 @@ children+=($!)
 until_true is_shared_out
 report "$shards shards on $instances instances, all active:"
 sleep "${REST:-5}"
+if [ -n "${ROUTERS:-}" ]; then
+    began=$(now) used=$(cpu)
+    "$root/bench/Divvy.Benchmarks/bin/Release/net10.0/Divvy.Benchmarks" routers "http://127.0.0.1:$port" big "$ROUTERS" \
+        > "$logs/routers.log" 2>&1 &
+    children+=($!)
+    until_true grep -q "routers have $shards routes" "$logs/routers.log"
+    report "$ROUTERS routers have the table:"
+fi
 held=$(owned instance-7) began=$(now) used=$(cpu)
 "$divvy" drain instance-7 --namespace big --server "$admin" > /dev/null
 until_true is_empty

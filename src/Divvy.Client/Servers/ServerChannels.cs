@@ -7,6 +7,9 @@ namespace Divvy.Client.Servers;
 /// routing stream, so hosts and routers in a process share them. Disposing cancels their calls. Thread-safe.</summary>
 public sealed class ServerChannels : IAsyncDisposable
 {
+    /// <summary>A routing table is one message, with 70 to 500 bytes for each of up to a million shards.</summary>
+    private const int MaxMessageBytes = 512 << 20;
+
     private readonly IReadOnlyList<IRpcChannel> channels;
 
     /// <param name="channels">At least one; disposed with this object.</param>
@@ -30,6 +33,7 @@ public sealed class ServerChannels : IAsyncDisposable
     public static ServerChannels Connect(IEnumerable<Uri> servers, HttpChannelOptions? options = null)
     {
         options ??= new() { Credentials = new ServerCredentials().OrVariables() };
+        options = options.WithDefaultReceiveLimit(MaxMessageBytes);
         return new([.. servers.Select(server => new HttpChannel(server, options))]);
     }
 

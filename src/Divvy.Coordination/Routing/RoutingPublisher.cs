@@ -21,6 +21,7 @@ internal sealed class RoutingPublisher(
 {
     private readonly Lock gate = new();
     private readonly SortedDictionary<long, (RoutingSubscriber Subscriber, string Space)> subscribers = [];
+    private readonly LargeTables large = new();
     private long lastSubscriber;
     private readonly Func<StoreSnapshot> newest = () => mirror.Current;
 
@@ -68,7 +69,7 @@ internal sealed class RoutingPublisher(
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, limit.Stopping);
         var caller = context.FindFeature<Caller>();
         var subscriber = new RoutingSubscriber(
-            request.UsesCredentials ? new CredentialIssuer(request.Namespace, caller) : null);
+            request.UsesCredentials ? new CredentialIssuer(request.Namespace, caller) : null, large);
         var number = Interlocked.Increment(ref lastSubscriber);
         try
         {
@@ -127,8 +128,19 @@ internal sealed class RoutingPublisher(
         while (true)
         {
             await subscriber.WaitAsync(cancellationToken).ConfigureAwait(false);
-            if (subscriber.TryTake(newest, space) is { } update)
-                await sender.SendAsync(responses, update, cancellationToken).ConfigureAwait(false);
+            var isLarge = subscriber.IsSnapshotDue && mirror.Current.Get(space).Shards.Count >= LargeTables.MinShards;
+            if (isLarge)
+                await large.Sending.WaitAsync(cancellationToken).ConfigureAwait(false);
+            try
+            {
+                if (subscriber.TryTake(newest, space) is { } update)
+                    await sender.SendAsync(responses, update, cancellationToken).ConfigureAwait(false);
+            }
+            finally
+            {
+                if (isLarge)
+                    large.Sending.Release();
+            }
         }
     }
 }

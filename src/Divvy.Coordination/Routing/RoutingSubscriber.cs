@@ -12,7 +12,8 @@ namespace Divvy.Coordination.Routing;
 /// that a slow router gets fewer and newer updates and memory is bounded by the number of shards.
 /// Thread-safe.</summary>
 /// <param name="issuer">Null: the router's SDK has no peer credentials.</param>
-internal sealed class RoutingSubscriber(CredentialIssuer? issuer)
+/// <param name="large">Shared by all subscribers.</param>
+internal sealed class RoutingSubscriber(CredentialIssuer? issuer, LargeTables large)
 {
     private readonly Lock gate = new();
     private readonly SortedSet<ShardId> dirty = [];
@@ -20,6 +21,8 @@ internal sealed class RoutingSubscriber(CredentialIssuer? issuer)
     private readonly SemaphoreSlim signal = new(1);
     private bool snapshotDue = true;
     private bool probesDue = true;
+
+    public bool IsSnapshotDue => Volatile.Read(ref snapshotDue);
 
     public void Observe(NamespaceDelta change)
     {
@@ -79,7 +82,11 @@ internal sealed class RoutingSubscriber(CredentialIssuer? issuer)
                 snapshotDue = false;
                 dirty.Clear();
                 update.Snapshot = true;
-                update.Routes.AddRange(space.Shards.Values.Select(shard => ToRoute(shard, space)));
+                var routes = space.Shards.Values.Select(shard => ToRoute(shard, space));
+                if (space.Shards.Count >= LargeTables.MinShards && takenOver.Count == 0)
+                    large.Finish(update, space, routes);
+                else
+                    update.Routes.AddRange(routes);
                 takenOver.Clear();
                 return update;
             }

@@ -37,7 +37,7 @@ internal sealed class RangeIndex
     }
 
     /// <summary>The position of the slot whose range may contain the hash; -1 when all start above it.</summary>
-    public int Find(RouteSlot[] slots, ulong hash)
+    public int Find(SlotPages slots, ulong hash)
     {
         var bucket = (int)(hash >> shift);
         var low = lastAtOrBelow[bucket];

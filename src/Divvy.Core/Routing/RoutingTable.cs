@@ -25,18 +25,18 @@ namespace Divvy.Core.Routing;
 /// </list>
 /// <para>
 /// Cost: a lookup reads one bucket and one or two slots and allocates nothing. A delta that leaves the ranges as they
-/// are copies one array of 24 bytes a shard; one that adds, removes or reshapes shards builds the table again, O(n log
-/// n).
+/// are copies the pages of 512 shards that it changes; one that adds, removes or reshapes shards builds the table
+/// again, O(n log n).
 /// </para>
 /// </summary>
 public sealed class RoutingTable
 {
-    private readonly RouteSlot[] slots;
+    private readonly SlotPages slots;
     private readonly RangeIndex index;
     private readonly Dictionary<ShardId, int> positions;
 
     private RoutingTable(
-        Revision revision, bool isListed, RouteSlot[] slots, RangeIndex index, Dictionary<ShardId, int> positions)
+        Revision revision, bool isListed, SlotPages slots, RangeIndex index, Dictionary<ShardId, int> positions)
     {
         IsListed = isListed;
         Revision = revision;
@@ -46,7 +46,7 @@ public sealed class RoutingTable
     }
 
     /// <summary>The table that knows nothing; the one to start from again when the store was replaced (R21).</summary>
-    public static RoutingTable Empty { get; } = new(Revision.None, false, [], RangeIndex.Build([]), []);
+    public static RoutingTable Empty { get; } = new(Revision.None, false, new([]), RangeIndex.Build([]), []);
 
     /// <summary>The store revision up to which this table knows everything.</summary>
     public Revision Revision { get; }
@@ -58,13 +58,7 @@ public sealed class RoutingTable
     public int Count => slots.Length;
 
     /// <summary>All entries, in the order of their ranges.</summary>
-    public IEnumerable<RouteEntry> Entries
-    {
-        get
-        {
-            foreach (var slot in slots) yield return slot.Entry;
-        }
-    }
+    public IEnumerable<RouteEntry> Entries => slots.Entries;
 
     /// <summary>The shard that covers the hash; null when none does, as in a listed namespace.</summary>
     public RouteEntry? Find(ulong hash)
@@ -108,7 +102,7 @@ public sealed class RoutingTable
     private RoutingTable? TryReplaceInPlace(RoutingChange change, Revision revision)
     {
         if (change.IsSnapshot || !change.Removed.IsEmpty) return null;
-        RouteSlot[]? slots = null;
+        SlotPages? slots = null;
         foreach (var route in change.Routes)
         {
             if (!positions.TryGetValue(route.Shard, out var position))
@@ -120,8 +114,8 @@ public sealed class RoutingTable
             var merged = Newer(known, route);
             if (ReferenceEquals(merged, known)) continue;
             if (merged.Range != known.Range) return null;
-            slots ??= (RouteSlot[])this.slots.Clone();
-            slots[position] = new RouteSlot(merged);
+            slots ??= this.slots.Fork();
+            slots.Value.Replace(position, merged, this.slots);
         }
         if (slots is null && revision == Revision) return this;
         return new RoutingTable(revision, IsListed, slots ?? this.slots, index, positions);
@@ -130,10 +124,10 @@ public sealed class RoutingTable
     private RoutingTable Rebuild(RoutingChange change, Revision revision)
     {
         var entries = new Dictionary<ShardId, RouteEntry>(Count + change.Routes.Length);
-        foreach (var slot in slots)
+        foreach (var entry in Entries)
         {
             // A snapshot removes by leaving out, but only what it is new enough to know.
-            if (!change.IsSnapshot || slot.Entry.Revision > change.Revision) entries.Add(slot.Entry.Shard, slot.Entry);
+            if (!change.IsSnapshot || entry.Revision > change.Revision) entries.Add(entry.Shard, entry);
         }
         foreach (var removed in change.Removed)
         {
@@ -170,7 +164,7 @@ public sealed class RoutingTable
             positions.Add(standing[i].Shard, i);
         }
         // Without an index no hash is found, and the search costs nothing more.
-        return new RoutingTable(revision, isListed, slots, RangeIndex.Build(isListed ? [] : slots), positions);
+        return new RoutingTable(revision, isListed, new(slots), RangeIndex.Build(isListed ? [] : slots), positions);
     }
 
     private static RouteEntry Newer(RouteEntry known, RouteEntry said)

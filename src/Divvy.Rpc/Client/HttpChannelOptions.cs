@@ -7,6 +7,8 @@ namespace Divvy.Rpc.Client;
 /// <summary>How a channel over HTTP/2 connects. Read once, when the channel is made.</summary>
 public sealed class HttpChannelOptions
 {
+    private int? receiveLimit;
+
     /// <summary>The authorities trusted for server certificates. Default: those of the machine. Revocation is not
     /// checked for custom authorities.</summary>
     public X509Certificate2Collection? TrustedAuthorities { get; set; }
@@ -22,8 +24,9 @@ public sealed class HttpChannelOptions
     public string? ServerName { get; set; }
 
     /// <summary>The maximum response size in bytes. A larger response fails the call with
-    /// <see cref="RpcStatusCode.ResourceExhausted"/>. Default: 4 MiB, as in every gRPC implementation.</summary>
-    public int MaxReceiveMessageSize { get; set; } = 4 * 1024 * 1024;
+    /// <see cref="RpcStatusCode.ResourceExhausted"/>. Default: 4 MiB, as in every gRPC implementation, but 512 MiB for
+    /// hosts and routers.</summary>
+    public int MaxReceiveMessageSize { get => receiveLimit ?? 4 * 1024 * 1024; set => receiveLimit = value; }
 
     /// <summary>The time limit for one connection attempt. Default: 5 seconds.</summary>
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromSeconds(5);
@@ -43,4 +46,12 @@ public sealed class HttpChannelOptions
     /// <summary>The interceptors that run, in order, for every call, such as for credentials, logs or metrics.
     /// </summary>
     public IReadOnlyList<Interceptor> Interceptors { get; set; } = [];
+
+    /// <summary>A copy with another default of <see cref="MaxReceiveMessageSize"/>.</summary>
+    internal HttpChannelOptions WithDefaultReceiveLimit(int bytes)
+    {
+        var copy = (HttpChannelOptions)MemberwiseClone();
+        copy.receiveLimit ??= bytes;
+        return copy;
+    }
 }

@@ -186,4 +186,19 @@ public sealed class RoutingTableTests
 
     private static RouteEntry Route(string shard, ulong start, ulong end, long revision) =>
         new(new(shard), new(start, end), new(1), new(revision), new SessionRef(new("i1"), new(1)), "a");
+
+    [Fact]
+    public void Apply_OneOwnerOfManyChanges_CopiesLittleAndLeavesTheOldTable()
+    {
+        var table = Fixed(100_000, 1);
+        var old = table.Find("key")!;
+        var change = RoutingChange.Delta(new Revision(9), [old with { Revision = new Revision(9) }], []);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        var next = table.Apply(change);
+
+        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBeLessThan(20_000);
+        (next.Find("key")!.Revision.Value, table.Find("key")).ShouldBe((9, old));
+        next.Entries.Zip(table.Entries).Count(pair => pair.First != pair.Second).ShouldBe(1);
+    }
 }

@@ -77,6 +77,11 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
             .ToDictionary(member => member.Id, member => absentSince.GetValueOrDefault(member.Id, at));
     }
 
+    /// <summary>Whether the last round showed these members, all settled, nobody else and nothing to do.</summary>
+    public bool IsSettled(IReadOnlyList<ClusterMember> known) =>
+        members.SequenceEqual(known) && cards.Count == members.Count
+        && members.All(member => CardOf(member) is { IsSettled: true }) && !Steps().Any();
+
     /// <summary>What could be done, best first. Once one step is taken, the others no longer hold.</summary>
     public IEnumerable<PilotStep> Steps()
     {

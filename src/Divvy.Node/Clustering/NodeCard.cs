@@ -31,6 +31,9 @@ internal sealed record NodeCard(string Name, string Address, long BootMs, NodeRe
     /// <summary>Its id as a member, present or to be.</summary>
     internal ulong Id => Record.Member != 0 ? Record.Member : Record.Disk;
 
+    /// <summary>It is a member that needs nothing from the others.</summary>
+    internal bool IsSettled => this is { Phase: NodePhase.Ready, Stops: false, Serves: true };
+
     internal Pledge Candidacy => new(Record.Disk, Record.Round);
 
     internal bool Stands => Record.Pledge == Candidacy;

@@ -13,14 +13,20 @@ internal sealed class Greeter(NodeIdentity identity, INodeWorld world)
     private readonly Lock gate = new();
     private readonly SortedDictionary<string, long> callers = new(StringComparer.Ordinal);
     private readonly HashSet<string> reported = [];
+    private volatile bool hasNews;
 
     public MemberlessRegistry Memberless { get; } = new(world.Time);
+
+    /// <summary>Since the last round began, a node has greeted that is not settled.</summary>
+    public bool HasNews => hasNews;
 
     /// <summary>Notes who has greeted. A node that already uses a member is not greeted back. Thread-safe.</summary>
     public void Note(NodeCard caller)
     {
         if (!IsKin(caller) || caller.Address == identity.Card.Address)
             return;
+        if (!caller.IsSettled)
+            hasNews = true;
         Memberless.Note(caller.Address, caller);
         lock (gate)
         {
@@ -40,6 +46,7 @@ internal sealed class Greeter(NodeIdentity identity, INodeWorld world)
     public async Task<List<(string Asked, NodeAnswer Answer)>> GreetOnlyAsync(
         IReadOnlyList<string> asked, CancellationToken cancellationToken)
     {
+        hasNews = false;
         using var late = new CancellationTokenSource(answerWithin, world.Time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         var answers = await Task.WhenAll(asked.Select(address => GreetAsync(address, limit.Token)));

@@ -13,6 +13,9 @@ namespace Divvy.Node.Life;
 internal sealed class MemberLoop(
     NodeConfig config, NodeServer server, NodeIdentity identity, PeerBook peers, Greeter greeter, INodeWorld world)
 {
+    /// <summary>How many times as long a member rests between rounds while all are settled.</summary>
+    private const int SettledRests = 5;
+
     private static readonly TimeSpan greetEvery = TimeSpan.FromMilliseconds(400);
 
     private readonly Autopilot pilot = new(server.Store.MemberId, config.DeadAfter, config.MaxMembers);
@@ -57,7 +60,7 @@ internal sealed class MemberLoop(
             foreach (var answer in answers)
                 door.Locate(answer.Card.Id, new Uri(NodeAddress.UrlOf(answer.Card.Address)));
             if (!await TakeOneAsync(pilot.Steps(), cancellationToken))
-                await Task.Delay(greetEvery, world.Time, cancellationToken);
+                await RestAsync(isLeaving, cancellationToken);
         }
 
         var failure = await server.Store.Failed;
@@ -82,6 +85,22 @@ internal sealed class MemberLoop(
         if (pilot.Successor is { } next)
             await TakeOneAsync([new PilotStep(PilotAction.MakeLeader, next, "the leader stops")], late.Token);
     }
+
+    /// <summary>A node that starts, stops or has lost the leader greets the others in every round, which ends their
+    /// rest. Only one that falls silent is noticed later.</summary>
+    private async Task RestAsync(Func<bool> isLeaving, CancellationToken cancellationToken)
+    {
+        var (rests, leader) = (0, members.LeaderId);
+        do
+        {
+            await Task.Delay(greetEvery, world.Time, cancellationToken);
+        }
+        while (++rests < SettledRests && members.LeaderId == leader && !isLeaving() && IsSettled);
+    }
+
+    private bool IsSettled =>
+        !greeter.HasNews && identity.Card.IsSettled && !server.Store.Failed.IsCompleted && !server.Store.IsLeftBehind
+        && pilot.IsSettled(server.Members);
 
     private void RejectClone(List<NodeAnswer> answers)
     {

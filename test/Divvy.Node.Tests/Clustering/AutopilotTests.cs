@@ -109,6 +109,27 @@ public sealed class AutopilotTests
         pilot.Steps().ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData("VVV", true)]
+    [InlineData("VVVVVv", true)]
+    [InlineData("VVv", false)]
+    [InlineData("VVD", false)]
+    [InlineData("VVQ", false)]
+    [InlineData("VVS", false)]
+    [InlineData("VVM", false)]
+    [InlineData("VVV*", false)]
+    public void IsSettled_OnlyWhileNoNodeNeedsAnything(string nodes, bool isSettled)
+    {
+        var (members, cards) = Cluster(nodes);
+        var pilot = new Autopilot(1, TimeSpan.FromSeconds(30), memberLimit: members.Count);
+        pilot.Observe(members, cards, TimeSpan.Zero);
+        pilot.IsSettled(members).ShouldBeFalse("they do not reach the leader");
+
+        pilot.Observe(members, cards.ConvertAll(card => card with { Serves = true }), TimeSpan.Zero);
+
+        (pilot.IsSettled(members), pilot.IsSettled(members[1..])).ShouldBe((isSettled, false));
+    }
+
     private static (List<ClusterMember> Members, List<NodeCard> Cards) Cluster(string nodes)
     {
         var (members, cards) = (new List<ClusterMember>(), new List<NodeCard>());

@@ -11,7 +11,7 @@ run = f"{OUT}/runs/{system}-{scenarios}-{tag}"
 shutil.rmtree(run, ignore_errors=True); os.makedirs(run)
 env = dict(os.environ, DOTNET_TieredPGO="1", DOTNET_EnableDiagnostics="0")
 web, system = system.startswith("web-"), system.removeprefix("web-")
-peer = "divvy" if system in ("calls", "h2c") else system
+peer = "divvy" if system in ("calls", "h2c", "multiplex") else system
 exe = f"{peer}/{peer}-peer"
 base = {"orleans": 21000, "akka": 22000, "divvy": 24100, "bare": 24200}[peer]
 if system == "h2c": extra.append("--h2c")
@@ -88,7 +88,7 @@ try:
     time.sleep(2)
     # Divvy's handler retries by itself; the others get attempts of 1 s and retries around them (common/Load.cs).
     attempt = os.environ.get("ATTEMPT", "5000" if peer in ("divvy", "bare") else "1000")
-    common = [f"{OUT}/{exe}", "load", "--attempt", attempt] + (["--calls"] if system == "calls" else [])
+    common = [f"{OUT}/{exe}", "load", "--attempt", attempt] + ([f"--{system}"] if system in ("calls", "multiplex") else [])
     if web: common = [f"{OUT}/bare/bare-peer", "load", "--attempt", "5000", "--random"]
     def run_load(*more):
         global load

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The same keyed counter on five processes of each system: orleans, akka, calls (Divvy's), divvy (over HTTP/1.1), h2c (the same
-# over HTTP/2) and bare (HttpClient and Kestrel alone; f, g and h only). With web- before its name (f only), a plain HttpClient asks a
+# over HTTP/2), multiplex (the same with Multiplex)
+# and bare (HttpClient and Kestrel alone; f, g and h only). With web- before its name (f only), a plain HttpClient asks a
 # random process, which calls the owner or (web-divvy) forwards the request; Divvy's processes are nodes then, without a server.
 #   run.sh build                           builds them; needs the package registry, and redis-server for Orleans' membership
 #   run.sh SCENARIOS [ROUNDS] [SYSTEM...]  runs the systems in turns, 5 rounds by default, and prints the medians

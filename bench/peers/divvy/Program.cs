@@ -64,7 +64,8 @@ else
     var builder = Host.CreateApplicationBuilder();
     builder.Logging.ClearProviders().AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
     builder.Services.AddShardRouter("counters", options => options.Servers = servers);
-    builder.Services.AddHttpClient("counters").RemoveAllLoggers().AddShardRouting(configure: options => options.Deadline = TimeSpan.FromSeconds(5));
+    builder.Services.AddHttpClient("counters").RemoveAllLoggers().AddShardRouting(configure: options =>
+        (options.Deadline, options.Multiplex) = (TimeSpan.FromSeconds(5), args.Contains("--multiplex")));
     builder.Services.AddShardCalls("counters", options =>
     {
         options.Deadline = TimeSpan.FromSeconds(5);

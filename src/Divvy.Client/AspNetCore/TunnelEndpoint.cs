@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Client.AspNetCore;
 
-/// <summary>Where other instances open tunnels. The credential of a tunnel says nothing about its requests: each is
+/// <summary>Where other instances and routers open tunnels. The credential of a tunnel says nothing about its requests: each is
 /// verified like one that came over HTTP.</summary>
 internal sealed class TunnelEndpoint(ShardHost host) : IPeerEndpoint
 {
@@ -18,7 +18,7 @@ internal sealed class TunnelEndpoint(ShardHost host) : IPeerEndpoint
     public async Task HandleAsync(HttpContext context, string? path)
     {
         // Not even while older peers are accepted may a public caller hide requests from its load balancer.
-        if (RequestArrival.Of(context).Peer is not { IsHost: true }
+        if (RequestArrival.Of(context).Peer is null
             || !host.Options.MultiplexForwarding || host.Ended.IsCancellationRequested || context.Request.IsHttps
             || context.RequestServices.GetService<IServer>() is not ApplicationServer server
             || context.Features.Get<IHttpUpgradeFeature>() is not { IsUpgradableRequest: true } upgrade

@@ -1,4 +1,3 @@
-using Divvy.Client.Hosting;
 using Divvy.Client.Overload;
 
 namespace Divvy.Client.Framing;
@@ -44,7 +43,7 @@ internal sealed class FrameWriter(Stream stream, TimeProvider? clock = null) : I
         uint number,
         ReadOnlySpan<byte> head,
         ReadOnlySpan<byte> payload,
-        ShardAdmission? stay = null,
+        IShardStay? stay = null,
         bool isHeld = false)
     {
         var mustStart = false;
@@ -179,7 +178,7 @@ internal sealed class FrameWriter(Stream stream, TimeProvider? clock = null) : I
     }
 
     private void Put(
-        FrameKind kind, uint number, ReadOnlySpan<byte> head, ReadOnlySpan<byte> payload, ShardAdmission? stay)
+        FrameKind kind, uint number, ReadOnlySpan<byte> head, ReadOnlySpan<byte> payload, IShardStay? stay)
     {
         var length = Frame.HeadBytes + head.Length + payload.Length;
         if (filled + length > filling.Length)
@@ -194,9 +193,9 @@ internal sealed class FrameWriter(Stream stream, TimeProvider? clock = null) : I
     }
 
     /// <summary>A stay in a shard that ends with an answer, and where the answer's status is.</summary>
-    private readonly record struct Stay(ShardAdmission Admission, int StatusAt);
+    private readonly record struct Stay(IShardStay Admission, int StatusAt);
 
-    private sealed class LargeMessage(FrameKind kind, uint number, byte[] head, byte[] payload, ShardAdmission? stay)
+    private sealed class LargeMessage(FrameKind kind, uint number, byte[] head, byte[] payload, IShardStay? stay)
     {
         public FrameKind Kind => kind;
 
@@ -206,7 +205,7 @@ internal sealed class FrameWriter(Stream stream, TimeProvider? clock = null) : I
 
         public byte[] Payload => payload;
 
-        public ShardAdmission? Stay => stay;
+        public IShardStay? Stay => stay;
 
         public int Sent { get; set; }
     }

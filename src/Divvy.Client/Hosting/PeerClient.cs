@@ -1,4 +1,5 @@
 using System.Text;
+using Divvy.Client.Peers;
 
 namespace Divvy.Client.Hosting;
 

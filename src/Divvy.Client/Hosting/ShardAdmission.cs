@@ -1,3 +1,4 @@
+using Divvy.Client.Framing;
 using Divvy.Core.Hosting;
 using Divvy.Core.Identity;
 
@@ -5,7 +6,7 @@ namespace Divvy.Client.Hosting;
 
 /// <summary>The result of admitting a request. A served request holds its shard until this object is disposed, so
 /// dispose it after the response is sent. Thread-safe.</summary>
-public sealed class ShardAdmission : IDisposable
+public sealed class ShardAdmission : IDisposable, IShardStay
 {
     private readonly HostShell? shell;
     private readonly AdmitResult result;

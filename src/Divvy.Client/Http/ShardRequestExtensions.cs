@@ -10,6 +10,7 @@ public static class ShardRequestExtensions
     private static readonly HttpRequestOptionsKey<bool> IdempotentOption = new("Divvy.Retryable");
     private static readonly HttpRequestOptionsKey<TimeSpan> DeadlineOption = new("Divvy.Deadline");
     private static readonly HttpRequestOptionsKey<object> OriginOption = new("Divvy.Origin");
+    private static readonly HttpRequestOptionsKey<bool> MultiplexOption = new("Divvy.Multiplex");
 
     /// <summary>Routes the request to the shard that covers this key. Equivalent to setting the
     /// <see cref="ShardHeaders.Key"/> header.</summary>
@@ -58,6 +59,13 @@ public static class ShardRequestExtensions
 
     internal static string? Origin(this HttpRequestMessage request) =>
         request.Options.TryGetValue(OriginOption, out var origin) ? origin.ToString() : null;
+
+    /// <summary>Says that the request is addressed to an instance. No other host may be asked for a tunnel, which
+    /// would show it the router's credential.</summary>
+    internal static void Multiplex(this HttpRequestMessage request) => request.Options.Set(MultiplexOption, true);
+
+    internal static bool IsMultiplexed(this HttpRequestMessage request) =>
+        request.Options.TryGetValue(MultiplexOption, out _);
 
     internal static string? ShardKey(this HttpRequestMessage request) =>
         request.Options.TryGetValue(KeyOption, out var key) ? key : null;

@@ -33,6 +33,8 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         OptionErrors.ThrowIfAny(ShardRoutingOptionsValidator.Errors(this.options));
     }
 
+    internal bool CanMultiplex { get; init; }
+
     /// <exception cref="ShardDeadlineException">No attempt succeeded before the deadline. The message names the shard,
     /// and the inner exception is from the last attempt.</exception>
     protected override Task<HttpResponseMessage> SendAsync(
@@ -51,6 +53,10 @@ public sealed class ShardRoutingHandler : DelegatingHandler
     private async Task<HttpResponseMessage> SendAsync(
         RoutedRequest routed, TimeSpan deadline, CancellationToken cancellationToken)
     {
+        if (options.Multiplex && !CanMultiplex)
+            throw new InvalidOperationException("ShardRoutingOptions.Multiplex requires AddShardRouting.");
+        if (options.Multiplex)
+            routed.Request.Multiplex();
         if (routed.Request.Content is { } content)
             routed.IsResendable = await TryBufferAsync(content, cancellationToken).ConfigureAwait(false);
         var deadlineMs = (long)deadline.TotalMilliseconds;
@@ -115,7 +121,8 @@ public sealed class ShardRoutingHandler : DelegatingHandler
                 return null;
             }
             isAnswered = true;
-            if (entry.Owner is { } owner && response.Headers.NonValidated.Contains(ShardHeaders.Http2))
+            if (entry.Owner is { } owner && !options.Multiplex
+                && response.Headers.NonValidated.Contains(ShardHeaders.Http2))
                 instance.Http2Session = owner.Session;
             return response;
         }

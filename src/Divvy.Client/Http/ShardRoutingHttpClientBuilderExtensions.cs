@@ -1,6 +1,7 @@
 using Divvy.Client.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Http;
@@ -22,10 +23,23 @@ public static class ShardRoutingHttpClientBuilderExtensions
             options.Configure(configure);
         builder.Services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IValidateOptions<ShardRoutingOptions>, ShardRoutingOptionsValidator>());
-        return builder.AddHttpMessageHandler(provider => new ShardRoutingHandler(
-            space is null
-                ? provider.GetRequiredService<ShardRouter>()
-                : provider.GetRequiredKeyedService<ShardRouter>(space),
-            provider.GetRequiredService<IOptionsMonitor<ShardRoutingOptions>>().Get(builder.Name)));
+        // After every action that may replace the primary handler.
+        builder.Services.PostConfigure<HttpClientFactoryOptions>(
+            builder.Name, factory => factory.HttpMessageHandlerBuilderActions.Add(Multiplex));
+        return builder.AddHttpMessageHandler(
+            provider => new ShardRoutingHandler(RouterOf(provider), OptionsOf(provider)) { CanMultiplex = true });
+
+        void Multiplex(HttpMessageHandlerBuilder chain)
+        {
+            if (OptionsOf(chain.Services).Multiplex)
+                chain.PrimaryHandler = MultiplexingHandler.Around(chain.PrimaryHandler, RouterOf(chain.Services));
+        }
+
+        ShardRouter RouterOf(IServiceProvider provider) => space is null
+            ? provider.GetRequiredService<ShardRouter>()
+            : provider.GetRequiredKeyedService<ShardRouter>(space);
+
+        ShardRoutingOptions OptionsOf(IServiceProvider provider) =>
+            provider.GetRequiredService<IOptionsMonitor<ShardRoutingOptions>>().Get(builder.Name);
     }
 }

@@ -1,6 +1,6 @@
 namespace Divvy.Client.Tunnels;
 
-/// <summary>A tunnel carries small HTTP requests from one instance to another as frames on one connection, so that
+/// <summary>A tunnel carries small HTTP requests from a peer to an instance as frames on one connection, so that
 /// concurrent requests share system calls. It begins as <c>GET /_divvy/requests/{namespace}</c> with an upgrade.
 /// </summary>
 internal static class TunnelProtocol

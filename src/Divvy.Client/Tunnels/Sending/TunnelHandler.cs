@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Divvy.Client.Hosting;
 using Divvy.Client.Peers;
 
 namespace Divvy.Client.Tunnels.Sending;
@@ -9,9 +8,9 @@ namespace Divvy.Client.Tunnels.Sending;
 /// for a tunnel to open. Thread-safe.</summary>
 /// <param name="http">Sends over HTTP.</param>
 /// <param name="space">The namespace.</param>
-/// <param name="credential">This instance's current credential.</param>
+/// <param name="credential">The sender's current credential.</param>
 /// <param name="time">The clock.</param>
-/// <param name="ended">The host has stopped.</param>
+/// <param name="ended">The sender has stopped.</param>
 internal sealed class TunnelHandler(
     HttpMessageInvoker http, string space, Func<PeerCredential> credential, TimeProvider time, CancellationToken ended)
     : HttpMessageHandler

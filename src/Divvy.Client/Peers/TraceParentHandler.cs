@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Divvy.Client.Hosting;
+namespace Divvy.Client.Peers;
 
 /// <summary>Lets a request to another instance go on with this one's trace. The runtime's own propagation would make an
 /// activity for each request also where nobody traces; there the caller's header passes as it came.</summary>

@@ -7,6 +7,10 @@ namespace Divvy.Store.Node;
 /// has none.</summary>
 internal sealed class MemberDisks : IDisposable
 {
+    /// <summary>A file that exists while a restore writes. What an unfinished one leaves would otherwise start as a
+    /// new, empty store.</summary>
+    public const string RestoreMark = "restoring";
+
     public static readonly MemberDisks None = new();
 
     private MemberDisks()
@@ -33,6 +37,9 @@ internal sealed class MemberDisks : IDisposable
                 $"{dataDirectory} holds the data of an etcd, which this store cannot read: save a snapshot with"
                 + " 'etcdctl snapshot save', and restore it into another directory with 'divvy store restore'");
         }
+
+        if (File.Exists(Path.Combine(dataDirectory, RestoreMark)))
+            throw new DiskException($"the restore into {dataDirectory} did not finish: empty it, and restore again");
 
         var wal = new PhysicalDisk(Path.Combine(dataDirectory, "member", "wal"));
         try

@@ -24,7 +24,7 @@ internal static class Backups
     }
 
     /// <summary>Writes a snapshot for etcd, with the sessions ended as in a restore. The file gets its name only when
-    /// it is complete.</summary>
+    /// it is complete, and only its owner can read it.</summary>
     /// <exception cref="IOException">The source is damaged, or the target exists or cannot be written.</exception>
     /// <exception cref="ArgumentException">A password is missing, or is for nobody.</exception>
     public static (long Revision, long Keys) Export(
@@ -36,9 +36,18 @@ internal static class Backups
         var users = EtcdSnapshotWriter.UsersOf(state.Auth, passwords);
         RestoreFence.Apply(state.Mvcc, bumpRevision: 0);
         var part = $"{target}.part";
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.Create,
+            Access = FileAccess.ReadWrite,
+            Share = FileShare.None,
+            BufferSize = BufferBytes,
+        };
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         try
         {
-            using (var file = new FileStream(part, FileMode.Create, FileAccess.ReadWrite, FileShare.None, BufferBytes))
+            using (var file = new FileStream(part, options))
             {
                 EtcdSnapshotWriter.Write(state, users, file, progress);
                 file.Flush();

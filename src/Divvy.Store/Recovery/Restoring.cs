@@ -34,7 +34,13 @@ internal static class Restoring
 
         var (head, state) = Backups.Load(path, options.WatchLimits, progress);
         using var disks = MemberDisks.Open(folder);
-        return Restore(head, state, disks, options, bumpRevision);
+        var mark = Path.Combine(folder, MemberDisks.RestoreMark);
+        File.Create(mark).Dispose();
+        DiskSync.SyncDirectory(folder);
+        var identity = Restore(head, state, disks, options, bumpRevision);
+        File.Delete(mark);
+        DiskSync.SyncDirectory(folder);
+        return identity;
     }
 
     public static StoreIdentity Restore(

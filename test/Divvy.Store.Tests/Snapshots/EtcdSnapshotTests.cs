@@ -37,10 +37,27 @@ public sealed class EtcdSnapshotTests : IDisposable
 
         var kept = Directory.GetFiles(folder.File("store/member/snap"), "*.snap").Single();
         Backups.Export(kept, folder.File("back.db"), new Dictionary<string, string>(), null);
+        if (!OperatingSystem.IsWindows())
+            File.GetUnixFileMode(folder.File("back.db")).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
         await using var back = EtcdProcess.Create();
         await back.RestoreAsync(folder.File("back.db"));
         await using var backChannel = new HttpChannel(new Uri(back.Endpoint));
         (await DumpAsync(backChannel, compacted)).ShouldBe(before);
+    }
+
+    [Fact]
+    public async Task Restore_FailsWhileItWrites_LeavesNothingThatStartsAsAnEmptyStore()
+    {
+        File.WriteAllBytes(folder.File("b.db"), Sample());
+        var options = StoreHost.LikeEtcd with { DataDirectory = folder.File("store") };
+
+        // A directory in the place of the snapshot makes its rename fail.
+        StoreRecovery.Restore(folder.File("b.db"), options with { DataDirectory = folder.File("sound") });
+        var name = Path.GetFileName(Directory.GetFiles(folder.File("sound/member/snap"), "*.snap").Single());
+        Should.Throw<IOException>(() => StoreRecovery.Restore(
+            folder.File("b.db"), options, 0, _ => Directory.CreateDirectory(folder.File($"store/member/snap/{name}"))));
+
+        (await Should.ThrowAsync<DiskException>(() => StoreHost.StartAsync(options))).Message.ShouldContain("did not finish");
     }
 
     [Fact]

@@ -35,6 +35,7 @@ internal static class ShardEndpointServices
         // Filters run in the order of their registration, and the host has added its own, such as AllowedHosts.
         services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter, PeerStartupFilter>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IWarmUp, RequestWarmUp>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IWarmUp, MoveWarmUp>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IAuthorizationHandler, AuthorizationObserver>());
         ApplicationServer.AddTo(services);
         services.AddScoped<CurrentShard>();

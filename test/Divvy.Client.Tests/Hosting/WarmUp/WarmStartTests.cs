@@ -5,6 +5,7 @@ using Divvy.Client.Hosting;
 using Divvy.Client.Hosting.WarmUp;
 using Divvy.Client.Tests.Calls;
 using Divvy.Client.Tests.EndToEnd;
+using Divvy.Core.Hosting;
 using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
@@ -36,6 +37,16 @@ public sealed class WarmStartTests : IAsyncLifetime
         });
         happened.ShouldBe(["OPTIONS /_divvy/warm-up", "connection", "hook, session: False"]);
         log.Lines.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Rehearse_OnAStoppedClock_TakesAShardThroughAWholeMove()
+    {
+        var options = new ShardHostOptions { Namespace = "counters", InstanceId = "a" };
+
+        var calls = await MoveWarmUp.RehearseAsync(options, new ManualTimeProvider(), default).Within("the rehearsal");
+
+        calls.ShouldBe([HandlerKind.PrepareAdd, HandlerKind.Add, HandlerKind.PrepareDrop, HandlerKind.Drop]);
     }
 
     [Fact]

@@ -18,7 +18,7 @@ admin=http://127.0.0.1:$http
 children=()
 
 finish() {
-    kill "${children[@]}" 2> /dev/null || true
+    kill -9 "${children[@]}" 2> /dev/null || true
     wait "${children[@]}" 2> /dev/null || true
     [ -n "${LOG:-}" ] || rm -rf "$logs"
 }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Divvy.Coordination.Mirror;
 using Divvy.Rpc.Sharding;
 using Google.Protobuf;
@@ -12,28 +11,49 @@ internal sealed class LargeTables
     /// <summary>Such a table has about a megabyte.</summary>
     public const int MinShards = 10_000;
 
-    public const int MaxSending = 8;
+    private const int MaxSending = 8;
 
-    /// <summary>By the shards of a snapshot. The garbage collector decides how long a table is kept.</summary>
-    private readonly ConditionalWeakTable<object, WeakReference<Table>> tables = [];
+    // Not disposed: no wait handle is made of it.
+    private readonly SemaphoreSlim sending = new(MaxSending);
+    private readonly Lock building = new();
 
-    /// <summary>Held while a table is sent.</summary>
-    public SemaphoreSlim Sending { get; } = new(MaxSending);
+    /// <summary>The last table, while routers wait for theirs.</summary>
+    private volatile Table? last;
 
+    private int waiting;
+
+    /// <summary>Runs <paramref name="send"/> when it is its turn.</summary>
+    public async Task SendAsync(Func<Task> send, CancellationToken cancellationToken)
+    {
+        Interlocked.Increment(ref waiting);
+        var turn = sending.WaitAsync(cancellationToken);
+        try
+        {
+            await turn.ConfigureAwait(false);
+            await send().ConfigureAwait(false);
+        }
+        finally
+        {
+            if (turn.IsCompletedSuccessfully)
+                sending.Release();
+            if (Interlocked.Decrement(ref waiting) == 0)
+                last = null;
+        }
+    }
+
+    /// <summary>Adds the routes of a snapshot, which are enumerated only if they are new.</summary>
     public void Finish(RoutingUpdate update, NamespaceSnapshot space, IEnumerable<Route> routes)
     {
-        Table? table;
-        lock (tables)
+        lock (building)
         {
-            if (!tables.TryGetValue(space.Shards, out var known) || !known.TryGetTarget(out table)
-                || table.Space.Instances != space.Instances || table.Space.Config != space.Config)
+            if (last is not { Space: var known } table
+                || known.Shards != space.Shards || known.Instances != space.Instances || known.Config != space.Config)
             {
                 Route[] all = [.. routes];
-                table = new(space, all, new RoutingUpdate { Routes = { all } }.ToByteArray());
-                tables.AddOrUpdate(space.Shards, new(table));
+                last = table = new(space, all, new RoutingUpdate { Routes = { all } }.ToByteArray());
             }
+            update.Finish(table.Routes, table.Encoded);
         }
-        update.Finish(table.Routes, table.Encoded);
     }
 
     private sealed record Table(NamespaceSnapshot Space, Route[] Routes, byte[] Encoded);

@@ -129,18 +129,11 @@ internal sealed class RoutingPublisher(
         {
             await subscriber.WaitAsync(cancellationToken).ConfigureAwait(false);
             var isLarge = subscriber.IsSnapshotDue && mirror.Current.Get(space).Shards.Count >= LargeTables.MinShards;
-            if (isLarge)
-                await large.Sending.WaitAsync(cancellationToken).ConfigureAwait(false);
-            try
-            {
-                if (subscriber.TryTake(newest, space) is { } update)
-                    await sender.SendAsync(responses, update, cancellationToken).ConfigureAwait(false);
-            }
-            finally
-            {
-                if (isLarge)
-                    large.Sending.Release();
-            }
+            await (isLarge ? large.SendAsync(SendNextAsync, cancellationToken) : SendNextAsync()).ConfigureAwait(false);
         }
+
+        Task SendNextAsync() => subscriber.TryTake(newest, space) is { } update
+            ? sender.SendAsync(responses, update, cancellationToken)
+            : Task.CompletedTask;
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -23,8 +24,12 @@ internal static class WireMethod
     private static void Write<T>(T message, SerializationContext context)
         where T : class, IMessage<T>, new()
     {
-        context.SetPayloadLength(message.CalculateSize());
-        message.WriteTo(context.GetBufferWriter());
+        var (head, tail) = (message as ISharesEncoding)?.Split() ?? (message, []);
+        context.SetPayloadLength(MessageSize.Of(message));
+        var output = context.GetBufferWriter();
+        head.WriteTo(output);
+        foreach (var part in tail)
+            output.Write(part);
         context.Complete();
     }
 }

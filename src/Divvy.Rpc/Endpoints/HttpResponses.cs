@@ -25,7 +25,7 @@ internal sealed class HttpResponses<T>(IServerStreamWriter<T> stream, HttpServer
         var bytes = 0;
         for (var i = 0; i < responses.Count; i++)
         {
-            bytes += responses[i].CalculateSize();
+            bytes += MessageSize.Of(responses[i]);
             var flushes = bytes >= FlushBytes || i == responses.Count - 1;
             await SendAsync(responses[i], flushes ? null : waiting, either.Token).ConfigureAwait(false);
             if (flushes)
@@ -46,6 +46,6 @@ internal sealed class HttpResponses<T>(IServerStreamWriter<T> stream, HttpServer
         {
             throw context.ClientGone(exception);
         }
-        handler.Observer?.Sent(response.CalculateSize());
+        handler.Observer?.Sent(MessageSize.Of(response));
     }
 }

@@ -6,6 +6,7 @@ usage: bench/app/run.py build                      packs Divvy and publishes the
 
 start   from process start to the first response, with a new data directory and with an existing one
 http    64 connections to each of three processes in equal parts, 1,000 keys: the first 10 s, and warm
+writes  durable writes by call (bench/nodes/store.sh), also beside Orleans in memory; build bench/nodes first
 rest    processor time and memory of a node of three, a minute after its start
 keys    memory of a node of three with KEYS (1,000,000) keys, and the time from its restart until it serves them
 
@@ -131,6 +132,11 @@ def requests(system):
         return {"first 10 s, /s": cold, "warm, /s": cluster.load(8)}
 
 
+def writes(system):
+    report = run("env", "ONLY=writes", "NO_BUILD=1", HERE.parent / "nodes/store.sh", 8, system)
+    return {f"{what}, /s": int(rate.replace(",", "")) for what, rate in re.findall(r"writes, (.+?) +([\d,]+) /s", report)}
+
+
 def rest(system):
     with Cluster(system, 3) as cluster:
         cluster.start_all()
@@ -154,7 +160,8 @@ def keys(system):
         return {"keys": stored, "MB at once": loaded, "MB after 30 s": rested, "restart, s": cluster.start(2)}
 
 
-ROWS = {"start": (start, "divvy empty"), "http": (requests, "divvy orleans"), "rest": (rest, "divvy"), "keys": (keys, "divvy")}
+ROWS = {"start": (start, "divvy empty"), "http": (requests, "divvy orleans"), "rest": (rest, "divvy"), "keys": (keys, "divvy"),
+        "writes": (writes, "divvy orleans-postgres orleans-memory")}
 
 if __name__ == "__main__":
     row, runs, *systems = sys.argv[1:] + ["5"] if len(sys.argv) == 2 else sys.argv[1:] or sys.exit(__doc__)
@@ -169,4 +176,4 @@ if __name__ == "__main__":
     for system, found in results.items():
         for name in found[0]:
             values = [one[name] for one in found]
-            print(f"{system:12}{name:18}{show(statistics.median(values)):>10}  ({show(min(values))} to {show(max(values))})")
+            print(f"{system:18}{name:18}{show(statistics.median(values)):>10}  ({show(min(values))} to {show(max(values))})")

@@ -8,7 +8,8 @@
 # Scenarios are letters. f (or "table"): a closed loop. At 500 requests/s, a: SIGTERM of one, b: rolling restart, c: kill -9,
 # d: SIGSTOP for 20 s, e: 5 to 6, g: 25 s beside busy loops, h: 25 s beside compilers and writers to the disk.
 # Variables: CALLERS (64), WARM (5 s) and CLOSED (8 s) of f; WORK, megabytes hashed a request (0); BUSY, the loops of g (250);
-# BURSTS, how often f loads for 1 s and rests before all that, so that the compiler is done (0);
+# BURSTS, how often f loads for 1 s and rests before all that, so that the compiler is done (0); f then also
+# reports its first 10 s;
 # ATTEMPT, milliseconds after which the load tries again; SERVER, more options of `divvy server`.
 # Uses loopback ports 16379, 21000 to 22100 and 24000 to 24400. Settings stand at the top of each Program.cs and in drive.py.
 set -eu

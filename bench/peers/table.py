@@ -7,7 +7,8 @@ def figures(run, scenario):
     if scenario != "f": return json.load(open(run + "/figures.json"))[scenario]
     result = [e for e in json.load(open(run + "/events.json")) if e["name"] == "result"][0]
     said = {name: float(value) for name, value in re.findall(r"(\w+)=([\d.]+)", result["text"])}
-    return {"requests/s": said["rps"], "p50, ms": said["p50_ms"], "p99, ms": said["p99_ms"], "failed": said["failed"],
+    first = {"first 10 s, /s": said["first"]} if "first" in said else {}
+    return {**first, "requests/s": said["rps"], "p50, ms": said["p50_ms"], "p99, ms": said["p99_ms"], "failed": said["failed"],
             "us a request, nodes": result["nodes_us"], "us, caller": result["load_us"], "caller's sockets": result["connections"]}
 
 def text(number): return f"{number:,.0f}" if number >= 10 or number == int(number) else f"{number:.2f}"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the real peers that the tests talk to, where a package manager is at hand: etcd and etcdctl, Node and npm (for
 # @grpc/grpc-js and the emulators of Kinesis and DynamoDB), procps (for pkill), Chromium, Patroni and the Python clients of etcd.
-# For samples and deployments: curl, PostgreSQL, PgBouncer and promtool. For disk faults and Windows: gcc and Wine.
+# For samples and deployments: curl, PostgreSQL, PgBouncer, promtool and Helm. For disk faults and Windows: gcc and Wine.
 # What stays missing is said, and the tests that need it skip themselves.
 set -u
 
@@ -46,7 +46,15 @@ if [ ${#missing[@]} -gt 0 ]; then
   fi
 fi
 
-for peer in etcd etcdctl node npm chromium gcc wine; do
+# Debian has no Helm.
+if ! command -v helm >/dev/null && command -v micromamba >/dev/null && [ -w /usr/local/bin ]; then
+  echo "== installing helm"
+  prefix=$(mktemp -d)
+  micromamba create -y -q -p "$prefix/helm" -c conda-forge kubernetes-helm >/dev/null 2>&1 && install "$prefix/helm/bin/helm" /usr/local/bin
+  rm -rf "$prefix"
+fi
+
+for peer in etcd etcdctl node npm chromium gcc wine helm; do
   command -v "$peer" >/dev/null || echo "!! $peer is not on PATH: the tests that need it are skipped"
 done
 

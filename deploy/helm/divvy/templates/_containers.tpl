@@ -1,0 +1,51 @@
+{{- define "divvy.nodes" -}}
+ports:
+  - {name: http, containerPort: 8080}
+  - {name: raft, containerPort: 7400}
+  - {name: admin, containerPort: 2379}
+env:
+  - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+  - {name: Divvy__Node__Name, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+  - {name: ASPNETCORE_URLS, value: "http://*:8080"}
+  - {name: Divvy__Node__Port, value: "7400"}
+  {{- if eq .Values.nodes.discovery "dns" }}
+  - {name: Divvy__Node__Peers, value: "dns:{{ .Release.Name }}-peers"}
+  {{- else }}
+  - {name: Divvy__Node__Peers, value: "kubernetes:app={{ .Release.Name }}"}
+  {{- end }}
+  - {name: Divvy__Node__BootstrapExpect, value: "{{ int .Values.nodes.bootstrapExpect }}"}
+  - {name: Divvy__Node__Shards, value: "{{ int .Values.shards }}"}
+  - {name: Divvy__Node__DataDirectory, value: /var/lib/divvy/node}
+  - {name: Divvy__Node__Admin, value: "[::]:2379"}
+  - {name: Divvy__Node__Access__UsersFile, value: /etc/divvy/users.json}
+  - {name: Divvy__Node__SecretFile, value: /etc/divvy-nodes/secret}
+{{- end -}}
+
+{{- define "divvy.servers" -}}
+{{- $name := .Release.Name -}}
+{{- $peers := list -}}
+{{- range until (int .Values.replicas) -}}
+  {{- $peers = append $peers (printf "%s-%d=http://%s-%d.%s-peers:2380" $name . $name . $name) -}}
+{{- end -}}
+args:
+  - server
+  - --name=$(POD_NAME)
+  - --id=$(POD_NAME)
+  - --data-dir=/var/lib/divvy/store
+  - --listen=[::]:2379
+  - --http=[::]:8080
+  - --client-url=http://$(POD_NAME).{{ $name }}-peers:2379
+  - --peer-listen=http://[::]:2380
+  - --peers={{ join "," $peers }}
+  - --auto-compaction-retention=1h
+  - --quota-bytes={{ int64 .Values.servers.quotaBytes }}
+  - {{ printf "--namespace=%s" .Values.servers.namespace | quote }}
+  - --shards={{ int .Values.shards }}
+ports:
+  - {name: grpc, containerPort: 2379}
+  - {name: raft, containerPort: 2380}
+  - {name: http, containerPort: 8080}
+env:
+  - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+  - {name: DIVVY_USERS, value: /etc/divvy/users.json}
+{{- end -}}

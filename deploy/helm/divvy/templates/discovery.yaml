@@ -1,0 +1,19 @@
+{{- if and (eq .Values.mode "nodes") (eq .Values.nodes.discovery "kubernetes") -}}
+{{- $name := .Release.Name -}}
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: {{ $name }}}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: {{ $name }}-discovery}
+rules:
+  - {apiGroups: [""], resources: [pods], verbs: [list, watch]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: {{ $name }}-discovery}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-discovery}
+subjects:
+  - {kind: ServiceAccount, name: {{ $name }}}
+{{- end }}

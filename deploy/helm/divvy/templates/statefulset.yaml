@@ -1,0 +1,107 @@
+{{- include "divvy.check" . -}}
+{{- $name := .Release.Name -}}
+{{- $nodes := eq .Values.mode "nodes" -}}
+{{- $watchesPods := and $nodes (eq .Values.nodes.discovery "kubernetes") -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  annotations: {divvy/fixed: {{ include "divvy.fixed" . | quote }}}
+spec:
+  replicas: {{ int .Values.replicas }}
+  serviceName: {{ $name }}-peers
+  podManagementPolicy: Parallel
+  minReadySeconds: 10
+  selector:
+    matchLabels: {app: {{ $name }}}
+  template:
+    metadata:
+      labels: {app: {{ $name }}}
+    spec:
+      terminationGracePeriodSeconds: 45
+      automountServiceAccountToken: {{ $watchesPods }}
+      {{- if $watchesPods }}
+      serviceAccountName: {{ $name }}
+      {{- end }}
+      # Service link variables could be mistaken for settings: DIVVY_*, ETCD_*.
+      enableServiceLinks: false
+      {{- with .Values.imagePullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - {name: {{ quote . }}}
+        {{- end }}
+      {{- end }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1654
+        runAsGroup: 1654
+        fsGroup: 1654
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        {{- range .Values.spreadOver }}
+        - topologyKey: {{ quote . }}
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels: {app: {{ $name }}}
+        {{- end }}
+      containers:
+        - name: {{ $name }}
+          image: {{ quote .Values.image }}
+          {{- include (printf "divvy.%s" .Values.mode) . | nindent 10 }}
+            {{- range $variable, $value := .Values.env }}
+            {{- /* Helm reads a number in a file as a float, which it would print with an exponent. */}}
+            - {name: {{ quote $variable }}, value: {{ ternary (int64 $value) $value (kindIs "float64" $value) | quote }}}
+            {{- end }}
+          startupProbe:
+            httpGet: {path: /health, port: http}
+            periodSeconds: 2
+            failureThreshold: 150
+          livenessProbe:
+            httpGet: {path: /health, port: http}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /ready, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          lifecycle:
+            # First the pod leaves its Service; then SIGTERM drains it.
+            preStop:
+              sleep: {seconds: 5}
+          resources: {{ toJson .Values.resources }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/divvy}
+            - {name: secret, mountPath: /etc/divvy, readOnly: true}
+            {{- if $nodes }}
+            - {name: node-secret, mountPath: /etc/divvy-nodes, readOnly: true}
+            {{- end }}
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - {name: secret, secret: {secretName: {{ quote .Values.usersSecret }}}}
+        {{- if $nodes }}
+        - {name: node-secret, secret: {secretName: {{ .Values.nodes.secret | default (printf "%s-nodes" $name) | quote }}}}
+        {{- end }}
+        - {name: tmp, emptyDir: {}}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ quote .Values.storage.size }}}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: {{ $name }}}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: {{ $name }}}

@@ -1,0 +1,50 @@
+# The release's name is that of all objects. See docs/operate/deployment.md.
+
+# nodes: your service, as its own cluster. servers: Divvy servers for services that run elsewhere.
+mode: nodes
+
+# Required: your service's image, or for servers that of src/Divvy.Cli.
+image: ""
+imagePullSecrets: []
+
+# The number of servers is fixed at the installation.
+replicas: 3
+
+# Fixed at the installation: see docs/operate/sizing.md.
+shards: 60
+
+# A Secret with the key users.json.
+usersSecret: divvy-users
+
+# Further environment variables, as NAME: VALUE.
+env: {}
+
+resources:
+  requests: {cpu: 500m, memory: 4Gi}
+  limits: {memory: 4Gi}
+
+storage:
+  size: 10Gi
+  # Default: the cluster's default storage class.
+  className: ""
+
+# Pods are spread evenly over each of these node labels. Add topology.kubernetes.io/zone in a cluster with zones.
+spreadOver: [kubernetes.io/hostname]
+
+networkPolicy:
+  # Only this protects the Raft port of servers without certificates.
+  enabled: true
+  monitoringNamespace: monitoring
+
+nodes:
+  # dns, or kubernetes to watch the pods through the API server.
+  discovery: dns
+  # The number of nodes at the first start.
+  bootstrapExpect: 3
+  # A Secret with the key secret. Default: the release's name with -nodes.
+  secret: ""
+
+servers:
+  # The Divvy namespace that the servers create.
+  namespace: game
+  quotaBytes: 1073741824

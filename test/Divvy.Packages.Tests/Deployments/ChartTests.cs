@@ -1,0 +1,62 @@
+using Divvy.Packages.Tests.Pages;
+using Divvy.Server;
+using Divvy.TestKit;
+using k8s;
+using k8s.Models;
+
+namespace Divvy.Packages.Tests.Deployments;
+
+/// <summary>The chart renders the manifests, whose settings other tests run.</summary>
+public sealed class ChartTests
+{
+    private static readonly string Chart = PackageFeed.Repository("deploy/helm/divvy");
+
+    [Fact]
+    public void Version_IsTheProducts() => Page.Text("deploy/helm/divvy/Chart.yaml")
+        .ShouldContain($"appVersion: {typeof(ShardServer).Assembly.GetName().Version!.ToString(3)}");
+
+    [InstalledFact("helm")]
+    public async Task Defaults_PassTheLinterAndEqualTheManifests()
+    {
+        foreach (var (mode, release) in new[] { ("nodes", "game"), ("servers", "divvy") })
+        {
+            var manifest = new Manifest(mode);
+            var values = $"mode={mode},image={manifest.Container.Image}";
+            await ChildProcess.RunAsync("helm", ["lint", "--strict", Chart, "--set", values]);
+
+            var rendered = await RenderAsync(release, values);
+
+            rendered.OfType<V1StatefulSet>().Single().Metadata.Annotations = null;
+            Texts(rendered).ShouldBe(Texts(manifest.All<object>()), ignoreOrder: true);
+        }
+    }
+
+    [InstalledFact("helm")]
+    public async Task PodDiscovery_AddsTheAccountAndUsesIt()
+    {
+        var rendered = await RenderAsync("game", "image=a,nodes.discovery=kubernetes,env.Divvy__Store__MaxBytes=4000000000");
+
+        Texts(new Manifest("pod-discovery/account").All<object>()).ShouldBeSubsetOf(Texts(rendered));
+        var pod = rendered.OfType<V1StatefulSet>().Single().Spec.Template.Spec;
+        (pod.ServiceAccountName, pod.AutomountServiceAccountToken).ShouldBe(("game", true));
+        var variables = pod.Containers.Single().Env.ToDictionary(variable => variable.Name, variable => variable.Value);
+        (variables["Divvy__Node__Peers"], variables["Divvy__Store__MaxBytes"]).ShouldBe(("kubernetes:app=game", "4000000000"));
+    }
+
+    [InstalledFact("helm")]
+    public async Task Values_ThatCannotWork_NameTheCause()
+    {
+        foreach (var (values, cause) in new[]
+        {
+            ("replicas=3", "set image"), ("image=a,replicas=2", "bootstrapExpect"), ("image=a,shards=501", "at most 500"),
+            ("image=a,replica=5", "'replica'"), ("image=a,mode=server", "'nodes', 'servers'"),
+        })
+            (await Should.ThrowAsync<InvalidOperationException>(RenderAsync("game", values))).Message.ShouldContain(cause);
+    }
+
+    private static List<string> Texts(IEnumerable<object> objects) =>
+        [.. objects.Select(one => KubernetesJson.Serialize(one))];
+
+    private static async Task<List<object>> RenderAsync(string release, string values) => KubernetesYaml.LoadAllFromString(
+        await ChildProcess.RunAsync("helm", ["template", release, Chart, "--kube-version=1.34.0", "--set", values]), strict: true);
+}

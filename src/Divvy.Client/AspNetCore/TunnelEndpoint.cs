@@ -9,8 +9,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Client.AspNetCore;
 
-/// <summary>Where other instances and routers open tunnels. The credential of a tunnel says nothing about its requests: each is
-/// verified like one that came over HTTP.</summary>
+/// <summary>Where other instances and routers open tunnels. The credential of a tunnel says nothing about its
+/// requests: each is verified like one that came over HTTP.</summary>
 internal sealed class TunnelEndpoint(ShardHost host) : IPeerEndpoint
 {
     public PathString Prefix { get; } = TunnelProtocol.Prefix;

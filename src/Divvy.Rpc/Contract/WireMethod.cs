@@ -1,4 +1,5 @@
 using System.Buffers;
+using Divvy.Rpc.Serialization;
 using Google.Protobuf;
 using Grpc.Core;
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
+using Divvy.Rpc.Serialization;
 using Google.Protobuf;
 
 namespace Divvy.Rpc.Protocol;

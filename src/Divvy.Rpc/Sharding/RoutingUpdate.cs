@@ -1,3 +1,4 @@
+using Divvy.Rpc.Serialization;
 using Google.Protobuf;
 
 namespace Divvy.Rpc.Sharding;

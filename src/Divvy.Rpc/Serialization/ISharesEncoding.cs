@@ -1,8 +1,9 @@
 using Google.Protobuf;
 
-namespace Divvy.Rpc;
+namespace Divvy.Rpc.Serialization;
 
-/// <summary>A message with a repeated field that is often the same as in other messages, and is then encoded once.</summary>
+/// <summary>A message with a repeated field that is often the same as in other messages, and is then encoded once.
+/// </summary>
 internal interface ISharesEncoding
 {
     /// <summary>The message without that field, and the encoded parts of the field. Null: it is encoded as

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace Divvy.Rpc;
+namespace Divvy.Rpc.Serialization;
 
 /// <summary>The encoded size of a message, without walking what is <see cref="ISharesEncoding">shared</see>.</summary>
 internal static class MessageSize

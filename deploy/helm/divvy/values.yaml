@@ -19,6 +19,7 @@ usersSecret: divvy-users
 # Further environment variables, as NAME: VALUE.
 env: {}
 
+# Estimates. Set no CPU limit: a throttled process misses heartbeats.
 resources:
   requests: {cpu: 500m, memory: 4Gi}
   limits: {memory: 4Gi}

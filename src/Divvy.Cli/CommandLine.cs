@@ -108,6 +108,8 @@ internal static class CommandLine
             ShardCommand.Create(verb),
             InstanceCommand.Create(verb),
             EventCommand.Create(verb),
+            HistoryCommand.Create(verb),
+            HistoryCommand.CreateLinks(verb),
             PlanCommand.Create(verb),
             ApproveCommand.Create(verb),
             SafeCommand.Create(verb),

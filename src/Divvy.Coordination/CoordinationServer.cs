@@ -6,6 +6,7 @@ using Divvy.Coordination.Admin;
 using Divvy.Coordination.Control;
 using Divvy.Coordination.Events;
 using Divvy.Coordination.Health;
+using Divvy.Coordination.History;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Listing;
 using Divvy.Coordination.Loads;
@@ -29,8 +30,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Divvy.Coordination;
 
 /// <summary>One server: serves sessions and routing streams, is a candidate for leader of every namespace, and serves
-/// the admin API. Servers share nothing but the store and never call each other; any of them can carry any session, and
-/// losing one moves no shard. Created, mapped, started and stopped once. Thread-safe.</summary>
+/// the admin API. Servers decide only by what is in the store; any of them can carry any session, and losing one
+/// moves no shard. Created, mapped, started and stopped once. Thread-safe.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CoordinationServer : IAsyncDisposable
 {
@@ -54,6 +55,7 @@ public sealed class CoordinationServer : IAsyncDisposable
     private readonly OlderPeerRegistry olderPeers = new();
     private readonly ServerPublisher publisher;
     private readonly ReportBook reports;
+    private readonly HistoryRecorder recorder;
     private readonly AdminEndpoints admin;
     private readonly NamespaceAdmin namespaces;
     private readonly ListingService listing;
@@ -103,7 +105,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         loadPublisher = new LoadPublisher(store, layout, loads, lease, options.ServerId, time);
         probes = new ProbeRegistry(mirror, time);
         progress = new ProgressRegistry(time);
-        reports = new ReportBook(time);
+        (reports, recorder) = (new ReportBook(time), new HistoryRecorder(mirror, store, options, time));
         var sessionServices = new SessionServices
         {
             Store = store,
@@ -118,6 +120,7 @@ public sealed class CoordinationServer : IAsyncDisposable
             Reports = reports,
             Progress = progress,
             Departures = new Departures(),
+            Closing = options.TakesReports ? recorder.History.NoteClosed : null,
             Redistributions = redistributions,
             Metrics = metrics,
             Time = time,
@@ -156,6 +159,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         .ServerStream(ShardingMethods.WatchRouting, routing.HandleAsync)
         .Unary(ShardingMethods.ReportGateway, new GatewayService(reports, mirror).ReportAsync)
         .Unary(ShardingMethods.ReportProbes, probes.ReportAsync)
+        .Unary(HistoryMethods.ReportTraffic, recorder.ReportAsync)
         .Unary(ValueMethods.Write, values.WriteAsync)
         .Unary(ValueMethods.Release, values.ReleaseAsync)
         .Unary(ValueMethods.Read, values.ReadAsync)
@@ -187,6 +191,8 @@ public sealed class CoordinationServer : IAsyncDisposable
             SuperviseAsync("peer keys", peerKeys.RunAsync),
             SuperviseAsync("older peers", stop => publisher.PublishAsync(olderPeers, stop)),
             options.TakesReports ? SuperviseAsync("reports", AdminServices.Reports.RunAsync) : Task.CompletedTask,
+            options.TakesReports ? SuperviseAsync("history", recorder.WatchAsync) : Task.CompletedTask,
+            options.TakesReports ? SuperviseAsync("history exchange", recorder.ShareAsync) : Task.CompletedTask,
             options.Warnings is null ? Task.CompletedTask : SuperviseAsync("warnings", PublishWarningsAsync),
             SuperviseAsync("controllers", controllers.RunAsync));
         logger.Started(options.ServerId);
@@ -258,6 +264,8 @@ public sealed class CoordinationServer : IAsyncDisposable
         hub.Observe(update);
         routing.Observe(update);
         controllers.Observe(update);
+        foreach (var change in options.TakesReports ? update.Changes : [])
+            recorder.History.Observe(change);
     }
 
     private ControllerHost ControllersOf(
@@ -298,6 +306,7 @@ public sealed class CoordinationServer : IAsyncDisposable
             {
                 History = new HistoryTrimmer(store, options.CompactAfterBytes),
             },
+            History = recorder.History,
             Sessions = hub,
             Routers = routing,
             Controllers = controllers,

@@ -13,6 +13,7 @@ public static class MethodRules
         WatchRoutingRequest request => (AccessRole.View, request.Namespace),
         ReadShardsRequest request => (AccessRole.View, request.Namespace),
         GatewayReport report => (AccessRole.View, report.Namespace),
+        TrafficReport report => (report.Instance.Length == 0 ? AccessRole.View : AccessRole.Host, report.Namespace),
         // Not View: these reports move shards.
         ProbeReport report => (AccessRole.Host, report.Namespace),
         InstanceMessage message => (AccessRole.Host, message.Register?.Namespace),

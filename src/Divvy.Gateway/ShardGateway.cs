@@ -42,6 +42,7 @@ public sealed class ShardGateway : IDisposable
     private readonly TimeProvider time;
     private readonly AnswerDesk desk;
     private readonly GatewayMetrics metrics;
+    private readonly GatewayTraffic traffic;
     private CacheSettings cache;
 
     /// <param name="router">The router that locates shards. The gateway does not dispose it.</param>
@@ -89,6 +90,7 @@ public sealed class ShardGateway : IDisposable
         cache = new CacheSettings(options.Cache, options.CacheTtl);
         Heat = new HeatWatch(router, new HotKeyPolicy(), time, logger ?? NullLogger<ShardGateway>.Instance);
         metrics = new GatewayMetrics(this, router.Namespace);
+        traffic = new GatewayTraffic(router);
     }
 
     /// <summary>The current cache settings. Turning the cache off clears it.</summary>
@@ -123,6 +125,12 @@ public sealed class ShardGateway : IDisposable
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentException.ThrowIfNullOrEmpty(key);
+        var startedAt = Stopwatch.GetTimestamp();
+        return traffic.CountAsync(context, key, startedAt, RouteAsync(context, key));
+    }
+
+    private Task RouteAsync(HttpContext context, string key)
+    {
         // Once for all paths: a response's identity must not include a header that the owner never sees.
         HopHeaders.RemoveNamed(context.Request.Headers, context.Request.Headers.Connection);
         var hash = KeyHash.Of(key);

@@ -20,6 +20,7 @@ internal static class ServerConsole
     public static CoordinationOptions Inform(CoordinationOptions options, EmbeddedStore? store) => options with
     {
         TakesReports = true,
+        Peers = store is null ? null : new HistoryPeers(store),
         ReachedMembers = store is null ? null : () => store.Metrics.Peers.Active.Append(store.MemberId).ToHashSet(),
         DiskProblems = store is null ? null : store.Members.FindDiskProblemsAsync,
     };

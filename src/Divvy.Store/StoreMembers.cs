@@ -23,6 +23,8 @@ public sealed class StoreMembers
     /// <summary>The member that this one believes to lead; 0: none.</summary>
     internal ulong LeaderId => node.Leadership.Leader.Value;
 
+    internal GuestRequests Guests => node.Guests;
+
     /// <summary>True is for ever.</summary>
     public bool WasRemoved(ulong id)
     {

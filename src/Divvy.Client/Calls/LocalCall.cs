@@ -133,6 +133,12 @@ internal static class LocalCall
             {
                 throw new OwnershipLostException(admission.Shard);
             }
+            catch (Exception failure) when (!ending.IsCancellationRequested
+                && failure is not (OwnershipLostException or ShardCallException { ErrorName: not null }))
+            {
+                admission.NoteFailure();
+                throw;
+            }
         }
     }
 }

@@ -163,6 +163,11 @@ public sealed class ShardCaller : IDisposable
                     (request as IProtocolMessage)?.NoteRetry();
             }
         }
+        catch (Exception failure) when (IsUnanswered(failure, routed))
+        {
+            router.CountUnanswered(shard, key);
+            throw;
+        }
         finally
         {
             CallTelemetry.Ended(
@@ -230,6 +235,15 @@ public sealed class ShardCaller : IDisposable
         call.Cancellation.Dispose();
         call.Return();
     }
+
+    /// <summary>The owner counts the failures of handlers. A cancellation counts if the call was already failing.
+    /// </summary>
+    private static bool IsUnanswered(Exception failure, RoutedCall? routed) => failure switch
+    {
+        ShardCallException call => call.Failure
+            is ShardCallFailure.DeadlineExceeded or ShardCallFailure.Interrupted or ShardCallFailure.Overloaded,
+        _ => failure is OperationCanceledException && routed is not null,
+    };
 
     private RoutedCall Begin<TRequest>(ShardId? shard, string? key, long dueMs) =>
         new(router, options, CallContract<TRequest>.Name, CallContract<TRequest>.IsIdempotent, shard, key, dueMs)

@@ -1,4 +1,5 @@
 using Divvy.Client.Framing;
+using Divvy.Client.Metering;
 using Divvy.Core.Hosting;
 using Divvy.Core.Identity;
 
@@ -13,16 +14,26 @@ public sealed class ShardAdmission : IDisposable, IShardStay
     private readonly ShardMeter? meter;
     private readonly Departure? departure;
     private readonly CancellationTokenRegistration eviction;
+    private readonly TrafficMeter? traffic;
+    private readonly long enteredAt;
     private volatile bool isEvicted;
+    private bool hasFailed;
     private int left;
 
     internal ShardAdmission(
-        HostShell? shell, ShardId shard, in AdmitResult result, ShardMeter? meter = null, Departure? departure = null)
+        HostShell? shell,
+        ShardId shard,
+        in AdmitResult result,
+        ShardMeter? meter = null,
+        Departure? departure = null,
+        TrafficMeter? traffic = null)
     {
         this.shell = shell;
         this.result = result;
         this.meter = meter;
         this.departure = departure;
+        this.traffic = traffic;
+        enteredAt = meter?.Enter() ?? 0;
         Shard = shard;
         // A standby's reads have no departure to wait for.
         Leaving = departure?.Leaving ?? new CancellationToken(canceled: true);
@@ -82,7 +93,8 @@ public sealed class ShardAdmission : IDisposable, IShardStay
         if (IsServed && shell is not null && Interlocked.Exchange(ref left, 1) == 0)
         {
             eviction.Unregister();
-            meter?.Leave();
+            if (meter?.Leave() is { } leftAt)
+                traffic?.Record(Shard, leftAt - enteredAt, hasFailed);
             shell.Leave(Shard, result.Admission);
         }
     }
@@ -93,6 +105,9 @@ public sealed class ShardAdmission : IDisposable, IShardStay
         isEvicted = true;
         Dispose();
     }
+
+    /// <summary>Counts the request as an error. Call it before the admission is disposed.</summary>
+    internal void NoteFailure() => hasFailed = true;
 
     /// <summary>The key the request is for.</summary>
     internal void Note(string key) => meter?.Note(key);

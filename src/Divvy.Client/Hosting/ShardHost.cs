@@ -2,6 +2,7 @@ using Divvy.Client.CacheLeases;
 using Divvy.Client.Hosting.Session;
 using Divvy.Client.Hosting.StateTransfer;
 using Divvy.Client.Http;
+using Divvy.Client.Metering;
 using Divvy.Client.Peers;
 using Divvy.Client.Servers;
 using Divvy.Core.Hosting;
@@ -30,6 +31,7 @@ public sealed class ShardHost : IAsyncDisposable
     private readonly HostShell shell;
     private readonly RoleDirectory directory;
     private readonly LoadMeter loads;
+    private readonly TrafficReporter traffic;
     private readonly HandOverInbox inbox;
     private readonly CancellationTokenSource stopping = new();
     private readonly Lock gate = new();
@@ -66,6 +68,8 @@ public sealed class ShardHost : IAsyncDisposable
         clock = new HostClock(time ?? BootTimeProvider.Instance);
         directory = new RoleDirectory(options.MoveGracePeriod, clock.Time);
         loads = new LoadMeter(clock.Time, shard => directory.Find(shard)?.Range);
+        traffic = new TrafficReporter(options.Namespace, options.InstanceId, servers, clock.Time);
+        traffic.Meter.MakeContinuous();
         Failures = new ShardFailures(() => Shards, clock.Time);
         inbox = new HandOverInbox(options.MaxHandOverBytesHeld);
         Peers = PeerClient.Create(options);
@@ -74,6 +78,7 @@ public sealed class ShardHost : IAsyncDisposable
         var runner = new HandlerRunner(
             options, handler, inbox, new HandOverInbox(long.MaxValue), HandOvers, clock.Time, this.logger);
         Reporter = runner.Reporter;
+        Reporter.HistoryOffered = traffic.Enable;
         shell = new HostShell(options, clock, this.logger)
         {
             RunHandler = async (call, ownershipEnded, cancellationToken) =>
@@ -195,6 +200,7 @@ public sealed class ShardHost : IAsyncDisposable
             };
             running = session.RunAsync(stopping.Token);
             new SpareRenewal(shell, servers, stopping.Token).Start();
+            _ = traffic.RunAsync(stopping.Token);
         }
     }
 
@@ -425,9 +431,7 @@ public sealed class ShardHost : IAsyncDisposable
         }
         if (result.Kind != AdmitKind.Serve)
             return new ShardAdmission(shell, shard, result);
-        var meter = loads.Of(shard);
-        meter?.Enter();
-        return new ShardAdmission(shell, shard, result, meter, directory.Departures.Of(shard));
+        return new ShardAdmission(shell, shard, result, loads.Of(shard), directory.Departures.Of(shard), traffic.Meter);
     }
 
     private bool TryEnd(out SessionLoop? loop)

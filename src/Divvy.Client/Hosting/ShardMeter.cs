@@ -23,13 +23,22 @@ internal sealed class ShardMeter(TimeProvider time)
     private Histogram? histogram;
     private (long Requests, long Busy) before;
 
-    public void Enter()
+    /// <summary>Returns the time on the meter's clock.</summary>
+    public long Enter()
     {
+        var now = Now;
         Interlocked.Increment(ref requests);
-        Interlocked.Add(ref stays, Span - Now);
+        Interlocked.Add(ref stays, Span - now);
+        return now;
     }
 
-    public void Leave() => Interlocked.Add(ref stays, Now - Span);
+    /// <inheritdoc cref="Enter"/>
+    public long Leave()
+    {
+        var now = Now;
+        Interlocked.Add(ref stays, now - Span);
+        return now;
+    }
 
     /// <summary>Notes the key of a request that entered, if the shard is busy enough for that to matter.</summary>
     public void Note(string key)

@@ -89,6 +89,8 @@ internal sealed class RoutedRequest : RetryState
             Say(headers, ShardHeaders.Within, within, replaces);
     }
 
+    public void CountUnanswered() => router.CountUnanswered(shard, key);
+
     public ShardDeadlineException Late(string how, TimeSpan deadline)
     {
         var about = shard is { } named ? $"shard {named}"

@@ -35,6 +35,9 @@ public sealed class ShardRoutingHandler : DelegatingHandler
 
     internal bool CanMultiplex { get; init; }
 
+    /// <summary>False for a gateway, which counts its own responses.</summary>
+    internal bool CountsFailures { get; init; } = true;
+
     /// <exception cref="ShardDeadlineException">No attempt succeeded before the deadline. The message names the shard,
     /// and the inner exception is from the last attempt.</exception>
     protected override Task<HttpResponseMessage> SendAsync(
@@ -63,6 +66,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         var dueMs = time.NowMs() + deadlineMs;
         using var late = new CancellationTokenSource(deadline, time);
         using var given = cancellationToken.UnsafeRegister(Cancel, late);
+        var (isAnswered, hasWaited) = (false, false);
         try
         {
             while (true)
@@ -70,7 +74,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
                 var table = router.Table;
                 if (routed.Find(table) is not { Address: { } address } entry)
                 {
-                    routed.LastReason = "it has no owner";
+                    (routed.LastReason, hasWaited) = ("it has no owner", true);
                     await router.WaitForChangeAsync(table, late.Token).ConfigureAwait(false);
                     continue;
                 }
@@ -84,7 +88,11 @@ public sealed class ShardRoutingHandler : DelegatingHandler
                 if (!router.IsStillTheWay(table, entry, instance.Requests, turn))
                     continue;
                 if (await AttemptAsync(routed, entry, instance, turn, late.Token).ConfigureAwait(false) is { } answer)
+                {
+                    isAnswered = HttpAttempt.OutcomeOf(answer) == AttemptOutcome.Completed;
                     return answer;
+                }
+                hasWaited = true;
                 await new RetryDelay(router, options.RetryMin, options.RetryMax, time, dice)
                     .WaitAsync(routed, table, entry.Shard, instance.Requests, late.Token).ConfigureAwait(false);
             }
@@ -93,6 +101,12 @@ public sealed class ShardRoutingHandler : DelegatingHandler
             when (late.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
             throw routed.Late("got no response", deadline);
+        }
+        finally
+        {
+            // A cancellation counts only if the request was already failing.
+            if (!isAnswered && CountsFailures && (hasWaited || !cancellationToken.IsCancellationRequested))
+                routed.CountUnanswered();
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Divvy.Client.Metering;
 using Divvy.Client.Overload;
 using Divvy.Client.Peers;
 using Divvy.Client.Servers;
@@ -29,6 +30,7 @@ public sealed class ShardRouter : IAsyncDisposable
     private readonly Lock gate = new();
     private readonly ConcurrentDictionary<string, InstanceLanes> lanes = new(StringComparer.Ordinal);
     private readonly ProbeLoop probes;
+    private readonly TrafficReporter reporter;
     private RoutingTable table = RoutingTable.Empty;
     private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task? running;
@@ -55,6 +57,7 @@ public sealed class ShardRouter : IAsyncDisposable
         this.dice = dice ?? Random.Shared;
         this.logger = logger ?? NullLogger<ShardRouter>.Instance;
         probes = new ProbeLoop(this, this.logger);
+        reporter = new TrafficReporter(options.Namespace, "", servers, this.time);
     }
 
     public string Namespace => options.Namespace;
@@ -70,6 +73,9 @@ public sealed class ShardRouter : IAsyncDisposable
     internal ServerChannels Servers => servers;
 
     internal Random Dice => dice;
+
+    /// <summary>Counts the requests that reach no owner, and those of a gateway.</summary>
+    internal TrafficMeter Traffic => reporter.Meter;
 
     /// <summary>The id of the cluster that the table is of; null: its servers have not named one.</summary>
     internal string? Cluster { get; private set; }
@@ -98,6 +104,7 @@ public sealed class ShardRouter : IAsyncDisposable
             if (running is not null)
                 throw new InvalidOperationException($"the router of {options.Namespace} was already started");
             running = RunAsync(stopping.Token);
+            _ = reporter.RunAsync(stopping.Token);
         }
     }
 
@@ -143,6 +150,10 @@ public sealed class ShardRouter : IAsyncDisposable
         }
         return lanes.GetOrAdd(address, static (_, time) => new InstanceLanes(time), time);
     }
+
+    /// <summary>Counts a request that has failed without a response from the owner of its shard or key.</summary>
+    internal void CountUnanswered(ShardId? shard, string? key) => Traffic.RecordUnanswered(
+        (shard is { } named ? Find(named) : Table.IsListed ? null : Find(key))?.Shard);
 
     /// <inheritdoc cref="RequestLane.TakeUnanswered"/>
     internal List<string> TakeUnanswered(long ageMs) =>
@@ -251,6 +262,8 @@ public sealed class ShardRouter : IAsyncDisposable
             Credential = PeerCredential.Of(update.Credential, Credential) ?? Credential;
             if (update.Probes is { } targets)
                 probe(targets);
+            if (update.KeepsHistory)
+                reporter.Enable();
             var before = Table;
             foreach (var route in update.Routes)
                 PassLimits(before.Find(new ShardId(route.Shard))?.Address, route.Owner?.Address);

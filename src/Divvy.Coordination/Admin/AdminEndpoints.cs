@@ -44,6 +44,7 @@ internal sealed class AdminEndpoints(AdminServices services)
         MapInstances(api.MapGroup("/namespaces/{ns}/instances"));
         MapShards(api.MapGroup("/namespaces/{ns}/shards"));
         MapRanges(api.MapGroup("/namespaces/{ns}/shards"));
+        new HistoryEndpoints(services).Map(api.MapGroup("/namespaces/{ns}"));
         new ValueEndpoints(new ValueAdmin(services)).Map(api.MapGroup("/namespaces/{ns}/values"));
         api.MapGet("/namespaces/{ns}/plan", (string ns) => Ok(namespaces.Preview(ns), AdminJson.Default.PlanView))
             .Describe<PlanView>(AccessRule.View, "plan", "Previews the current plan without running it.");

@@ -24,6 +24,7 @@ public static class AdminRules
     public static readonly AccessRule Renew = new(AccessRole.Host) { IsOfAnyNamespace = true };
     public static readonly AccessRule ReadAudit = new(AccessRole.Operate) { IsOfAnyNamespace = true };
 
+    internal static readonly AccessRule ChangeLinks = new(AccessRole.Admin, "links");
     internal static readonly AccessRule GetValue = OfValues(AccessRole.Operate, "get");
     internal static readonly AccessRule ListValues = OfValues(AccessRole.Operate, "list");
     internal static readonly AccessRule ExportValues = OfValues(AccessRole.Operate, "export", "from");

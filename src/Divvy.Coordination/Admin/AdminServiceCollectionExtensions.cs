@@ -22,7 +22,7 @@ public static class AdminServiceCollectionExtensions
         services.AddProblemDetails();
         services.Configure<JsonOptions>(json => json.SerializerOptions.TypeInfoResolver =
             JsonTypeInfoResolver.Combine(
-                AdminJson.Default, ValueJson.Default, json.SerializerOptions.TypeInfoResolver));
+                AdminJson.Default, ValueJson.Default, HistoryJson.Default, json.SerializerOptions.TypeInfoResolver));
         return services;
     }
 }

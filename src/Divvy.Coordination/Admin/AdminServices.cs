@@ -2,6 +2,7 @@ using Divvy.Access.Audit;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Control;
 using Divvy.Coordination.Health;
+using Divvy.Coordination.History;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Listing;
 using Divvy.Coordination.Mirror;
@@ -32,6 +33,8 @@ internal sealed record AdminServices
     public required ListedShards Listed { get; init; }
 
     public required ReportExchange Reports { get; init; }
+
+    public required ClusterHistory History { get; init; }
 
     public required SessionHub Sessions { get; init; }
 

@@ -1,4 +1,6 @@
 using Divvy.Access.Roles;
+using Divvy.Coordination.History.Views;
+using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Safety;
 
 namespace Divvy.Coordination.Admin;
@@ -21,7 +23,15 @@ internal sealed class SafetyAdmin(AdminServices services)
         var spaces = name is null
             ? snapshot.Names.Where(one => caller.May(AccessRole.View, one)).Select(snapshot.Get)
             : [services.Find(name)];
-        return DeployJudge.Judge(
+        var verdict = DeployJudge.Judge(
             store, spaces.Select(space => NamespaceFacts.Of(space, services.Health.At(space.Name), snapshot)));
+        return FailureVerdict.Add(verdict, FindFailing(spaces));
     }
+
+    public List<(string Space, FailingView Failing)> FindFailing(IEnumerable<NamespaceSnapshot> spaces) =>
+    [
+        .. from space in spaces
+           from failing in new HistoryReader(services.History).FindFailing(space)
+           select (space.Name, failing),
+    ];
 }

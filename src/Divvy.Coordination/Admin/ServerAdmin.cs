@@ -1,4 +1,3 @@
-using System.Reflection;
 using Divvy.Client.Etcd;
 
 namespace Divvy.Coordination.Admin;
@@ -19,8 +18,7 @@ internal sealed class ServerAdmin(AdminServices services)
         return new ServerView
         {
             Id = services.Options.ServerId,
-            Version = typeof(ServerAdmin).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
-                ?.InformationalVersion.Split('+')[0] ?? "unknown",
+            Version = ServerVersion.Current,
             Store = services.Store.Endpoints,
             Revision = snapshot.Revision.Value,
             Sessions = services.Sessions.Count,

@@ -101,6 +101,12 @@ public sealed record NamespaceConfig
     /// <summary>The keys that gateways do not mitigate when they are hot.</summary>
     public IReadOnlyList<string>? UncooledKeys { get; init; }
 
+    /// <summary>The URL template that leads from the console to the namespace's logs. Default: none.</summary>
+    public string? LogsUrl { get; init; }
+
+    /// <summary>The URL template that leads from the console to the namespace's traces. Default: none.</summary>
+    public string? TracesUrl { get; init; }
+
     /// <summary>The namespace is being removed: its shards close, then the configuration goes (R9).</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Deleting { get; init; }

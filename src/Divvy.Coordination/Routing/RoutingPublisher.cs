@@ -69,7 +69,10 @@ internal sealed class RoutingPublisher(
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, limit.Stopping);
         var caller = context.FindFeature<Caller>();
         var subscriber = new RoutingSubscriber(
-            request.UsesCredentials ? new CredentialIssuer(request.Namespace, caller) : null, large);
+            request.UsesCredentials ? new CredentialIssuer(request.Namespace, caller) : null, large)
+        {
+            KeepsHistory = options.TakesReports,
+        };
         var number = Interlocked.Increment(ref lastSubscriber);
         try
         {

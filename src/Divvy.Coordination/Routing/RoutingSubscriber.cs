@@ -22,6 +22,8 @@ internal sealed class RoutingSubscriber(CredentialIssuer? issuer, LargeTables la
     private bool snapshotDue = true;
     private bool probesDue = true;
 
+    public bool KeepsHistory { get; init; }
+
     public bool IsSnapshotDue => Volatile.Read(ref snapshotDue);
 
     public void Observe(NamespaceDelta change)
@@ -81,7 +83,7 @@ internal sealed class RoutingSubscriber(CredentialIssuer? issuer, LargeTables la
             {
                 snapshotDue = false;
                 dirty.Clear();
-                update.Snapshot = true;
+                (update.Snapshot, update.KeepsHistory) = (true, KeepsHistory);
                 var routes = space.Shards.Values.Select(shard => ToRoute(shard, space));
                 if (space.Shards.Count >= LargeTables.MinShards && takenOver.Count == 0)
                     large.Finish(update, space, routes);

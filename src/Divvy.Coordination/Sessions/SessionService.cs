@@ -114,6 +114,7 @@ internal sealed class SessionService(
             Layout = RoleMessages.ToMessage(space.Config.Layout),
             ActivationTimeoutMs = space.Config.ToDeadlines().ActivationTimeoutMs,
             TakesReports = options.TakesReports,
+            KeepsHistory = options.TakesReports,
             Cluster = services.Mirror.Current.Cluster.Id,
         };
         if (registration.Resumed)

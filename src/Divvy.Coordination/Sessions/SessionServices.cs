@@ -6,6 +6,7 @@ using Divvy.Coordination.Reports;
 using Divvy.Coordination.Steps;
 using Divvy.Coordination.Streams;
 using Divvy.Coordination.Telemetry;
+using Divvy.Core.Identity;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Coordination.Sessions;
@@ -36,6 +37,9 @@ internal sealed record SessionServices
     public required ProgressRegistry Progress { get; init; }
 
     public required Departures Departures { get; init; }
+
+    /// <summary>Told of each session that its instance closes, with its namespace.</summary>
+    public Action<string, SessionRef>? Closing { get; init; }
 
     public required RedistributionTracker Redistributions { get; init; }
 

@@ -152,6 +152,7 @@ internal sealed class SessionStream(string space, SessionRef session, SessionOut
     {
         logger.Deregistered(session, space);
         services.Departures.Note(session.Session);
+        services.Closing?.Invoke(space, session);
         await services.Registrar.DeregisterAsync(session.Session, cancellationToken).ConfigureAwait(false);
         outbox.End("deregistered");
     }

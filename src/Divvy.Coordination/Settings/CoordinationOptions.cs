@@ -75,7 +75,10 @@ public sealed record CoordinationOptions
     /// <summary>Whether this is the only node of its cluster, so that no other instance is about to register.</summary>
     internal Func<bool>? IsOnlyNode { get; init; }
 
-    /// <summary>Whether instances are asked to send reports for the console. Default: false.</summary>
+    /// <summary>The other servers, if the store is embedded.</summary>
+    internal IServerPeers? Peers { get; init; }
+
+    /// <summary>Whether the server keeps a history, and asks instances for reports. Default: false.</summary>
     public bool TakesReports { get; init; }
 
     /// <summary>Returns the IDs of the in-process store member and of the members it is connected to. If null, each

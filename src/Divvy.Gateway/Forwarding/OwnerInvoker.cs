@@ -22,6 +22,7 @@ internal static class OwnerInvoker
         var routing = new ShardRoutingOptions { Deadline = limits.Deadline };
         return new HttpMessageInvoker(new ShardRoutingHandler(router, routing, time)
         {
+            CountsFailures = false,
             InnerHandler = new InstanceGuard(0.9 * limits.Deadline, instances, time)
             {
                 InnerHandler = Sockets(limits),

@@ -55,6 +55,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
         Leases = new LeaseRequests(State, leaseKeeper, leaseIds, replica, leader);
         Members = new MemberRequests(State, replica, leader, options.RequestTimeout, timeProvider);
         DiskReports = new DiskReports(id, State, replica, logger);
+        Guests = new GuestRequests(replica);
         Version = new ClusterVersion(id, State, replica, timeProvider);
     }
 
@@ -76,6 +77,8 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
     public SnapshotUpkeep Snapshots { get; }
 
     public DiskReports DiskReports { get; }
+
+    public GuestRequests Guests { get; }
 
     public ClusterVersion Version { get; }
 
@@ -259,6 +262,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
 
     ValueTask<ReadOnlyMemory<byte>> IReplicatedState.AnswerPeerAsync(ReadOnlyMemory<byte> request) =>
         DiskReports.IsRequest(request) ? new(DiskReports.Respond())
+        : GuestRequests.IsRequest(request) ? new(Guests.Respond(request))
         : ClusterVersion.IsRequest(request) ? new(Version.Respond())
         : leader.AnswerPeerAsync(request);
 }

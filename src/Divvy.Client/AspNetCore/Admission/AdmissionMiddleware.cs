@@ -169,6 +169,7 @@ internal sealed class AdmissionMiddleware(ShardHost host, ShardRouter? router = 
         try
         {
             await RunAsync(context, admission, key, headers.Key, next).ConfigureAwait(false);
+            FailedResponses.Check(context.Response, admission);
             isReleased = await gated.TryFinishAsync(context.RequestAborted).ConfigureAwait(false);
         }
         catch (OwnershipLostException lost)
@@ -179,14 +180,19 @@ internal sealed class AdmissionMiddleware(ShardHost host, ShardRouter? router = 
         catch (Exception failure)
         {
             context.RequestServices?.GetService<IFailureObserver>()?.Observe(context, failure);
+            FailedResponses.CheckThrown(context, admission);
             throw;
         }
         finally
         {
             context.Features.Set(direct);
         }
-        if (!isReleased)
-            await WithholdAsync(context, admission, wasExecuted).ConfigureAwait(false);
+        if (isReleased)
+            return;
+        // A router retries, and counts the request itself if it gives up.
+        if (!headers.IsRouted)
+            router?.Traffic.RecordUnanswered(admission.Shard);
+        await WithholdAsync(context, admission, wasExecuted).ConfigureAwait(false);
     }
 
     private async ValueTask RunAsync(

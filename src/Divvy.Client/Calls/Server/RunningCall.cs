@@ -144,7 +144,10 @@ internal sealed class RunningCall<TRequest, TReply> : RunningCall
         End(status == CallStatus.HandlerFailed ? failure.GetType().Name : status.ToString());
         var refusal = HandlerFailures.Describe<TRequest>(failure, Line.Door.Options.Serializer);
         if (status == CallStatus.HandlerFailed && refusal.ErrorName is null)
+        {
+            Admission.NoteFailure();
             Line.Door.Log.HandlerFailed(failure, method.Name, Admission.Shard, Key);
+        }
         Line.Refuse(Number, status, refusal, Admission);
         Leave();
     }

@@ -14,6 +14,9 @@ internal sealed class HostReporter(ProgressTracker progress)
     /// <summary>Of a stream's worker. Called by one thread at a time.</summary>
     public Func<IEnumerable<LeaseReport>> Leases { get; set; } = static () => [];
 
+    /// <summary>Called when a server says that it keeps a history.</summary>
+    public Action? HistoryOffered { get; set; }
+
     /// <summary>A call of the handler has ended, with an error or with null.</summary>
     public void Note(HandlerKind kind, TimeSpan took, string? error)
     {

@@ -135,6 +135,8 @@ internal sealed class SessionStream(
         session = new SessionId(registered.Session);
         ttlMs = registered.TtlMs;
         takesReports = registered.TakesReports;
+        if (registered.KeepsHistory)
+            Reporter.HistoryOffered?.Invoke();
         directory.Cluster = registered.Cluster;
         Verifier.Apply(registered.PeerAccess);
         LimitActivation(registered.ActivationTimeoutMs);

@@ -1,0 +1,11 @@
+using System.Reflection;
+
+namespace Divvy.Coordination;
+
+/// <summary>The version of this server, without the commit.</summary>
+internal static class ServerVersion
+{
+    public static string Current { get; } =
+        typeof(ServerVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
+            ?.InformationalVersion.Split('+')[0] ?? "unknown";
+}

@@ -81,27 +81,68 @@ function amount(value, unit) {
     return `${short(value / 1000 ** power)} ${['', 'k', 'M', 'G', 'T'][power]}${{ decbytes: 'B', Bps: 'B/s' }[unit] ?? ''}`.trim();
 }
 
+const markColours = { lost: 'unserved', election: 'activating', version: 'closing', moves: 'yielding' };
+
 customElements.define('divvy-chart', class extends Drawing {
-    draw({ times, series }, width) {
-        const [pen, left, floor, end] = [this.begin(width, 130), 56, 108, times.at(-1) ?? Date.now()];
+    constructor() {
+        super();
+        this.canvas.onmousemove = ({ offsetX }) => {
+            const near = this.data?.frame?.marks.filter(({ time }) => Math.abs(this.x(time) - offsetX) < 6) ?? [];
+            this.canvas.title = near.slice(0, 6).map(({ time, text }) => `${clock(time)} ${text}`).join('\n');
+        };
+        this.canvas.onclick = ({ offsetX }) => {
+            if (!this.data?.frame || !this.getAttribute('link')) return;
+            const { from, to } = this.data.frame;
+            this.go('at', Math.round((from + (to - from) * (offsetX - this.x(from)) / (this.x(to) - this.x(from))) / 1000));
+        };
+    }
+
+    // Shades the times for which no line has a value, but not the newest reports, which may still come.
+    shadeGaps({ times, series, frame }, floor) {
+        const isEmpty = i => series.every(values => values[i] === null);
+        this.pen.fillStyle = this.colour('line');
+        for (let i = 0, start; i < times.length && series.length; i++) {
+            if (isEmpty(i)) start ??= times[i];
+            if (start === undefined || (isEmpty(i) && i < times.length - 1)) continue;
+            if (!isEmpty(i) || frame.to - start > 15000 + frame.step)
+                this.pen.fillRect(this.x(start), 8, this.x(times[i]) - this.x(start), floor - 8);
+            start = undefined;
+        }
+    }
+
+    mark({ time, kind }, floor) {
+        const [x, colour] = [Math.min(this.x(time), this.x(this.data.frame.to)), markColours[kind] ?? 'quiet'];
+        this.pen.setLineDash([2, 4]);
+        this.line(colour, 1, [[x, 4], [x, floor]]);
+        this.pen.setLineDash([]);
+        this.dot(colour, x, 4, 3.5);
+    }
+
+    draw({ times, series, colours, frame }, width) {
+        const [pen, left, floor, end] = [this.begin(width, 130), 56, 108, frame?.to ?? times.at(-1) ?? Date.now()];
         const highest = Math.max(0, ...series.flat()) || 1;
         const top = [1, 2, 3, 4, 6, 8, 10].map(step => step * 10 ** Math.floor(Math.log10(highest))).find(step => step >= highest);
-        const x = this.axis(Math.min(times[0] ?? end, end - 30000), end, left, width - 4, floor + 14);
+        const x = this.x = this.axis(frame?.from ?? Math.min(times[0] ?? end, end - 30000), end, left, width - 4, floor + 14);
+        this.canvas.style.cursor = frame && this.getAttribute('link') ? 'zoom-in' : '';
+        if (frame) this.shadeGaps(this.data, floor);
         const y = value => floor - (floor - 8) * value / top + 0.5;
         for (const value of [0, top / 2, top]) {
             this.line('line', 1, [[left, y(value)], [width, y(value)]]);
             this.label(amount(value, this.getAttribute('unit')), left - 8, y(value), 'right');
         }
+        // The most important last, so that they cover the others.
+        for (const mark of frame?.marks.toSorted((one, other) => (one.kind === 'lost') - (other.kind === 'lost')) ?? [])
+            this.mark(mark, floor);
         series.forEach((values, index) => {
             // Nothing is drawn across a time in which nothing was measured.
             const runs = [[]];
             values.forEach((value, i) => {
-                if (value === null || times[i] - times[i - 1] > 30000) runs.push([]);
+                if (value === null || times[i] - times[i - 1] > (frame?.step ?? 30000)) runs.push([]);
                 if (value !== null) runs.at(-1).push([x(times[i]), y(value)]);
             });
             for (const run of runs.filter(run => run.length)) {
-                this.dot(index, ...run.at(-1), 2.5);
-                this.line(index, 1.75, run);
+                this.dot(colours[index], ...run.at(-1), 2.5);
+                this.line(colours[index], 1.75, run);
                 pen.lineTo(run.at(-1)[0], floor);
                 pen.lineTo(run[0][0], floor);
                 pen.globalAlpha = 0.14 / series.length;
@@ -122,21 +163,22 @@ customElements.define('divvy-lanes', class extends Drawing {
         };
     }
 
-    draw({ lanes, marks, at }, width) {
+    draw({ lanes, marks, at, colours }, width) {
         const pitch = lanes.length > 8 ? 20 : 30;
         const floor = lanes.length * pitch;
         const pen = this.begin(width, floor + 22);
         this.spots = [];
         if (!lanes.length) return;
         const names = lanes.map(name => name.length > 28 ? `…${name.slice(-27)}` : name);
-        const left = Math.max(...names.map(name => pen.measureText(name).width)) + 14;
+        const left = Math.max(...names.map(name => pen.measureText(name).width)) + 28;
         const times = marks.map(([time]) => time);
         const [first, last] = [Math.min(...times), Math.max(...times)];
         const margin = Math.max(1000, (last - first) / 30);
         const [x, y] = [this.axis(first - margin, last + margin, left, width, floor + 12), lane => (lane + 0.5) * pitch];
         names.forEach((name, lane) => {
             Object.assign(pen, { fillStyle: this.colour('page') }).fillRect(left, lane * pitch + 2, width, pitch - 4);
-            this.label(name, 0, y(lane), 'left');
+            if (lane < colours.length) this.dot(colours[lane], 4, y(lane), 4);
+            this.label(name, 14, y(lane), 'left');
         });
         if (at) this.line('ink', 1, [[x(at), 0], [x(at), floor]]);
         for (const [time, from, to, colour, sequence] of marks) {
@@ -230,7 +272,7 @@ customElements.define('divvy-map', class extends Drawing {
     }
 
     // A picture with a pixel for each shard: a frame only has to scale it.
-    paint({ count, owners, zones, phases, at }, rows) {
+    paint({ count, owners, colours, zones, phases, at }, rows) {
         const parts = name => [1, 3, 5].map(i => parseInt(this.colour(name).substr(i, 2), 16));
         const pixel = ([red, green, blue]) => red | green << 8 | blue << 16;
         const [palette, ofPhase] = [[...Array(12).keys()], phases].map(names => names.map(name => pixel(parts(name))));
@@ -238,7 +280,7 @@ customElements.define('divvy-map', class extends Drawing {
         const ramp = [...Array(256).keys()].map(heat =>
             pixel(stops[heat >> 7].map((low, i) => low + (stops[(heat >> 7) + 1][i] - low) * (heat & 127) / 127)));
         const colourOf = {
-            owner: (_, owner) => palette[owner % 12] ?? nobody,
+            owner: (_, owner) => palette[colours[owner]] ?? nobody,
             zone: (_, owner) => palette[zones[owner] % 12] ?? nobody,
             phase: i => ofPhase[at(i, 2)],
             heat: i => ramp[at(i, 3)],
@@ -249,8 +291,22 @@ customElements.define('divvy-map', class extends Drawing {
             const owner = this.ownerOf(i);
             pixels[i] = colourOf(i, owner) | (only && owners[owner] !== only ? 30 : 255) << 24;
         }
+        this.pixels = pixels;
         this.picture = new OffscreenCanvas(this.columns, rows);
         this.picture.getContext('2d').putImageData(image, 0, 0);
+    }
+
+    // Writes each shard's name into its cell, if it fits, in black or white.
+    name(from, to, corner) {
+        const { pen, size } = this;
+        pen.textAlign = 'center';
+        for (let i = from; i < to; i++) {
+            const [name, pixel, [x, y]] = [this.nameOf(i), this.pixels[i], corner(i)];
+            if (pen.measureText(name).width > size - 4) continue;
+            const brightness = 0.3 * (pixel & 255) + 0.59 * (pixel >> 8 & 255) + 0.11 * (pixel >> 16 & 255);
+            pen.fillStyle = pixel >>> 24 < 255 ? this.colour('quiet') : brightness > 125 ? '#000' : '#fff';
+            pen.fillText(name, x + size / 2, y + size / 2);
+        }
     }
 
     draw(data, width) {
@@ -275,6 +331,7 @@ customElements.define('divvy-map', class extends Drawing {
             for (let column = 1; column < columns; column++) pen.clearRect(corner(column)[0] - 1, 0, gap, height);
             for (let row = first + 1; row < first + shown; row++) pen.clearRect(0, corner(row * columns)[1] - 1, width, gap);
         }
+        if (size >= 22) this.name(first * columns, Math.min(data.count, (first + shown) * columns), corner);
         for (const [x, y] of [chosen, this.cursor].filter(i => i >= 0).map(corner)) {
             const out = size < 10 ? 5 : 0;
             for (const [colour, lineWidth] of [['card', 6], ['ink', 2.5]])

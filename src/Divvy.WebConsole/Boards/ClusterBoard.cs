@@ -61,6 +61,10 @@ internal sealed class ClusterBoard : IDisposable
         return store.GetAsync();
     }
 
+    /// <summary>For a page that has opened the namespace.</summary>
+    public int ColourOf(string? name, string instance) =>
+        boards.GetValueOrDefault(name ?? "")?.Colours.Of(instance) ?? 0;
+
     public void Void(string? name) => boards.GetValueOrDefault(name ?? "")?.Void();
 
     public void Dispose() => scraper.Dispose();

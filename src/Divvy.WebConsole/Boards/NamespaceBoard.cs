@@ -1,5 +1,6 @@
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Admin;
+using Divvy.Coordination.History.Views;
 using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Safety;
 using Divvy.Rpc.Sharding;
@@ -22,11 +23,14 @@ internal sealed class NamespaceBoard
     {
         (this.name, this.services) = (name, services);
         var time = services.Time;
+        Colours = new InstanceColours(() => services.Mirror.Current.Get(name));
+        History = new(time, static () => TimeSpan.FromSeconds(ShortestLifeSeconds), _ =>
+            Task.FromResult(Reader.Read(Space)));
         var load = Paced<FleetLoad>(10_000, _ => Task.FromResult(FleetLoad.Of(Space)));
         Facts = Paced<NamespaceFacts>(100_000, _ =>
             Task.FromResult(NamespaceFacts.Of(Space, services.Health.At(name), services.Mirror.Current)));
         Shards = Paced<ShardDigest>(35_000, async before =>
-            new(Space, await load.GetAsync(), services.Health.At(name), before, time.GetUtcNow()));
+            new(Space, await load.GetAsync(), services.Health.At(name), before, Colours));
         // A large plan takes a second, and the pool may have no second thread for requests.
         Plan = Paced<PlanDigest>(3_000, _ => Task.Factory.StartNew(
             () => PlanDigest.Of(Space, services.Health.At(name)),
@@ -43,6 +47,12 @@ internal sealed class NamespaceBoard
     /// <exception cref="AdminException">It is gone.</exception>
     public NamespaceSnapshot Space => services.Find(name);
 
+    public InstanceColours Colours { get; }
+
+    public HistoryReader Reader => new(services.History);
+
+    public SharedView<HistoryView> History { get; }
+
     public SharedView<NamespaceFacts> Facts { get; }
 
     public SharedView<ShardDigest> Shards { get; }
@@ -56,6 +66,14 @@ internal sealed class NamespaceBoard
     public SharedView<ReportDigest> Reports { get; }
 
     public SharedView<IReadOnlyList<LeaseRow>> Leases { get; }
+
+    /// <summary>The charts for the period that a page's address names.</summary>
+    public async Task<(Period Period, HistoryCharts Charts)> ChartAsync(string? span = null, string? at = null)
+    {
+        var view = await History.GetAsync();
+        var period = Period.Of(span, at, view.Since.ToUnixTimeSeconds(), services.History.Now);
+        return (period, new HistoryCharts(services.History, period, view.Marks));
+    }
 
     public void Void()
     {

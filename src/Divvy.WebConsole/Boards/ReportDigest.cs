@@ -19,11 +19,6 @@ internal sealed class ReportDigest
             .. Gateways.SelectMany(report => report.HotKeys).GroupBy(key => key.Key).Select(Sum)
                 .OrderByDescending(key => key.PerSecond),
         ];
-        Traffic = (before?.Traffic ?? Trend.Empty).Add(now, Gateways.Count == 0 ? [] :
-        [
-            ("requested", Gateways.Sum(report => report.Demand)),
-            ("reached an owner", Gateways.Sum(report => report.Load)),
-        ]);
         var workers = Instances.Where(one => one.Value.Leases.Count > 0).ToList();
         Lag = (before?.Lag ?? Trend.Empty).Add(now, workers
             .Select(one => (one.Key, Ms: (double)one.Value.Leases.Max(lease => lease.LagMs)))
@@ -38,8 +33,6 @@ internal sealed class ReportDigest
 
     /// <summary>Each summed over the gateways that find it hot, the most wanted first.</summary>
     public IReadOnlyList<HotKeyReport> HotKeys { get; }
-
-    public Trend Traffic { get; }
 
     public Trend Lag { get; }
 

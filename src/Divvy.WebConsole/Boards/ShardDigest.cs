@@ -18,7 +18,7 @@ internal sealed class ShardDigest
     private readonly Lazy<ShardMap> map;
 
     public ShardDigest(
-        NamespaceSnapshot space, FleetLoad load, FleetHealth health, ShardDigest? before, DateTimeOffset now)
+        NamespaceSnapshot space, FleetLoad load, FleetHealth health, ShardDigest? before, InstanceColours colours)
     {
         (Space, Load) = (space, load);
         var live = space.Instances.Values.ToList();
@@ -26,7 +26,7 @@ internal sealed class ShardDigest
             && before.Space.Instances == space.Instances && before.Load == load;
         Cells = isSame ? before!.Cells : ShardCell.AllOf(space, load);
         var isNumbered = space.Config!.Layout == NamespaceLayout.Fixed && space.Config.Shards == Cells.Length;
-        map = isSame ? before!.map : new(() => new ShardMap(Cells, live, isNumbered));
+        map = isSame ? before!.map : new(() => new ShardMap(Cells, live, isNumbered, colours));
         notable = isSame ? before!.notable : new();
         var sums = new (int Shards, ShardDemand Demand)[live.Count + 1];
         foreach (var cell in Cells)
@@ -39,9 +39,6 @@ internal sealed class ShardDigest
             .. space.Statuses.Where(said => !space.Instances.ContainsKey(said.Key)).Select(said => new InstanceRow(
                 said.Key.Value, null, NamespaceSettings.ToWord(said.Value), InstanceHealth.Well, 0, default)),
         ];
-        var rows = Instances.Take(live.Count).ToList();
-        Requests = (before?.Requests ?? Trend.Empty).Add(now, rows.Select(row => (row.Id, row.Demand.Requests)));
-        RequestMs = (before?.RequestMs ?? Trend.Empty).Add(now, rows.Select(row => (row.Id, row.RequestMs ?? 0)));
     }
 
     public NamespaceSnapshot Space { get; }
@@ -53,10 +50,6 @@ internal sealed class ShardDigest
 
     /// <summary>Those that live come first, in the order of <see cref="ShardCell.Owner"/>.</summary>
     public IReadOnlyList<InstanceRow> Instances { get; }
-
-    public Trend Requests { get; }
-
-    public Trend RequestMs { get; }
 
     public ShardMap Map => map.Value;
 

@@ -7,7 +7,8 @@ namespace Divvy.WebConsole.Boards;
 /// <summary>The shards of a namespace as a browser fetches them, and what the map's legend needs. Immutable.</summary>
 internal sealed class ShardMap
 {
-    public ShardMap(ShardCell[] cells, IReadOnlyList<MirroredInstance> instances, bool isNumbered)
+    public ShardMap(
+        ShardCell[] cells, IReadOnlyList<MirroredInstance> instances, bool isNumbered, InstanceColours colours)
     {
         Zones = [.. instances.Select(one => one.Record.Zone).Distinct().Order(StringComparer.Ordinal)];
         Hottest = cells.Length == 0 ? 0 : cells.Max(cell => cell.Demand.Requests);
@@ -25,6 +26,7 @@ internal sealed class ShardMap
             bytes,
             isNumbered ? null : Array.ConvertAll(cells, cell => cell.Record.Shard.Value),
             [.. instances.Select(one => one.Ref.Instance.Value)],
+            [.. instances.Select(one => colours.Of(one.Ref.Instance.Value))],
             [.. instances.Select(one => Array.IndexOf(Zones, one.Record.Zone))],
             ShardCell.Phases);
         Json = JsonSerializer.SerializeToUtf8Bytes(data, CanvasJson.Default.MapData);

@@ -38,7 +38,7 @@ internal static class Timeline
     }
 
     /// <summary>A lane for each of the instances that take part most, and one for all others.</summary>
-    public static string LanesOf(IReadOnlyList<EventView> steps, EventView? chosen)
+    public static string LanesOf(IReadOnlyList<EventView> steps, EventView? chosen, Func<string, int> colourOf)
     {
         var all = steps.SelectMany(step => new[] { step.From, step.To }).OfType<string>().CountBy(id => id).ToList();
         var lanes = all.OrderByDescending(one => one.Value).Take(MaxLanes).Select(one => one.Key)
@@ -49,10 +49,12 @@ internal static class Timeline
                 step.Time.ToUnixTimeMilliseconds(), LaneOf(step.From), LaneOf(step.To), ColourOf(step), step.Sequence,
             })
             .DistinctBy(mark => (mark[0], mark[1], mark[2], mark[3])).ToArray();
+        int[] colours = [.. lanes.Select(colourOf)];
         if (all.Count > MaxLanes)
             lanes.Add($"{all.Count - MaxLanes} more");
         return JsonSerializer.Serialize(
-            new LaneData([.. lanes], marks, chosen?.Time.ToUnixTimeMilliseconds()), CanvasJson.Default.LaneData);
+            new LaneData([.. lanes], marks, chosen?.Time.ToUnixTimeMilliseconds(), colours),
+            CanvasJson.Default.LaneData);
 
         int LaneOf(string? id) => id is null ? -1 : lanes.IndexOf(id) is >= 0 and var lane ? lane : MaxLanes;
     }

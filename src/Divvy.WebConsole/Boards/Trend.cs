@@ -2,7 +2,8 @@ using System.Text.Json;
 
 namespace Divvy.WebConsole.Boards;
 
-/// <summary>Named values sampled over the last five minutes while the console was open. Immutable.</summary>
+/// <summary>The lines of a chart: a period of the history, or the values that were sampled in the last five minutes
+/// while the page was open. Immutable.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Trend
 {
@@ -11,11 +12,18 @@ public sealed class Trend
 
     private static readonly TimeSpan Span = TimeSpan.FromMinutes(5);
 
+    /// <summary>Idle instances report less often, so their lines end a little earlier.</summary>
+    private static readonly TimeSpan Staleness = TimeSpan.FromSeconds(15);
+
     private readonly (DateTimeOffset Time, Dictionary<string, double> Values)[] samples;
 
     private Trend((DateTimeOffset, Dictionary<string, double>)[] samples) => this.samples = samples;
 
     internal static Trend Empty { get; } = new([]);
+
+    private ChartFrame? Frame { get; init; }
+
+    private Func<string, int>? Colours { get; init; }
 
     internal IReadOnlyList<string> Names => field ??=
     [
@@ -27,22 +35,33 @@ public sealed class Trend
     internal string Json => field ??= JsonSerializer.Serialize(
         new ChartData(
             [.. samples.Select(sample => sample.Time.ToUnixTimeMilliseconds())],
-            [.. Names.Select(name => samples.Select(sample => (float?)Find(sample.Values, name)).ToArray())]),
+            [.. Names.Select(name => samples.Select(sample => (float?)Find(sample.Values, name)).ToArray())],
+            [.. Names.Select(ColourOf)],
+            Frame),
         CanvasJson.Default.ChartData);
 
-    internal double? Last(string name) => samples is [.., var last] ? Find(last.Values, name) : null;
+    internal static Trend Of(
+        SortedDictionary<long, Dictionary<string, double>> samples,
+        ChartFrame frame,
+        Dictionary<string, int> colours) =>
+        new([.. samples.Select(sample => (DateTimeOffset.FromUnixTimeSeconds(sample.Key), sample.Value))])
+        {
+            Frame = frame,
+            Colours = name => colours[name],
+        };
+
+    internal Trend InColours(Func<string, int> colours) => new(samples) { Frame = Frame, Colours = colours };
+
+    internal int ColourOf(string name) => Colours?.Invoke(name) ?? Names.TakeWhile(other => other != name).Count();
+
+    internal double? Last(string name) => samples.Reverse()
+        .TakeWhile((sample, index) => index == 0 || (Frame is not null && samples[^1].Time - sample.Time < Staleness))
+        .Select(sample => Find(sample.Values, name)).FirstOrDefault(value => value is not null);
 
     internal Trend Add(DateTimeOffset time, IEnumerable<(string Series, double Value)> values) => new(
     [
         .. samples.Where(sample => sample.Time > time - Span && sample.Time < time),
         (time, values.Where(one => float.IsFinite((float)one.Value)).DistinctBy(one => one.Series).ToDictionary()),
-    ]);
-
-    internal Trend Only(string name) => new(
-    [
-        .. from sample in samples
-           where sample.Values.ContainsKey(name)
-           select (sample.Time, new Dictionary<string, double> { [name] = sample.Values[name] }),
     ]);
 
     private static double? Find(Dictionary<string, double> values, string name) =>

@@ -13,7 +13,12 @@ internal static class Links
         $"{Root}/{page}" + QueryString.Create(more.Prepend((Name: "ns", Value: space))
             .Where(one => !string.IsNullOrEmpty(one.Value)).Select(one => KeyValuePair.Create(one.Name, one.Value)));
 
-    public static string Instance(string? space, string? id) => To("instance", space, ("id", id));
+    public static string Instance(string? space, string? id, string? session = null) =>
+        session is null ? To("instance", space, ("id", id)) : To("gone", space, ("session", session));
+
+    /// <summary>The history around a moment.</summary>
+    public static string History(string? space, DateTimeOffset at) =>
+        To("history", space, ("at", Show.Exact(at.ToUnixTimeSeconds())));
 
     public static string Shard(string? space, string? id) => To("map", space, ("shard", id));
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Divvy.Access.Text;
+using Divvy.Coordination.History.Views;
 
 namespace Divvy.WebConsole.Text;
 
@@ -53,6 +54,20 @@ internal static class Show
         (_, "Bps") => $"{Bytes(value)}/s",
         _ => Number(value),
     };
+
+    /// <summary>Where the shards of an instance went, the largest parts first.</summary>
+    public static string Destinations(GoneInstanceView gone)
+    {
+        const int MaxNamed = 4;
+        var parts = gone.Destinations.OrderByDescending(one => one.Value).Take(MaxNamed)
+            .Select(one => $"{one.Key} ({Number(one.Value)})");
+        return string.Join(", ", parts)
+            + (gone.Destinations.Count - MaxNamed is > 0 and var more ? $" and {more} more" : "");
+    }
+
+    public static string Percent(double? fraction) => fraction is null ? Nothing : $"{Number(100 * fraction)}%";
+
+    public static string Second(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", Plain);
 
     public static string Moment(DateTimeOffset? time) =>
         time?.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff", Plain) ?? Nothing;

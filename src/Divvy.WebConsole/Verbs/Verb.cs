@@ -80,6 +80,20 @@ internal sealed record Verb(
         Form = (admin, scene) => SettingFields.Of(Views.Of(scene.Space, admin.Options)),
     };
 
+    public static readonly Verb Link = new(
+        "Set links", AdminRules.ChangeLinks,
+        scene => LinkAdmin.FindFault(LinksOf(scene.Order)) is { } fault ? Outlook.Blocked(fault)
+            : scene.Order.Values.IsEmpty ? Outlook.Blocked($"enter URLs with {LinkTemplate.Placeholders}, or 'none'")
+            : new("The pages of the history, instances and shards link to these addresses."),
+        (admin, order, cancel) => new LinkAdmin(admin).ChangeAsync(order.Namespace!, LinksOf(order), cancel))
+    {
+        Form = (_, scene) =>
+        [
+            new("logs", "Logs", scene.Space.Config!.LogsUrl ?? ""),
+            new("traces", "Traces", scene.Space.Config.TracesUrl ?? ""),
+        ],
+    };
+
     public static readonly Verb Hold = Change with { Title = "Require approval", Form = (_, _) => [] };
 
     public static readonly Verb Release = Hold with { Title = "Stop requiring approval" };
@@ -148,4 +162,6 @@ internal sealed record Verb(
                 .Select(id => new ShardAdd { Id = id, Parents = ShardConsequences.Words(order["parents"]) }),
         ],
     };
+
+    private static NamespaceLinks LinksOf(Order order) => new(order["logs"], order["traces"]);
 }

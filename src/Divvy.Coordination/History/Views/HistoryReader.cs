@@ -79,7 +79,7 @@ internal sealed class HistoryReader(ClusterHistory history)
             space.Shards.GetValueOrDefault(new ShardId(shard)).Record?.Owner?.Instance.Value;
     }
 
-    private static bool IsFailing(TrafficSummary sum) =>
+    public static bool IsFailing(TrafficSummary sum) =>
         sum.Failures >= MinFailures && sum.FailedShare >= MinFailedShare;
 
     private static FailingView Describe(string? shard, string? instance, TrafficSummary sum) =>

@@ -10,8 +10,12 @@ if (args is ["mvcc-memory"])
 else if (args is ["hot-keys"])
     HotKeyReport.Print();
 else if (args is [("store-server" or "rpc-server") and var server, var port])
-    await StoreServer.RunAsync(int.Parse(port, CultureInfo.InvariantCulture), withStore: server == "store-server");
+    await StoreServer.RunAsync(Number(port), withStore: server == "store-server");
 else if (args is ["routers", var address, var space, var count])
-    await RouterCrowd.RunAsync(new Uri(address), space, int.Parse(count, CultureInfo.InvariantCulture));
+    await RouterCrowd.RunAsync(new Uri(address), space, Number(count));
+else if (args is ["traffic", var addresses, var name, var instances, var shards])
+    await TrafficCrowd.RunAsync([.. addresses.Split(',').Select(one => new Uri(one))], name, Number(instances), Number(shards));
 else
     BenchmarkSwitcher.FromAssembly(typeof(Program).Assembly).Run(args);
+
+static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);

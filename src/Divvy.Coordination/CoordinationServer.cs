@@ -231,7 +231,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         await streams.StopAsync().ConfigureAwait(false);
         await stopping.CancelAsync().ConfigureAwait(false);
         await running.WaitAsync(cancellationToken).ConfigureAwait(false);
-        await lease.DisposeAsync().ConfigureAwait(false);
+        await Task.WhenAll(lease.DisposeAsync().AsTask(), recorder.SignOffAsync()).ConfigureAwait(false);
         logger.Stopped(options.ServerId);
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Divvy.Client.Http;
+using Divvy.Client.Metering;
 using Divvy.Client.Routing;
 using Microsoft.AspNetCore.Http;
 
@@ -36,8 +37,10 @@ internal sealed class GatewayTraffic
         }
         finally
         {
-            if (responding.IsCompletedSuccessfully || !context.RequestAborted.IsCancellationRequested)
-                Count(context.Response, key, startedAt, !responding.IsCompletedSuccessfully);
+            if (context.Response.HasStarted || !context.RequestAborted.IsCancellationRequested)
+                Count(context.Response, key, startedAt, responding.IsFaulted);
+            else if (Stopwatch.GetElapsedTime(startedAt).TotalMilliseconds >= TrafficMeter.PatienceMs)
+                router.CountUnanswered(null, key);
         }
     }
 

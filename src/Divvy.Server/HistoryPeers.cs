@@ -7,6 +7,8 @@ namespace Divvy.Server;
 /// <summary>Lets the servers of an embedded store share their history over its peer connections.</summary>
 internal sealed class HistoryPeers(EmbeddedStore store) : IServerPeers
 {
+    public string Name => store.Members.All.FirstOrDefault(member => member.Id.Value == store.MemberId)?.Name ?? "";
+
     public IEnumerable<ulong> Others =>
         store.Members.All.Select(member => member.Id.Value).Where(id => id != store.MemberId);
 

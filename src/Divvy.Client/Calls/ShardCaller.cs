@@ -6,6 +6,7 @@ using Divvy.Client.Calls.Server;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Framing;
 using Divvy.Client.Http;
+using Divvy.Client.Metering;
 using Divvy.Client.Overload;
 using Divvy.Client.Routing;
 using Divvy.Core.Identity;
@@ -163,7 +164,7 @@ public sealed class ShardCaller : IDisposable
                     (request as IProtocolMessage)?.NoteRetry();
             }
         }
-        catch (Exception failure) when (IsUnanswered(failure, routed))
+        catch (Exception failure) when (IsUnanswered(failure, router.Time.NowMs() - (dueMs - deadlineMs)))
         {
             router.CountUnanswered(shard, key);
             throw;
@@ -236,13 +237,12 @@ public sealed class ShardCaller : IDisposable
         call.Return();
     }
 
-    /// <summary>The owner counts the failures of handlers. A cancellation counts if the call was already failing.
-    /// </summary>
-    private static bool IsUnanswered(Exception failure, RoutedCall? routed) => failure switch
+    /// <summary>The owner counts the failures of handlers.</summary>
+    private static bool IsUnanswered(Exception failure, long waitedMs) => failure switch
     {
         ShardCallException call => call.Failure
             is ShardCallFailure.DeadlineExceeded or ShardCallFailure.Interrupted or ShardCallFailure.Overloaded,
-        _ => failure is OperationCanceledException && routed is not null,
+        _ => failure is OperationCanceledException && waitedMs >= TrafficMeter.PatienceMs,
     };
 
     private RoutedCall Begin<TRequest>(ShardId? shard, string? key, long dueMs) =>

@@ -1,3 +1,4 @@
+using Divvy.Client.Metering;
 using Divvy.Client.Overload;
 using Divvy.Client.Routing;
 using Divvy.Core.Routing;
@@ -66,7 +67,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         var dueMs = time.NowMs() + deadlineMs;
         using var late = new CancellationTokenSource(deadline, time);
         using var given = cancellationToken.UnsafeRegister(Cancel, late);
-        var (isAnswered, hasWaited) = (false, false);
+        var isAnswered = false;
         try
         {
             while (true)
@@ -74,7 +75,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
                 var table = router.Table;
                 if (routed.Find(table) is not { Address: { } address } entry)
                 {
-                    (routed.LastReason, hasWaited) = ("it has no owner", true);
+                    routed.LastReason = "it has no owner";
                     await router.WaitForChangeAsync(table, late.Token).ConfigureAwait(false);
                     continue;
                 }
@@ -92,7 +93,6 @@ public sealed class ShardRoutingHandler : DelegatingHandler
                     isAnswered = HttpAttempt.OutcomeOf(answer) == AttemptOutcome.Completed;
                     return answer;
                 }
-                hasWaited = true;
                 await new RetryDelay(router, options.RetryMin, options.RetryMax, time, dice)
                     .WaitAsync(routed, table, entry.Shard, instance.Requests, late.Token).ConfigureAwait(false);
             }
@@ -104,8 +104,8 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         }
         finally
         {
-            // A cancellation counts only if the request was already failing.
-            if (!isAnswered && CountsFailures && (hasWaited || !cancellationToken.IsCancellationRequested))
+            if (!isAnswered && CountsFailures && (!cancellationToken.IsCancellationRequested
+                || time.NowMs() - (dueMs - deadlineMs) >= TrafficMeter.PatienceMs))
                 routed.CountUnanswered();
         }
     }

@@ -12,6 +12,10 @@ internal sealed class TrafficMeter
     /// <summary>A sample names this many shards. Its total includes all.</summary>
     public const int MaxShards = 24;
 
+    /// <summary>A caller that cancels after waiting this long has timed out. An earlier cancellation, as in hedging,
+    /// is no failure.</summary>
+    public const int PatienceMs = 1_000;
+
     /// <summary>How long a shard is still reported after its last request, and ranked first after a failure. Its rate
     /// and its share of failures then include the quiet seconds.</summary>
     private const int MemorySeconds = 60;

@@ -106,9 +106,9 @@ internal sealed class ClusterHistory
     {
         if (entry.Report is { } report && TrafficReports.FindFault(report) is null)
             Add(report, report.Origin);
-        if (entry.Mark is { } mark)
+        if (entry.Mark is { } mark && IsTime(mark.TimeMs))
             Marks.Add(mark);
-        if (entry.Gone is { } gone)
+        if (entry.Gone is { } gone && IsTime(gone.EndedMs) && IsTime(gone.LastHeardMs) && IsTime(gone.ServedAgainMs))
             Gone.Import(gone, snapshot().Get(gone.Namespace), NowMs);
         if (entry.Reporter is { } reporter)
             Traffic.Import(reporter);
@@ -123,6 +123,8 @@ internal sealed class ClusterHistory
         Marks.RemoveBefore(dayAgoMs);
         Gone.Prune(dayAgoMs, snapshot());
     }
+
+    private static bool IsTime(long timeMs) => timeMs is >= 0 and <= 1_000L * uint.MaxValue;
 
     private long? Add(TrafficReport report, long origin)
     {

@@ -63,6 +63,14 @@ internal sealed class HistoryExchange
         }
     }
 
+    /// <summary>Sends what is still queued, after <see cref="RunAsync"/> has ended. It waits only briefly.</summary>
+    public async Task FlushAsync()
+    {
+        using var late = new CancellationTokenSource(HistoryLink.BatchDelay, time);
+        await Task.WhenAll(links.Values.Select(link => link.FlushAsync(late.Token)))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     private HistoryLink LinkTo(ulong peer) =>
         links.GetOrAdd(peer, static (id, own) => new HistoryLink(id, own.peers, own.history, own.time), this);
 

@@ -54,6 +54,9 @@ internal sealed class HistoryLink(ulong peer, IServerPeers peers, ClusterHistory
         }
     }
 
+    /// <summary>Makes one attempt to send what is queued.</summary>
+    public Task FlushAsync(CancellationToken cancellationToken) => AskAsync(TakeBatch(out _), cancellationToken);
+
     private HistoryPage TakeBatch(out bool isFull)
     {
         var batch = new HistoryPage();

@@ -62,6 +62,15 @@ internal sealed class HistoryRecorder
             .ConfigureAwait(false);
     }
 
+    /// <summary>Tells the other servers that this one stops on purpose, so that its absence is no incident.</summary>
+    public Task SignOffAsync()
+    {
+        if (exchange is null || History.Marks.Find("", MarkKind.ServerStarted, startId) is null)
+            return Task.CompletedTask;
+        History.Mark("", MarkKind.ServerStopped, startId, options.ServerId, options.Peers!.Name, share: true);
+        return exchange.FlushAsync();
+    }
+
     /// <summary>A store that only serves etcd's clients keeps no history.</summary>
     private Task InUseAsync(CancellationToken cancellationToken) =>
         mirror.WaitUntilAsync(snapshot => snapshot.Names.Any(), cancellationToken);

@@ -4,6 +4,9 @@ namespace Divvy.Coordination;
 /// depends on them.</summary>
 internal interface IServerPeers
 {
+    /// <summary>The name of this server's member.</summary>
+    string Name { get; }
+
     /// <summary>The IDs of the other members, whether or not they are connected.</summary>
     IEnumerable<ulong> Others { get; }
 

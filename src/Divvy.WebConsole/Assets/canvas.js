@@ -97,17 +97,11 @@ customElements.define('divvy-chart', class extends Drawing {
         };
     }
 
-    // Shades the times for which no line has a value, but not the newest reports, which may still come.
-    shadeGaps({ times, series, frame }, floor) {
-        const isEmpty = i => series.every(values => values[i] === null);
-        this.pen.fillStyle = this.colour('line');
-        for (let i = 0, start; i < times.length && series.length; i++) {
-            if (isEmpty(i)) start ??= times[i];
-            if (start === undefined || (isEmpty(i) && i < times.length - 1)) continue;
-            if (!isEmpty(i) || frame.to - start > 15000 + frame.step)
-                this.pen.fillRect(this.x(start), 8, this.x(times[i]) - this.x(start), floor - 8);
-            start = undefined;
-        }
+    // One path for all gaps, so that neighbours join without seams.
+    shade({ gaps, step, to }, floor) {
+        Object.assign(this.pen, { fillStyle: this.colour('line') }).beginPath();
+        for (const time of gaps) this.pen.rect(this.x(time), 8, this.x(Math.min(to, time + step)) - this.x(time), floor - 8);
+        this.pen.fill();
     }
 
     mark({ time, kind }, floor) {
@@ -124,7 +118,7 @@ customElements.define('divvy-chart', class extends Drawing {
         const top = [1, 2, 3, 4, 6, 8, 10].map(step => step * 10 ** Math.floor(Math.log10(highest))).find(step => step >= highest);
         const x = this.x = this.axis(frame?.from ?? Math.min(times[0] ?? end, end - 30000), end, left, width - 4, floor + 14);
         this.canvas.style.cursor = frame && this.getAttribute('link') ? 'zoom-in' : '';
-        if (frame) this.shadeGaps(this.data, floor);
+        if (frame) this.shade(frame, floor);
         const y = value => floor - (floor - 8) * value / top + 0.5;
         for (const value of [0, top / 2, top]) {
             this.line('line', 1, [[left, y(value)], [width, y(value)]]);

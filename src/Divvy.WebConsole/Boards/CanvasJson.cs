@@ -15,8 +15,9 @@ internal sealed partial class CanvasJson : JsonSerializerContext;
 /// <param name="Frame">Null: the chart shows the samples that were taken while the page was open.</param>
 internal sealed record ChartData(long[] Times, float?[][] Series, int[] Colours, ChartFrame? Frame);
 
-/// <summary>The period of a chart from the history, the time between its samples, and what happened in it.</summary>
-internal sealed record ChartFrame(long From, long To, long Step, ChartMark[] Marks);
+/// <summary>The period of a chart from the history, the time between its samples, the samples without any
+/// report, and what happened.</summary>
+internal sealed record ChartFrame(long From, long To, long Step, long[] Gaps, ChartMark[] Marks);
 
 internal sealed record ChartMark(long Time, string Kind, string Text);
 

@@ -12,6 +12,9 @@ internal sealed class HistoryCharts(ClusterHistory history, Period period, IEnum
     /// <summary>The newest are drawn.</summary>
     private const int MaxMarks = 200;
 
+    /// <summary>An idle instance reports every ten seconds.</summary>
+    private const int LateSeconds = 12;
+
     private const int Blue = 0, Orange = 1, Green = 2, Red = 3;
 
     private readonly ChartMark[] drawn =
@@ -53,7 +56,7 @@ internal sealed class HistoryCharts(ClusterHistory history, Period period, IEnum
     {
         var now = history.Now;
         var samples = new SortedDictionary<long, Dictionary<string, double>>();
-        var step = 1;
+        var (step, reported) = (1, new HashSet<long>());
         foreach (var line in lines)
         {
             if (history.Traffic.Read(line.Key, period.From, period.To, Columns, now) is not { } read)
@@ -64,11 +67,16 @@ internal sealed class HistoryCharts(ClusterHistory history, Period period, IEnum
                 var second = Math.Max(period.From, read.From + ((long)index * step));
                 if (!samples.TryGetValue(second, out var values))
                     samples[second] = values = [];
+                if (sum.Seconds > 0)
+                    reported.Add(second);
                 if (line.Value(sum) is { } value)
                     values[line.Name] = Math.Round(value, value < 100 ? 3 : 0);
             }
         }
-        var frame = new ChartFrame(1_000 * period.From, 1_000 * period.To, 1_000L * step, drawn);
+        // The reports for the newest seconds may still come.
+        var gaps = samples.Keys.Where(second => !reported.Contains(second) && second + step < now - LateSeconds);
+        var frame = new ChartFrame(
+            1_000 * period.From, 1_000 * period.To, 1_000L * step, [.. gaps.Select(second => 1_000 * second)], drawn);
         return Trend.Of(samples, frame, lines.ToDictionary(line => line.Name, line => line.Colour));
     }
 

@@ -11,6 +11,7 @@ using Divvy.Server.Addresses;
 using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -35,7 +36,10 @@ internal sealed class TestCluster() : LocalCluster("")
     /// <summary>No instance has loaded a shard before this ends.</summary>
     public Task Loading { get; set; } = Task.CompletedTask;
 
-    public int Port => settings[0].Http.Port;
+    /// <summary>The server whose console and API the test uses.</summary>
+    public int Watched { get; set; }
+
+    public int Port => settings[Watched].Http.Port;
 
     public string Console => $"http://127.0.0.1:{Port}/console/";
 
@@ -117,26 +121,31 @@ internal sealed class TestCluster() : LocalCluster("")
     });
 
     /// <summary>An instance whose requests take so long, and which fails to load shards if it is given an error.</summary>
-    public async Task AddInstanceAsync(string space, string id, string zone = "", int requestMs = 0, string? error = null, int server = 0)
+    public async Task<WebApplication> AddInstanceAsync(
+        string space, string id, string zone = "", int requestMs = 0, string? error = null, int server = 0)
     {
-        await RunAsync(
+        var instance = await RunAsync(
             services => services.AddSingleton(new Handler(error, () => Loading)).AddShardHost<Handler>(space, options =>
             {
                 (options.InstanceId, options.Zone, options.Servers) = (id, zone, [AddressOf(server)]);
                 options.Credentials.Token = Admin;
                 options.HandlerTimeout = options.RegisterTimeout = 2 * Eventually.Patience;
             }),
-            app => app.MapGet("/", async () =>
+            app => app.MapGet("/", async (bool fail = false) =>
             {
                 await Task.Delay(requestMs);
-                return id;
+                return fail ? Results.StatusCode(500) : Results.Text(id);
             }).RequireShard(ShardKey.Query("key")));
         await Eventually.HoldsAsync(async () =>
             (await GetAsync<InstanceView[]>($"namespaces/{space}/instances")).Select(one => one.Id).ShouldContain(id));
+        return instance;
     }
 
-    public Task<WebApplication> AddGatewayAsync(string space, int server = 0) => RunAsync(
-        services => services.AddShardGateway(space, null, router => (router.Servers, router.Credentials.Token) = ([AddressOf(server)], Viewer)),
+    public Task<WebApplication> AddGatewayAsync(string space, int server = 0, TimeSpan? deadline = null) => RunAsync(
+        services => services.AddShardGateway(
+            space,
+            gateway => gateway.Deadline = deadline ?? gateway.Deadline,
+            router => (router.Servers, router.Credentials.Token) = ([AddressOf(server)], Viewer)),
         app => app.MapShardGateway("/", ShardKey.Query("key")));
 
     public Task<WebApplication> RunAsync(Action<IServiceCollection> add, Action<WebApplication>? map = null)

@@ -9,10 +9,11 @@ internal static class FailedResponses
 {
     private const string GrpcStatus = "grpc-status";
 
-    /// <summary>The endpoint has returned.</summary>
+    /// <summary>The endpoint has returned. If its caller has gone, the request counts as unanswered instead.</summary>
     public static void Check(HttpResponse response, ShardAdmission admission)
     {
-        if (response.StatusCode >= StatusCodes.Status500InternalServerError || IsGrpcError(response))
+        if ((response.StatusCode >= StatusCodes.Status500InternalServerError || IsGrpcError(response))
+            && !response.HttpContext.RequestAborted.IsCancellationRequested)
             admission.NoteFailure();
     }
 

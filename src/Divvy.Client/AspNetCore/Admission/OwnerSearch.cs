@@ -36,8 +36,6 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionM
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
-            // The caller has given up while there was no owner to respond.
-            CountUnanswered(search);
             return null;
         }
         catch (OperationCanceledException) when (late.IsCancellationRequested)
@@ -158,12 +156,9 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionM
 
     private Task UnavailableAsync(Search search, string detail)
     {
-        CountUnanswered(search);
+        router.Traffic.RecordUnanswered(router.Table.Find(search.Hash)?.Shard);
         return ShardProblems.UnavailableAsync(search.Context, host, detail, search.MayHaveRun);
     }
-
-    private void CountUnanswered(Search search) =>
-        router.Traffic.RecordUnanswered(router.Table.Find(search.Hash)?.Shard);
 
     /// <summary>One request over all its attempts.</summary>
     private sealed class Search(HttpContext context, ShardRequestHeaders headers, string key) : RetryState

@@ -1,6 +1,8 @@
 using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
+using Divvy.Client.Metering;
+using Divvy.Client.Overload;
 using Divvy.Client.Routing;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
@@ -106,10 +108,20 @@ internal sealed class ShardEndpointMiddleware
     private async Task SearchAsync(
         HttpContext context, ShardRequestHeaders headers, ShardId? own, string key, RequestDelegate next)
     {
-        var admission = (own is { } known ? host.TryEnter(known) : null)
-            ?? await search.FindAsync(context, headers, key).ConfigureAwait(false);
-        if (admission is not null)
-            await door.ServeAsync(context, headers, admission, key, next).ConfigureAwait(false);
+        var arrivedMs = host.Time.NowMs();
+        try
+        {
+            var admission = (own is { } known ? host.TryEnter(known) : null)
+                ?? await search.FindAsync(context, headers, key).ConfigureAwait(false);
+            if (admission is not null)
+                await door.ServeAsync(context, headers, admission, key, next).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (host.Time.NowMs() - arrivedMs >= TrafficMeter.PatienceMs && !context.Response.HasStarted
+                && context.RequestAborted.IsCancellationRequested)
+                router.CountUnanswered(null, key);
+        }
     }
 
     private ShardId? FindShard(ulong hash) => router.Table.Find(hash)?.Shard ?? host.FindShard(hash);

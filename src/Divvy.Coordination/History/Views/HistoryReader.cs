@@ -24,9 +24,12 @@ internal sealed class HistoryReader(ClusterHistory history)
     /// <summary>Callers can still run into their deadlines after the shards are served again.</summary>
     private const int AftermathSeconds = 10;
 
+    /// <summary>How long after a server's last word its member can still be connected.</summary>
+    private const int ShutdownMs = 15_000;
+
     public HistoryView Read(NamespaceSnapshot space)
     {
-        var marks = history.Marks.Of(space.Name).OrderBy(mark => mark.TimeMs).ToList();
+        var marks = WithoutPlannedAbsences(history.Marks.Of(space.Name).OrderBy(mark => mark.TimeMs)).ToList();
         var gone = history.Gone.Select(space.Name, Describe).Select(CountFailures(space.Name))
             .OrderByDescending(one => one.Time).ToList();
         return new HistoryView(
@@ -86,6 +89,21 @@ internal sealed class HistoryReader(ClusterHistory history)
         new(shard, instance, sum.Requests + sum.Unanswered, sum.Failures);
 
     private static DateTimeOffset TimeOf(long timeMs) => DateTimeOffset.FromUnixTimeMilliseconds(timeMs);
+
+    /// <summary>A member is not lost if its server has just said that it stops.</summary>
+    private static IEnumerable<HistoryMark> WithoutPlannedAbsences(IEnumerable<HistoryMark> marks)
+    {
+        var (stops, planned) = (new Dictionary<string, long>(), new HashSet<string>());
+        foreach (var mark in marks)
+        {
+            if (mark.Kind == MarkKind.ServerStopped)
+                stops[mark.Detail] = mark.TimeMs;
+            if (mark.Kind == MarkKind.MemberLost && mark.TimeMs - stops.GetValueOrDefault(mark.Subject) < ShutdownMs)
+                planned.Add(mark.Subject);
+            else if (mark.Kind != MarkKind.MemberBack || !planned.Remove(mark.Subject))
+                yield return mark;
+        }
+    }
 
     private static IEnumerable<LostMemberView> FindLostMembers(List<HistoryMark> marks)
     {

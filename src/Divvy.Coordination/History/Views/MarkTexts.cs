@@ -17,6 +17,7 @@ internal static class MarkTexts
             {
                 MarkKind.InstanceStarted => Start(mark, time, "instance", versions) with { Instance = who },
                 MarkKind.ServerStarted => Start(mark, time, "server", versions),
+                MarkKind.ServerStopped => new(time, "stopped", $"server {who} stopped"),
                 MarkKind.Moves => new(time, "moves", $"{Shards(mark.Count)} changed owner"),
                 MarkKind.ControllerElected => new(time, "election", $"server {who} became the controller"),
                 MarkKind.LeaderElected => new(time, "election", $"member {who} became the leader of the store"),

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Divvy.Cli.Admin;
+using Divvy.Cli.Files;
 using Divvy.Commands.Output;
 using Divvy.Commands.Processes;
 
@@ -32,7 +33,7 @@ internal static class ValueExport
         }
         // So that Ctrl+C removes the unfinished file.
         using var stop = new StopSignal(isSupervised: false, cancel);
-        await ValueFiles.CreateAsync(path, async file =>
+        await PrivateFile.CreateAsync(path, async file =>
         {
             await using var writer = new StreamWriter(file, new UTF8Encoding(false), BufferLength, leaveOpen: true);
             await WriteAsync(call, run, writer, stop.Token);

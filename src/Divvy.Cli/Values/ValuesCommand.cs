@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Divvy.Cli.Admin;
+using Divvy.Cli.Files;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Coordination.Admin;
@@ -48,7 +49,7 @@ internal static class ValuesCommand
                 .GetAsync(call.Parsed.GetRequiredValue(key), call.Parsed.GetValue(name) ?? "", cancel);
             if (call.Parsed.GetValue(file) is { } path)
             {
-                await ValueFiles.CreateAsync(path, stream => stream.WriteAsync(value.Bytes, cancel).AsTask());
+                await PrivateFile.CreateAsync(path, stream => stream.WriteAsync(value.Bytes, cancel).AsTask());
                 call.Say(new { File = path, Bytes = value.Bytes.Length }, $"Saved {path}: {value.Bytes.Length} bytes.");
                 return;
             }

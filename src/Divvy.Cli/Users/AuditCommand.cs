@@ -3,6 +3,7 @@ using Divvy.Access.Audit;
 using Divvy.Cli.Admin;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
+using Divvy.Coordination.Admin;
 
 namespace Divvy.Cli.Users;
 
@@ -27,6 +28,6 @@ internal static class AuditCommand
         new TextTable("TIME", "USER", "FROM", "NAMESPACE", "VERB", "OUTCOME", "DETAIL").AddAll(entries, entry =>
         [
             $"{entry.Time.UtcDateTime:yyyy-MM-dd HH:mm:ss}", entry.User, entry.Address, entry.Namespace, entry.Verb,
-            entry.Outcome, entry.Detail,
+            entry.Outcome, AuditText.Of(entry),
         ]);
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Divvy.Cli.Admin;
+using Divvy.Cli.Doctor;
 using Divvy.Cli.Gateways;
 using Divvy.Cli.Nodes;
 using Divvy.Cli.Serving;
@@ -111,6 +112,7 @@ internal static class CommandLine
             PlanCommand.Create(verb),
             ApproveCommand.Create(verb),
             SafeCommand.Create(verb),
+            DoctorCommand.Create(verb),
             ShardCommand.Move(verb),
             ShardCommand.Pin(verb),
             ShardCommand.Split(verb),

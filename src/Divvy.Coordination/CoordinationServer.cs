@@ -187,6 +187,9 @@ public sealed class CoordinationServer : IAsyncDisposable
             SuperviseAsync("peer keys", peerKeys.RunAsync),
             SuperviseAsync("older peers", stop => publisher.PublishAsync(olderPeers, stop)),
             options.TakesReports ? SuperviseAsync("reports", AdminServices.Reports.RunAsync) : Task.CompletedTask,
+            options.Warnings is null
+                ? Task.CompletedTask
+                : SuperviseAsync("surveys", new DoctorAdmin(AdminServices).RespondAsync),
             options.Warnings is null ? Task.CompletedTask : SuperviseAsync("warnings", PublishWarningsAsync),
             SuperviseAsync("controllers", controllers.RunAsync));
         logger.Started(options.ServerId);

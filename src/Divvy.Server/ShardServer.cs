@@ -75,6 +75,8 @@ public sealed class ShardServer : IAsyncDisposable
         var options = ServerConsole.Inform(Options(settings), own?.Store) with
         {
             HasRoomForValues = own is null ? null : new ValueQuota(own.Store, client, own.ValueLimit).HasRoomAsync,
+            ReadOwnMember = own is null ? null : () => MemberReadings.Of(own, settings),
+            ReadEtcdMetrics = (url, cancel) => MemberReadings.FetchMetricsAsync(url, settings.EtcdCredentials, cancel),
             MemberOf = settings.NodeStore is null ? null : name => ServerConsole.MemberOf(own!.Store, name),
             IsOnlyNode = settings.NodeStore is null ? null : () => own!.Store.Members.All.Count == 1,
             Warnings = () => [.. OpenPorts.Find(settings, control.Anonymous, () => own!.Store.HasAuth)],

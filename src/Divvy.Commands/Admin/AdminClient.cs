@@ -63,6 +63,13 @@ internal sealed class AdminClient : IDisposable
     public Task<T> DeleteAsync<T>(string path, CancellationToken cancellationToken) =>
         SendAsync<T>(HttpMethod.Delete, path, body: null, cancellationToken);
 
+    /// <summary>Gets a page outside the API, such as <c>/metrics</c>.</summary>
+    public async Task<string> GetTextAsync(string rootedPath, CancellationToken cancellationToken)
+    {
+        using var response = await CallAsync(HttpMethod.Get, rootedPath, body: null, cancellationToken);
+        return await response.Content.ReadAsStringAsync(cancellationToken);
+    }
+
     public void Dispose() => http.Dispose();
 
     private async Task<T> SendAsync<T>(
@@ -100,7 +107,8 @@ internal sealed class AdminClient : IDisposable
         foreach (var candidate in servers)
         {
             server = candidate;
-            using var request = new HttpRequestMessage(method, new Uri(candidate, $"/api/v1/{path}"));
+            var url = new Uri(candidate, path.StartsWith('/') ? path : $"/api/v1/{path}");
+            using var request = new HttpRequestMessage(method, url);
             if (body is not null)
                 request.Content = JsonContent.Create(body, body.GetType(), options: Json);
             try

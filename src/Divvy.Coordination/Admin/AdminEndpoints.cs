@@ -4,6 +4,7 @@ using Divvy.Access;
 using Divvy.Access.Audit;
 using Divvy.Access.Roles;
 using Divvy.Client.Etcd;
+using Divvy.Coordination.Doctor;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Safety;
 using Microsoft.AspNetCore.Builder;
@@ -24,6 +25,7 @@ internal sealed class AdminEndpoints(AdminServices services)
     private readonly RangeAdmin ranges = new(services);
     private readonly EventAdmin events = new(services);
     private readonly ServerAdmin server = new(services);
+    private readonly DoctorAdmin doctor = new(services);
 
     public void Map(IEndpointRouteBuilder endpoints)
     {
@@ -37,6 +39,10 @@ internal sealed class AdminEndpoints(AdminServices services)
                 return Ok(renewal, AdminJson.Default.RenewalView);
             })
             .Describe<RenewalView>(AdminRules.Renew, "servers", "Renews an instance's session, as its heartbeats do.");
+        api.MapGet("/doctor", async (HttpContext context, CancellationToken cancel) => Ok(
+                await doctor.CheckAsync(CallerOf(context), cancel).ConfigureAwait(false),
+                DoctorJson.Default.DoctorReport))
+            .Describe<DoctorReport>(AccessRule.ViewAny, "safety", "Checks the cluster for common mistakes.");
         MapUsers(api);
         MapSafety(api);
         MapSwitches(api.MapGroup("/namespaces/{ns}"));
@@ -257,7 +263,7 @@ internal sealed class AdminEndpoints(AdminServices services)
                 return Ok(view, AdminJson.Default.ApprovalView);
             })
             .Accepts<ApproveRequest>("application/json")
-            .Describe<ApprovalView>(AdminRules.Approve, "plan", "Approves moves that wait.");
+            .Describe<ApprovalView>(AdminRules.Approve, "plan", "Approves moves; an empty list withdraws an approval.");
         group.MapPost("/cooling", async (string ns, HttpContext context) =>
             {
                 var body = await ReadAsync(context, AdminJson.Default.CoolingChange).ConfigureAwait(false);

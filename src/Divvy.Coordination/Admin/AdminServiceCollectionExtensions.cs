@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization.Metadata;
+using Divvy.Coordination.Doctor;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -22,7 +23,7 @@ public static class AdminServiceCollectionExtensions
         services.AddProblemDetails();
         services.Configure<JsonOptions>(json => json.SerializerOptions.TypeInfoResolver =
             JsonTypeInfoResolver.Combine(
-                AdminJson.Default, ValueJson.Default, json.SerializerOptions.TypeInfoResolver));
+                AdminJson.Default, ValueJson.Default, DoctorJson.Default, json.SerializerOptions.TypeInfoResolver));
         return services;
     }
 }

@@ -53,6 +53,13 @@ public sealed class StoreLayout
     /// server's lease.</summary>
     internal string OlderPeersPrefix => Prefix + "/shard-distributor/older-peers/";
 
+    /// <summary>Before the lease of each survey, in hex: asks all servers for a <see cref="ServerReport"/>.</summary>
+    internal string SurveyPrefix => Prefix + "/shard-distributor/surveys/";
+
+    /// <summary>Before the ID of each server that has responded to a survey; outside the range.</summary>
+    internal string ResponsePrefix(long survey) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Prefix}/divvy-surveys/{survey:x}/");
+
     /// <summary>Before the name of each namespace.</summary>
     public string NamespacePrefix => Prefix + NamespacesRoot;
 

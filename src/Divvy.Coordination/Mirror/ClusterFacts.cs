@@ -24,6 +24,10 @@ internal sealed record ClusterFacts(string Id, RaisedFloor Floor, (Revision Mark
     public ImmutableSortedDictionary<string, string> OlderPeers { get; init; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
+    /// <summary>The lease of each survey in progress, by its key.</summary>
+    public ImmutableSortedDictionary<string, long> Surveys { get; init; } =
+        ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
+
     /// <summary>These facts after a key was written, or deleted if <paramref name="value"/> is null.</summary>
     public ClusterFacts With(StoreLayout layout, string key, Kv? value)
     {
@@ -47,6 +51,11 @@ internal sealed record ClusterFacts(string Id, RaisedFloor Floor, (Revision Mark
             {
                 OlderPeers = value is { Lease: not 0 } ? OlderPeers.SetItem(name, value.Text) : OlderPeers.Remove(name),
             };
+        }
+        if (key.StartsWith(layout.SurveyPrefix, StringComparison.Ordinal))
+        {
+            var surveys = value is { Lease: not 0 } ? Surveys.SetItem(key, value.Lease) : Surveys.Remove(key);
+            return this with { Surveys = surveys };
         }
         return key == layout.Restored
             ? this with { Restore = value is null ? null : (new Revision(value.ModRevision), NumberIn(value)) }

@@ -75,6 +75,13 @@ public sealed record CoordinationOptions
     /// <summary>Whether this is the only node of its cluster, so that no other instance is about to register.</summary>
     internal Func<bool>? IsOnlyNode { get; init; }
 
+    /// <summary>Measures the store member in this process. Null: there is none.</summary>
+    internal Func<MemberReport>? ReadOwnMember { get; init; }
+
+    /// <summary>Fetches <c>/metrics</c> from an endpoint of an external etcd, or throws
+    /// <see cref="HttpRequestException"/>.</summary>
+    internal Func<string, CancellationToken, Task<string>>? ReadEtcdMetrics { get; init; }
+
     /// <summary>Whether instances are asked to send reports for the console. Default: false.</summary>
     public bool TakesReports { get; init; }
 

@@ -1,0 +1,239 @@
+using System.Globalization;
+using Divvy.Coordination.Layout;
+using Divvy.Core.Keys;
+
+namespace Divvy.Coordination.Doctor;
+
+/// <summary>The checks of <c>divvy doctor</c>. A check is <c>ok</c> only if it had all of its facts. Pure.</summary>
+internal static class Diagnosis
+{
+    /// <summary>The difference at which etcd also warns.</summary>
+    private const int MaxSkewMs = 1_000;
+
+    /// <summary>With wider bounds, a clock that passes could be off by several times the limit.</summary>
+    private const int MaxClockUncertaintyMs = 2 * MaxSkewMs;
+
+    /// <summary>So that the sync that creates a log file, or one hiccup, makes no disk slow.</summary>
+    private const int MinSlowSyncs = 3;
+
+    private const int MaxStalledPercent = 5;
+    private const int MaxUsedPercent = 80;
+
+    /// <summary>Below this, one shard more is over a quarter of an instance's load.</summary>
+    private const int MinShardsPerInstance = 4;
+
+    private const int AdvisedShardsPerInstance = 10;
+
+    private static readonly (string Name, Func<DoctorFacts, IEnumerable<CheckResult>> Run, string IfOk)[] all =
+    [
+        ("store", Store, "The store responds, reaches all its voters and has no alarm."),
+        ("open-ports", OpenPorts, "No server lets everybody make changes."),
+        ("voters", Voters, "The number of voters is odd."),
+        ("versions", Versions, "All servers run the same version, and no older peer is connected."),
+        ("disks", Disks, "Every member syncs its log quickly."),
+        ("quota", Quota, $"Every member uses less than {MaxUsedPercent}% of its limits."),
+        ("clocks", Clocks, $"No server's clock was found to differ by more than {MaxSkewMs / 1000} s."),
+        ("shards", Shards, "No namespace has too few shards for its instances."),
+    ];
+
+    public static IEnumerable<string> Checks => all.Select(check => check.Name);
+
+    public static IReadOnlyList<CheckResult> Of(DoctorFacts facts) =>
+    [
+        .. from check in all
+           from result in check.Run(facts).DefaultIfEmpty(new CheckResult(CheckResult.Ok, null, check.IfOk))
+           select result with { Check = check.Name },
+    ];
+
+    private static IEnumerable<CheckResult> Store(DoctorFacts facts)
+    {
+        if (facts.Store.Failure is { } failure)
+        {
+            yield return Problem(
+                "store",
+                $"It does not respond ({failure}).",
+                "Start the missing members, or see docs/operate/operations.md#the-majority-is-lost.");
+        }
+        foreach (var member in facts.Store.Absent)
+        {
+            yield return Problem(
+                $"member {member}",
+                "It cannot be reached.",
+                "Start it, open its port, or replace it: docs/operate/operations.md#replacing-a-dead-member.");
+        }
+        foreach (var alarm in facts.Store.Alarms)
+            yield return Problem("store", $"It has an alarm ({alarm}).", "See docs/operate/operations.md#store-errors.");
+    }
+
+    private static IEnumerable<CheckResult> OpenPorts(DoctorFacts facts) =>
+        (from server in facts.Servers
+         from warning in server.Report.Warnings
+         let parts = warning.TrimEnd(')').Split(" (", 2)
+         let advice = parts is [_, [var first, .. var rest]] ? $"{char.ToUpperInvariant(first)}{rest}." : null
+         select Problem($"server {server.Report.Server}", $"It {parts[0]}.", advice ?? "See docs/operate/users.md."))
+        .Concat(Skip(facts.MissingServers));
+
+    private static IEnumerable<CheckResult> Voters(DoctorFacts facts)
+    {
+        var voters = facts.Store.Members.Count(member => !member.IsLearner);
+        if (voters == 0)
+        {
+            yield return new(CheckResult.Skipped, "store", "It did not list its members.");
+        }
+        else if (voters % 2 == 0)
+        {
+            yield return Problem(
+                "store",
+                $"Its {voters} voters tolerate no more failures than {voters - 1} would, and an even split stops it.",
+                "Add or remove a voter with 'divvy store members'. Nodes do this themselves: check again later.");
+        }
+        else if (voters == 1)
+        {
+            yield return new(CheckResult.Note, "store", "It has one voter, so it stops whenever that member does.");
+        }
+    }
+
+    private static IEnumerable<CheckResult> Versions(DoctorFacts facts)
+    {
+        const string Advice = "Finish the upgrade or roll it back: docs/operate/upgrades.md.";
+        if (Differences(facts.Servers.Select(one => (one.Report.Server, one.Report.Version))) is { } ofServers)
+            yield return Problem("servers", $"They run different versions: {ofServers}.", Advice);
+        var etcd = from member in facts.Members
+                   where member.EtcdVersion is not null
+                   select (facts.NameOf(member.Id), member.EtcdVersion!);
+        if (Differences(etcd) is { } ofEtcd)
+            yield return Problem("etcd", $"Its members run different versions: {ofEtcd}.", "Finish its upgrade.");
+        foreach (var (space, _) in facts.Namespaces.Where(one => one.Facts.OlderPeers.Count > 0))
+        {
+            yield return Problem(
+                $"namespace {space.Name}",
+                $"Peers of an older version are connected: {string.Join(", ", space.OlderPeers)}.",
+                Advice);
+        }
+        foreach (var skipped in Skip(facts.MissingServers.Union(facts.MissingMembers)).Concat(SkipNamespaces(facts)))
+            yield return skipped;
+    }
+
+    private static string? Differences(IEnumerable<(string Name, string Version)> programs) =>
+        programs.Order().GroupBy(one => one.Version, one => one.Name).ToList() is { Count: > 1 } versions
+            ? string.Join("; ", versions.Select(names => $"{names.Key} on {string.Join(", ", names)}"))
+            : null;
+
+    private static IEnumerable<CheckResult> Disks(DoctorFacts facts)
+    {
+        const string Advice = "Move its data directory to an SSD that no other program keeps busy.";
+        foreach (var problem in facts.Store.DiskProblems)
+        {
+            yield return Problem(
+                "store", $"A disk hangs: {problem}.", "Repair it: docs/operate/failures.md#a-disk-that-hangs.");
+        }
+        foreach (var member in facts.Members)
+        {
+            var where = $"member {facts.NameOf(member.Id)}";
+            if (member.Syncs is not var (count, slow, stalled))
+                yield return new(CheckResult.Note, where, "It has no data directory, so a restart loses its data.");
+            else if (stalled >= MinSlowSyncs && stalled * 100 >= count * MaxStalledPercent)
+                yield return Problem(where, TookOver(SyncCounts.StalledMs, stalled, count), Advice);
+            else if (slow >= MinSlowSyncs && slow * 2 > count)
+                yield return Problem(where, TookOver(SyncCounts.SlowMs, slow, count), Advice);
+            else if (count < MinSlowSyncs)
+                yield return new(CheckResult.Skipped, where, "It has written too little since it started.");
+        }
+        foreach (var skipped in Skip(facts.MissingMembers))
+            yield return skipped;
+
+        static string TookOver(int milliseconds, long some, long count) =>
+            $"{some} of its last {count} log syncs took over {milliseconds} ms, which delays writes and handoffs.";
+    }
+
+    private static IEnumerable<CheckResult> Quota(DoctorFacts facts)
+    {
+        var mayHaveValues = facts.Namespaces.Count > 0 || facts.WhyNamespacesAreMissing is not null;
+        foreach (var member in facts.Members)
+        {
+            var (where, uses) = ($"member {facts.NameOf(member.Id)}", $"It holds {Size(member.Bytes)}");
+            if (IsNear(member.Bytes, member.QuotaBytes))
+            {
+                yield return Problem(
+                    where,
+                    $"{uses}. At its quota of {Size(member.QuotaBytes)}, all writes fail.",
+                    member.EtcdVersion is null
+                        ? "Delete data and run 'divvy store compact --physical', or raise --quota-bytes."
+                        : "Run 'divvy store compact' and 'divvy store defrag', or raise --quota-backend-bytes.");
+            }
+            else if (mayHaveValues && member.ValueLimitBytes is { } limit && IsNear(member.Bytes, limit))
+            {
+                yield return Problem(
+                    where,
+                    $"{uses}. Above {Size(limit)}, it rejects values.",
+                    "Delete values, or raise its quota and memory: docs/guides/state.md#limits-and-failures.");
+            }
+        }
+        foreach (var skipped in Skip(facts.MissingMembers))
+            yield return skipped;
+
+        // etcd has no quota if it is negative.
+        static bool IsNear(long bytes, long limit) => limit > 0 && bytes * 100.0 >= limit * (double)MaxUsedPercent;
+    }
+
+    /// <summary>Compares with the median clock, so that a wrong clock is named even if it is the asking server's.
+    /// </summary>
+    private static IEnumerable<CheckResult> Clocks(DoctorFacts facts)
+    {
+        var byUse = facts.Servers.ToLookup(one => one.MaxOffsetMs - one.MinOffsetMs <= MaxClockUncertaintyMs);
+        var precise = byUse[true].OrderBy(one => one.MinOffsetMs + one.MaxOffsetMs).ToList();
+        var median = precise.ElementAtOrDefault((precise.Count - 1) / 2);
+        foreach (var server in facts.Servers)
+        {
+            var where = $"server {server.Report.Server}";
+            var (ahead, behind) = (server.MinOffsetMs - median?.MaxOffsetMs, median?.MinOffsetMs - server.MaxOffsetMs);
+            if (ahead > MaxSkewMs || behind > MaxSkewMs)
+            {
+                var offset = ahead > 0 ? $"{Seconds(ahead.Value)} ahead of" : $"{Seconds(behind!.Value)} behind";
+                yield return Problem(
+                    where,
+                    $"Its clock is at least {offset} that of {median!.Report.Server}. Expiry of values, timers and"
+                        + " tokens, and the times of events depend on it.",
+                    "Synchronize the clocks with NTP.");
+            }
+            else if (!precise.Contains(server))
+            {
+                var took = Seconds(server.MaxOffsetMs - server.MinOffsetMs);
+                yield return new(CheckResult.Skipped, where, $"Its response took {took}, too long to compare clocks.");
+            }
+        }
+        foreach (var skipped in Skip(facts.MissingServers))
+            yield return skipped;
+    }
+
+    /// <summary>Ranges split by themselves, and the application chooses listed shards.</summary>
+    private static IEnumerable<CheckResult> Shards(DoctorFacts facts) =>
+        (from one in facts.Namespaces
+         let instances = one.Facts.Takers
+         where one.Config is { Layout: NamespaceLayout.Fixed, Deleting: false }
+         where instances > 1 && one.Config.Shards < instances * MinShardsPerInstance
+         select Problem(
+             $"namespace {one.Facts.Name}",
+             $"It has {one.Config.Shards} shard{(one.Config.Shards == 1 ? "" : "s")} for {instances} instances, too few"
+                + " to balance their load.",
+             $"Move to a namespace with at least {instances * AdvisedShardsPerInstance} shards, or with the ranges"
+                + " layout: docs/operate/sizing.md#how-many-shards."))
+        .Concat(SkipNamespaces(facts));
+
+    private static CheckResult Problem(string where, string message, string advice) =>
+        new(CheckResult.Problem, where, message, advice);
+
+    private static IEnumerable<CheckResult> Skip(IEnumerable<(string Name, string Reason)> missing) =>
+        from one in missing
+        group one.Name by one.Reason into names
+        select new CheckResult(CheckResult.Skipped, string.Join(", ", names), names.Key);
+
+    private static IEnumerable<CheckResult> SkipNamespaces(DoctorFacts facts) =>
+        Skip(facts.WhyNamespacesAreMissing is { } reason ? [("namespaces", reason)] : []);
+
+    private static string Size(long bytes) =>
+        string.Create(CultureInfo.InvariantCulture, $"{bytes / 1048576.0:N1} MiB");
+
+    private static string Seconds(long milliseconds) =>
+        string.Create(CultureInfo.InvariantCulture, $"{milliseconds / 1000.0:N1} s");
+}

@@ -1,0 +1,10 @@
+using Divvy.Coordination.Layout;
+
+namespace Divvy.Coordination.Doctor;
+
+/// <summary>The response to <c>GET /doctor</c>.</summary>
+/// <param name="Results">At least one for each check.</param>
+/// <param name="Servers">What the servers reported, the asking server first.</param>
+/// <param name="Members">What was measured of the store's members.</param>
+internal sealed record DoctorReport(
+    IReadOnlyList<CheckResult> Results, IReadOnlyList<ServerSample> Servers, IReadOnlyList<MemberReport> Members);

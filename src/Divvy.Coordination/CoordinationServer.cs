@@ -134,7 +134,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         {
             HasRoom = options.HasRoomForValues,
         };
-        ServerGauges.AddTo(metrics, mirror, hub, routing, controllers, health);
+        ServerGauges.AddTo(metrics, mirror, hub, routing, controllers, health, options);
         mirror.Attach(Observe);
     }
 
@@ -188,6 +188,7 @@ public sealed class CoordinationServer : IAsyncDisposable
             SuperviseAsync("older peers", stop => publisher.PublishAsync(olderPeers, stop)),
             options.TakesReports ? SuperviseAsync("reports", AdminServices.Reports.RunAsync) : Task.CompletedTask,
             options.Warnings is null ? Task.CompletedTask : SuperviseAsync("warnings", PublishWarningsAsync),
+            options.Zone.Length == 0 ? Task.CompletedTask : SuperviseAsync("zone", PublishZoneAsync),
             SuperviseAsync("controllers", controllers.RunAsync));
         logger.Started(options.ServerId);
         return Task.CompletedTask;
@@ -241,6 +242,9 @@ public sealed class CoordinationServer : IAsyncDisposable
     private Task PublishWarningsAsync(CancellationToken cancellationToken) =>
         new ServerWarnings(AdminServices.Store, options, time)
             .RunAsync(() => mirror.Current.Names.Any(), lease.GetAsync, cancellationToken);
+
+    private Task PublishZoneAsync(CancellationToken cancellationToken) =>
+        new ServerZones(AdminServices.Store, options, time).RunAsync(mirror, lease.GetAsync, cancellationToken);
 
     private void Observe(MirrorUpdate update)
     {

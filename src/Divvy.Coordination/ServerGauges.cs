@@ -3,6 +3,7 @@ using Divvy.Coordination.Control;
 using Divvy.Coordination.Health;
 using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Routing;
+using Divvy.Coordination.Safety;
 using Divvy.Coordination.Sessions;
 using Divvy.Coordination.Telemetry;
 using Divvy.Core.Assignment;
@@ -18,7 +19,8 @@ internal static class ServerGauges
         SessionHub sessions,
         RoutingPublisher routers,
         ControllerHost controllers,
-        HealthWatch health)
+        HealthWatch health,
+        CoordinationOptions options)
     {
         metrics.Gauge("divvy.sessions", "Live instances, by namespace.", () =>
             PerNamespace(mirror, space => space.Instances.Count));
@@ -32,6 +34,8 @@ internal static class ServerGauges
             PerNamespace(mirror, space => space.CountUnowned()));
         metrics.Gauge("divvy.instances.suspended", "Instances that get no shards because they fail.", () =>
             PerNamespace(mirror, space => health.Suspended(space)));
+        metrics.Gauge("divvy.instances.needed", "Instances that carry the load after a failure, by namespace.", () =>
+            InstancesNeeded(mirror.Current, options));
         metrics.Gauge("divvy.shards", "Shards, by namespace and phase.", () => ShardsByPhase(mirror));
         metrics.Gauge("divvy.controller.leads", "1: this server leads the namespace.", () =>
         {
@@ -46,6 +50,13 @@ internal static class ServerGauges
         return snapshot.Names.Select(name => CoordinationMetrics.Measure(
             value(snapshot.Get(name)), CoordinationMetrics.Tag("namespace", name)));
     }
+
+    private static IEnumerable<Measurement<long>> InstancesNeeded(
+        StoreSnapshot snapshot, CoordinationOptions options) =>
+        from name in snapshot.Names
+        let needed = InstanceDemand.Needed(snapshot.Get(name), options)
+        where needed is not null
+        select CoordinationMetrics.Measure(needed.Value, CoordinationMetrics.Tag("namespace", name));
 
     private static IEnumerable<Measurement<long>> ShardsByPhase(StoreMirror mirror)
     {

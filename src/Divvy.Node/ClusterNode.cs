@@ -74,6 +74,8 @@ internal sealed class ClusterNode : INodeRuntime
 
     public string? DiskProblem => Loop.Server?.Store.DiskProblem;
 
+    public string? MemberLag => Loop.MemberLag;
+
     public Task Running => Loop.Running;
 
     public NodeLoop Loop { get; }

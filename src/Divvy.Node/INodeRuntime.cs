@@ -16,6 +16,9 @@ internal interface INodeRuntime
     /// <summary>Why the store cannot write; null: it can.</summary>
     string? DiskProblem { get; }
 
+    /// <summary>Why the cluster cannot count on this node's member yet; null: it can, or the node has none.</summary>
+    string? MemberLag { get; }
+
     /// <summary>Fails when the node cannot go on.</summary>
     Task Running { get; }
 

@@ -30,6 +30,8 @@ internal sealed class InMemoryNode : INodeRuntime
 
     public string? DiskProblem => null;
 
+    public string? MemberLag => null;
+
     public Task Running => Task.CompletedTask;
 
     public NodeAnswer Answer(NodeCard? caller) => new(

@@ -38,6 +38,8 @@ internal static class NodeSection
         errors.AddRange(section.FindIgnored(configuration).Select(key => $"{key.Path}: {key.Reason}"));
         if (errors.Count > 0)
             throw new ShardServerException(ServerProblem.Setting, string.Join(' ', errors));
+        if (string.IsNullOrWhiteSpace(options.Zone))
+            options.Zone = configuration[$"{SettingsSection.Root}:{nameof(options.Zone)}"];
         // A selector of Kubernetes has commas of its own, so one text is not split.
         if (configuration.GetSection($"{section.Path}:{nameof(options.Peers)}") is var peers && peers.Exists())
         {

@@ -17,6 +17,9 @@ internal sealed class NodeSettings
 
     private const int MaxShards = HostedNamespace.MaxShards;
 
+    /// <summary>The zone is part of every greeting.</summary>
+    private const int MaxZoneLength = 256;
+
     private readonly List<(string Setting, string Text)> errors = [];
     private readonly string service;
     private readonly ShardNodeOptions options;
@@ -116,6 +119,7 @@ internal sealed class NodeSettings
             Service = service,
             Name = Said(options.Name) ?? name[..Math.Min(name.Length, StoreLayout.MaxNameLength)],
             Address = NodeAddress.Of(url),
+            Zone = Said(options.Zone),
             DataDirectory = Said(options.DataDirectory) ?? Path.Combine(RootOf(service), $"{number}"),
             // One process at a time holds the first port, so it alone founds.
             Discovery = local ?? (address is null ? new StaticDiscovery([$"{Loopback}:{options.Port}"]) : discovery),
@@ -182,6 +186,7 @@ internal sealed class NodeSettings
         Require(StoreLayout.IsName(service), "Namespace", $"'{service}' {rule}");
         if (Said(options.Name) is { } name)
             Require(StoreLayout.IsName(name), nameof(options.Name), $"'{name}' {rule}");
+        Require(!(options.Zone?.Length > MaxZoneLength), nameof(options.Zone), $"exceeds {MaxZoneLength} characters.");
         Between(nameof(options.Port), options.Port, 1, ushort.MaxValue);
         Between(nameof(options.MaxMembers), options.MaxMembers, Autopilot.MaxVoters, Autopilot.MaxMembers);
         Between(nameof(options.SessionTtl), options.SessionTtl, TimeSpan.FromSeconds(2), TimeSpan.FromHours(1));

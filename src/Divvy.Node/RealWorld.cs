@@ -52,6 +52,7 @@ internal sealed class RealWorld(
         var options = new ShardServerOptions
         {
             Id = config.Name,
+            Zone = config.Zone,
             NodeStore = store with
             {
                 AdvertiseClientUrls = admin is { } port ? [UrlOf(port, config.Address, node.AdminTls is not null)] : [],

@@ -68,7 +68,9 @@ public static class ShardNodeBuilderExtensions
         services.AddOptions<ShardHostOptions>().Configure<ShardNode>((host, node) =>
         {
             (host.Servers, host.InstanceId) = ([ServerOf(node)], node.Name);
+            host.Zone = node.Runtime.Answer(null).Card.Zone ?? host.Zone;
             host.StoreProblem = () => node.Runtime.DiskProblem;
+            host.MemberLag = () => node.Runtime.MemberLag;
             if (node.Runtime is InMemoryNode)
                 host.Address = new Uri($"http://{node.Name}.invalid");
         });

@@ -13,6 +13,10 @@ public sealed class ShardNodeOptions
     /// <summary>The unique name of the node. Default: its host and port.</summary>
     public string? Name { get; set; }
 
+    /// <summary>The failure domain of this node. Voters and shards are spread over zones. Default:
+    /// <c>Divvy:Zone</c>.</summary>
+    public string? Zone { get; set; }
+
     /// <summary>The address at which other nodes reach this node, as <c>HOST:PORT</c> or <c>HOST</c>. Default:
     /// <c>POD_IP</c> if peers are set; otherwise a free loopback port, from <see cref="Port"/> up if possible.
     /// </summary>

@@ -20,6 +20,7 @@ internal static class ServerConsole
     public static CoordinationOptions Inform(CoordinationOptions options, EmbeddedStore? store) => options with
     {
         TakesReports = true,
+        MemberId = store?.MemberId ?? 0,
         ReachedMembers = store is null ? null : () => store.Metrics.Peers.Active.Append(store.MemberId).ToHashSet(),
         DiskProblems = store is null ? null : store.Members.FindDiskProblemsAsync,
     };

@@ -304,6 +304,7 @@ public sealed class ShardServer : IAsyncDisposable
         var options = new CoordinationOptions
         {
             ServerId = settings.Id ?? $"{Environment.MachineName}-{settings.Listen.Port}",
+            Zone = settings.Zone?.Trim() ?? "",
             Prefix = settings.Prefix,
             SessionTtl = settings.SessionTtl,
             ControllerTtl = settings.ControllerTtl,

@@ -47,6 +47,9 @@ public sealed class ShardServerOptions
     /// <summary>The server ID. Default: derived from the machine name and the listen port.</summary>
     public string? Id { get; set; }
 
+    /// <summary>The failure domain of this server, for <c>divvy safe</c>. Default: none.</summary>
+    public string? Zone { get; set; }
+
     /// <summary>A prefix for every key in the store, for sharing one etcd. Must start with '/'.</summary>
     public string Prefix { get; set; } = "";
 

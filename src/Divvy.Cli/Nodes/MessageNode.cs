@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Divvy.Client.AspNetCore;
+using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
 using Divvy.Commands.Logging;
 using Divvy.Commands.Output;
@@ -11,6 +12,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -36,6 +38,9 @@ internal static class MessageNode
             });
             builder.Services.AddSingleton<IHostLifetime, NoSignals>();
             builder.AddShardNode("default", configure + (node => node.HasQuietStart = false));
+            builder.Services.AddHealthChecks().AddShardHost(failureStatus: HealthStatus.Unhealthy);
+            // A probe fails during every start and stop, and each failure would be logged as an error.
+            builder.Logging.AddFilter(typeof(HealthCheckService).Namespace, LogLevel.Critical);
             await using var application = builder.Build();
             Map(application);
             using var stopping = cancellationToken.Register(application.Lifetime.StopApplication);
@@ -55,6 +60,7 @@ internal static class MessageNode
         var node = application.Services.GetRequiredService<ShardNode>();
         var store = application.Services.GetRequiredService<ShardStore>();
         application.Map(ShardNode.GreetingPath, node.AnswerGreetingAsync);
+        application.MapHealthChecks("/ready");
         application.MapGet("/messages/{key}", (string key, Shard shard) => Show(shard, store.Get<Inbox>(key)))
             .RequireShard("key");
         application.MapPost("/messages/{key}", async (string key, Shard shard, HttpRequest request) =>

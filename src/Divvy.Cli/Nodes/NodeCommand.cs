@@ -19,6 +19,7 @@ internal sealed class NodeCommand(CommandConsole console)
     {
         [nameof(defaults.Name)] = "--raft-id or RAFT_ID",
         [nameof(defaults.Address)] = "--raft-address or RAFT_ADDRESS",
+        [nameof(defaults.Zone)] = "--zone or DIVVY_ZONE",
         [nameof(defaults.DataDirectory)] = "--raft-dir or RAFT_DIR",
         [nameof(defaults.Peers)] = "PEER_ADDRESSES, JOIN_ADDRESS or their flags",
         [nameof(defaults.BootstrapExpect)] = "--bootstrap-expect",
@@ -43,6 +44,9 @@ internal sealed class NodeCommand(CommandConsole console)
 
     private readonly Option<string?> peers = Variable(
         "--peer-addresses", "PEERS", "All nodes: HOST:PORT,..., file:PATH, dns:NAME, srv:NAME or kubernetes:SELECTOR.");
+
+    private readonly Option<string?> zone = TypedOption.Text(
+        "--zone", "NAME", "The failure domain of this node. Or DIVVY_ZONE.");
 
     // There is no flag for the secret itself: other users of a machine can read command lines.
     private readonly Option<string?> secretFile = Variable(
@@ -89,7 +93,7 @@ internal sealed class NodeCommand(CommandConsole console)
             "node",
             "Run a node: store, server and a small sharded service of messages in one process.",
             [address, raft, id, folder, join, peers, expect, admin, shards, ttl, dead, leave, logLevel, supervised]);
-        command.Add([maxMembers, memberless, secretFile, .. access.All, .. adminTls.All, .. peerTls.All]);
+        command.Add([zone, maxMembers, memberless, secretFile, .. access.All, .. adminTls.All, .. peerTls.All]);
         command.SetAction(RunAsync);
         return command;
     }
@@ -129,6 +133,7 @@ internal sealed class NodeCommand(CommandConsole console)
     {
         node.Name = Read(parsed, id);
         node.Address = Read(parsed, raft) ?? $"{url.Host}:{url.Port + 1000}";
+        node.Zone = parsed.GetValue(zone) ?? console.Variable("DIVVY_ZONE") ?? node.Zone;
         node.DataDirectory = Read(parsed, folder);
         node.Peers = Read(parsed, peers) ?? Read(parsed, join);
         node.BootstrapExpect = parsed.GetValue(expect) ?? 0;

@@ -65,6 +65,8 @@ internal sealed class ServerCommand
         "--controller-ttl", Duration.Seconds(5), "How long a namespace has no controller after its server fails.");
     private readonly Option<string?> id = TypedOption.Text(
         "--id", "ID", "The server ID. Default: the machine name and the port.");
+    private readonly Option<string?> zone = TypedOption.Text(
+        "--zone", "NAME", "The failure domain of this server. Or DIVVY_ZONE.");
     private readonly Option<LogLevel> logLevel = LogLevelOption.Create();
     private readonly Option<bool> supervised = SupervisedOption.Create();
 
@@ -87,7 +89,8 @@ internal sealed class ServerCommand
             server.authority, server.namesUsers, server.httpTls.All, server.access.All, server.etcd,
             server.etcdAuthority, server.etcdCertificate, server.etcdKey,
             server.store.All, server.api.All, server.grpc.All, server.name, server.settings.ForServer,
-            server.sessionTtl, server.controllerTtl, server.prefix, server.id, server.logLevel, server.supervised,
+            server.sessionTtl, server.controllerTtl, server.prefix, server.id, server.zone, server.logLevel,
+            server.supervised,
         };
         command.Validators.Add(server.CheckStore);
         command.Validators.Add(result =>
@@ -155,6 +158,7 @@ internal sealed class ServerCommand
         SessionTtl = parsed.GetValue(sessionTtl).Value,
         ControllerTtl = parsed.GetValue(controllerTtl).Value,
         Id = parsed.GetValue(id),
+        Zone = parsed.GetValue(zone) ?? variable("DIVVY_ZONE"),
     };
 
     private static async Task<int> RunAsync(

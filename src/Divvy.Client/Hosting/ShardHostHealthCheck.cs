@@ -30,6 +30,8 @@ internal sealed class ShardHostHealthCheck(params ShardHost[] hosts) : IHealthCh
     {
         if (Absence(host) is { } reason)
             return new HealthCheckResult(failureStatus, reason);
+        if (host.Options.MemberLag?.Invoke() is { } lag)
+            return new HealthCheckResult(failureStatus, $"{host.InstanceId} is not ready: {lag}");
         // Not a failure: the database fails for all instances alike, and they still serve what is in memory.
         if (host.Options.DatabaseProblem?.Invoke() is { } problem)
             return HealthCheckResult.Degraded($"{host.InstanceId} cannot use its database: {problem}");

@@ -32,8 +32,7 @@ public sealed class ShardHostOptions
     /// true.</summary>
     public bool TakesRequests { get; set; } = true;
 
-    /// <summary>The failure domain of this instance. Standbys are placed outside the owner's zone if
-    /// possible.</summary>
+    /// <summary>The failure domain of this instance. Shards and standbys are spread over zones.</summary>
     public string Zone { get; set; } = "";
 
     /// <summary>The capacity of this instance relative to the others. Must be above 0. Default: 1.</summary>
@@ -149,4 +148,8 @@ public sealed class ShardHostOptions
 
     /// <summary>On a node: why its store cannot write, for the health check; null from it: it can.</summary>
     internal Func<string?>? StoreProblem { get; set; }
+
+    /// <summary>On a node: why its member of the store is not ready, for the health check; null from it: it is.
+    /// </summary>
+    internal Func<string?>? MemberLag { get; set; }
 }

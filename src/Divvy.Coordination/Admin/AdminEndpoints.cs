@@ -239,7 +239,16 @@ internal sealed class AdminEndpoints(AdminServices services)
             .Describe<DeployVerdict>(AccessRule.ViewAny, "safety", "Whether it is safe to deploy, and why.");
         api.MapGet("/namespaces/{ns}/safety", JudgeAsync)
             .Describe<DeployVerdict>(AccessRule.View, "safety", "Deploy safety for one namespace.");
+        api.MapGet("/safety/stop", (string? names, HttpContext context) => JudgeStopAsync(null, names, context))
+            .Describe<DeployVerdict>(AccessRule.ViewAny, "safety", "Whether names=a,b may stop together, and why.");
+        api.MapGet("/namespaces/{ns}/safety/stop", JudgeStopAsync)
+            .Describe<DeployVerdict>(AccessRule.View, "safety", "Whether names=a,b may stop, for one namespace.");
     }
+
+    private async Task<IResult> JudgeStopAsync(string? ns, string? names, HttpContext context) => Ok(
+        await new SafetyAdmin(services).JudgeStopAsync(CallerOf(context), ns, names, context.RequestAborted)
+            .ConfigureAwait(false),
+        AdminJson.Default.DeployVerdict);
 
     private async Task<IResult> JudgeAsync(string? ns, HttpContext context, CancellationToken cancellationToken) => Ok(
         await new SafetyAdmin(services).JudgeAsync(CallerOf(context), ns, cancellationToken).ConfigureAwait(false),

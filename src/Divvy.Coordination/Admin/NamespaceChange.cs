@@ -49,6 +49,15 @@ public sealed record NamespaceChange
     /// <summary>How much the time that requests take counts, 0 to 100.</summary>
     public int? BusyWeight { get; init; }
 
+    /// <summary>The requests per second that one instance should handle; 0: no target. Older servers reject this
+    /// property.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? TargetRequests { get; init; }
+
+    /// <summary>The same for concurrent requests.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? TargetBusy { get; init; }
+
     /// <summary>How long after a move a shard is excluded from rebalancing.</summary>
     public int? MoveCooldownMs { get; init; }
 

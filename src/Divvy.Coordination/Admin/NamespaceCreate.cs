@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Divvy.Coordination.Admin;
 
 /// <summary>Body of <c>POST /api/v1/namespaces</c>. Omitted values use their defaults.</summary>
@@ -56,6 +58,15 @@ public sealed record NamespaceCreate
 
     /// <summary>How much the time that requests take counts, 0 to 100.</summary>
     public int? BusyWeight { get; init; }
+
+    /// <summary>The requests per second that one instance should handle; 0: no target. Older servers reject this
+    /// property.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? TargetRequests { get; init; }
+
+    /// <summary>The same for concurrent requests.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? TargetBusy { get; init; }
 
     /// <summary>How long after a move a shard is excluded from rebalancing.</summary>
     public int? MoveCooldownMs { get; init; }

@@ -8,6 +8,7 @@ internal static partial class NamespaceSettings
 {
     private const int MaxTimeMs = 3_600_000;
     private const int MaxMoves = 100_000;
+    private const int MaxTarget = 100_000_000;
 
     /// <summary>The numeric settings that can be changed. Validation, the admin API's responses, the command line's
     /// options and output, and the console's form all come from this table.</summary>
@@ -121,6 +122,21 @@ internal static partial class NamespaceSettings
             Set = (config, value) => config with { BusyWeight = value },
             Flag = ("--busy-weight", "The weight of request time in a shard's load."),
             Row = "weights of requests, time",
+            RowFormat = ", {0}",
+        },
+        new("targetRequests", 0, MaxTarget, "Target requests/s per instance")
+        {
+            Get = config => config.TargetRequests ?? 0,
+            Set = (config, value) => config with { TargetRequests = value },
+            Flag = ("--target-requests", "For autoscaling: the requests per second for one instance; 0: no target."),
+            Row = "target req/s, concurrency",
+        },
+        new("targetBusy", 0, MaxTarget, "Target concurrent requests per instance")
+        {
+            Get = config => config.TargetBusy ?? 0,
+            Set = (config, value) => config with { TargetBusy = value },
+            Flag = ("--target-busy", "For autoscaling: the concurrent requests for one instance; 0: no target."),
+            Row = "target req/s, concurrency",
             RowFormat = ", {0}",
         },
         new("moveCooldownMs", 0, MaxTimeMs, "Cooldown after a move (ms)")

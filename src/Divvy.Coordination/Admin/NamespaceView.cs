@@ -48,6 +48,12 @@ public sealed record NamespaceView
 
     public int BusyWeight { get; init; }
 
+    /// <summary>The requests per second that one instance should handle; 0: no target.</summary>
+    public int TargetRequests { get; init; }
+
+    /// <summary>The concurrent requests that one instance should handle; 0: no target.</summary>
+    public int TargetBusy { get; init; }
+
     public long MoveCooldownMs { get; init; }
 
     /// <summary>Null: the layout is not <c>ranges</c>.</summary>
@@ -66,6 +72,10 @@ public sealed record NamespaceView
 
     /// <summary>Instances that live.</summary>
     public required int Instances { get; init; }
+
+    /// <summary>The instances that stay within the targets after the loss of the largest zone, or of one instance if
+    /// there are no zones. Null: no target is set.</summary>
+    public int? InstancesNeeded { get; init; }
 
     /// <summary>Shards whose owner lives.</summary>
     public required int ShardsOwned { get; init; }

@@ -10,6 +10,9 @@ internal sealed class SafetyAdmin(AdminServices services)
     {
         var facts = await new StoreProbe(services.Store, services.Options, services.Time).ReadAsync(cancellationToken)
             .ConfigureAwait(false);
+        var snapshot = services.Mirror.Current;
+        var candidates = snapshot.Names.SelectMany(name => snapshot.Get(name).Candidates.Values);
+        facts = facts with { Servers = [.. candidates.Select(candidate => candidate.Server).Distinct()] };
         return services.Mirror.IsSynced ? facts : facts with { Failure = facts.Failure ?? "it was not read yet" };
     }
 
@@ -17,11 +20,36 @@ internal sealed class SafetyAdmin(AdminServices services)
     public async Task<DeployVerdict> JudgeAsync(Caller caller, string? name, CancellationToken cancellationToken)
     {
         var store = await ProbeAsync(cancellationToken).ConfigureAwait(false);
+        return DeployJudge.Judge(store, SpacesOf(caller, name));
+    }
+
+    /// <summary>The same for stopping the instances, servers or members in a comma-separated list.</summary>
+    /// <exception cref="AdminException">400: the list is empty. 404: a name is unknown.</exception>
+    public async Task<DeployVerdict> JudgeStopAsync(
+        Caller caller, string? name, string? list, CancellationToken cancellationToken)
+    {
+        var names = (list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            .ToHashSet(StringComparer.Ordinal);
+        if (names.Count == 0)
+            throw AdminException.BadRequest("names is missing: list instances, servers or members, as in names=a,b");
+        var store = await ProbeAsync(cancellationToken).ConfigureAwait(false);
+        var judge = new StopJudge(store, SpacesOf(caller, name), names);
+        // While the store fails, the answer is no, and the list of names may be incomplete.
+        if (store.Failure is null && names.Except(judge.Known).ToList() is { Count: > 0 } unknown)
+        {
+            throw AdminException.NotFound(
+                $"no running instance or server, and no member of the store, is named {NameList.Of(unknown)};"
+                    + $" known names: {NameList.Of([.. judge.Known])}");
+        }
+        return judge.Judge();
+    }
+
+    private List<NamespaceFacts> SpacesOf(Caller caller, string? name)
+    {
         var snapshot = services.Mirror.Current;
         var spaces = name is null
             ? snapshot.Names.Where(one => caller.May(AccessRole.View, one)).Select(snapshot.Get)
             : [services.Find(name)];
-        return DeployJudge.Judge(
-            store, spaces.Select(space => NamespaceFacts.Of(space, services.Health.At(space.Name), snapshot)));
+        return [.. spaces.Select(space => NamespaceFacts.Of(space, services.Health.At(space.Name), snapshot))];
     }
 }

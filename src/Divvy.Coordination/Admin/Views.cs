@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Divvy.Coordination.Mirror;
+using Divvy.Coordination.Safety;
 using Divvy.Core.Assignment;
 using Divvy.Core.Health;
 using Divvy.Core.Identity;
@@ -29,6 +30,7 @@ internal static class Views
             ["deleting"] = config.Deleting,
             ["leader"] = space.Leader,
             ["instances"] = space.Instances.Count,
+            ["instancesNeeded"] = InstanceDemand.Needed(space, options),
             ["shardsOwned"] =
                 space.Shards.Values.Count(shard => shard.Record.Owner is { } owner && space.IsLive(owner)),
             ["shardsMoving"] = space.Shards.Values.Count(shard => shard.Record.Phase != ShardPhase.Stable),

@@ -13,19 +13,33 @@ internal static class DeployJudge
 
     public static DeployVerdict Judge(StoreFacts store, IEnumerable<NamespaceFacts> spaces)
     {
-        var reasons = Of(store).Concat(spaces.SelectMany(Of))
+        var all = spaces.ToList();
+        var zones = ZoneJudge.Judge(store, all).Select(one => new DeployReason(Warning, one.Text, one.Namespace));
+        return Conclude(
+            [.. Of(store), .. OfSpareMember(store), .. all.SelectMany(space => Of(space, needsSpare: true)), .. zones],
+            "deploy",
+            "every shard is served, nothing is moving, and the store responds");
+    }
+
+    /// <param name="found">The reasons, in any order.</param>
+    /// <param name="action">What the verdict is about, as in "safe to deploy".</param>
+    /// <param name="whySafe">The explanation of a yes.</param>
+    public static DeployVerdict Conclude(IEnumerable<DeployReason> found, string action, string whySafe)
+    {
+        var reasons = found
             .OrderBy(reason => reason.Answer switch { No => 0, Wait => 1, Warning => 2, _ => 3 }).ToList();
         var answer = reasons.Find(reason => reason.Answer != Warning)?.Answer ?? Yes;
         var sentence = answer switch
         {
-            No => $"Not safe to deploy: {reasons[0].Text.Split(" (")[0]}.",
-            Wait => $"Wait before you deploy: {reasons[0].Text}.",
-            _ => "Safe to deploy: every shard is served, nothing is moving, and the store responds.",
+            No => $"Not safe to {action}: {reasons[0].Text.Split(" (")[0]}.",
+            Wait => $"Wait before you {action}: {reasons[0].Text}.",
+            _ => $"Safe to {action}: {whySafe}.",
         };
         return new DeployVerdict(answer, sentence, reasons);
     }
 
-    private static IEnumerable<DeployReason> Of(StoreFacts store)
+    /// <summary>What holds whichever servers stop.</summary>
+    public static IEnumerable<DeployReason> Of(StoreFacts store)
     {
         foreach (var problem in store.DiskProblems)
             yield return new(No, problem);
@@ -35,6 +49,10 @@ internal static class DeployJudge
             yield return new(No, $"the store has an alarm ({alarm})");
         foreach (var warning in store.Warnings)
             yield return new(Warning, warning);
+    }
+
+    private static IEnumerable<DeployReason> OfSpareMember(StoreFacts store)
+    {
         var voters = store.Members.Count(member => !member.IsLearner);
         var hasSpare = voters - store.Absent.Count - 1 > voters / 2;
         if (store.Absent.Count > 0)
@@ -50,7 +68,9 @@ internal static class DeployJudge
         }
     }
 
-    private static IEnumerable<DeployReason> Of(NamespaceFacts space)
+    /// <param name="space">The namespace.</param>
+    /// <param name="needsSpare">Whether any one of its instances may be the one that stops.</param>
+    public static IEnumerable<DeployReason> Of(NamespaceFacts space, bool needsSpare)
     {
         var name = space.Name;
         if (space.IsDeleting || space is { Instances: 0, Shards: 0, Failing: 0 })
@@ -67,12 +87,14 @@ internal static class DeployJudge
             yield return new(No, $"callers cannot reach {instance} in {name} ({reason})", name, instance);
         foreach (var (instance, error) in space.Sick)
             yield return new(No, $"the handlers of {instance} in {name} fail ({error})", name, instance);
-        if (space is { Takers: < 2, Shards: > 0 })
+        if (needsSpare && space is { Takers: < 2, Shards: > 0 })
         {
             var who = space.Takers == 0 ? "no instance" : "only one instance";
             yield return new(No, $"{who} of {name} takes shards, so start or uncordon another first", name);
         }
-        if (!space.HasLeader)
+        if (space.ElectionBlocker is { } key)
+            yield return new(No, $"no server can lead {name} (no server wrote the election key {key})", name);
+        else if (!space.HasLeader)
             yield return new(Wait, $"no server leads {name}", name);
         foreach (var instance in space.Draining)
             yield return new(Wait, $"{instance} in {name} is still draining", name, instance);

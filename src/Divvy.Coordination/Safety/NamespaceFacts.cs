@@ -10,6 +10,10 @@ internal sealed record NamespaceFacts(string Name)
 {
     public bool HasLeader { get; init; }
 
+    /// <summary>The key in the controller election that no server wrote, if one keeps all servers from leading.
+    /// </summary>
+    public string? ElectionBlocker { get; init; }
+
     public bool IsDeleting { get; init; }
 
     public bool NeedsApproval { get; init; }
@@ -30,6 +34,15 @@ internal sealed record NamespaceFacts(string Name)
     /// <summary>Instances that are neither cordoned nor draining.</summary>
     public int Takers { get; init; }
 
+    /// <summary>The <see cref="Takers"/>, each with its zone or an empty string.</summary>
+    public IReadOnlyList<(string Name, string Zone)> TakerZones { get; init; } = [];
+
+    /// <summary>The live instances, and the stopped ones that have a status set by an operator.</summary>
+    public IReadOnlyList<string> Known { get; init; } = [];
+
+    /// <summary>See <see cref="InstanceDemand.ForLoad(NamespaceSnapshot)"/>.</summary>
+    public int? InstancesForLoad { get; init; }
+
     /// <summary>Instances that drain and still own shards.</summary>
     public IReadOnlyList<string> Draining { get; init; } = [];
 
@@ -45,7 +58,8 @@ internal sealed record NamespaceFacts(string Name)
     public static NamespaceFacts Of(NamespaceSnapshot space, FleetHealth health, StoreSnapshot store) =>
         Of(space, health) with { OlderPeers = [.. store.OlderPeersOf(space.Name)] };
 
-    /// <summary>Costs what the instances and the shards that are not at rest cost.</summary>
+    /// <summary>Costs what the instances and the shards that are not at rest cost. With a load target, it
+    /// visits every shard.</summary>
     public static NamespaceFacts Of(NamespaceSnapshot space, FleetHealth health)
     {
         var unsettled = space.Unsettled.Select(shard => space.Shards[shard].Record).ToList();
@@ -57,6 +71,9 @@ internal sealed record NamespaceFacts(string Name)
         return new NamespaceFacts(space.Name)
         {
             HasLeader = space.Leader is not null,
+            ElectionBlocker = space.Leader is null && !space.Candidates.IsEmpty
+                ? space.ForeignCandidates.MinBy(foreign => foreign.Value).Key
+                : null,
             IsDeleting = config.Deleting,
             NeedsApproval = config.NeedsApproval,
             Shards = space.Shards.Count,
@@ -66,6 +83,13 @@ internal sealed record NamespaceFacts(string Name)
             Moving = missing + unsettled.Count(record => record is { Phase: not ShardPhase.Stable, IsFailing: false }),
             Instances = space.Instances.Count,
             Takers = statuses[InstanceStatus.Active].Count(),
+            TakerZones =
+            [
+                .. statuses[InstanceStatus.Active]
+                    .Select(session => (session.Instance.Value, space.Instances[session.Instance].Record.Zone)),
+            ],
+            Known = [.. space.Instances.Keys.Union(space.Statuses.Keys).Select(id => id.Value)],
+            InstancesForLoad = InstanceDemand.ForLoad(space),
             Draining =
             [
                 .. from session in statuses[InstanceStatus.Draining]

@@ -20,4 +20,25 @@ internal sealed record StoreFacts
 
     /// <summary>What the servers warn about, such as open ports.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>Whether the members run inside the servers, and not in an external etcd.</summary>
+    public bool IsEmbedded { get; init; }
+
+    /// <summary>The IDs of the servers that are candidates for a controller. Such a server has caught up with the
+    /// store, and renews its lease.</summary>
+    public IReadOnlyList<string> Servers { get; init; } = [];
+
+    /// <summary>The server that was asked, and the other running servers that have a zone.</summary>
+    public IReadOnlyList<ServerZone> Zones { get; init; } = [];
+
+    /// <summary>A member has no name before its first start.</summary>
+    public static string NameOf(MemberInfo member) => member.Name.Length > 0 ? member.Name : $"{member.Id:x}";
+
+    public bool IsAbsent(MemberInfo member) => Absent.Contains(NameOf(member));
+
+    /// <summary>Empty: it has none, or its server is not running.</summary>
+    public string ZoneOf(MemberInfo member) => Zones.FirstOrDefault(one => one.Member == member.Id)?.Zone ?? "";
+
+    /// <summary>Empty: it has none.</summary>
+    public string ZoneOf(string server) => Zones.FirstOrDefault(one => one.Server == server)?.Zone ?? "";
 }

@@ -16,18 +16,21 @@ internal sealed class StoreProbe(IEtcdClient store, CoordinationOptions options,
         var disks = options.DiskProblems is { } find ? TryAsync(find, cancellationToken) : null;
         var warnings = new ServerWarnings(store, options, time);
         var ofOthers = TryAsync(warnings.ReadOthersAsync, cancellationToken);
+        var zones = new ServerZones(store, options, time);
+        var otherZones = TryAsync(zones.ReadOthersAsync, cancellationToken);
         var statuses = await Task.WhenAll(store.Endpoints.Select(
             endpoint => TryAsync(cancel => store.StatusAsync(endpoint, cancel), cancellationToken)))
             .ConfigureAwait(false);
         var members = (await listing.ConfigureAwait(false)).Answer ?? [];
         var absent = options.ReachedMembers?.Invoke() is { } reached
-            ? members.Where(member => !member.IsLearner && !reached.Contains(member.Id))
-                .Select(member => member.Name.Length > 0 ? member.Name : $"{member.Id:x}")
+            ? members.Where(member => !member.IsLearner && !reached.Contains(member.Id)).Select(StoreFacts.NameOf)
             : store.Endpoints.Where((_, index) => statuses[index].Answer is null);
         return new StoreFacts
         {
             Failure = (await reading.ConfigureAwait(false)).Failure,
             Members = members,
+            IsEmbedded = options.MemberId != 0,
+            Zones = [zones.Own, .. (await otherZones.ConfigureAwait(false)).Answer ?? []],
             Absent = [.. absent],
             DiskProblems = disks is null ? [] : (await disks.ConfigureAwait(false)).Answer ?? [],
             Alarms = [.. statuses.SelectMany(status => status.Answer?.Errors ?? []).Distinct()],

@@ -20,6 +20,12 @@ public sealed record CoordinationOptions
     /// ':', and must be unique among the servers of a store.</summary>
     public required string ServerId { get; init; }
 
+    /// <summary>The failure domain of this server; empty: none.</summary>
+    internal string Zone { get; init; } = "";
+
+    /// <summary>The ID of the store member in this process; 0: there is none.</summary>
+    internal ulong MemberId { get; init; }
+
     /// <summary>A prefix for every key in the store. Default: none.</summary>
     public string Prefix { get; init; } = "";
 

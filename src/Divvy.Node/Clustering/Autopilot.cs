@@ -10,7 +10,11 @@ namespace Divvy.Node.Clustering;
 /// </para>
 /// <para>Nodes beyond the member limit run without a member. One is added when a member has been removed, so a restart
 /// copies no data. Only when fewer than five members remain is one added at once, even above the limit; learners are
-/// then removed until the limit holds again.</para></remarks>
+/// then removed until the limit holds again.</para>
+/// <para>Votes go to the zones that have the fewest (<see cref="ZoneSpread"/>). While all voters are ready, a learner
+/// that improves the spread is promoted above the limit, and then a voter of the most crowded zone is demoted. In this
+/// order the cluster never tolerates fewer failures than before, and any leader can finish what another began. A
+/// memberless node of a zone that lacks members replaces a member in the same way.</para></remarks>
 internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit = Autopilot.MaxMembers)
 {
     public const int MaxVoters = 5;
@@ -31,6 +35,7 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
     private IReadOnlyList<NodeCard> cards = [];
     private Dictionary<ulong, TimeSpan> silentSince = [];
     private Dictionary<ulong, TimeSpan> absentSince = [];
+    private ZoneSpread zones = new([], []);
     private TimeSpan now;
 
     /// <summary>A voter that could lead instead; null: none.</summary>
@@ -56,6 +61,15 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
     /// <summary>Whether a node that could also run without a member should get one.</summary>
     public bool HasVacancy => members.Count < memberLimit || members.Count(member => !IsGone(member)) < MaxVoters;
 
+    /// <summary>Whether this node is a learner, and a vote is vacant.</summary>
+    public bool AwaitsVote => HasVacantVote && members.Any(member => member.Id == self && !member.IsVoter);
+
+    /// <summary>An absent voter does not count against the lower limit of zones: it is demoted afterwards.</summary>
+    private bool HasVacantVote =>
+        Voters < MaxVoters && members.Count(member => member.IsVoter && !IsAbsent(member)) < zones.VoterLimit;
+
+    private bool AreVotersReady => members.All(member => !member.IsVoter || IsReady(member));
+
     private bool HasReplacement => Newcomers.Any(card => card.Via is not null);
 
     private int Voters => members.Count(member => member.IsVoter);
@@ -70,6 +84,7 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
     public void Observe(IReadOnlyList<ClusterMember> known, IReadOnlyList<NodeCard> answered, TimeSpan at)
     {
         (members, cards, now) = (known, answered, at);
+        zones = new ZoneSpread(known, answered);
         // When most are silent, it says more of this node's network than of them.
         silentSince = members.Where(member => CardOf(member) is null && HaveQuorum(members))
             .ToDictionary(member => member.Id, member => silentSince.GetValueOrDefault(member.Id, at));
@@ -82,6 +97,10 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
         members.SequenceEqual(known) && cards.Count == members.Count
         && members.All(member => CardOf(member) is { IsSettled: true }) && !Steps().Any();
 
+    /// <summary>Whether a memberless node should get a member although there is no vacancy.</summary>
+    public bool WantsZoneOf(NodeCard card) =>
+        members.Count <= memberLimit && members.All(IsReady) && zones.Lacks(card.Zone);
+
     /// <summary>What could be done, best first. Once one step is taken, the others no longer hold.</summary>
     public IEnumerable<PilotStep> Steps()
     {
@@ -89,9 +108,10 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
         {
             if (CardOf(member) is { } card && card.Address != member.Address)
                 yield return new(PilotAction.Relocate, member with { Address = card.Address }, "it responds there");
-            if (!member.IsVoter && IsReady(member) && Voters < MaxVoters)
-                yield return new(PilotAction.Promote, member, "it has caught up");
         }
+
+        foreach (var step in Promotions())
+            yield return step;
 
         foreach (var member in members)
         {
@@ -103,12 +123,12 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
                 yield return new(PilotAction.MakeLeader, next, "the leader leaves");
         }
 
-        foreach (var step in Demotions())
+        foreach (var step in Demotions().Concat(SurplusVoters()))
             yield return step;
 
         foreach (var card in Newcomers)
         {
-            var hasRoom = NeedsMember(card) ? members.Count < MaxMembers : HasVacancy;
+            var hasRoom = NeedsMember(card) ? members.Count < MaxMembers : HasVacancy || WantsZoneOf(card);
             if (hasRoom && !members.Any(member => Collide(member, card)))
                 yield return new(PilotAction.Add, new(card.Id, card.Name, card.Address, false), "it asks to join");
         }
@@ -118,6 +138,24 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
 
     private static bool Collide(ClusterMember member, NodeCard card) =>
         member.Name == card.Name || member.Address == card.Address;
+
+    private IEnumerable<PilotStep> Promotions()
+    {
+        foreach (var learner in members.Where(one => !one.IsVoter && IsReady(one)).OrderBy(zones.VotersBeside))
+        {
+            if (HasVacantVote)
+                yield return new(PilotAction.Promote, learner, "it has caught up");
+            else if (Voters == zones.VoterLimit && AreVotersReady && zones.GainsFrom(learner))
+                yield return new(PilotAction.Promote, learner, "its zone has too few voters");
+        }
+    }
+
+    /// <summary>The most crowded zone has a voter besides the leader, unless every zone has one voter.</summary>
+    private IEnumerable<PilotStep> SurplusVoters() =>
+        from voter in members
+        where Voters > zones.VoterLimit && AreVotersReady
+        where voter.IsVoter && voter.Id != self && zones.HasMostVoters(voter)
+        select new PilotStep(PilotAction.Demote, voter, "its zone has too many voters");
 
     private IEnumerable<PilotStep> Demotions()
     {
@@ -166,7 +204,8 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
     }
 
     private bool CanRunWithout(ClusterMember member) =>
-        Voters >= MaxVoters && members.All(IsReady) && !NeedsMember(CardOf(member)!);
+        Voters >= zones.VoterLimit && members.All(IsReady) && !NeedsMember(CardOf(member)!)
+        && zones.HasMostMembers(member) && !zones.GainsFrom(member);
 
     private static bool IsQuorum(IEnumerable<ClusterMember> some, Func<ClusterMember, bool> counts) =>
         some.Where(member => member.IsVoter).Sum(voter => counts(voter) ? 1 : -1) > 0;

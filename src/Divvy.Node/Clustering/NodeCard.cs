@@ -16,6 +16,9 @@ internal sealed record NodeCard(string Name, string Address, long BootMs, NodeRe
     /// another home. Null: its settings, or its version, have no such directory.</summary>
     public string? Home { get; init; }
 
+    /// <summary>Its failure domain. Null: it has none, or is of an earlier version.</summary>
+    public string? Zone { get; init; }
+
     /// <summary>Its member limit. Null: an earlier version, which cannot run without a member.</summary>
     public int? MaxMembers { get; init; }
 

@@ -13,6 +13,8 @@ namespace Divvy.Node.Life;
 internal sealed class MemberLoop(
     NodeConfig config, NodeServer server, NodeIdentity identity, PeerBook peers, Greeter greeter, INodeWorld world)
 {
+    public const string CatchesUp = "its member of the store has not caught up";
+
     /// <summary>How many times as long a member rests between rounds while all are settled.</summary>
     private const int SettledRests = 5;
 
@@ -22,6 +24,11 @@ internal sealed class MemberLoop(
     private readonly StoreMembers members = server.Store.Members;
     private readonly long began = world.Time.GetTimestamp();
     private volatile bool mayStop;
+    private volatile string? lag = CatchesUp;
+
+    /// <summary>See <see cref="NodeLoop.MemberLag"/>. Once null, it stays null: otherwise every election or vacant vote
+    /// would take healthy nodes out of their load balancer together.</summary>
+    public string? Lag => lag;
 
     /// <summary>See <see cref="Autopilot.MayStop"/>; false until a round has shown this node as stopping.</summary>
     public bool MayStop => mayStop;
@@ -57,6 +64,8 @@ internal sealed class MemberLoop(
             mayStop = stops && pilot.MayStop;
             identity.ShowServes(channel.IsLocal && identity.Card.Phase != NodePhase.Starting
                 && answers.Exists(answer => answer.Card.Id == members.LeaderId));
+            if (lag is not null && identity.Card is { Phase: NodePhase.Ready, Serves: true })
+                lag = pilot.AwaitsVote ? "its member of the store has not been promoted to voter" : null;
             foreach (var answer in answers)
                 door.Locate(answer.Card.Id, new Uri(NodeAddress.UrlOf(answer.Card.Address)));
             if (!await TakeOneAsync(pilot.Steps(), cancellationToken))
@@ -100,7 +109,7 @@ internal sealed class MemberLoop(
 
     private bool IsSettled =>
         !greeter.HasNews && identity.Card.IsSettled && !server.Store.Failed.IsCompleted && !server.Store.IsLeftBehind
-        && pilot.IsSettled(server.Members);
+        && lag is null && pilot.IsSettled(server.Members);
 
     private void RejectClone(List<NodeAnswer> answers)
     {
@@ -129,9 +138,9 @@ internal sealed class MemberLoop(
     private IEnumerable<string> Others()
     {
         var unknown = peers.Listed.Except(greeter.Memberless.Find(card => card.Via is not null));
-        return identity.Card.Stops || (members.IsLeader && pilot.HasVacancy)
-            ? unknown.Concat(greeter.Memberless.Find(card => !card.NeverMember))
-            : unknown;
+        var wantsAny = identity.Card.Stops || (members.IsLeader && pilot.HasVacancy);
+        return unknown.Concat(greeter.Memberless.Find(
+            card => !card.NeverMember && (wantsAny || (members.IsLeader && pilot.WantsZoneOf(card)))));
     }
 
     private async Task<bool> TakeOneAsync(IEnumerable<PilotStep> steps, CancellationToken cancellationToken)

@@ -13,6 +13,9 @@ internal sealed record NodeConfig
 
     public required string Address { get; init; }
 
+    /// <summary>Null: the node has none.</summary>
+    public string? Zone { get; init; }
+
     public required string DataDirectory { get; init; }
 
     /// <summary>Null: the node has no peers, and founds alone.</summary>

@@ -31,6 +31,7 @@ internal sealed class NodeIdentity
         card = new NodeCard(config.Name, config.Address, world.Time.GetUtcNow().ToUnixTimeMilliseconds(), record)
         {
             Home = config.Home,
+            Zone = config.Zone,
             MaxMembers = config.MaxMembers,
             NeverMember = config.NeverMember,
         };

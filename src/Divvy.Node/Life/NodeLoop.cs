@@ -51,6 +51,13 @@ internal sealed class NodeLoop
 
     public NodeServer? Server => server;
 
+    /// <summary>Why the cluster cannot count on this node's member yet; null: it can, or the node has none. A rolling
+    /// update that waits for this never stops a voter while the previous one is still missing from the quorum.
+    /// </summary>
+    public string? MemberLag => server is not null && memberLoop is { } rounds ? rounds.Lag
+        : identity.Card is { Phase: NodePhase.Starting, NeverMember: false } ? MemberLoop.CatchesUp
+        : null;
+
     public void Start() => Running = RunAsync();
 
     /// <summary>Answers a greeting, or for null somebody who only looks.</summary>

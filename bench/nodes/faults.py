@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Real `divvy node` processes on loopback under faults. Exits with 1 when a bar is missed.
 
-usage: bench/nodes/faults.py starts|kills|pauses|minority|rolling|seven|hot|hung|replaced|twenty [ROUNDS]
+usage: bench/nodes/faults.py starts|kills|pauses|minority|rolling|probed|seven|hot|hung|replaced|twenty [ROUNDS]
         (after a Release build of src/Divvy.Cli)
 With REST=1 the load pauses while a killed node comes back, which halves the time.
 For twenty, the argument is the member limit, and MEGABYTES (default 100) is the size of the values.
@@ -30,15 +30,15 @@ def free_port():
 class Node:
     def __init__(self, name, folder):
         self.name, self.folder, self.port, self.raft = name, folder, free_port(), free_port()
-        self.environment = dict(os.environ)
+        self.environment, self.host, self.launcher = dict(os.environ), "127.0.0.1", []
         self.process, self.idle, self.flags, self.is_called = None, [], [], True
 
     def start(self):
         self.idle = []
         with open(f"{self.folder}/{self.name}.log", "a") as log:
             self.process = subprocess.Popen(
-                [DIVVY, "node", "--supervised", "--raft-id", self.name, "--raft-dir", f"{self.folder}/{self.name}",
-                 "--node-address", f"127.0.0.1:{self.port}", "--raft-address", f"127.0.0.1:{self.raft}", *self.flags],
+                [*self.launcher, DIVVY, "node", "--supervised", "--raft-id", self.name, "--raft-dir", f"{self.folder}/{self.name}",
+                 "--node-address", f"{self.host}:{self.port}", "--raft-address", f"{self.host}:{self.raft}", *self.flags],
                 stdin=subprocess.PIPE, stdout=log, stderr=log, env=self.environment)
 
     async def end(self, how=signal.SIGKILL):
@@ -52,7 +52,7 @@ class Node:
         # A node closes a connection that has been idle for long.
         idle[:] = [connection for connection in idle if not connection[0].at_eof()]
         try:
-            reader, writer = idle.pop() if idle else await asyncio.open_connection("127.0.0.1", self.port)
+            reader, writer = idle.pop() if idle else await asyncio.open_connection(self.host, self.port)
             writer.write(f"{method} {path} HTTP/1.1\r\nHost: node\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
             if (status := (await reader.readuntil(b"\r\n\r\n"))[9:12]) != b"200":
                 failures[method, self.name, status.decode()] += 1
@@ -63,6 +63,11 @@ class Node:
         except (OSError, EOFError) as failure:
             failures[method, self.name, type(failure).__name__] += 1
             return None
+
+    def is_ready(self):
+        with contextlib.suppress(OSError), http.open(f"http://{self.host}:{self.port}/ready", timeout=2):
+            return True
+        return False
 
 
 class Cluster(list):
@@ -259,6 +264,25 @@ async def rolling(rounds=10):
     assert not failed
 
 
+async def probed(rounds=10):
+    """A rolling restart of five nodes that looks at nothing but /ready: the next stops when the last is ready."""
+    async with Cluster(5) as nodes:
+        await nodes.start()
+        load, began = Load(nodes), now()
+        for node in nodes * rounds:
+            node.is_called = False
+            await node.end(signal.SIGTERM)
+            assert node.process.returncode == 0
+            node.start()
+            async with asyncio.timeout(120):
+                while not await asyncio.to_thread(node.is_ready):
+                    await asyncio.sleep(0.02)
+            node.is_called = True
+        print(f"{rounds} rolling restarts of five nodes, {(now() - began) / rounds:.1f} s each")
+        await load.judge()
+        assert not load.failed, {cause: count for cause, count in failures.items() if cause[0] == "POST"}
+
+
 async def seven(rounds=2):
     async with Cluster(7, "--dead-after", "5s") as nodes:
         await nodes.start()
@@ -447,8 +471,9 @@ async def restart_all(nodes, limit):
     assert not load.failed, {cause: count for cause, count in failures.items() if cause[0] == "POST"}
 
 
-scenarios = {
-    one.__name__: one for one in (starts, kills, pauses, minority, rolling, seven, hot, hung, replaced, twenty)}
-if len(sys.argv) not in (2, 3) or sys.argv[1] not in scenarios or not all(map(str.isdigit, sys.argv[2:])):
-    sys.exit(__doc__)
-asyncio.run(scenarios[sys.argv[1]](*map(int, sys.argv[2:])))
+if __name__ == "__main__":
+    scenarios = {one.__name__: one for one in (
+        starts, kills, pauses, minority, rolling, probed, seven, hot, hung, replaced, twenty)}
+    if len(sys.argv) not in (2, 3) or sys.argv[1] not in scenarios or not all(map(str.isdigit, sys.argv[2:])):
+        sys.exit(__doc__)
+    asyncio.run(scenarios[sys.argv[1]](*map(int, sys.argv[2:])))

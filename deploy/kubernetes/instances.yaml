@@ -36,6 +36,8 @@ spec:
           env:
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: Divvy__InstanceId, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            # Kubernetes 1.35 and later copy this label from the node. Without it, the value is empty.
+            - {name: Divvy__Zone, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             - {name: ASPNETCORE_URLS, value: "http://*:8080"}
             - {name: Divvy__Servers, value: "divvy-0.divvy-peers:2379,divvy-1.divvy-peers:2379,divvy-2.divvy-peers:2379"}
             - {name: DIVVY_TOKEN_FILE, value: /etc/divvy/game.token}

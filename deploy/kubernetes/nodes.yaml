@@ -37,6 +37,8 @@ spec:
           env:
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: Divvy__Node__Name, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            # Kubernetes 1.35 and later copy this label from the node. Without it, the value is empty.
+            - {name: Divvy__Zone, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             - {name: ASPNETCORE_URLS, value: "http://*:8080"}
             - {name: Divvy__Node__Port, value: "7400"}
             - {name: Divvy__Node__Peers, value: "dns:game-peers"}

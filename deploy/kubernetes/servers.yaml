@@ -50,6 +50,8 @@ spec:
             - --shards=60
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            # Kubernetes 1.35 and later copy this label from the node. Without it, the value is empty.
+            - {name: DIVVY_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             - {name: DIVVY_USERS, value: /etc/divvy/users.json}
           ports:
             - {name: grpc, containerPort: 2379}

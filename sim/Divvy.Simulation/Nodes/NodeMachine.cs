@@ -19,6 +19,9 @@ internal sealed class NodeMachine(NodeRun run, string name)
     /// <summary>Its node is configured as memberless, and gets no disk.</summary>
     public bool NeverMember { get; init; }
 
+    /// <summary>Null: the cluster has no zones.</summary>
+    public string? Zone { get; init; }
+
     public bool HoldsMember => MemberDisk.Files(StoreMember.LogFolder).Any(file => WalSegment.Parse(file) is not null);
 
     public NodeProcess? Running => last is { IsUp: true } ? last : null;
@@ -32,7 +35,7 @@ internal sealed class NodeMachine(NodeRun run, string name)
     /// <summary>A machine with copies of this one's disks as they are now.</summary>
     public NodeMachine Copy(string newName)
     {
-        var copy = new NodeMachine(run, newName);
+        var copy = new NodeMachine(run, newName) { Zone = Zone };
         copy.TakeDisksOf(this);
         return copy;
     }

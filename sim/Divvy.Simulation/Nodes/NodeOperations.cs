@@ -27,6 +27,8 @@ internal sealed class NodeOperations(NodeRun run)
         // Half of the runs that have memberless nodes.
         if (new MemberlessOperations(run).Possible() is { Count: > 0 } special && run.Random.Chance(0.5))
             possible = special;
+        if (run.CanSurviveZones && run.World.Fork("lost zones").Chance(0.4))
+            possible = [("lost zones", LoseZonesAsync)];
         var (name, operation) = run.Random.Pick(possible);
         // Until every node has greeted every other one since the last fault.
         await run.World.Delay(TimeSpan.FromSeconds(3));
@@ -62,7 +64,7 @@ internal sealed class NodeOperations(NodeRun run)
     {
         foreach (var old in Shuffled())
         {
-            var successor = new NodeMachine(run, $"{old.Name}b") { NeverMember = old.NeverMember };
+            var successor = new NodeMachine(run, $"{old.Name}b") { NeverMember = old.NeverMember, Zone = old.Zone };
             Machines.Add(successor);
             successor.Start();
             var ready = successor.Running!.Loop.Ready;
@@ -74,6 +76,26 @@ internal sealed class NodeOperations(NodeRun run)
 
         // Beside two nodes, the last one that stopped stays the third voter.
         return await RequireWritesAsync("graceful stops", patience) && run.Eligible.Count != 2;
+    }
+
+    /// <summary>Each zone in turn is cut off from the others.</summary>
+    private async Task<bool> LoseZonesAsync()
+    {
+        foreach (var zone in Shuffled().GroupBy(machine => machine.Zone, machine => machine.Name))
+        {
+            using (run.Network.Cut((from, to) => zone.Contains(from) != zone.Contains(to)))
+            {
+                // Until the sessions in the zone are over, so that only writes of the others count.
+                await run.World.Delay(TimeSpan.FromSeconds(5));
+                if (!await RequireWritesAsync("lost zones", TimeSpan.FromSeconds(20)))
+                    return false;
+            }
+
+            if (!await run.RequireAsync("lost zones", $"{zone.Key} does not return", 2 * patience, () => run.IsSettled))
+                return false;
+        }
+
+        return true;
     }
 
     private async Task<bool> SlowDisksAsync()

@@ -30,6 +30,7 @@ internal sealed class NodeProcess : Distribution.Node
         {
             Namespace = NodeRun.Space,
             InstanceId = Name,
+            Zone = machine.Zone ?? "",
             Address = new Uri($"http://{Name}"),
             DrainTimeout = TimeSpan.FromSeconds(5),
             PeerHandler = new SimHttpHandler(run.Network, process, TimeSpan.FromSeconds(2)),

@@ -32,10 +32,15 @@ internal sealed class NodeRun
         var sizes = world.Fork("sizes");
         MaxMembers = nodes < Large ? Autopilot.MaxMembers : sizes.Pick([5, nodes > Autopilot.MaxMembers ? 15 : 5, 7]);
         var withDisks = nodes < Large ? nodes : sizes.Pick([nodes, nodes, nodes - (nodes / 4), sizes.Between(1, 5)]);
+        var zones = world.Fork("zones");
+        var (zoneCount, isEven) = (zones.Pick([0, 0, 0, 2, 3, 3, 3, 4]), zones.Chance(0.5));
         Machines =
         [
-            .. Enumerable.Range(1, nodes)
-                .Select(number => new NodeMachine(this, $"node-{number}") { NeverMember = number > withDisks }),
+            .. Enumerable.Range(1, nodes).Select(number => new NodeMachine(this, $"node-{number}")
+            {
+                NeverMember = number > withDisks,
+                Zone = zoneCount == 0 ? null : $"zone-{(isEven ? number % zoneCount : zones.Below(zoneCount))}",
+            }),
         ];
         deadAfter = TimeSpan.FromSeconds(Random.Pick([2, 5, 30]));
         space = new NamespaceConfig
@@ -79,14 +84,18 @@ internal sealed class NodeRun
     public List<NodeMachine> Members => Machines.FindAll(machine => machine.Running?.Loop.Server is not null);
 
     /// <summary>All nodes run, and as many as may be are members. These know each other and nobody else, and as many
-    /// as may be have a vote. The other nodes have a session, and no data of a member.</summary>
-    public bool IsSettled => Machines.All(machine => machine.Running is { IsStopping: false } node
+    /// as may be have a vote. The other nodes have a session, and no data of a member. All report that they are ready.
+    /// </summary>
+    public bool IsSettled => Machines.All(machine => machine.Running is { IsStopping: false, Loop.MemberLag: null } node
             && (node.Loop.Server is not null || (node.HasSession && !machine.HoldsMember)))
         && Members.ConvertAll(machine => machine.Running!.Loop.Server!) is var servers
         && servers.Count == Math.Min(Eligible.Count, MaxMembers)
         && servers.Select(server => server.Members).All(members =>
-            members.Count(member => member.IsVoter) == Math.Min(servers.Count, Autopilot.MaxVoters)
+            HasRightVoters(members)
             && members.Select(member => member.Id).ToHashSet().SetEquals(servers.Select(one => one.Store.MemberId)));
+
+    /// <summary>Whether some choice of voters survives the loss of any zone.</summary>
+    public bool CanSurviveZones => Eligible.DistinctBy(machine => machine.Zone).Count() >= 3;
 
     /// <summary>The log has gone back in time: what was seen of it no longer holds.</summary>
     public void ForgetLog() => Raft = new RaftInvariants(text => Report.Violated("raft", text));
@@ -114,6 +123,7 @@ internal sealed class NodeRun
         Service = Space,
         Name = machine.Name,
         Address = $"{machine.Name}:7400",
+        Zone = machine.Zone,
         DataDirectory = $"/{machine.Name}",
         Discovery = isPartlyListed ? new PartialList(this) : new StaticDiscovery([.. Machines.Select(one => one.Name)]),
         BootstrapExpect = isPartlyListed ? (Eligible.Count / 2) + 1 : 0,
@@ -130,6 +140,19 @@ internal sealed class NodeRun
         if (cluster != 0 && cluster != clusterId)
             Report.Violated("one cluster", $"{name} is in cluster {clusterId:x}, and there is cluster {cluster:x}");
         cluster = clusterId;
+    }
+
+    /// <summary>With three zones or more, no zone may hold half of the votes. That can limit the voters to three.
+    /// </summary>
+    private bool HasRightVoters(IReadOnlyList<ClusterMember> members)
+    {
+        var voters = Machines.FindAll(machine => members.Any(one => one.IsVoter && one.Name == machine.Name));
+        var most = Math.Min(members.Count, Autopilot.MaxVoters);
+        if (!CanSurviveZones)
+            return voters.Count == most;
+        var zones = Members.CountBy(machine => machine.Zone!).Select(zone => zone.Value).ToList();
+        var possible = Enumerable.Range(1, most).Last(count => count == 1 || zones.Sum(size => Math.Min(size, (count - 1) / 2)) >= count);
+        return voters.Count == possible && voters.CountBy(voter => voter.Zone!).All(zone => 2 * zone.Value < voters.Count);
     }
 
     /// <summary>Shows some of the nodes that run, as DNS does while they start.</summary>

@@ -9,7 +9,8 @@ namespace Divvy.Core.Planning;
 /// Whether each move made for balance's sake is worth it. Source and destination are looked at as a pair, as they stand
 /// after the plan: if undoing the move would leave the two no worse, it was for nothing. Between equal capacities the
 /// destination must not end above the source; between others it must not end a whole shard or more above its part of
-/// what the two hold, which is as far as rounding to whole shards can take it.
+/// what the two hold, which is as far as rounding to whole shards can take it. That limit also applies between
+/// zones, where a move may only change which zone has the odd shard.
 /// </summary>
 internal static class BalanceChecker
 {
@@ -35,8 +36,9 @@ internal static class BalanceChecker
         foreach (var (shard, from, to) in moves)
         {
             var (fromCount, toCount) = (counts.GetValueOrDefault(from.Session), counts.GetValueOrDefault(to.Session));
-            var excess = (toCount * from.Weight - fromCount * to.Weight) / (from.Weight + to.Weight);
-            var limit = from.Weight.Equals(to.Weight) ? 0.5 : 1;
+            var (fromWeight, toWeight) = (cluster.WeightOf(from), cluster.WeightOf(to));
+            var excess = (toCount * fromWeight - fromCount * toWeight) / (fromWeight + toWeight);
+            var limit = fromWeight.Equals(toWeight) && (!cluster.HasZones || from.Zone == to.Zone) ? 0.5 : 1;
             if (excess < limit - Rounding) continue;
             violations.Add(new(
                 PlanViolationKind.BalanceNotBetter,

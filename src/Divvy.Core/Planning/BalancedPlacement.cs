@@ -3,10 +3,10 @@ namespace Divvy.Core.Planning;
 /// <summary>
 /// Each instance holds its share by capacity, and only what must move does.
 /// <para>
-/// Targets are whole shares by capacity (see <see cref="Apportionment"/>) of all shards but those that cordoned
-/// instances keep. Given the targets, an instance above its own gives away just the excess, one below only receives,
-/// and homeless shards fill room first: so moves = homeless moves + sum of the excesses, and no plan with these targets
-/// does with fewer. A balanced state is its own target, so planning it again moves nothing.
+/// Targets are whole shares by capacity (see <see cref="Apportionment"/> and <see cref="ZoneShares"/>) of all shards
+/// but those that cordoned instances keep. Given the targets, an instance above its own gives away just the excess, one
+/// below only receives, and homeless shards fill room first: so moves = homeless moves + sum of the excesses, and no
+/// plan with these targets does with fewer. A balanced state is its own target, so planning it again moves nothing.
 /// </para>
 /// </summary>
 internal static class BalancedPlacement
@@ -49,7 +49,7 @@ internal static class BalancedPlacement
             // What a draining instance still has to get rid of is shared out ahead: it will come.
             if (model.Instances[i].Status != InstanceStatus.Draining) kept[i] = draft.Fixed[i];
         }
-        return Apportionment.Share(total, weights, kept, draft.Held);
+        return Apportionment.Share(total, weights, kept, draft.Held, model.Zones);
     }
 
     private static void GiveAway(

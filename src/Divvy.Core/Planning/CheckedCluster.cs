@@ -12,6 +12,7 @@ internal sealed class CheckedCluster
     private readonly HashSet<SessionRef> failing = new(SessionComparer.Instance);
     private readonly bool anyTakes;
     private readonly bool anyWell;
+    private readonly (string? Zone, double Scale) crowded;
 
     public CheckedCluster(PlanningInput input)
     {
@@ -32,6 +33,10 @@ internal sealed class CheckedCluster
             Shards.Add(shard.Shard, shard);
             if (shard is { IsFailing: true, Owner: { } owner }) failing.Add(owner);
         }
+        var takers = input.Instances.Where(MayTake).ToList();
+        HasZones = takers.TrueForAll(taker => !string.IsNullOrEmpty(taker.Zone))
+            && takers.Exists(taker => taker.Zone != takers[0].Zone);
+        if (HasZones) crowded = FindCrowded(takers);
     }
 
     public PlanningInput Input { get; }
@@ -40,12 +45,19 @@ internal sealed class CheckedCluster
 
     public bool AnyAccepts { get; }
 
+    /// <summary>Every instance that may take shards has a zone, and not all have the same.</summary>
+    public bool HasZones { get; }
+
     /// <summary>Whoever would take shards fails: the fault is everybody's.</summary>
     public bool AllFail => AnyAccepts && !anyWell && (!anyTakes || failing.Count > 0);
 
     /// <summary>Whether the instance may be given shards now. Where all fail, what nobody serves goes to any.</summary>
     public bool MayTake(PlanningInstance instance) =>
         instance.Accepts && (AllFail || instance.Takes != HealthState.Suspended);
+
+    /// <summary>What the share of an instance that may take shards is proportional to.</summary>
+    public double WeightOf(PlanningInstance instance) =>
+        HasZones && instance.Zone == crowded.Zone ? instance.Weight * crowded.Scale : instance.Weight;
 
     /// <summary>Whether the instance shows that it can serve: it is well, and no shard that it has fails.</summary>
     public bool IsSound(PlanningInstance instance) =>
@@ -86,5 +98,16 @@ internal sealed class CheckedCluster
             if (shard.Penalised.IsDefaultOrEmpty || !shard.Penalised.Contains(instance.Session.Instance)) return true;
         }
         return false;
+    }
+
+    /// <summary>The zone with more than half of the capacity, if any. The others together get half of the shards, or
+    /// one and a half times their share if that is less.</summary>
+    private static (string? Zone, double Scale) FindCrowded(List<PlanningInstance> takers)
+    {
+        var zone = takers.GroupBy(taker => taker.Zone).MaxBy(group => group.Sum(taker => taker.Weight))!;
+        var own = zone.Sum(taker => taker.Weight);
+        var others = takers.Where(taker => taker.Zone != zone.Key).Sum(taker => taker.Weight);
+        var othersShare = Math.Min(0.5, 1.5 * others / (own + others));
+        return own > others ? (zone.Key, others * (1 - othersShare) / othersShare / own) : default;
     }
 }

@@ -34,6 +34,8 @@ internal sealed class ClusterModel
             Weight[i] = Instances[i].Weight;
         }
         ReadHealth();
+        Zones = Policy.Strategy == PlacementStrategy.Balanced ? ZoneShares.Number(Instances, Accepts) : null;
+        if (Zones is not null) ZoneShares.Limit(Weight, Zones, Accepts);
         Owner = new int[Shards.Length];
         Next = new int[Shards.Length];
         Pin = new int[Shards.Length];
@@ -54,6 +56,9 @@ internal sealed class ClusterModel
 
     /// <summary>By instance: its capacity as it counts.</summary>
     public double[] Weight { get; }
+
+    /// <summary>By instance that takes shards: the number of its zone; null: zones play no part in ownership.</summary>
+    public int[]? Zones { get; }
 
     /// <summary>By instance: whether it takes shards.</summary>
     public bool[] Accepts { get; }

@@ -94,7 +94,7 @@ internal static class LoadChecker
         public double Of(PlanningInstance instance)
         {
             mean ??= Mean();
-            return loads.GetValueOrDefault(instance.Session) / instance.Weight / mean.Value;
+            return loads.GetValueOrDefault(instance.Session) / cluster.WeightOf(instance) / mean.Value;
         }
 
         /// <summary>Idle shards weigh as much together as a few requests would on each instance.</summary>
@@ -130,7 +130,7 @@ internal static class LoadChecker
             {
                 if (!cluster.MayTake(instance)) continue;
                 load += loads.GetValueOrDefault(instance.Session);
-                capacity += instance.Weight;
+                capacity += cluster.WeightOf(instance);
             }
             return load / capacity;
         }

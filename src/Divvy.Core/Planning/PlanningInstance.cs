@@ -6,7 +6,7 @@ namespace Divvy.Core.Planning;
 /// <summary>A live instance. One whose session is gone is not among the planner's input.</summary>
 /// <param name="Session">Who it is.</param>
 /// <param name="Capacity">Its share of the shards, relative to the others'. Not above 0: it takes no shards.</param>
-/// <param name="Zone">Where it runs: standbys prefer another zone than the owner's. May be empty.</param>
+/// <param name="Zone">Where it runs: shards and standbys are spread over zones. May be empty.</param>
 /// <param name="Status">What it may be given.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlanningInstance(SessionRef Session, double Capacity, string Zone, InstanceStatus Status)

@@ -24,14 +24,14 @@ internal sealed class StandbyHeaps
         {
             numbers.TryAdd(model.Instances[i].Zone, numbers.Count);
             zoneOf[i] = numbers[model.Instances[i].Zone];
-            if (model.Accepts[i]) weight += model.Weight[i];
+            if (model.Accepts[i]) weight += model.Instances[i].Weight;
         }
         zones = new LoadHeap[numbers.Count];
         for (var z = 0; z < zones.Length; z++) zones[z] = new LoadHeap(zoneOf.Length);
         for (var i = 0; i < zoneOf.Length; i++)
         {
             if (!model.Accepts[i]) continue;
-            Shares[i] = wanted * (model.Weight[i] / weight);
+            Shares[i] = wanted * (model.Instances[i].Weight / weight);
             Add(i, 0);
         }
     }
@@ -47,7 +47,7 @@ internal sealed class StandbyHeaps
         Counts[instance] += difference;
         if (model.Accepts[instance])
         {
-            zones[zoneOf[instance]].Set(instance, (Counts[instance] + 1) / model.Weight[instance]);
+            zones[zoneOf[instance]].Set(instance, (Counts[instance] + 1) / model.Instances[instance].Weight);
         }
     }
 
@@ -70,5 +70,5 @@ internal sealed class StandbyHeaps
     public bool LosesZone(int owner, int from, int to) =>
         zoneOf[from] != zoneOf[owner] && zoneOf[to] == zoneOf[owner];
 
-    private double Load(int instance) => (Counts[instance] + 1) / model.Weight[instance];
+    private double Load(int instance) => (Counts[instance] + 1) / model.Instances[instance].Weight;
 }

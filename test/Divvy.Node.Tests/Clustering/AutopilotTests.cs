@@ -51,26 +51,49 @@ public sealed class AutopilotTests
     [InlineData("VVVVVnnn", 0, "Remove n6, Remove n7", 6)]
     [InlineData("VVVVVnd", 2, "Remove n7", 6)]
     [InlineData("VVVVVvv", 99, "", 5)]
-    public void Steps_TakenOneByOne_AreThese(string nodes, int seconds, string expected, int limit = 15)
+    public void Steps_TakenOneByOne_AreThese(string nodes, int seconds, string expected, int limit = 15) =>
+        StepsOf(nodes, "", seconds, limit).ShouldBe(expected);
+
+    /// <summary>The second text has each node's zone; a dot is none.</summary>
+    [Theory]
+    [InlineData("VVVvvv", "aabbcc", 0, "Promote n5, Promote n4")]
+    [InlineData("VVVVVv", "aabbcc", 99, "")]
+    [InlineData("VVVVVv", "aaabbc", 0, "Promote n6, Demote n2")]
+    [InlineData("VVVVVvvvv", "aaaaabbcc", 0, "Promote n6, Demote n2, Promote n8, Demote n3, Promote n7, Demote n4")]
+    [InlineData("VVVVVV", "aaabbc", 0, "Demote n2")]
+    [InlineData("VVVVVv", "aaaabb", 0, "Promote n6, Demote n2")]
+    [InlineData("VVVVVv", "aaabbb", 99, "")]
+    [InlineData("VVVV", "aabc", 0, "Demote n2")]
+    [InlineData("VVVVV", "aaabc", 0, "Demote n2, Demote n3")]
+    [InlineData("VVVv", "aabc", 0, "Promote n4, Demote n2")]
+    [InlineData("VVVvv", "abcab", 0, "Promote n4, Promote n5")]
+    [InlineData("VVVV", "abcd", 99, "")]
+    [InlineData("VDVvv", "aabca", 2, "Promote n4, Demote n2")]
+    [InlineData("VVVVQ", "abbca", 29, "")]
+    [InlineData("VVVVSv", "aaabbc", 1, "")]
+    [InlineData("VVVVVs", "aaabbc", 99, "")]
+    [InlineData("VVVVVv", "aaa.bc", 99, "")]
+    [InlineData("VVVVVV", "......", 99, "")]
+    [InlineData("VVVVDvv", "aabbcac", 2, "Demote n5, Promote n7")]
+    [InlineData("NNNNN*", "aaabbc", 0, "Add n6, Promote n6, Demote n2, Remove n2", 5)]
+    [InlineData("NNNNN*", "aabbcc", 99, "", 5)]
+    [InlineData("NNNNNnn", "aabbcca", 0, "Remove n7", 6)]
+    public void Steps_InZones_SpreadTheVoters(string nodes, string zones, int seconds, string expected, int limit = 15) =>
+        StepsOf(nodes, zones, seconds, limit).ShouldBe(expected);
+
+    [Theory]
+    [InlineData("vVV", "", true)]
+    [InlineData("VVv", "", false)]
+    [InlineData("vVVVVV", "", false)]
+    [InlineData("vVVV", "aabc", false)]
+    public void AwaitsVote_OnlyALearnerWhileAVoteIsVacant(string nodes, string zones, bool expected)
     {
-        var (members, cards) = Cluster(nodes);
-        var pilot = new Autopilot(1, TimeSpan.FromSeconds(30), limit);
-        List<PilotStep> taken = [];
+        var (members, cards) = Cluster(nodes, zones);
+        var pilot = new Autopilot(1, TimeSpan.FromSeconds(30));
+
         pilot.Observe(members, cards, TimeSpan.Zero);
 
-        while (taken is not [.., { Action: PilotAction.MakeLeader }] && taken.Count < 20)
-        {
-            pilot.Observe(members, cards, TimeSpan.FromSeconds(seconds));
-            if (pilot.Steps().FirstOrDefault() is not { } step)
-                break;
-            taken.Add(step);
-            members.RemoveAll(member => member.Id == step.Member.Id);
-            if (step.Action != PilotAction.Remove)
-                members.Add(step.Member with { IsVoter = step.Action is not (PilotAction.Add or PilotAction.Demote) });
-            cards = cards.ConvertAll(card => card.Id == step.Member.Id && step.Action == PilotAction.Add ? card with { Phase = NodePhase.Ready } : card);
-        }
-
-        string.Join(", ", taken.Select(step => $"{step.Action} {step.Member.Name}")).ShouldBe(expected);
+        pilot.AwaitsVote.ShouldBe(expected);
     }
 
     [Theory]
@@ -130,12 +153,34 @@ public sealed class AutopilotTests
         (pilot.IsSettled(members), pilot.IsSettled(members[1..])).ShouldBe((isSettled, false));
     }
 
-    private static (List<ClusterMember> Members, List<NodeCard> Cards) Cluster(string nodes)
+    private static string StepsOf(string nodes, string zones, int seconds, int limit)
+    {
+        var (members, cards) = Cluster(nodes, zones);
+        var pilot = new Autopilot(1, TimeSpan.FromSeconds(30), limit);
+        List<PilotStep> taken = [];
+        pilot.Observe(members, cards, TimeSpan.Zero);
+
+        while (taken is not [.., { Action: PilotAction.MakeLeader }] && taken.Count < 20)
+        {
+            pilot.Observe(members, cards, TimeSpan.FromSeconds(seconds));
+            if (pilot.Steps().FirstOrDefault() is not { } step)
+                break;
+            taken.Add(step);
+            members.RemoveAll(member => member.Id == step.Member.Id);
+            if (step.Action != PilotAction.Remove)
+                members.Add(step.Member with { IsVoter = step.Action is not (PilotAction.Add or PilotAction.Demote) });
+            cards = cards.ConvertAll(card => card.Id == step.Member.Id && step.Action == PilotAction.Add ? card with { Phase = NodePhase.Ready } : card);
+        }
+
+        return string.Join(", ", taken.Select(step => $"{step.Action} {step.Member.Name}"));
+    }
+
+    private static (List<ClusterMember> Members, List<NodeCard> Cards) Cluster(string nodes, string zones = "")
     {
         var (members, cards) = (new List<ClusterMember>(), new List<NodeCard>());
         foreach (var (index, letter) in nodes.Index())
         {
-            var card = BootstrapTests.Card(index + 1, 0);
+            var card = BootstrapTests.Card(index + 1, 0) with { Zone = zones.Length == 0 || zones[index] == '.' ? null : $"{zones[index]}" };
             if (char.IsLetter(letter))
                 members.Add(new ClusterMember(card.Id, card.Name, card.Address, char.IsUpper(letter)));
             cards.AddRange(char.ToUpperInvariant(letter) switch

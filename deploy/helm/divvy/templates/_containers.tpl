@@ -6,6 +6,7 @@ ports:
 env:
   - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
   - {name: Divvy__Node__Name, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+  - {name: Divvy__Zone, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
   - {name: ASPNETCORE_URLS, value: "http://*:8080"}
   - {name: Divvy__Node__Port, value: "7400"}
   {{- if eq .Values.nodes.discovery "dns" }}
@@ -47,5 +48,6 @@ ports:
   - {name: http, containerPort: 8080}
 env:
   - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+  - {name: DIVVY_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
   - {name: DIVVY_USERS, value: /etc/divvy/users.json}
 {{- end -}}

@@ -187,9 +187,9 @@ public sealed class CoordinationServer : IAsyncDisposable
             SuperviseAsync("peer keys", peerKeys.RunAsync),
             SuperviseAsync("older peers", stop => publisher.PublishAsync(olderPeers, stop)),
             options.TakesReports ? SuperviseAsync("reports", AdminServices.Reports.RunAsync) : Task.CompletedTask,
-            options.Warnings is null
-                ? Task.CompletedTask
-                : SuperviseAsync("surveys", new DoctorAdmin(AdminServices).RespondAsync),
+            options.TakesReports
+                ? SuperviseAsync("surveys", new DoctorAdmin(AdminServices).RespondAsync)
+                : Task.CompletedTask,
             options.Warnings is null ? Task.CompletedTask : SuperviseAsync("warnings", PublishWarningsAsync),
             options.Zone.Length == 0 ? Task.CompletedTask : SuperviseAsync("zone", PublishZoneAsync),
             SuperviseAsync("controllers", controllers.RunAsync));

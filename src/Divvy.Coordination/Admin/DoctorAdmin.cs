@@ -53,23 +53,27 @@ internal sealed class DoctorAdmin(AdminServices services)
         new ServerAdmin(services).View().Version,
         services.Time.GetUtcNow(),
         services.Options.Warnings?.Invoke() ?? [],
-        services.Options.ReadOwnMember?.Invoke());
+        services.Options.ReadOwnMember?.Invoke())
+    {
+        Zone = services.Options.Zone,
+    };
 
     private async Task<DoctorFacts> GatherAsync()
     {
-        var (own, snapshot) = (Report(), services.Mirror.Current);
+        var own = Report();
         var ofEtcd = own.Member is null ? ReadEtcdAsync() : null;
         var facts = new DoctorFacts(await new SafetyAdmin(services).ProbeAsync(default).ConfigureAwait(false));
-        // Every server is a candidate in the election of every namespace.
-        var candidates = snapshot.Names.SelectMany(name => snapshot.Get(name).Candidates.Values)
-            .Select(candidate => candidate.Server).Distinct().Order(StringComparer.Ordinal).ToList();
+        var candidates = facts.Store.Servers;
         var ids = facts.Store.Members.Select(member => $"{member.Id:x}").ToList();
         var (servers, why) = facts.Store.Failure is null
             ? await survey.AskAsync(own, found => !MissingServers(found).Any()).ConfigureAwait(false)
             : ([new(own, 0, 0)], "The store does not respond.");
         var missing = MissingServers(servers).Select(name => (name, why)).ToList();
         if (ofEtcd is null ? ids.Count == 0 : candidates.Count == 0)
-            missing.Add(("other servers", "They cannot be listed without a store that responds and a namespace."));
+        {
+            var unlisted = facts.Store.Failure is null ? "They cannot be listed until a namespace exists." : why;
+            missing.Add(("other servers", unlisted));
+        }
         facts = facts with { Servers = servers, MissingServers = missing };
         if (ofEtcd is not null)
             return WithEtcd(facts, ids, await ofEtcd.ConfigureAwait(false));
@@ -85,7 +89,7 @@ internal sealed class DoctorAdmin(AdminServices services)
         // Each member of the embedded store is in a server.
         IEnumerable<string> MissingServers(IReadOnlyList<ServerSample> found) =>
             candidates.Except(found.Select(server => server.Report.Server))
-                .Union(ofEtcd is null ? Unreported(facts, ids, MembersOf(found)) : []);
+                .Union(ofEtcd is null ? Unreported(facts, ids, MembersOf(found)) : []).Order(StringComparer.Ordinal);
     }
 
     private static IEnumerable<MemberReport> MembersOf(IEnumerable<ServerSample> servers) =>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Divvy.Coordination.Layout;
+using Divvy.Coordination.Safety;
 using Divvy.Core.Keys;
 
 namespace Divvy.Coordination.Doctor;
@@ -29,6 +30,7 @@ internal static class Diagnosis
         ("store", Store, "The store responds, reaches all its voters and has no alarm."),
         ("open-ports", OpenPorts, "No server lets everybody make changes."),
         ("voters", Voters, "The number of voters is odd."),
+        ("zones", Zones, "The loss of one zone would not stop the cluster."),
         ("versions", Versions, "All servers run the same version, and no older peer is connected."),
         ("disks", Disks, "Every member syncs its log quickly."),
         ("quota", Quota, $"Every member uses less than {MaxUsedPercent}% of its limits."),
@@ -68,9 +70,7 @@ internal static class Diagnosis
     private static IEnumerable<CheckResult> OpenPorts(DoctorFacts facts) =>
         (from server in facts.Servers
          from warning in server.Report.Warnings
-         let parts = warning.TrimEnd(')').Split(" (", 2)
-         let advice = parts is [_, [var first, .. var rest]] ? $"{char.ToUpperInvariant(first)}{rest}." : null
-         select Problem($"server {server.Report.Server}", $"It {parts[0]}.", advice ?? "See docs/operate/users.md."))
+         select OfClause($"server {server.Report.Server}", $"it {warning}"))
         .Concat(Skip(facts.MissingServers));
 
     private static IEnumerable<CheckResult> Voters(DoctorFacts facts)
@@ -91,6 +91,25 @@ internal static class Diagnosis
         {
             yield return new(CheckResult.Note, "store", "It has one voter, so it stops whenever that member does.");
         }
+    }
+
+    private static IEnumerable<CheckResult> Zones(DoctorFacts facts)
+    {
+        if (facts.Store.Failure is not null)
+            return [new(CheckResult.Skipped, "store", "It does not respond.")];
+        // Servers publish their zones only while a namespace exists, but always report them.
+        var reported = facts.Servers.Select(one =>
+            new ServerZone(one.Report.Server, facts.Find(one.Report.Member?.Id)?.Id ?? 0, one.Report.Zone ?? ""));
+        var store = facts.Store with { Zones = [.. reported, .. facts.Store.Zones] };
+        var spaces = facts.Namespaces.Select(one => one.Facts).ToList();
+        var found = ZoneJudge.Judge(store, spaces)
+            .Select(one => OfClause(one.Namespace is null ? "cluster" : $"namespace {one.Namespace}", one.Text));
+        if (store.Zones.All(one => one.Zone.Length == 0))
+        {
+            const string Unknown = "No server has a zone, so Divvy cannot tell whether they would fail together.";
+            found = found.Append(new(CheckResult.Note, null, Unknown));
+        }
+        return found.Concat(Skip(facts.MissingServers)).Concat(SkipNamespaces(facts));
     }
 
     private static IEnumerable<CheckResult> Versions(DoctorFacts facts)
@@ -222,6 +241,14 @@ internal static class Diagnosis
 
     private static CheckResult Problem(string where, string message, string advice) =>
         new(CheckResult.Problem, where, message, advice);
+
+    /// <summary>From a warning of <c>divvy safe</c>, which ends with its remedy in parentheses.</summary>
+    private static CheckResult OfClause(string where, string clause) =>
+        clause.LastIndexOf(" (", StringComparison.Ordinal) is > 0 and var start && clause[(start + 2)..] is [_, .., ')']
+            ? Problem(where, Sentence(clause[..start]), Sentence(clause[(start + 2)..^1]))
+            : new(CheckResult.Problem, where, Sentence(clause));
+
+    private static string Sentence(string clause) => $"{char.ToUpperInvariant(clause[0])}{clause[1..]}.";
 
     private static IEnumerable<CheckResult> Skip(IEnumerable<(string Name, string Reason)> missing) =>
         from one in missing

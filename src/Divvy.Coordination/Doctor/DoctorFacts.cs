@@ -1,3 +1,4 @@
+using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Safety;
 
@@ -21,7 +22,8 @@ internal sealed record DoctorFacts(StoreFacts Store)
     /// <summary>Why namespaces are left out of <see cref="Namespaces"/>; null: none is.</summary>
     public string? WhyNamespacesAreMissing { get; init; }
 
-    /// <summary>A member's name, or its ID if it has not started yet or is not listed.</summary>
-    public string NameOf(string id) =>
-        Store.Members.FirstOrDefault(member => $"{member.Id:x}" == id) is { Name: [_, ..] name } ? name : id;
+    /// <summary>A member's name, or its ID if it has none.</summary>
+    public string NameOf(string id) => Find(id) is { } member ? StoreFacts.NameOf(member) : id;
+
+    public MemberInfo? Find(string? id) => Store.Members.FirstOrDefault(member => $"{member.Id:x}" == id);
 }

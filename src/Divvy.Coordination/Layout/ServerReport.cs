@@ -7,4 +7,8 @@ namespace Divvy.Coordination.Layout;
 /// <param name="Warnings">Its open ports, each as a clause with the remedy in parentheses.</param>
 /// <param name="Member">Its member of the embedded store; null: it uses an external etcd.</param>
 internal sealed record ServerReport(
-    string Server, string Version, DateTimeOffset Time, IReadOnlyList<string> Warnings, MemberReport? Member = null);
+    string Server, string Version, DateTimeOffset Time, IReadOnlyList<string> Warnings, MemberReport? Member = null)
+{
+    /// <summary>Null or empty: it has none.</summary>
+    public string? Zone { get; init; }
+}

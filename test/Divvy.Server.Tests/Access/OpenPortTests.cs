@@ -63,6 +63,7 @@ public sealed class OpenPortTests
         using var http = new HttpClient();
 
         (await http.GetStringAsync($"{options.ClientUrl}/api/v1/safety")).ShouldContain("the server a lets everybody join");
+        (await http.GetStringAsync($"{options.ClientUrl}/api/v1/doctor")).ShouldContain("It lets everybody join and read all data at 192.0.2.1:7400.");
     }
 
     [Fact]

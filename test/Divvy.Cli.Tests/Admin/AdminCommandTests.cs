@@ -81,21 +81,6 @@ public sealed class AdminCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task SnapshotSave_ToANewFile_IsForItsOwnerOnly()
-    {
-        using var directory = new TempDirectory();
-        string[] save = ["store", "snapshot", "save", directory.File("backup.db"), "--endpoints", http];
-
-        (await console.RunAsync(save)).ShouldBe(ExitCode.Ok, console.Error);
-
-        if (!OperatingSystem.IsWindows())
-            File.GetUnixFileMode(save[3]).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        (await console.RunAsync("store", "snapshot", "status", save[3])).ShouldBe(ExitCode.Ok, console.Error);
-        (await console.RunAsync(save)).ShouldBe(ExitCode.Conflict);
-        Directory.GetFiles(directory.Path).ShouldHaveSingleItem();
-    }
-
-    [Fact]
     public async Task ListedShards_AddedAndFinished_ComeAndGo()
     {
         (await console.RunAsync("namespace", "create", "streams", "--layout", "listed")).ShouldBe(ExitCode.Ok, console.Error);

@@ -35,7 +35,7 @@ public sealed class ApproveCommandTests
         await ShowsAsync("Waiting: 1.");
         var audit = await cluster.RunAsync("audit");
         audit.ShouldMatch("operate .* approve +done +none: approved moves are withdrawn");
-        audit.ShouldMatch(@"admin .* approve +done +s-\d+>b s-\d+>b");
+        audit.ShouldMatch(@"admin .* approve +done +\d>b \d>b");
         audit.ShouldNotContain("{");
 
         Task ShowsAsync(string text) => Eventually.HoldsAsync(async () => (await cluster.RunAsync("approve")).ShouldContain(text));

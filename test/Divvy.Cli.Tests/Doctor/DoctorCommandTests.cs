@@ -96,7 +96,8 @@ public sealed class DoctorCommandTests
 
         await cluster.AddServerAsync(new() { ServerId = "other" });
         await cluster.ExpectAsync(_ => cluster.Last.Servers.Count.ShouldBe(2));
-        await Should.ThrowAsync<EtcdException>(store.PutAsync("c", new byte[200 << 10]));
+        await store.PutAsync("c", new byte[200 << 10]);
+        await Should.ThrowAsync<EtcdException>(store.PutAsync("d", new byte[200 << 10]));
         await cluster.ExpectAsync(found =>
         {
             found[0].ShouldMatch("problem store store: It has an alarm .*NOSPACE");

@@ -26,7 +26,7 @@ public sealed class OnCallTests(Chromium chromium)
             ("What will move next?", ["game", "Plan"], @"game-4 active 0 \d+ \+\d+.* game-4 needs approval"),
             ("Is a stream behind?", ["Streams"], $"worker-2 well 2 {Number} (s|min) [1-9].* SHARD_END – shardId-000000000003 shardId-000000000004"),
             ("Is the store well?", ["Store"], $"n1 leader {Number} {Number} {Number} {Number} [kM]B.* Etcd has a leader. 1"),
-            ("Who did that?", ["Audit"], $"ops 127.0.0.1 game pin done {night.Pinned} "),
+            ("Who did that?", ["Audit"], $"ops 127.0.0.1 game pin done {night.Pinned} instance=game-2"),
         ];
         await using var tab = await chromium.OpenAsync(night.Cluster);
         foreach (var (question, clicks, answer) in questions)

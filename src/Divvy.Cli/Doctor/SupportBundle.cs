@@ -16,7 +16,7 @@ internal sealed class SupportBundle(AdminClient client, TimeProvider time)
     private const string About = """
         Support bundle of a Divvy cluster, written by 'divvy doctor --bundle'.
 
-        It has the names and addresses of servers, namespaces, instances and shards, and of the operators in the audit log.
+        It has the names and addresses of servers, namespaces, instances, shards and audited users.
         It has no credentials, keys, values, labels, audit details, error texts of handlers, or logs.
         """;
 

@@ -89,7 +89,7 @@ internal sealed class DoctorAdmin(AdminServices services)
         // Each member of the embedded store is in a server.
         IEnumerable<string> MissingServers(IReadOnlyList<ServerSample> found) =>
             candidates.Except(found.Select(server => server.Report.Server))
-                .Union(ofEtcd is null ? Unreported(facts, ids, MembersOf(found)) : []).Order(StringComparer.Ordinal);
+                .Union(ofEtcd is null ? Unreported(facts, ids, MembersOf(found)) : []);
     }
 
     private static IEnumerable<MemberReport> MembersOf(IEnumerable<ServerSample> servers) =>

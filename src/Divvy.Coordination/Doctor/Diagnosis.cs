@@ -25,10 +25,12 @@ internal static class Diagnosis
 
     private const int AdvisedShardsPerInstance = 10;
 
+    private static readonly StringComparer Ordinal = StringComparer.Ordinal;
+
     private static readonly (string Name, Func<DoctorFacts, IEnumerable<CheckResult>> Run, string IfOk)[] all =
     [
         ("store", Store, "The store responds, reaches all its voters and has no alarm."),
-        ("open-ports", OpenPorts, "No server lets everybody make changes."),
+        ("open-ports", OpenPorts, "No server reports a port at which everybody can make changes."),
         ("voters", Voters, "The number of voters is odd."),
         ("zones", Zones, "The loss of one zone would not stop the cluster."),
         ("versions", Versions, "All servers run the same version, and no older peer is connected."),
@@ -56,7 +58,7 @@ internal static class Diagnosis
                 $"It does not respond ({failure}).",
                 "Start the missing members, or see docs/operate/operations.md#the-majority-is-lost.");
         }
-        foreach (var member in facts.Store.Absent)
+        foreach (var member in facts.Store.Absent.Order(Ordinal))
         {
             yield return Problem(
                 $"member {member}",
@@ -64,7 +66,7 @@ internal static class Diagnosis
                 "Start it, open its port, or replace it: docs/operate/operations.md#replacing-a-dead-member.");
         }
         foreach (var alarm in facts.Store.Alarms)
-            yield return Problem("store", $"It has an alarm ({alarm}).", "See docs/operate/operations.md#store-errors.");
+            yield return Problem("store", $"It reports '{alarm}'.", "See docs/operate/operations.md#store-errors.");
     }
 
     private static IEnumerable<CheckResult> OpenPorts(DoctorFacts facts) =>
@@ -134,7 +136,8 @@ internal static class Diagnosis
     }
 
     private static string? Differences(IEnumerable<(string Name, string Version)> programs) =>
-        programs.Order().GroupBy(one => one.Version, one => one.Name).ToList() is { Count: > 1 } versions
+        programs.OrderBy(one => one.Name, Ordinal)
+            .GroupBy(one => one.Version, one => one.Name).ToList() is { Count: > 1 } versions
             ? string.Join("; ", versions.Select(names => $"{names.Key} on {string.Join(", ", names)}"))
             : null;
 
@@ -146,7 +149,7 @@ internal static class Diagnosis
             yield return Problem(
                 "store", $"A disk hangs: {problem}.", "Repair it: docs/operate/failures.md#a-disk-that-hangs.");
         }
-        foreach (var member in facts.Members)
+        foreach (var member in facts.Members.OrderBy(one => facts.NameOf(one.Id), Ordinal))
         {
             var where = $"member {facts.NameOf(member.Id)}";
             if (member.Syncs is not var (count, slow, stalled))
@@ -168,7 +171,7 @@ internal static class Diagnosis
     private static IEnumerable<CheckResult> Quota(DoctorFacts facts)
     {
         var mayHaveValues = facts.Namespaces.Count > 0 || facts.WhyNamespacesAreMissing is not null;
-        foreach (var member in facts.Members)
+        foreach (var member in facts.Members.OrderBy(one => facts.NameOf(one.Id), Ordinal))
         {
             var (where, uses) = ($"member {facts.NameOf(member.Id)}", $"It holds {Size(member.Bytes)}");
             if (IsNear(member.Bytes, member.QuotaBytes))
@@ -185,7 +188,7 @@ internal static class Diagnosis
                 yield return Problem(
                     where,
                     $"{uses}. Above {Size(limit)}, it rejects values.",
-                    "Delete values, or raise its quota and memory: docs/guides/state.md#limits-and-failures.");
+                    "Delete values, or raise its quota and memory: docs/guides/state.md#a-full-store.");
             }
         }
         foreach (var skipped in Skip(facts.MissingMembers))
@@ -253,7 +256,7 @@ internal static class Diagnosis
     private static IEnumerable<CheckResult> Skip(IEnumerable<(string Name, string Reason)> missing) =>
         from one in missing
         group one.Name by one.Reason into names
-        select new CheckResult(CheckResult.Skipped, string.Join(", ", names), names.Key);
+        select new CheckResult(CheckResult.Skipped, string.Join(", ", names.Order(Ordinal)), names.Key);
 
     private static IEnumerable<CheckResult> SkipNamespaces(DoctorFacts facts) =>
         Skip(facts.WhyNamespacesAreMissing is { } reason ? [("namespaces", reason)] : []);

@@ -1,8 +1,11 @@
 using System.Text;
+using Divvy.Access.Roles;
 using Divvy.Access.Users;
 using Divvy.Client.Etcd;
 using Divvy.Client.Hosting;
 using Divvy.Commands.Output;
+using Divvy.Coordination;
+using Divvy.Coordination.Admin;
 using Divvy.Coordination.Doctor;
 using Divvy.Coordination.Layout;
 using Divvy.Server.Addresses;
@@ -25,6 +28,8 @@ public sealed class DoctorCommandTests
 
         await cluster.ExpectHealthyAsync(3);
         cluster.Last.Results.Select(result => (result.Check, result.Status)).ShouldBe(Diagnosis.Checks.Select(check => (check, "ok")));
+        await Task.WhenAll(cluster.Options.Select(options => Eventually.HoldsAsync(async () =>
+            (await new CapturedConsole().RunAsync("doctor", "--server", $"{options.Http}")).ShouldBe(ExitCode.Ok))));
         var store = cluster.Connect();
         await Eventually.Until(async () => (await store.GetAsync(EtcdRange.Prefix("/"))).Count == 0, "the survey leaves no key");
 
@@ -100,7 +105,7 @@ public sealed class DoctorCommandTests
         await Should.ThrowAsync<EtcdException>(store.PutAsync("d", new byte[200 << 10]));
         await cluster.ExpectAsync(found =>
         {
-            found[0].ShouldMatch("problem store store: It has an alarm .*NOSPACE");
+            found[0].ShouldMatch("problem store store: It reports .*NOSPACE");
             found.ShouldContain(line => line.StartsWith("skipped clocks other: The store rejected"));
         });
     }
@@ -183,6 +188,23 @@ public sealed class DoctorCommandTests
         cluster.Flags = [.. server, "--token", "view:other"];
         await cluster.ExpectAsync(
             "skipped zones namespaces: u2 lacks the role view in 1 of them", "skipped versions namespaces", "skipped shards namespaces");
+    }
+
+    [Fact]
+    public async Task Callers_AtTheSameTime_ShareOneSurvey()
+    {
+        await using var cluster = new DoctorCluster();
+        using var asked = new ManualResetEventSlim();
+        var options = new CoordinationOptions { ServerId = "a", Warnings = () => asked.Wait(Eventually.Patience) ? [] : ["waits"] };
+        var doctor = new DoctorAdmin(cluster.Own(new CoordinationServer(options, cluster.StartStore(new()))).AdminServices);
+        var caller = new Caller("ann", () => [new Grant(AccessRole.View)]);
+
+        var (first, second) = (doctor.CheckAsync(caller, default), doctor.CheckAsync(caller, default));
+        asked.Set();
+
+        (await second).Servers.ShouldBeSameAs((await first).Servers);
+        (await doctor.CheckAsync(caller, default)).Servers.ShouldNotBeSameAs((await first).Servers);
+        (await first).Results.ShouldContain(result => result.Check == "shards" && result.Status == "skipped", "it has not read its store");
     }
 
     [EtcdFact]

@@ -20,6 +20,12 @@ public sealed record CoordinationOptions
     /// ':', and must be unique among the servers of a store.</summary>
     public required string ServerId { get; init; }
 
+    /// <summary>The failure domain of this server; empty: none.</summary>
+    internal string Zone { get; init; } = "";
+
+    /// <summary>The ID of the store member in this process; 0: there is none.</summary>
+    internal ulong MemberId { get; init; }
+
     /// <summary>A prefix for every key in the store. Default: none.</summary>
     public string Prefix { get; init; } = "";
 
@@ -74,6 +80,13 @@ public sealed record CoordinationOptions
 
     /// <summary>Whether this is the only node of its cluster, so that no other instance is about to register.</summary>
     internal Func<bool>? IsOnlyNode { get; init; }
+
+    /// <summary>Measures the store member in this process. Null: there is none.</summary>
+    internal Func<MemberReport>? ReadOwnMember { get; init; }
+
+    /// <summary>Fetches <c>/metrics</c> from an endpoint of an external etcd, or throws
+    /// <see cref="HttpRequestException"/>.</summary>
+    internal Func<string, CancellationToken, Task<string>>? ReadEtcdMetrics { get; init; }
 
     /// <summary>The other servers, if the store is embedded.</summary>
     internal IServerPeers? Peers { get; init; }

@@ -6,8 +6,8 @@ usage: bench/nodes/faults.py starts|kills|pauses|minority|rolling|probed|seven|h
 With REST=1 the load pauses while a killed node comes back, which halves the time.
 For twenty, the argument is the member limit, and MEGABYTES (default 100) is the size of the values.
 """
-import asyncio, collections, contextlib, json, os, pathlib, random, shutil, signal, socket, statistics, subprocess, sys
-import tempfile, time, urllib.request
+import asyncio, collections, contextlib, json, os, pathlib, random, re, shutil, signal, socket, statistics, subprocess
+import sys, tempfile, time, urllib.request
 
 DIVVY = pathlib.Path(__file__).resolve().parents[2] / "src/Divvy.Cli/bin/Release/net10.0/divvy"
 TTL, RATE, KEYS = 4, 500, [f"key-{number}" for number in range(100)]
@@ -48,21 +48,29 @@ class Node:
 
     async def ask(self, method, path, body=""):
         """The answer, or None if there is none or it is a failure."""
-        idle = self.idle
+        idle, writer = self.idle, None
         # A node closes a connection that has been idle for long.
         idle[:] = [connection for connection in idle if not connection[0].at_eof()]
         try:
             reader, writer = idle.pop() if idle else await asyncio.open_connection(self.host, self.port)
             writer.write(f"{method} {path} HTTP/1.1\r\nHost: node\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
-            if (status := (await reader.readuntil(b"\r\n\r\n"))[9:12]) != b"200":
+            head = await reader.readuntil(b"\r\n\r\n")
+            if (status := head[9:12]) != b"200":
                 failures[method, self.name, status.decode()] += 1
                 return writer.close()
-            chunks = (await reader.readuntil(b"\r\n0\r\n\r\n")).split(b"\r\n")
+            if length := re.search(rb"\nContent-Length: (\d+)", head):
+                content = await reader.readexactly(int(length[1]))
+            else:
+                content = b"".join((await reader.readuntil(b"\r\n0\r\n\r\n")).split(b"\r\n")[1::2])
             idle.append((reader, writer))
-            return json.loads(b"".join(chunks[1::2]))
+            return json.loads(content)
         except (OSError, EOFError) as failure:
             failures[method, self.name, type(failure).__name__] += 1
             return None
+        except asyncio.CancelledError:
+            if writer:
+                writer.close()
+            raise
 
     def is_ready(self):
         with contextlib.suppress(OSError), http.open(f"http://{self.host}:{self.port}/ready", timeout=2):
@@ -105,10 +113,10 @@ async def settled(nodes):
 
 
 class Load:
-    """Increments at a steady rate, at most two of a key at a time; none is sent twice."""
+    """Increments at a steady rate, a few of a key at a time; none is sent twice."""
 
-    def __init__(self, nodes, rate=RATE, initial=()):
-        self.rate, self.initial = rate, collections.Counter(initial)
+    def __init__(self, nodes, rate=RATE, initial=(), at_once=2, deadline=None):
+        self.rate, self.initial, self.at_once, self.deadline = rate, collections.Counter(initial), at_once, deadline
         self.nodes, self.counts, self.failed = nodes, collections.defaultdict(list), collections.Counter()
         self.busy, self.last_sent, self.calls, self.stale = collections.Counter(), {}, set(), 0
         self.task, self.rests = asyncio.create_task(self.run()), False
@@ -119,14 +127,17 @@ class Load:
             for key in KEYS:
                 due = max(due + 1 / self.rate, now() - 0.1)
                 await asyncio.sleep(due - now())
-                if self.busy[key] < 2 and not self.rests:
+                if self.busy[key] < self.at_once and not self.rests:
                     self.calls.add(call := asyncio.create_task(self.increment(key)))
                     call.add_done_callback(self.calls.discard)
 
     async def increment(self, key):
         sent, least = now(), max(self.counts[key][-2:], default=0)
         self.busy[key] += 1
-        answer = await random.choice([node for node in self.nodes if node.is_called]).ask("POST", f"/messages/{key}")
+        answer = None
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(self.deadline):
+                answer = await random.choice([node for node in self.nodes if node.is_called]).ask("POST", f"/messages/{key}")
         self.busy[key] -= 1
         if answer:
             self.stale += answer["count"] <= least

@@ -126,7 +126,8 @@ async def main(rounds=3):
         watch = Owners(nodes)
         await nodes.start()
         await survives_any_zone(nodes)
-        load = Load(nodes)
+        # A write that was forwarded into the partition gets no response, so the caller needs a deadline.
+        load = Load(nodes, at_once=6, deadline=1)
         gaps = [await lose(zone, zones, nodes, load) for zone in zones * rounds]
         await load.judge()
         late = sum(gap > TTL + 2 for gap in gaps)

@@ -24,6 +24,22 @@ public sealed class NodeSettingsTests
     public void Settings_Wrong_NameTheCause(string settings, string expected) =>
         Should.Throw<ShardServerException>(() => Read(settings, null)).Message.ShouldContain(expected);
 
+    [Theory]
+    [InlineData("", "", null)]
+    [InlineData("east", "", "east")]
+    [InlineData("east", " west ", "west")]
+    public void Zone_OfTheNode_OverridesThatOfTheInstance(string instance, string node, string? expected)
+    {
+        var options = new ShardNodeOptions();
+        NodeSection.Bind(options, new ConfigurationBuilder().AddCommandLine([$"Divvy:Zone={instance}", $"Divvy:Node:Zone={node}"]).Build());
+
+        new NodeSettings("game", options, null).ToConfig(7400).Zone.ShouldBe(expected);
+    }
+
+    [Fact]
+    public void Zone_TooLongForAGreeting_IsRejected() =>
+        Should.Throw<ShardServerException>(() => Read($"Zone={new string('z', 257)}", null)).Message.ShouldContain("Zone exceeds");
+
     [Fact]
     public async Task Settings_InAPod_TakeItsAddress()
     {

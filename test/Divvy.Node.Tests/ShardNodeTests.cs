@@ -62,6 +62,24 @@ public sealed class ShardNodeTests : IAsyncLifetime
     }
 
     [Fact, Trait("Category", "Slow")]
+    public async Task ThreeNodes_InTwoZones_AreReadyAndKnowWhatMayStop()
+    {
+        int[] ports = [FreePort.Probe(), FreePort.Probe(), FreePort.Probe()];
+        var safety = $"http://127.0.0.1:{FreePort.Probe()}/api/v1/safety";
+        WebApplication[] nodes = [.. ports.Select((port, index) => Node(
+            $"n{index}", port, $"Peers={string.Join(',', ports)}", $"Zone=z{index / 2}", $"Admin={(index == 2 ? new Uri(safety).Port : "off")}"))];
+        await Task.WhenAll(nodes.Select(node => node.StartAsync())).WaitAsync(Eventually.Patience);
+
+        await Eventually.Until(() => nodes.All(node => node.Services.GetRequiredService<ShardHost>().Options.MemberLag!() is null), "all are ready");
+        NodeOf(nodes[2]).Members.ShouldAllBe(member => member.IsVoter || member.Name != "n2");
+        nodes[2].Services.GetRequiredService<ShardHost>().Options.Zone.ShouldBe("z1");
+        await Eventually.HoldsAsync(async () => (await http.GetStringAsync(safety)).ShouldContain("losing zone z0 would stop the store, with 1 of 3"));
+        await Eventually.HoldsAsync(async () => (await http.GetStringAsync($"{safety}/stop?names=n1")).ShouldContain("Safe to stop n1"));
+        await nodes[0].StopAsync();
+        await Eventually.HoldsAsync(async () => (await http.GetStringAsync($"{safety}/stop?names=n1")).ShouldContain("(already down: n0)"));
+    }
+
+    [Fact, Trait("Category", "Slow")]
     public async Task ThreeNodes_TwoStoppedOneByOne_TheLastServes()
     {
         var nodes = await StartThreeAsync();

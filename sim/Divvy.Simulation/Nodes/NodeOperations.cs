@@ -1,3 +1,4 @@
+using Divvy.Node.Clustering;
 using Divvy.Simulation.World;
 
 namespace Divvy.Simulation.Nodes;
@@ -27,6 +28,8 @@ internal sealed class NodeOperations(NodeRun run)
         // Half of the runs that have memberless nodes.
         if (new MemberlessOperations(run).Possible() is { Count: > 0 } special && run.Random.Chance(0.5))
             possible = special;
+        if (run.Members.Count >= 3 && run.World.Fork("probed replacements").Chance(0.1))
+            possible = [("probed replacements", ReplaceDisksByReadinessAsync)];
         if (run.CanSurviveZones && run.World.Fork("lost zones").Chance(0.4))
             possible = [("lost zones", LoseZonesAsync)];
         var (name, operation) = run.Random.Pick(possible);
@@ -76,6 +79,27 @@ internal sealed class NodeOperations(NodeRun run)
 
         // Beside two nodes, the last one that stopped stays the third voter.
         return await RequireWritesAsync("graceful stops", patience) && run.Eligible.Count != 2;
+    }
+
+    /// <summary>Each member crashes and loses its disks as soon as the one before it reports that it is ready again.
+    /// </summary>
+    private async Task<bool> ReplaceDisksByReadinessAsync()
+    {
+        foreach (var machine in Shuffled().FindAll(run.Members.Contains).Take(Autopilot.MaxVoters))
+        {
+            machine.Running!.Process.Crash();
+            machine.TakeDisksOf(new NodeMachine(run, "empty"));
+            machine.Start();
+            var node = machine.Running!;
+            for (var end = run.World.Now + patience; !IsReady(node) && run.World.Now < end;)
+                await run.World.Delay(TimeSpan.FromMilliseconds(5));
+            if (!await run.RequireAsync("readiness", $"{machine.Name} is not ready", patience, () => IsReady(node)))
+                return false;
+        }
+
+        return true;
+
+        static bool IsReady(NodeProcess node) => node is { HasSession: true, Loop.MemberLag: null };
     }
 
     /// <summary>Each zone in turn is cut off from the others.</summary>

@@ -79,10 +79,10 @@ public sealed record NamespaceConfig
     /// <summary>The weight of request time in a shard's load. Default: 1.</summary>
     public int? BusyWeight { get; init; }
 
-    /// <summary>The requests per second that one instance should handle, for autoscaling.</summary>
+    /// <summary>Requests per second per instance, for autoscaling.</summary>
     public int? TargetRequests { get; init; }
 
-    /// <summary>The concurrent requests that one instance should handle, for autoscaling.</summary>
+    /// <summary>Concurrent requests per instance, for autoscaling.</summary>
     public int? TargetBusy { get; init; }
 
     /// <summary>How long after a move a shard is excluded from rebalancing. Default: 60,000.</summary>

@@ -35,7 +35,8 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
     private IReadOnlyList<NodeCard> cards = [];
     private Dictionary<ulong, TimeSpan> silentSince = [];
     private Dictionary<ulong, TimeSpan> absentSince = [];
-    private ZoneSpread zones = new([], []);
+    private ZoneSpread zones = new([]);
+    private Dictionary<ulong, string?> zoneOf = [];
     private TimeSpan now;
 
     /// <summary>A voter that could lead instead; null: none.</summary>
@@ -84,12 +85,16 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
     public void Observe(IReadOnlyList<ClusterMember> known, IReadOnlyList<NodeCard> answered, TimeSpan at)
     {
         (members, cards, now) = (known, answered, at);
-        zones = new ZoneSpread(known, answered);
         // When most are silent, it says more of this node's network than of them.
         silentSince = members.Where(member => CardOf(member) is null && HaveQuorum(members))
             .ToDictionary(member => member.Id, member => silentSince.GetValueOrDefault(member.Id, at));
         absentSince = members.Where(member => !IsReady(member) && HaveQuorum(members))
             .ToDictionary(member => member.Id, member => absentSince.GetValueOrDefault(member.Id, at));
+        // A member counts for its zone until it is gone, so that a stop of all nodes changes no vote.
+        zoneOf = members.Where(member => CardOf(member) is not null || zoneOf.ContainsKey(member.Id))
+            .ToDictionary(member => member.Id, member => CardOf(member) is { } card ? card.Zone : zoneOf[member.Id]);
+        var running = members.Where(member => zoneOf.ContainsKey(member.Id) && !IsGone(member));
+        zones = new ZoneSpread([.. running.Select(member => (member, zoneOf[member.Id]))]);
     }
 
     /// <summary>Whether the last round showed these members, all settled, nobody else and nothing to do.</summary>

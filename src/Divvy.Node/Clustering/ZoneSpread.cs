@@ -1,8 +1,8 @@
 namespace Divvy.Node.Clustering;
 
-/// <summary>How the running members are spread over zones, as one round of greetings shows it. Zones count only when
-/// every one of them has a zone, so nothing changes while an upgrade introduces them. Pure.</summary>
-internal sealed class ZoneSpread
+/// <summary>How the running members are spread over zones. Zones count only when every one of them has a zone, so
+/// nothing changes while an upgrade introduces them. Pure.</summary>
+internal sealed class ZoneSpread(List<(ClusterMember Member, string? Zone)> members)
 {
     /// <summary>Five voters survive the loss of a zone that holds two, and three the loss of a zone that holds one.
     /// </summary>
@@ -10,18 +10,8 @@ internal sealed class ZoneSpread
 
     private const int MinZones = 3;
 
-    private readonly List<(ClusterMember Member, string Zone)> running = [];
-
-    public ZoneSpread(IReadOnlyList<ClusterMember> members, IReadOnlyList<NodeCard> cards)
-    {
-        foreach (var member in members)
-        {
-            if (cards.FirstOrDefault(card => card.Id == member.Id) is { Stops: false } card)
-                running.Add((member, card.Zone ?? ""));
-        }
-        if (running.Exists(one => one.Zone.Length == 0))
-            running.Clear();
-    }
+    private readonly List<(ClusterMember Member, string? Zone)> running =
+        members.Exists(one => string.IsNullOrEmpty(one.Zone)) ? [] : members;
 
     /// <summary>Three voters, if only so few survive the loss of any zone: two of three zones have a single member.
     /// </summary>
@@ -31,7 +21,7 @@ internal sealed class ZoneSpread
 
     public bool HasZones => running.Count > 0;
 
-    private List<string> Zones => [.. running.Select(one => one.Zone).Distinct()];
+    private List<string?> Zones => [.. running.Select(one => one.Zone).Distinct()];
 
     private int MostVoters => Zones.Select(VotersIn).DefaultIfEmpty().Max();
 

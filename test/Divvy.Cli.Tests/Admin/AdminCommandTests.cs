@@ -25,6 +25,8 @@ public sealed class AdminCommandTests : IAsyncLifetime
                 SessionTtl = TimeSpan.FromSeconds(5),
                 ControllerTtl = TimeSpan.FromSeconds(5),
                 Namespace = "default",
+                Id = "only",
+                Zone = "west",
             },
             NullLoggerFactory.Instance,
             CancellationToken.None);
@@ -71,6 +73,33 @@ public sealed class AdminCommandTests : IAsyncLifetime
         (await console.RunAsync("safe")).ShouldBe(ExitCode.Failed);
         console.Output.ShouldContain("no: nobody serves 1 shard of jobs");
         (await console.RunAsync("safe", "-n", "missing")).ShouldBe(ExitCode.NotFound);
+    }
+
+    [Fact]
+    public async Task Safe_AboutTheOnlyServer_NamesItsZoneAndItsVote()
+    {
+        (await console.RunAsync("safe", "--wait", "1m")).ShouldBe(ExitCode.Ok, console.Error);
+        console.Output.ShouldContain("warning: losing zone west would stop all voters of the store");
+
+        await Eventually.Until(async () => await console.RunAsync("safe", "--stop", "only", "-n", "default") == ExitCode.Failed, "it is a candidate");
+        console.Error.ShouldContain("Not safe to stop only: only 0 of 1 voters");
+        (await console.RunAsync("safe", "--stop", "only, a&b", "--wait", "1h")).ShouldBe(ExitCode.NotFound);
+        console.Error.ShouldContain("is named a&b; known names:");
+        (await console.RunAsync("safe", "--stop", ",")).ShouldBe(ExitCode.Usage);
+    }
+
+    [Fact]
+    public async Task InstancesNeeded_OnlyWithATarget_IsAFieldAndAMetric()
+    {
+        using var client = new HttpClient();
+        (await client.GetStringAsync($"http://{http}/metrics")).ShouldNotContain("divvy_instances_needed{");
+
+        (await console.RunAsync("ns", "change", "default", "--target-requests", "500")).ShouldBe(ExitCode.Ok, console.Error);
+
+        (await JsonAsync("ns", "show", "default")).GetProperty("instancesNeeded").GetInt32().ShouldBe(2);
+        await Eventually.HoldsAsync(async () => (await client.GetStringAsync($"http://{http}/metrics"))
+            .ShouldMatch("divvy_instances_needed{[^}]*namespace=\"default\"[^}]*} 2"));
+        (await console.RunAsync("ns", "change", "default", "--target-busy", "-1")).ShouldBe(ExitCode.Usage);
     }
 
     [Fact]

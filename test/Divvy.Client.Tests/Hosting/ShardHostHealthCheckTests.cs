@@ -86,6 +86,20 @@ public sealed class ShardHostHealthCheckTests
     }
 
     [Fact]
+    public async Task Check_ServingWhileItsMemberCatchesUp_IsNotReady()
+    {
+        string? lag = "it is behind";
+        await using var fixture = new HostFixture(configure: options => options.MemberLag = () => lag);
+        await (await fixture.StartAsync(roles: Wire.Role("s1", 5, RoleKind.RoleActive))).ReadAckAsync(Acknowledgement.Active);
+
+        var entry = await CheckAsync(fixture, HealthStatus.Unhealthy);
+        lag = null;
+
+        (entry.Status, entry.Description).ShouldBe((HealthStatus.Unhealthy, "a is not ready: it is behind"));
+        (await CheckAsync(fixture)).Status.ShouldBe(HealthStatus.Healthy);
+    }
+
+    [Fact]
     public async Task Check_ShardThatCannotBeLoaded_IsDegradedWithTheReason()
     {
         await using var fixture = new HostFixture();

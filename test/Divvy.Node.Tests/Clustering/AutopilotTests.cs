@@ -69,6 +69,7 @@ public sealed class AutopilotTests
     [InlineData("VVVvv", "abcab", 0, "Promote n4, Promote n5")]
     [InlineData("VVVV", "abcd", 99, "")]
     [InlineData("VDVvv", "aabca", 2, "Promote n4, Demote n2")]
+    [InlineData("VQVv", "abca", 1, "")]
     [InlineData("VVVVQ", "abbca", 29, "")]
     [InlineData("VVVVSv", "aaabbc", 1, "")]
     [InlineData("VVVVVs", "aaabbc", 99, "")]
@@ -80,6 +81,18 @@ public sealed class AutopilotTests
     [InlineData("NNNNNnn", "aabbcca", 0, "Remove n7", 6)]
     public void Steps_InZones_SpreadTheVoters(string nodes, string zones, int seconds, string expected, int limit = 15) =>
         StepsOf(nodes, zones, seconds, limit).ShouldBe(expected);
+
+    [Fact]
+    public void Steps_JustAfterAVoterFellSilent_StillCountItsZone()
+    {
+        var (members, cards) = Cluster("VVvV", "abac");
+        var pilot = new Autopilot(1, TimeSpan.FromSeconds(30));
+
+        pilot.Observe(members, cards, TimeSpan.Zero);
+        pilot.Observe(members, cards[..3], TimeSpan.FromSeconds(1));
+
+        pilot.Steps().ShouldBeEmpty();
+    }
 
     [Theory]
     [InlineData("vVV", "", true)]

@@ -23,6 +23,7 @@ internal sealed class Rehearsal(Stage stage)
         {
             { ValueFrom.FieldRef.FieldPath: "metadata.name" } => host.Split('.')[0],
             { ValueFrom.FieldRef.FieldPath: "status.podIP" } => "127.0.0.1",
+            { ValueFrom.FieldRef.FieldPath: "metadata.labels['topology.kubernetes.io/zone']" } => $"zone-of-{host}",
             { Name: "Divvy__Node__Port" } => Address(host, int.Parse(variable.Value)).Split(':')[1],
             _ when variable.Value == $"dns:{manifest.Set?.Spec.ServiceName}" =>
                 string.Join(',', manifest.Hosts.Select(peer => $"{peer}:{manifest.Port("raft")}")),

@@ -61,6 +61,7 @@ public sealed class DeployJudgeTests
         Judge(Snapshots.Of("abdd", "abc"), sick: "c").ShouldBe("Not safe to deploy: the handlers of c in game fail.");
         Judge(Snapshots.Of("ab", "ab").With('b', OperatorStatus.Cordoned)).ShouldStartWith("Not safe to deploy: only one instance");
         Judge(Snapshots.Of("ab", "")).ShouldBe("Not safe to deploy: nobody serves 2 shards of game.");
+        Judge(calm with { ForeignCandidates = calm.ForeignCandidates.Add("x", new(0)) }).ShouldBe("Not safe to deploy: no server can lead game.");
         Judge(calm with { Unreadable = [new("9")] }).ShouldBe("Not safe to deploy: nobody serves 1 shard of game.");
     }
 

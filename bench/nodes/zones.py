@@ -7,7 +7,7 @@ Each zone is a network namespace behind a veth pair. The script runs in a new na
 them, so it changes nothing on the host. A partition silently drops the packets between one zone and the other two. The
 script still reaches all nodes, and keeps reading from those that are cut off to detect a second owner.
 """
-import asyncio, collections, contextlib, json, os, pathlib, statistics, subprocess, sys
+import asyncio, collections, contextlib, itertools, json, os, pathlib, statistics, subprocess, sys
 sys.dont_write_bytecode = True
 from faults import KEYS, TTL, Cluster, Load, free_port, http, now, owners, settled
 
@@ -62,12 +62,13 @@ class Owners:
         return watched
 
 
-async def read_on(node, key, served):
-    while True:
+async def read_on(node, keys, served):
+    """Reads one key for as long as the node serves it, and then the next: shards move until the partition begins."""
+    for key in itertools.cycle(keys):
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(0.5):
-                if (await node.ask("GET", f"/messages/{key}") or {}).get("node") == node.name:
-                    served.append(now())
+            while (await asyncio.wait_for(node.ask("GET", f"/messages/{key}"), 0.5) or {}).get("node") == node.name:
+                served.append(now())
+                await asyncio.sleep(0.01)
         await asyncio.sleep(0.01)
 
 
@@ -90,8 +91,8 @@ async def lose(zone, zones, nodes, load):
     inside, owner_of = [node for node in nodes if node.zone is zone], await owners(nodes[0])
     leads = any(b"etcd_server_is_leader 1" in http.open(f"http://{node.admin}/metrics").read() for node in inside)
     lost, served = [key for key in KEYS if any(owner_of[key] == node.name for node in inside)], []
-    readers = [asyncio.create_task(read_on(node, key, served))
-               for node in inside for key in [key for key in lost if owner_of[key] == node.name][:1]]
+    readers = [asyncio.create_task(read_on(node, [key for key in lost if owner_of[key] == node.name], served))
+               for node in inside]
     # As a load balancer would. Requests for the zone's keys are still forwarded into it.
     for node in inside:
         node.is_called = False
@@ -128,6 +129,8 @@ async def main(rounds=3):
         await survives_any_zone(nodes)
         # A write that was forwarded into the partition gets no response, so the caller needs a deadline.
         load = Load(nodes, at_once=6, deadline=1)
+        # Until the JIT compiler is done, which makes loads uneven.
+        await asyncio.sleep(10)
         gaps = [await lose(zone, zones, nodes, load) for zone in zones * rounds]
         await load.judge()
         late = sum(gap > TTL + 2 for gap in gaps)

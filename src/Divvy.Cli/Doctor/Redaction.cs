@@ -17,13 +17,14 @@ internal static partial class Redaction
         "address", "at", "from", "health", "id", "kind", "layout", "leader", "member", "mode", "name", "namespace",
         "next", "outcome", "owner", "ownerAddress", "ownerSession", "parents", "phase", "pin", "range", "registeredBy",
         "server", "session", "shard", "since", "standbys", "status", "store", "strategy", "time", "to", "user",
-        "verb", "version", "zone",
+        "verb", "version", "zone", "how", "instance", "sessionEnded", "text", "until",
     };
 
     /// <summary>Fields with objects whose own field names are Divvy's.</summary>
     private static readonly HashSet<string> entered = new(StringComparer.Ordinal)
     {
         "", "changes", "events", "instances", "namespaces", "splits", "unplaceable",
+        "failing", "gone", "lostMembers", "marks",
     };
 
     public static JsonNode? Apply(JsonNode? response) => Apply(response, "");

@@ -50,7 +50,7 @@ internal sealed class SupportBundle(AdminClient client, TimeProvider time)
         {
             // With the prefix, no name can be ".." when the file is unpacked.
             var (directory, path) = ($"namespace-{Uri.EscapeDataString(name)}", $"namespaces/{name}");
-            foreach (var part in new[] { "instances", "shards", "plan" })
+            foreach (var part in new[] { "instances", "shards", "plan", "history", "traffic" })
                 await CopyAsync($"{directory}/{part}.json", $"{path}/{part}");
             await CopyAsync($"{directory}/events.json", $"{path}/events?limit={EventAdmin.MaxLimit}");
         }

@@ -50,7 +50,7 @@ internal sealed class DoctorAdmin(AdminServices services)
 
     private ServerReport Report() => new(
         services.Options.ServerId,
-        new ServerAdmin(services).View().Version,
+        ServerVersion.Current,
         services.Time.GetUtcNow(),
         services.Options.Warnings?.Invoke() ?? [],
         services.Options.ReadOwnMember?.Invoke())

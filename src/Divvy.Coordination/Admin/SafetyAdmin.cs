@@ -1,6 +1,5 @@
 using Divvy.Access.Roles;
 using Divvy.Coordination.History.Views;
-using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Safety;
 
 namespace Divvy.Coordination.Admin;
@@ -22,7 +21,11 @@ internal sealed class SafetyAdmin(AdminServices services)
     public async Task<DeployVerdict> JudgeAsync(Caller caller, string? name, CancellationToken cancellationToken)
     {
         var store = await ProbeAsync(cancellationToken).ConfigureAwait(false);
-        return DeployJudge.Judge(store, SpacesOf(caller, name));
+        var (spaces, history) = (SpacesOf(caller, name), new HistoryReader(services.History));
+        var failures = from space in spaces
+                       from failing in history.FindFailing(services.Mirror.Current.Get(space.Name))
+                       select (space.Name, failing);
+        return FailureVerdict.Add(DeployJudge.Judge(store, spaces), failures);
     }
 
     /// <summary>The same for stopping the instances, servers or members in a comma-separated list.</summary>
@@ -54,11 +57,4 @@ internal sealed class SafetyAdmin(AdminServices services)
             : [services.Find(name)];
         return [.. spaces.Select(space => NamespaceFacts.Of(space, services.Health.At(space.Name), snapshot))];
     }
-
-    public List<(string Space, FailingView Failing)> FindFailing(IEnumerable<NamespaceSnapshot> spaces) =>
-    [
-        .. from space in spaces
-           from failing in new HistoryReader(services.History).FindFailing(space)
-           select (space.Name, failing),
-    ];
 }

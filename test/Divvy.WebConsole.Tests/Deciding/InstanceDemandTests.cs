@@ -17,7 +17,7 @@ public sealed class InstanceDemandTests
 
     [Fact]
     public void ForLoad_WithBothTargets_CountsWhatEachShardNeedsMoreOf() =>
-        InstanceDemand.ForLoad([new(50, 0), new(50, 0), new(1, 4)], new(100, 8)).ShouldBe(2);
+        InstanceDemand.ForLoad([new(50, 0), new(50, 0), new(0, 4)], new(100, 8)).ShouldBe(2);
 
     [Theory]
     [InlineData(1, 0, false, 2)]

@@ -1,5 +1,5 @@
 using Divvy.Consensus.Raft;
-using Divvy.Coordination;
+using Divvy.Coordination.Servers;
 using Divvy.Store;
 
 namespace Divvy.Server;

@@ -8,7 +8,9 @@ namespace Divvy.TestKit;
 /// and no port is given twice by one process. Thread-safe.</summary>
 public static class FreePort
 {
-    private const int First = 10_000;
+    /// <summary>Above 10080, which browsers refuse.</summary>
+    private const int First = 10_100;
+
     private const int Last = 32_000;
     private const int MaxAttempts = 1_000;
 

@@ -2,6 +2,7 @@ using Divvy.Access.Roles;
 using Divvy.Coordination.Doctor;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Safety;
+using Divvy.Coordination.Servers;
 using Divvy.Coordination.Values;
 
 namespace Divvy.Coordination.Admin;

@@ -1,4 +1,5 @@
 using Divvy.Client.Etcd;
+using Divvy.Coordination.Servers;
 
 namespace Divvy.Coordination.Admin;
 

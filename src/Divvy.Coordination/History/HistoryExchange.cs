@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Divvy.Coordination.Servers;
 using Divvy.Rpc.Sharding;
 using Google.Protobuf;
 

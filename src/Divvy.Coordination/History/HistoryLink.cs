@@ -1,3 +1,4 @@
+using Divvy.Coordination.Servers;
 using Divvy.Coordination.Timing;
 using Divvy.Rpc.Sharding;
 using Google.Protobuf;

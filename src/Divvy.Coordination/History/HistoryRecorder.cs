@@ -1,5 +1,6 @@
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Mirror;
+using Divvy.Coordination.Servers;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 

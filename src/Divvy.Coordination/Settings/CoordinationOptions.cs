@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Divvy.Coordination.Layout;
+using Divvy.Coordination.Servers;
 
 namespace Divvy.Coordination;
 

@@ -62,8 +62,8 @@ internal static class Pictures
         }
     }
 
-    /// <summary>Charts are of the time in which somebody looks: this is one second of it.</summary>
+    /// <summary>The charts of streams and of the store are of the time in which somebody looks: this is one second of it.</summary>
     private static Task LookAsync(TestCluster cluster) => Task.WhenAll(
-        new[] { "", "hot?ns=game", "streams", "store" }.Select(path => cluster.Api.GetStringAsync(cluster.Console + path))
+        new[] { "hot?ns=game", "streams", "store" }.Select(path => cluster.Api.GetStringAsync(cluster.Console + path))
             .Append(Task.Delay(TimeSpan.FromSeconds(1))));
 }

@@ -3,8 +3,8 @@ namespace Divvy.Coordination.History.Views;
 /// <summary>An instance whose session has ended.</summary>
 internal sealed record GoneInstanceView
 {
-    public const string Stopped = "stopped";
-    public const string Lost = "lost";
+    public const string HasStopped = "stopped";
+    public const string WasLost = "lost";
 
     public required string Id { get; init; }
 

@@ -132,7 +132,7 @@ internal sealed class HistoryReader(ClusterHistory history)
             Id = gone.Instance,
             Session = session,
             Zone = gone.Zone,
-            How = hasStopped ? GoneInstanceView.Stopped : GoneInstanceView.Lost,
+            How = hasStopped ? GoneInstanceView.HasStopped : GoneInstanceView.WasLost,
             Time = TimeOf(timeMs),
             SessionEnded = TimeOf(gone.EndedMs),
             ShardsReleased = gone.Released,

@@ -35,7 +35,7 @@ internal static class MarkTexts
     {
         var outage = string.Create(CultureInfo.InvariantCulture, $"{gone.UnavailableMs / 1_000.0:0.#} s");
         var failed = string.Create(CultureInfo.InvariantCulture, $"failed requests: {gone.FailedRequests:N0}");
-        var text = $"instance {gone.Id} " + (gone.How == GoneInstanceView.Lost ? "was lost" : "stopped")
+        var text = $"instance {gone.Id} " + (gone.How == GoneInstanceView.WasLost ? "was lost" : "stopped")
             + (gone.ShardsReleased > 0 ? $" after moving {Shards(gone.ShardsReleased)} away" : "")
             + (gone.ShardsLost == 0 ? ""
                 : $"; {Shards(gone.ShardsLost)} unavailable for {outage}{(gone.IsRecovered ? "" : " so far")}")

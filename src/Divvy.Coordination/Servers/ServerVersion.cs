@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace Divvy.Coordination;
+namespace Divvy.Coordination.Servers;
 
 /// <summary>The version of this server, without the commit.</summary>
 internal static class ServerVersion

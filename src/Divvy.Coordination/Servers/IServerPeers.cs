@@ -1,4 +1,4 @@
-namespace Divvy.Coordination;
+namespace Divvy.Coordination.Servers;
 
 /// <summary>Direct requests between the servers of an embedded store. They carry only the history: no decision
 /// depends on them.</summary>

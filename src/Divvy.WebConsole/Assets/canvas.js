@@ -171,7 +171,7 @@ customElements.define('divvy-lanes', class extends Drawing {
         const [x, y] = [this.axis(first - margin, last + margin, left, width, floor + 12), lane => (lane + 0.5) * pitch];
         names.forEach((name, lane) => {
             Object.assign(pen, { fillStyle: this.colour('page') }).fillRect(left, lane * pitch + 2, width, pitch - 4);
-            if (lane < colours.length) this.dot(colours[lane], 4, y(lane), 4);
+            if (lane < colours.length) Object.assign(pen, { fillStyle: this.colour(colours[lane]) }).fillRect(0, y(lane) - 5, 9, 9);
             this.label(name, 14, y(lane), 'left');
         });
         if (at) this.line('ink', 1, [[x(at), 0], [x(at), floor]]);
@@ -290,16 +290,18 @@ customElements.define('divvy-map', class extends Drawing {
         this.picture.getContext('2d').putImageData(image, 0, 0);
     }
 
-    // Writes each shard's name into its cell, if it fits, in black or white.
+    // Writes each shard's name into its cell, in black or white. Long names show their ends, and numbers must fit.
     name(from, to, corner) {
         const { pen, size } = this;
-        pen.textAlign = 'center';
+        Object.assign(pen, { textAlign: 'center', font: `${size < 34 ? 9 : 11}px ${this.styles.fontFamily}` });
+        const room = Math.floor((size - 4) / pen.measureText('0').width);
+        if (this.data.names ? room < 5 : room < `${this.data.count - 1}`.length) return;
         for (let i = from; i < to; i++) {
-            const [name, pixel, [x, y]] = [this.nameOf(i), this.pixels[i], corner(i)];
-            if (pen.measureText(name).width > size - 4) continue;
+            const [whole, pixel, [x, y]] = [this.nameOf(i), this.pixels[i], corner(i)];
+            const name = whole.length > room ? `…${whole.slice(2 - room)}` : whole;
             const brightness = 0.3 * (pixel & 255) + 0.59 * (pixel >> 8 & 255) + 0.11 * (pixel >> 16 & 255);
             pen.fillStyle = pixel >>> 24 < 255 ? this.colour('quiet') : brightness > 125 ? '#000' : '#fff';
-            pen.fillText(name, x + size / 2, y + size / 2);
+            pen.fillText(name, x + size / 2, y + size / 2, size - 4);
         }
     }
 
@@ -325,7 +327,7 @@ customElements.define('divvy-map', class extends Drawing {
             for (let column = 1; column < columns; column++) pen.clearRect(corner(column)[0] - 1, 0, gap, height);
             for (let row = first + 1; row < first + shown; row++) pen.clearRect(0, corner(row * columns)[1] - 1, width, gap);
         }
-        if (size >= 22) this.name(first * columns, Math.min(data.count, (first + shown) * columns), corner);
+        if (size >= 16) this.name(first * columns, Math.min(data.count, (first + shown) * columns), corner);
         for (const [x, y] of [chosen, this.cursor].filter(i => i >= 0).map(corner)) {
             const out = size < 10 ? 5 : 0;
             for (const [colour, lineWidth] of [['card', 6], ['ink', 2.5]])

@@ -16,6 +16,7 @@ public sealed class TrafficReporterTests : IDisposable
     private readonly ManualTimeProvider time = new();
     private readonly Channel<TrafficReport> reports = Channel.CreateUnbounded<TrafficReport>();
     private readonly CancellationTokenSource stop = new();
+    private readonly TaskCompletionSource rejected = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool isAway;
 
     [Fact]
@@ -39,15 +40,11 @@ public sealed class TrafficReporterTests : IDisposable
         isAway = true;
         reporter.Meter.RecordUnanswered(new ShardId("3"));
         await time.PassAsync(Second);
-        await Eventually.Get(reports.Reader, "the first attempt");
+        await rejected.Task.Within("the first attempt");
         for (var second = 0; second < 30; second++)
             await time.PassAsync(Second);
         isAway = false;
-        while (reports.Reader.TryRead(out _))
-            continue;
-        var report = await NextAsync();
-        report.Now.ShouldBeGreaterThanOrEqualTo(30);
-        var sample = report.Samples.ShouldHaveSingleItem();
+        var sample = (await NextAsync()).Samples.ShouldHaveSingleItem();
         (sample.Second, sample.Total.Unanswered, sample.Shards[0].Shard).ShouldBe((0, 1u, "3"));
     }
 
@@ -57,7 +54,7 @@ public sealed class TrafficReporterTests : IDisposable
         Start("a").Meter.MakeContinuous();
         await time.PassAsync(Second);
         (await Eventually.Get(reports.Reader, "the first report")).Samples.Count.ShouldBe(1);
-        (await NextAsync()).Samples.Count.ShouldBeGreaterThanOrEqualTo(TrafficReporter.IdleBatch);
+        (await NextAsync()).Samples.Count.ShouldBeGreaterThanOrEqualTo(TrafficOutbox.IdleBatch);
     }
 
     public void Dispose()
@@ -82,9 +79,13 @@ public sealed class TrafficReporterTests : IDisposable
     {
         var services = new RpcServices().Unary(HistoryMethods.ReportTraffic, (report, _) =>
         {
-            var fails = isAway;
+            if (isAway)
+            {
+                rejected.TrySetResult();
+                throw new RpcException(RpcStatusCode.Unavailable, "away");
+            }
             reports.Writer.TryWrite(report);
-            return fails ? throw new RpcException(RpcStatusCode.Unavailable, "away") : new(new TrafficReportResponse { IsShared = true });
+            return new(new TrafficReportResponse { IsShared = true });
         });
         var reporter = new TrafficReporter("game", instance, new ServerChannels([new InProcessChannel(services)]), time);
         reporter.Enable();

@@ -56,6 +56,17 @@ public sealed class HistoryExchangeTests : IDisposable
     }
 
     [Fact]
+    public async Task Flush_OfAServerThatStops_DeliversItsLastMark()
+    {
+        var (stays, stops) = (Start(1), NewHistory());
+        var exchange = new HistoryExchange(stops, new Peers(this, 2), time);
+        stops.Mark("", MarkKind.ServerStopped, "1", "server-2", "n2", share: true);
+        stays.Marks.Of(Space).ShouldBeEmpty();
+        await exchange.FlushAsync();
+        stays.Marks.Of(Space).ShouldHaveSingleItem().Subject.ShouldBe("server-2");
+    }
+
+    [Fact]
     public async Task StoreWatch_AMemberGoesAndComesBack_IsMarkedAndWritesAreCounted()
     {
         await using var cluster = new LocalCluster(Space);

@@ -6,6 +6,7 @@
 #   bench/coordination/scale.sh 10000 100          so many shards, so many instances
 #   SERVER_OPTIONS="--standbys 1" bench/coordination/scale.sh      with these options of the server
 #   ROUTERS=1000 bench/coordination/scale.sh       connects so many routers before the drain; build bench/Divvy.Benchmarks
+#   REST=60 bench/coordination/scale.sh            rests so many seconds before the drain, instead of 5
 #   LOG=DIR bench/coordination/scale.sh            keeps the logs of both processes there
 #
 # Needs Linux and curl. Builds nothing: run ./divvy --help once before.
@@ -54,7 +55,9 @@ began=$(now) used=$(cpu)
 children+=($!)
 until_true is_shared_out
 report "$shards shards on $instances instances, all active:"
+began=$(now) used=$(cpu)
 sleep "${REST:-5}"
+report "at rest:"
 if [ -n "${ROUTERS:-}" ]; then
     began=$(now) used=$(cpu)
     "$root/bench/Divvy.Benchmarks/bin/Release/net10.0/Divvy.Benchmarks" routers "http://127.0.0.1:$port" big "$ROUTERS" \

@@ -63,11 +63,9 @@ internal static class ServerGauges
         var snapshot = mirror.Current;
         return from name in snapshot.Names
                let space = snapshot.Get(name)
-               let unsettled = space.Unsettled.CountBy(shard => space.Shards[shard].Record.Phase).ToDictionary()
-               let atRest = space.Shards.Count - space.Unsettled.Count
                from phase in Enum.GetValues<ShardPhase>()
                select CoordinationMetrics.Measure(
-                   unsettled.GetValueOrDefault(phase) + (phase == ShardPhase.Stable ? atRest : 0),
+                   space.Counts.InPhase(phase, space.Shards.Count),
                    CoordinationMetrics.Tag("namespace", name),
                    CoordinationMetrics.Tag("phase", phase.ToString().ToLowerInvariant()));
     }

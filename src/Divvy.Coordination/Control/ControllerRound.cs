@@ -34,10 +34,10 @@ internal static class ControllerRound
     }
 
     /// <summary>Only what follows without a choice: enough when nothing has changed since a look that found nothing to
-    /// do.</summary>
+    /// do. It visits no shard that is at rest.</summary>
     public static RoundDecision DecideWhatIsDue(NamespaceSnapshot space, MoveDeadlines deadlines, long nowMs)
     {
-        var (_, steps, waits) = Follow(space, space.Shards, deadlines, nowMs);
+        var (_, steps, waits) = FollowUnsettled(space, deadlines, nowMs);
         return new RoundDecision([.. steps.Values], waits, null, []);
     }
 
@@ -46,12 +46,7 @@ internal static class ControllerRound
     public static RoundDecision GoOn(
         NamespaceSnapshot space, MoveDeadlines deadlines, FleetHealth health, long nowMs, PlanRemainder remainder)
     {
-        deadlines.KeepOnly(space.Unsettled.Contains);
-        var (_, steps, waits) = Follow(
-            space,
-            space.Unsettled.Select(shard => KeyValuePair.Create(shard, space.Shards[shard])),
-            deadlines,
-            nowMs);
+        var (_, steps, waits) = FollowUnsettled(space, deadlines, nowMs);
         foreach (var step in remainder.Begin(space, health))
             steps.TryAdd(step.Shard, step);
         return new RoundDecision([.. steps.Values], waits, null, []);
@@ -75,6 +70,14 @@ internal static class ControllerRound
     public static bool OnlyGained(NamespaceSnapshot before, NamespaceSnapshot now) =>
         now.Shards.Count == before.Shards.Count && now.Config == before.Config
         && before.Instances.Values.All(instance => now.IsLive(instance.Ref));
+
+    private static (NamespaceConfig, SortedDictionary<ShardId, RecordStep>, ImmutableArray<MoveWait>) FollowUnsettled(
+        NamespaceSnapshot space, MoveDeadlines deadlines, long nowMs)
+    {
+        deadlines.KeepOnly(space.Unsettled.Contains);
+        var unsettled = space.Unsettled.Select(shard => KeyValuePair.Create(shard, space.Shards[shard]));
+        return Follow(space, unsettled, deadlines, nowMs);
+    }
 
     /// <summary>What follows from who is gone and what is late.</summary>
     private static (NamespaceConfig, SortedDictionary<ShardId, RecordStep>, ImmutableArray<MoveWait>) Follow(

@@ -48,6 +48,7 @@ internal sealed class NamespaceController(string space, ControllerServices servi
     private readonly LoadPatience patience = new();
     private readonly MonotonicClock clock = new(services.Time);
     private volatile bool leads;
+    private volatile bool hasUnplannedLoads;
     private bool upset;
     private PlanRemainder? remainder;
     private long restUntilMs;
@@ -68,10 +69,12 @@ internal sealed class NamespaceController(string space, ControllerServices servi
             Volatile.Write(ref upset, true);
         if (change.ConcernsPlanning || (change.ConcernsLoads && leads && MayPlanForLoads()))
             changed.Raise();
+        else if (change.ConcernsLoads && leads)
+            hasUnplannedLoads = true;
     }
 
     /// <summary>Loads change all the time: they have a large namespace planned no more often than leaves the server
-    /// free for other things. What is passed over here is seen by the next look.</summary>
+    /// free for other things. What is passed over here is seen by a later look.</summary>
     private bool MayPlanForLoads() =>
         clock.NowMs - Volatile.Read(ref lastPlanMs) >= LoadPlanPause * Volatile.Read(ref lastPlanTookMs);
 
@@ -158,7 +161,7 @@ internal sealed class NamespaceController(string space, ControllerServices servi
             if (unwell || remainder?.Lasts(seen, nowMs) == false)
                 remainder = null;
             fresh |= patience.TryConfirm(nowMs);
-            var plan = remainder is null && occasion.TryTake(unwell || fresh, nowMs);
+            var plan = remainder is null && occasion.TryTake(unwell || fresh, nowMs, seen.Shards.Count);
             var round = await RoundAsync(key, snapshot, deadlines, plan, cancellationToken).ConfigureAwait(false);
             if (round == RoundOutcome.Deposed)
                 return;
@@ -176,6 +179,7 @@ internal sealed class NamespaceController(string space, ControllerServices servi
             // Read before the snapshot: a change that comes between the two is in both.
             if (Interlocked.Exchange(ref upset, false))
                 remainder = null;
+            fresh |= MayPlanForLoads() && Interlocked.Exchange(ref hasUnplannedLoads, false);
             snapshot = services.Mirror.Current;
         }
     }

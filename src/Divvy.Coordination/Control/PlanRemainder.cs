@@ -10,14 +10,14 @@ namespace Divvy.Coordination.Control;
 /// <remarks>
 /// <para>A plan looks at every shard, and a large drain takes many times the budget. So while nothing happens but what
 /// was planned, moves that end make room for the next ones of the same plan, and nothing is planned anew: the planner
-/// would come to the same moves. Anything else that changes ends this, and so does a second, in case a change went
+/// would come to the same moves. Anything else that changes ends this, and so does its age, in case a change went
 /// unnoticed.</para>
 /// <para>Budgets and trials hold as the planner has them; each step compares the record it was decided by. Not
 /// thread-safe.</para>
 /// </remarks>
 internal sealed class PlanRemainder
 {
-    /// <summary>How long at most a plan is followed.</summary>
+    /// <summary>How long at most the plan of a small namespace is followed.</summary>
     public const long LongestMs = 1_000;
 
     private readonly NamespaceSnapshot planned;
@@ -33,7 +33,7 @@ internal sealed class PlanRemainder
     {
         this.planned = planned;
         policy = planned.Config!.ToPolicy();
-        untilMs = nowMs + LongestMs;
+        untilMs = nowMs + PlanningOccasion.Stretch(LongestMs, planned.Shards.Count);
         // Standbys are chosen with each move, and loads may exchange shards, all at a time: only a plan can do that.
         var byLoad = report.Instances.Any(instance => instance.LoadBefore is not null);
         waiting = policy.Standbys > 0 ? [] : [.. report.Deferred.Where(move => !byLoad || IsDraining(move.From))];

@@ -38,6 +38,7 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
     private ImmutableSortedDictionary<string, ProgressRecord> progress = before.Progress;
     private ImmutableSortedDictionary<string, Revision> foreign = before.ForeignCandidates;
     private int eventCount = before.EventCount;
+    private ShardCounts counts = before.Counts;
 
     public void Put(in StoreKey key, Kv kv)
     {
@@ -132,6 +133,7 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
             Shards = shards.ToImmutable(),
             Unreadable = unreadable.ToImmutable(),
             Unsettled = unsettled.ToImmutable(),
+            Counts = counts,
             Candidates = candidates.ToImmutable(),
             ForeignCandidates = foreign,
             Events = events.ToImmutable(),
@@ -223,6 +225,7 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
             foreach (var session in NamespaceSnapshot.SessionsIn(old.Record))
                 Unindex(session, shard);
         }
+        counts = counts.Replace(old.Record, version?.Record);
         if (version is not { } now)
         {
             shards.Remove(shard);

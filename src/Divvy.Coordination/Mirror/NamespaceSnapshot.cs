@@ -77,6 +77,8 @@ public sealed record NamespaceSnapshot : ISessionDirectory
     /// fail.</summary>
     internal ImmutableSortedSet<ShardId> Unsettled { get; init; } = [];
 
+    internal ShardCounts Counts { get; init; }
+
     internal ImmutableDictionary<SessionId, ImmutableHashSet<ShardId>> ShardsBySession { get; init; } =
         ImmutableDictionary<SessionId, ImmutableHashSet<ShardId>>.Empty;
 
@@ -100,7 +102,7 @@ public sealed record NamespaceSnapshot : ISessionDirectory
     internal int CountUnowned()
     {
         var live = Instances.Values.Select(instance => instance.Ref.Session).ToHashSet();
-        return Unsettled.Count(shard => Shards[shard].Record.Owner is null)
+        return Counts.Unassigned
             + ShardsBySession.Where(held => !live.Contains(held.Key))
                 .Sum(held => held.Value.Count(shard => Shards[shard].Record.Owner?.Session == held.Key));
     }

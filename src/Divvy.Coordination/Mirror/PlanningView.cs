@@ -35,7 +35,7 @@ internal static class PlanningView
         foreach (var (shard, _) in Missing(space))
             shards.Add(new PlanningShard(shard, null, null, [], ShardPhase.Stable, null, health.Of(shard).Penalised));
         var serving = space.Shards.Values.Where(shard => IsServed(shard.Record))
-            .Select(shard => shard.Record.Owner!.Value).Where(space.IsLive).ToHashSet();
+            .Select(shard => shard.Record.Owner!.Value).Distinct().Where(space.IsLive).ToHashSet();
         return new PlanningInput
         {
             Policy = config.ToPolicy(),

@@ -207,6 +207,7 @@ public sealed class ControllerRoundTests
         }
         foreach (var record in records)
             space = space with { Shards = space.Shards.Add(record.Shard, new VersionedShard(record, new Revision(9))) };
-        return space;
+        var unsettled = records.Where(record => record is not { Phase: ShardPhase.Stable, Owner: not null });
+        return space with { Unsettled = [.. unsettled.Select(record => record.Shard)] };
     }
 }

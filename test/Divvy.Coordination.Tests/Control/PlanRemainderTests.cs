@@ -71,6 +71,19 @@ public sealed class PlanRemainderTests
     }
 
     [Fact]
+    public void Lasts_LargeNamespace_IsFollowedLonger()
+    {
+        var space = Draining();
+        var more = Enumerable.Range(0, 20_000 - space.Shards.Count)
+            .Select(number => KeyValuePair.Create(new ShardId($"more-{number}"), space.Shards.Values.Last()));
+        var large = space with { Shards = space.Shards.AddRange(more) };
+        var remainder = new PlanRemainder(large, Planner.Plan(PlanningView.Of(space, health)).Report, 0);
+
+        remainder.Lasts(large, 1_999).ShouldBeTrue();
+        remainder.Lasts(large, 2_000).ShouldBeFalse();
+    }
+
+    [Fact]
     public void Begin_ShardPinnedSince_IsLeftToTheNextPlan()
     {
         var space = Draining();

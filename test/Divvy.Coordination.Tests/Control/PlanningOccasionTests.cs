@@ -21,6 +21,16 @@ public sealed class PlanningOccasionTests
     }
 
     [Fact]
+    public void TryTake_LargeNamespace_WaitsLongerOnlyWithoutAChange()
+    {
+        occasion.TryTake(changed: true, 0, shards: 100_000);
+
+        occasion.TryTake(changed: false, 49_999, shards: 100_000).ShouldBeFalse();
+        occasion.TryTake(changed: false, 50_000, shards: 100_000).ShouldBeTrue();
+        occasion.TryTake(changed: true, 50_001, shards: 100_000).ShouldBeTrue();
+    }
+
+    [Fact]
     public void TryTake_Change_AtOnce()
     {
         occasion.TryTake(changed: true, 1_000);

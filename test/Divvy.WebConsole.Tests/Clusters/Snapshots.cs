@@ -39,6 +39,7 @@ internal static class Snapshots
         return space with
         {
             Shards = space.Shards.SetItem(record.Shard, new(record, new Revision(3))),
+            Counts = space.Counts.Replace(space.Shards[record.Shard].Record, record),
             Unsettled = record.Phase == ShardPhase.Stable ? space.Unsettled : space.Unsettled.Add(record.Shard),
         };
     }

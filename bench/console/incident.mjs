@@ -1,4 +1,4 @@
-// An incident that nobody watches. Three nodes of samples/Scores with logins serve 300 requests a second. First 5% of one
+// An incident that nobody watches. Three nodes of samples/Scores with logins serve 100 requests a second. First 5% of one
 // shard's requests fail. Then the node that leads the store is killed, so an instance and a member go at once. Later,
 // Chromium opens the console of another node, and the script prints what it shows beside what the callers saw.
 //
@@ -87,7 +87,7 @@ async function failOneShard(watched, targets) {
     divvy('values', 'set', 'broken', '"text"', '-n', 'game', '--server', admin(watched), '--token', token);
     let isBroken = false;
     // With its part of the other load, the shard gets 40 requests a second, and 2 fail.
-    const extra = load(targets, 25, sent => isBroken && sent % 25 % 12 === 1 ? 'broken' : neighbours[sent % 3]);
+    const extra = load(targets, 35, sent => isBroken && sent % 35 % 17 === 1 ? 'broken' : neighbours[sent % 3]);
     await sleep(20000);
     const began = (isBroken = true, performance.now());
     await page.locator('.verdict h2', { hasText: `shard ${shard} at game-` }).waitFor();
@@ -106,7 +106,7 @@ await until(async () => JSON.parse(await get(1, 'api/v1/safety')).answer === 'ye
 const leads = await Promise.all([1, 2, 3].map(async number => /^etcd_server_is_leader 1/m.test(await get(number, 'metrics'))));
 const victim = leads.indexOf(true) + 1;
 const survivors = [1, 2, 3].filter(number => number !== victim);
-const seen = load(survivors, 300, () => `player-${Math.floor(1000 * Math.random())}`);
+const seen = load(survivors, 100, () => `player-${Math.floor(1000 * Math.random())}`);
 await failOneShard(survivors[0], survivors);
 
 const [failedBefore, killedAt] = [seen.failed, new Date()];

@@ -3,6 +3,7 @@
 
 usage: bench/nodes/faults.py starts|kills|pauses|minority|rolling|probed|seven|hot|hung|replaced|twenty [ROUNDS]
         (after a Release build of src/Divvy.Cli)
+RATE (default 500) is the number of requests per second. Lower it if the nodes saturate the processors.
 With REST=1 the load pauses while a killed node comes back, which halves the time.
 For twenty, the argument is the member limit, and MEGABYTES (default 100) is the size of the values.
 """
@@ -10,7 +11,7 @@ import asyncio, collections, contextlib, json, os, pathlib, random, re, shutil, 
 import sys, tempfile, time, urllib.request
 
 DIVVY = pathlib.Path(__file__).resolve().parents[2] / "src/Divvy.Cli/bin/Release/net10.0/divvy"
-TTL, RATE, KEYS = 4, 500, [f"key-{number}" for number in range(100)]
+TTL, RATE, KEYS = 4, int(os.environ.get("RATE", 500)), [f"key-{number}" for number in range(100)]
 MEGABYTES = int(os.environ.get("MEGABYTES", 100))
 now, http = time.monotonic, urllib.request.build_opener(urllib.request.ProxyHandler({}))
 failures = collections.Counter()

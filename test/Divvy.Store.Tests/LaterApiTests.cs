@@ -25,6 +25,24 @@ public sealed class LaterApiTests
         }
     }
 
+    [Fact]
+    public async Task HashAndSnapshot_NameTheirRevisionAndVersion()
+    {
+        using var folder = new TempDirectory();
+        await using var host = await StoreHost.StartAsync(StoreHost.LikeEtcd with { DataDirectory = folder.File("store") });
+        var api = new Api(host.Channel);
+        await api.PutAsync("a", "1");
+        await api.PutAsync("a", "2");
+        await Eventually.Until(async () => (await StatusAsync(host)).Version == "3.6.0", "the current version");
+
+        (await api.CallAsync(EtcdMethods.HashKV, new HashKVRequest { Revision = 2 })).HashRevision.ShouldBe(2);
+        (await api.CallAsync(EtcdMethods.HashKV, new HashKVRequest())).HashRevision.ShouldBe(3);
+        await using var call = host.Channel.Open(EtcdMethods.Snapshot);
+        await call.WriteAsync(new SnapshotRequest());
+        await call.CompleteAsync();
+        (await call.ReadAsync()).ShouldNotBeNull().Version.ShouldBe("3.6.0");
+    }
+
     [Theory]
     [InlineData(0, false, 3)]
     [InlineData(4, false, 2)]

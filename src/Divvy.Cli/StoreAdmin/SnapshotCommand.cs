@@ -19,7 +19,9 @@ internal static class SnapshotCommand
             async (call, cancel) =>
             {
                 var path = call.Parsed.GetRequiredValue(file);
-                var bytes = await SnapshotDownload.SaveAsync(call.Client, path, cancel);
+                long bytes;
+                using (var bar = verb.Progress("Saving"))
+                    bytes = await SnapshotDownload.SaveAsync(call.Client, path, bar.Report, cancel);
                 call.Say(new { File = path, Bytes = bytes }, $"Saved {path}: {bytes} bytes.");
                 return ExitCode.Ok;
             });
@@ -32,7 +34,11 @@ internal static class SnapshotCommand
             "status",
             "Verify a snapshot of the embedded store or of etcd, and show what it contains.",
             [file],
-            parsed => StoreRecovery.Inspect(RecoveryCommand.Existing(parsed.GetRequiredValue(file))),
+            parsed =>
+            {
+                using var bar = verb.Progress("Reading");
+                return StoreRecovery.Inspect(RecoveryCommand.Existing(parsed.GetRequiredValue(file)), bar.Report);
+            },
             Describe);
     }
 
@@ -51,7 +57,7 @@ internal static class SnapshotCommand
             [file, target, passwords],
             parsed =>
             {
-                using var bar = verb.Progress("Writing");
+                using var bar = verb.Progress("Converting");
                 var (revision, keys) = Backups.Export(
                     RecoveryCommand.Existing(parsed.GetRequiredValue(file)), parsed.GetRequiredValue(target),
                     ReadPasswords(parsed.GetValue(passwords)), bar.Report);

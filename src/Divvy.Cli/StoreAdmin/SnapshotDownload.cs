@@ -13,18 +13,20 @@ internal static class SnapshotDownload
     /// <summary>Returns the file's length.
     /// <exception cref="CommandException">The file exists or cannot be written, the endpoint failed, or what came is
     /// not what was sent.</exception></summary>
-    public static async Task<long> SaveAsync(StoreClient client, string path, CancellationToken cancel)
+    public static async Task<long> SaveAsync(
+        StoreClient client, string path, Action<double> progress, CancellationToken cancel)
     {
         var length = 0L;
         await PrivateFile.CreateAsync(path, async file =>
         {
-            await ReceiveAsync(client, file, cancel);
+            await ReceiveAsync(client, file, progress, cancel);
             length = file.Length;
         });
         return length;
     }
 
-    private static async Task ReceiveAsync(StoreClient client, Stream file, CancellationToken cancel)
+    private static async Task ReceiveAsync(
+        StoreClient client, Stream file, Action<double> progress, CancellationToken cancel)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         // The last 32 bytes are the checksum of those before: they are held back until it is known which they are.
@@ -43,6 +45,7 @@ internal static class SnapshotDownload
             hash.AppendData(known.AsSpan(0, certain));
             held = known[certain..];
             await file.WriteAsync(piece.Blob.Memory, cancel);
+            progress(file.Position / Math.Max(1, (double)file.Position + piece.RemainingBytes));
         }
     }
 }

@@ -20,7 +20,7 @@ internal static class Backups
         using var file = new SourceFile(path);
         return BoltReader.Recognizes(file)
             ? EtcdSnapshotReader.Load(file.Name, file, limits, progress)
-            : KeptSnapshot.Load(path, limits);
+            : KeptSnapshot.Load(path, limits, progress);
     }
 
     /// <summary>Writes a snapshot for etcd, with the sessions ended as in a restore. The file gets its name only when
@@ -32,7 +32,7 @@ internal static class Backups
     {
         if (Path.Exists(target))
             throw new DiskException($"{target} exists: backups are not overwritten");
-        var (_, state) = Load(source, new(), null);
+        var (_, state) = Load(source, new(), share => progress?.Invoke(share / 2));
         var users = EtcdSnapshotWriter.UsersOf(state.Auth, passwords);
         RestoreFence.Apply(state.Mvcc, bumpRevision: 0);
         var part = $"{target}.part";
@@ -49,7 +49,7 @@ internal static class Backups
         {
             using (var file = new FileStream(part, options))
             {
-                EtcdSnapshotWriter.Write(state, users, file, progress);
+                EtcdSnapshotWriter.Write(state, users, file, share => progress?.Invoke((1 + share) / 2));
                 file.Flush();
                 DiskSync.SyncFile(file.SafeFileHandle, part);
             }

@@ -16,10 +16,12 @@ public static class StoreRecovery
     /// a data directory.</summary>
     /// <exception cref="SnapshotDamagedException">It is not as it was written; names the file.</exception>
     /// <exception cref="DiskException">It cannot be opened.</exception>
-    public static SnapshotSummary Inspect(string path)
+    public static SnapshotSummary Inspect(string path) => Inspect(path, null);
+
+    internal static SnapshotSummary Inspect(string path, Action<double>? progress)
     {
         var options = new EmbeddedStoreOptions();
-        var (head, state) = Backups.Load(path, options.WatchLimits, null);
+        var (head, state) = Backups.Load(path, options.WatchLimits, progress);
         var data = state.Mvcc.Statistics();
         return new SnapshotSummary(
             head.ClusterId,

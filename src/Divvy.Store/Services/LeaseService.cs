@@ -24,7 +24,7 @@ internal sealed class LeaseService(
         LeaseGrantRequest request, RpcServerContext context)
     {
         await node.CheckRoomAsync().ConfigureAwait(false);
-        // As in etcd, anybody may have a lease, but a token that is shown has to be good.
+        // As in etcd 3.5.16, anybody may have a lease, but a token that is shown has to be good.
         await callers.ResolveAsync(context).ConfigureAwait(false);
         // Raised here, before the log: what the log says must not depend on a member's settings.
         var ttl = Math.Max(request.TTL, limits.MinLeaseSeconds);

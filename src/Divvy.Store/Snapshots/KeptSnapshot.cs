@@ -19,11 +19,13 @@ internal static class KeptSnapshot
     /// <summary>Reads and checks all of it.
     /// <exception cref="SnapshotDamagedException">It is not as it was written; names the file.</exception>
     /// <exception cref="DiskException">It cannot be opened.</exception></summary>
-    public static (SnapshotHead Head, StateMachine State) Load(string path, WatchLimits limits)
+    public static (SnapshotHead Head, StateMachine State) Load(
+        string path, WatchLimits limits, Action<double>? progress)
     {
-        using var file = new SourceFile(path);
+        using var file = new SourceFile(path) { Progress = progress };
         var reader = new SectionReader(file.Name, file);
         var loaded = SnapshotFile.Load(reader, limits);
+        file.Progress = null;
         CheckTrailer(reader, file);
         return loaded;
     }

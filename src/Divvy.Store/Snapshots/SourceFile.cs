@@ -26,11 +26,15 @@ internal sealed class SourceFile : IDiskFile
 
     public long Length => RandomAccess.GetLength(handle);
 
+    /// <summary>Told where each read ends, as a fraction of the length.</summary>
+    public Action<double>? Progress { get; set; }
+
     public int Read(long offset, Span<byte> buffer)
     {
         var total = 0;
         while (total < buffer.Length && RandomAccess.Read(handle, buffer[total..], offset + total) is > 0 and var read)
             total += read;
+        Progress?.Invoke((double)(offset + total) / Math.Max(1, Length));
         return total;
     }
 

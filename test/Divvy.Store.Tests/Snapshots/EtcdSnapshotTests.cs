@@ -74,6 +74,20 @@ public sealed class EtcdSnapshotTests : IDisposable
     }
 
     [Fact]
+    public void Export_OfTheStoresSnapshot_ReportsProgressWhileItReadsAndWrites()
+    {
+        File.WriteAllBytes(folder.File("b.db"), Sample());
+        StoreRecovery.Restore(folder.File("b.db"), StoreHost.LikeEtcd with { DataDirectory = folder.File("store") });
+        var (kept, shares) = (Directory.GetFiles(folder.File("store/member/snap"), "*.snap").Single(), new List<double>());
+
+        Backups.Export(kept, folder.File("back.db"), new Dictionary<string, string>(), shares.Add);
+
+        shares.ShouldBeInOrder();
+        shares[0].ShouldBeLessThan(0.5);
+        shares[^1].ShouldBeInRange(0.9, 1);
+    }
+
+    [Fact]
     public void Inspect_CutOffOrChanged_IsCalledDamaged()
     {
         var sound = Sample();

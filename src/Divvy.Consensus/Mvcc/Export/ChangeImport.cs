@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Divvy.Consensus.Mvcc.Export;
 
 /// <summary>Builds a store from leases and then from records in the order of their revisions, which is how etcd keeps
@@ -43,10 +41,19 @@ internal sealed class ChangeImport
         keys.Load(Math.Max(revision, compacted), compactedRevision: -1);
         keys.Compaction.CompactTo(compacted);
         keys.Compaction.Step(int.MaxValue);
+        var orphans = new List<KeyRecord>();
         keys.Visit(KeyRange.From(default), keys.Revision, record =>
-            record.Lease == 0 || leases.Find(record.Lease) is not null ? true : throw new InvalidDataException(
-                $"the key '{Encoding.UTF8.GetString(record.Key.Span)}' has lease {record.Lease:x}, which does not"
-                + " exist; delete the key, or put it again"));
+        {
+            if (record.Lease != 0 && leases.Find(record.Lease) is null)
+                orphans.Add(record);
+            return true;
+        });
+        // etcd keeps a key whose lease is missing, and never expires it. A lease with the longest TTL does the same.
+        foreach (var record in orphans)
+        {
+            leases.TryLoad(record.Lease, LeaseBook.MaxTtlSeconds, checkpointSeconds: 0);
+            leases.Move(record.History.Key, from: 0, record.Lease);
+        }
         return new MvccStore(leases, keys, appliedIndex: 0);
     }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.History.Series;
 using Divvy.Rpc.Sharding;
@@ -67,6 +68,7 @@ internal sealed class StoreWatch(
     {
         if (options.ReachedMembers?.Invoke() is not { } current)
             return;
+        AdoptLosses();
         var members = options.Peers?.Others.ToList() ?? [];
         foreach (var member in reached.Except(current).Intersect(members).Where(lost.Add))
             Mark(MarkKind.MemberLost, member);
@@ -75,6 +77,23 @@ internal sealed class StoreWatch(
         foreach (var member in lost.Except(members).ToList().Where(lost.Remove))
             Mark(MarkKind.MemberRemoved, member);
         reached = current;
+    }
+
+    /// <summary>A copied history can have losses that this server never saw, above all that of its own member.
+    /// </summary>
+    private void AdoptLosses()
+    {
+        var byMember = history.Marks.Of("")
+            .Where(mark => mark.Kind is MarkKind.MemberLost or MarkKind.MemberBack or MarkKind.MemberRemoved)
+            .GroupBy(mark => mark.Id.Split('/')[0]);
+        foreach (var marks in byMember)
+        {
+            if (marks.MaxBy(mark => (mark.TimeMs, mark.Kind)) is not { Kind: MarkKind.MemberLost } loss
+                || !ulong.TryParse(marks.Key, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var member))
+                continue;
+            lost.Add(member);
+            names.TryAdd(member, loss.Subject);
+        }
     }
 
     private void Mark(MarkKind kind, ulong member) =>

@@ -87,6 +87,21 @@ public sealed class HistoryExchangeTests : IDisposable
     }
 
     [Fact]
+    public async Task StoreWatch_ALossCopiedFromAnotherServer_EndsWhenTheMemberIsReached()
+    {
+        await using var cluster = new LocalCluster(Space);
+        var history = NewHistory();
+        var options = new CoordinationOptions { ServerId = "server-1", Peers = new Peers(this, 1), ReachedMembers = () => new HashSet<ulong> { 1 } };
+        history.Mark("", MarkKind.MemberLost, "1/0", "member-1", "server-2");
+        time.Advance(TimeSpan.FromSeconds(20));
+
+        await new StoreWatch(history, cluster.StartStore(new()), options, time).LookAsync(default);
+
+        var lost = new HistoryReader(history).Read(NamespaceSnapshot.Empty(Space)).LostMembers.ShouldHaveSingleItem();
+        (lost.Until - lost.Time).ShouldBe(TimeSpan.FromSeconds(20));
+    }
+
+    [Fact]
     public void Pages_Mutated_AreRejectedOrLeaveAReadableHistory()
     {
         var source = Start(1);

@@ -139,6 +139,13 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
         }
     }
 
+    /// <summary>The voters that a step relies on for a quorum afterwards. A round waits for silent nodes, so their
+    /// responses may be a second old.</summary>
+    public IEnumerable<ClusterMember> VotersToConfirm(PilotStep step) =>
+        step is { Action: PilotAction.Remove or PilotAction.Demote, Member.IsVoter: true }
+            ? members.Where(member => member.IsVoter && member != step.Member && Responds(member))
+            : [];
+
     private static bool NeedsMember(NodeCard card) => card.MaxMembers is null;
 
     private static bool Collide(ClusterMember member, NodeCard card) =>

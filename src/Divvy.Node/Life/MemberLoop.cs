@@ -149,6 +149,8 @@ internal sealed class MemberLoop(
         {
             foreach (var step in steps.TakeWhile(_ => members.IsLeader))
             {
+                if (!await AllRespondAsync([.. pilot.VotersToConfirm(step)], cancellationToken))
+                    return false;
                 if (await TakeAsync(step, cancellationToken) != MemberOutcome.Ok)
                     continue;
                 world.Logger.Piloted(step.Action, step.Member.Name, step.Member.Address, step.Reason);
@@ -161,6 +163,16 @@ internal sealed class MemberLoop(
         }
 
         return false;
+    }
+
+    /// <summary>A voter that has just returned could otherwise commit its own removal while others are cut off.
+    /// </summary>
+    private async Task<bool> AllRespondAsync(List<ClusterMember> voters, CancellationToken cancellationToken)
+    {
+        if (voters.Count == 0)
+            return true;
+        var answers = await greeter.GreetOnlyAsync(voters.ConvertAll(voter => voter.Address), cancellationToken);
+        return voters.TrueForAll(voter => answers.Exists(one => one.Answer.Card.Id == voter.Id));
     }
 
     private async ValueTask<MemberOutcome> TakeAsync(PilotStep step, CancellationToken cancellationToken)

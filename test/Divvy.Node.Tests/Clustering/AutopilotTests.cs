@@ -166,6 +166,22 @@ public sealed class AutopilotTests
         (pilot.IsSettled(members), pilot.IsSettled(members[1..])).ShouldBe((isSettled, false));
     }
 
+    [Theory]
+    [InlineData("VVVVD", 30, "n1 n2 n3 n4")]
+    [InlineData("VVVDDv", 2, "n1 n2 n3")]
+    [InlineData("VVG", 0, "n1 n2")]
+    [InlineData("VVVd", 30, "")]
+    [InlineData("VVVv", 0, "")]
+    public void VotersToConfirm_AreThoseThatRemainWhenAVoteIsTaken(string nodes, int seconds, string expected)
+    {
+        var (members, cards) = Cluster(nodes);
+        var pilot = new Autopilot(1, TimeSpan.FromSeconds(30));
+        pilot.Observe(members, cards, TimeSpan.Zero);
+        pilot.Observe(members, cards, TimeSpan.FromSeconds(seconds));
+
+        string.Join(' ', pilot.VotersToConfirm(pilot.Steps().First()).Select(voter => voter.Name)).ShouldBe(expected);
+    }
+
     private static string StepsOf(string nodes, string zones, int seconds, int limit)
     {
         var (members, cards) = Cluster(nodes, zones);

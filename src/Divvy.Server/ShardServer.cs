@@ -19,6 +19,7 @@ using Divvy.Store.Replication;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -295,6 +296,12 @@ public sealed class ShardServer : IAsyncDisposable
         var logger = loggers.CreateLogger<ShardServer>();
         foreach (var (address, tls) in settings.Ports)
             builder.WebHost.ListenDual(EndPoint(address), settings.Connections.ApplyTo(tls?.Load(logger) ?? new()));
+        builder.Services.Configure<SocketTransportOptions>(static sockets =>
+        {
+            // With fewer queues, more responses share a send. A waiting buffer saves a system call for each receive.
+            sockets.IOQueueCount = Math.Max(1, sockets.IOQueueCount / 2);
+            sockets.WaitForDataBeforeAllocatingBuffer = false;
+        });
         builder.Services.AddAdminApi();
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = ShutdownTimeout);
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();

@@ -1,3 +1,5 @@
+using Divvy.Consensus.Raft.Quorum;
+
 namespace Divvy.Consensus.Raft;
 
 /// <summary>Proposals and read barriers, of this member's own clients and of other members'.
@@ -54,7 +56,8 @@ public sealed partial class RaftNode
             return EnqueueRead(new PendingRead(Id, request));
         if (Leader.IsNone || forwardedReads.Count >= options.MaxPendingRequests || !forwardedReads.Add(request))
             return false;
-        Send(new Message { Kind = MessageKind.ReadIndex, To = Leader, Context = request });
+        var confirms = agreesWithLeader ? Term : Term.Zero;
+        Send(new Message { Kind = MessageKind.ReadIndex, To = Leader, Term = confirms, Context = request });
         return true;
     }
 
@@ -75,6 +78,9 @@ public sealed partial class RaftNode
         {
             case MessageKind.Propose:
                 AnswerProposal(message);
+                break;
+            case MessageKind.ReadIndex when ConfirmsLeadership(message):
+                AnswerRead(new PendingRead(message.From, message.Context), log.CommittedIndex);
                 break;
             case MessageKind.ReadIndex:
                 if (Role != RaftRole.Leader || !EnqueueRead(new PendingRead(message.From, message.Context)))
@@ -112,6 +118,13 @@ public sealed partial class RaftNode
             Reject = result.Outcome != ProposalOutcome.Appended,
         });
     }
+
+    /// <summary>A follower's request shows that it was in this term after its read began, and so is this leader. If
+    /// the two are a quorum, no later leader was elected before the read, which then needs no round.</summary>
+    private bool ConfirmsLeadership(Message request) =>
+        Role == RaftRole.Leader && HasCommittedInTerm && request.Term == Term
+        && tracker.Find(request.From) is { DivergedAtRound: null }
+        && Membership.Quorum.Count(node => node == Id || node == request.From) == VoteResult.Won;
 
     private bool EnqueueRead(PendingRead read)
     {

@@ -25,6 +25,25 @@ public sealed class ReadTests
         cluster[2].Reads.ShouldBe([new ReadResult(6, cluster[1].Node.CommittedIndex)]);
     }
 
+    [Theory]
+    [InlineData(3, 0, true)]
+    [InlineData(4, 0, false)]
+    [InlineData(5, 0, false)]
+    [InlineData(3, 1, false)]
+    [InlineData(3, -1, false)]
+    public void ReadIndex_OnAFollower_NeedsNoRoundIfBothAreAQuorumInOneTerm(int members, int termsAhead, bool isImmediate)
+    {
+        var cluster = SimulatedCluster.WithLeader(members);
+        cluster.TickAll();
+        cluster.Act(cluster[2], member => member.Node.ReadIndex(6));
+        var request = cluster.Network.ShouldHaveSingleItem();
+
+        cluster.Deliver(request with { Term = new Term((ulong)((long)request.Term.Value + termsAhead)) });
+
+        cluster.Network.Exists(message => message.Kind == MessageKind.ReadIndexResponse).ShouldBe(isImmediate);
+        cluster.Network.Exists(message => message.Kind == MessageKind.Heartbeat).ShouldBe(!isImmediate);
+    }
+
     [Fact]
     public void ReadIndex_DeposedLeader_FailsInsteadOfAnswering()
     {

@@ -23,8 +23,12 @@ internal sealed record LocalPeers(string Root, int First) : INodeDiscovery
     public ValueTask<IReadOnlyList<string>> FindAsync(CancellationToken cancellationToken) =>
         ValueTask.FromResult<IReadOnlyList<string>>(
         [
-            .. Enumerable.Range(First, ListsAll ? PeerBook.MaxAddresses : 1)
-                .Where(number => Directory.Exists(DirectoryOf(number))).Select(AddressOf),
+            .. from path in Directory.Exists(Root) ? Directory.GetDirectories(Root) : []
+               let number = int.TryParse(Path.GetFileName(path), out var parsed) ? parsed : -1
+               where number >= First && number < First + (ListsAll ? PeerBook.MaxAddresses : 1)
+               where Path.GetFileName(path) == $"{number}"
+               orderby number
+               select AddressOf(number),
         ]);
 
     public string DirectoryOf(int number) => Path.Combine(Root, $"{number}");

@@ -52,8 +52,21 @@ internal sealed class WatchSessions(GuardedState state, Replica replica)
             return session.Stream.Take(into, limit);
     }
 
-    /// <summary>Lets watchers that are behind go on, and sends the progress that is due.</summary>
-    public void Poll() => Syncing.Begin(Sync);
+    /// <summary>Lets watchers that are behind go on, and sends the progress that is due. Only the former takes long
+    /// enough to be worth waking another thread.</summary>
+    public void Poll()
+    {
+        lock (state.Gate)
+        {
+            if (state.Machine.Watches.UnsyncedCount == 0)
+            {
+                PollStreams();
+                return;
+            }
+        }
+
+        Syncing.Begin(Sync);
+    }
 
     /// <summary>Resumes the senders of the streams that have news. They resume on the pool, so none runs under the
     /// lock, which is held.</summary>
@@ -75,9 +88,12 @@ internal sealed class WatchSessions(GuardedState state, Replica replica)
     {
         replica.Points.BeforeWatchSync.Hit();
         lock (state.Gate)
-        {
-            state.Machine.Watches.Poll(replica.Now);
-            WakeSenders();
-        }
+            PollStreams();
+    }
+
+    private void PollStreams()
+    {
+        state.Machine.Watches.Poll(replica.Now);
+        WakeSenders();
     }
 }

@@ -34,6 +34,26 @@ public sealed class LeaderLossTests
     }
 
     [Fact]
+    public async Task LeaderStops_WatchesThatNeedALeader_SurviveOrResume()
+    {
+        await using var cluster = await ServedCluster.StartAsync();
+        var leader = await cluster.LeaderAsync();
+        var survivor = cluster.Members.First(member => member != leader).Channel;
+        var strict = new TokenChannel(survivor, "true", "hasleader");
+        await survivor.UnaryAsync(EtcdMethods.Range, NewRange("a"));
+        await using var open = await WatchClient.OpenAsync(strict);
+        await open.CreateAsync(new WatchCreateRequest { Key = Bytes("a") });
+
+        await cluster.StopAsync(leader);
+        await using var resumed = await WatchClient.OpenAsync(strict);
+        await resumed.CreateAsync(new WatchCreateRequest { Key = Bytes("a") });
+        await survivor.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = Bytes("a"), Value = Bytes("after") });
+
+        (await open.EventsAsync(1))[0].Kv.Value.ShouldBe(Bytes("after"));
+        (await resumed.EventsAsync(1))[0].Kv.Value.ShouldBe(Bytes("after"));
+    }
+
+    [Fact]
     public async Task WithoutQuorum_CallsAndStreamsThatNeedALeader_Fail()
     {
         await using var cluster = await ServedCluster.StartAsync();

@@ -24,6 +24,8 @@ command -v dotnet >/dev/null || { echo "test.sh: the .NET 10 SDK is missing: ins
 $quick || ./eng/install-peers.sh
 
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
+# The compiler and the tests run briefly and share the cores: instrumented code and spinning threads only cost them time.
+export DOTNET_TieredPGO=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 results=artifacts/test-results
 rm -rf "$results" && mkdir -p "$results"
 

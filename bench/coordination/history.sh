@@ -16,13 +16,16 @@ trap 'kill -9 "${children[@]}" 2> /dev/null || true; wait 2> /dev/null; rm -rf "
 
 ticks() { for pid in "${servers[@]}"; do awk '{ sub(/.*\) /, ""); print $12 + $13 }' "/proc/$pid/stat"; done; }
 megabytes() { for pid in "${servers[@]}"; do awk '/^VmRSS/ { print int($2 / 1000) }' "/proc/$pid/status"; done; }
+revision() { curl -s "$admin/metrics" | awk '$1 == "etcd_debugging_mvcc_current_revision" { print int($2) }'; }
 measure() {
-    local before
-    before=$(ticks)
+    local from before
+    from=$(revision) before=$(ticks)
     sleep "$window"
     paste <(echo "$before") <(ticks) <(megabytes) | awk -v what="$1" -v seconds="$window" '
         { cpu += ($2 - $1) / seconds; memory += $3 }
-        END { printf "%-20s %5.2f %% of a core, %4d MB (mean of %d servers)\n", what, cpu / NR, memory / NR, NR }'
+        END { printf "%-20s %5.2f %% of a core, %4d MB (mean of %d servers)", what, cpu / NR, memory / NR, NR }'
+    # Many writes mean that shards are still moving, and the window says nothing about the history.
+    echo ", $(($(revision) - from)) writes"
 }
 
 for ((n = 1; n <= members; n++)); do

@@ -21,7 +21,7 @@ internal static class TrafficCrowd
             reporter.Enable();
             reporter.Meter.MakeContinuous();
             _ = reporter.RunAsync(CancellationToken.None);
-            // Real instances do not report at the same moment.
+            // Real instances do not start at the same moment.
             await Task.Delay(1_000 / instances);
         }
         var dice = new Random(1);

@@ -26,7 +26,8 @@ internal sealed class TrafficReporter(string space, string instance, ServerChann
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         await Task.WhenAll(wanted.Task, Meter.Used).WaitAsync(cancellationToken).ConfigureAwait(false);
-        var startedAt = time.GetTimestamp();
+        // Seconds begin with those of the wall clock, so a server wakes once for the reports of all instances.
+        var startedAt = time.GetTimestamp() - (time.GetUtcNow().Millisecond * time.TimestampFrequency / 1_000);
         var head = new TrafficReport
         {
             Namespace = space,

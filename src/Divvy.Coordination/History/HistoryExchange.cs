@@ -77,9 +77,9 @@ internal sealed class HistoryExchange
 
     private void Enqueue(HistoryEntry entry)
     {
-        var bytes = entry.CalculateSize();
+        var page = new HistoryPage { Entries = { entry } }.ToByteArray();
         foreach (var peer in peers.Others)
-            LinkTo(peer).Enqueue(entry, bytes);
+            LinkTo(peer).Enqueue(page);
     }
 
     private byte[] Respond(ReadOnlyMemory<byte> data)

@@ -19,17 +19,18 @@ internal sealed class HistoryLink(ulong peer, IServerPeers peers, ClusterHistory
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Lock gate = new();
-    private readonly Queue<(HistoryEntry Entry, int Bytes)> queue = [];
+    private readonly Queue<byte[]> queue = [];
     private readonly ChangeSignal queued = new();
     private int queuedBytes;
 
-    public void Enqueue(HistoryEntry entry, int bytes)
+    /// <summary>Takes an encoded <see cref="HistoryPage"/>. Concatenated pages decode as one.</summary>
+    public void Enqueue(byte[] page)
     {
         lock (gate)
         {
-            queue.Enqueue((entry, bytes));
-            for (queuedBytes += bytes; queuedBytes > MaxQueuedBytes;)
-                queuedBytes -= queue.Dequeue().Bytes;
+            queue.Enqueue(page);
+            for (queuedBytes += page.Length; queuedBytes > MaxQueuedBytes;)
+                queuedBytes -= queue.Dequeue().Length;
         }
         queued.Raise();
     }
@@ -47,8 +48,7 @@ internal sealed class HistoryLink(ulong peer, IServerPeers peers, ClusterHistory
             for (var isFull = true; isFull;)
             {
                 var batch = TakeBatch(out isFull);
-                while (batch.Entries.Count > 0
-                    && await AskAsync(batch, cancellationToken).ConfigureAwait(false) is null)
+                while (batch.Length > 0 && await AskAsync(batch, cancellationToken).ConfigureAwait(false) is null)
                     await Task.Delay(RetryDelay, time, cancellationToken).ConfigureAwait(false);
             }
             await Task.Delay(BatchDelay, time, cancellationToken).ConfigureAwait(false);
@@ -58,31 +58,29 @@ internal sealed class HistoryLink(ulong peer, IServerPeers peers, ClusterHistory
     /// <summary>Makes one attempt to send what is queued.</summary>
     public Task FlushAsync(CancellationToken cancellationToken) => AskAsync(TakeBatch(out _), cancellationToken);
 
-    private HistoryPage TakeBatch(out bool isFull)
+    private byte[] TakeBatch(out bool isFull)
     {
-        var batch = new HistoryPage();
+        var batch = new List<byte>();
         lock (gate)
         {
-            for (var bytes = 0; bytes < HistoryCopy.PageBytes && queue.TryDequeue(out var next); bytes += next.Bytes)
-            {
-                batch.Entries.Add(next.Entry);
-                queuedBytes -= next.Bytes;
-            }
+            while (batch.Count < HistoryCopy.PageBytes && queue.TryDequeue(out var next))
+                batch.AddRange(next);
+            queuedBytes -= batch.Count;
             isFull = queue.Count > 0;
         }
-        return batch;
+        return [.. batch];
     }
 
     private async Task<bool> TryCopyAsync(SemaphoreSlim copying, CancellationToken cancellationToken)
     {
         // A peer that hangs must not keep the other links waiting.
-        if (await AskAsync(new HistoryPage(), cancellationToken).ConfigureAwait(false) is null)
+        if (await AskAsync([], cancellationToken).ConfigureAwait(false) is null)
             return false;
         await copying.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             var request = new HistoryPage { After = "", SinceMs = history.SinceMs };
-            while (await AskAsync(request, cancellationToken).ConfigureAwait(false) is { } page)
+            while (await AskAsync(request.ToByteArray(), cancellationToken).ConfigureAwait(false) is { } page)
             {
                 foreach (var entry in page.Entries)
                     history.Apply(entry);
@@ -101,13 +99,13 @@ internal sealed class HistoryLink(ulong peer, IServerPeers peers, ClusterHistory
     }
 
     /// <summary>Null: there was no valid response in time.</summary>
-    private async Task<HistoryPage?> AskAsync(HistoryPage request, CancellationToken cancellationToken)
+    private async Task<HistoryPage?> AskAsync(byte[] request, CancellationToken cancellationToken)
     {
         using var late = new CancellationTokenSource(RequestTimeout, time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         try
         {
-            return await peers.AskAsync(peer, request.ToByteArray(), both.Token).ConfigureAwait(false) is { } response
+            return await peers.AskAsync(peer, request, both.Token).ConfigureAwait(false) is { } response
                 ? HistoryPage.Parser.ParseFrom(response.Span)
                 : null;
         }

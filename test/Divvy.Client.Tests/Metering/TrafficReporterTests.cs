@@ -57,6 +57,15 @@ public sealed class TrafficReporterTests : IDisposable
         (await NextAsync()).Samples.Count.ShouldBeGreaterThanOrEqualTo(TrafficOutbox.IdleBatch);
     }
 
+    [Fact]
+    public async Task Samples_OfAReporterThatStartsWithinASecond_EndWithThatSecond()
+    {
+        time.Advance(0.75 * Second);
+        Start("a").Meter.MakeContinuous();
+        await time.PassAsync(0.25 * Second);
+        (await Eventually.Get(reports.Reader, "the first report")).Now.ShouldBe(1);
+    }
+
     public void Dispose()
     {
         stop.Cancel();

@@ -42,6 +42,8 @@ until curl -sf "$admin/ready" > /dev/null; do sleep 0.5; done
 "$divvy" client --server "$addresses" --namespace big --clients "$instances" --duration 0s > "$logs/client.log" 2>&1 &
 children+=($!)
 until curl -s "$admin/metrics" | grep -q "phase=\"stable\"} $shards\$"; do sleep 1; done
+# After a slow start, the planner is still evening out the shards.
+until last=$(revision); sleep 5; [ $(($(revision) - last)) -lt 10 ]; do :; done
 sleep "$window"
 measure "idle instances:"
 "$root/bench/Divvy.Benchmarks/bin/Release/net10.0/Divvy.Benchmarks" traffic "$addresses" big "$instances" "$shards" &

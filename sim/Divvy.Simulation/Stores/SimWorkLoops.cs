@@ -22,34 +22,34 @@ internal sealed class SimWorkLoops(SimProcess process, Func<string, TimeSpan> st
         private static readonly TimeSpan longStep = TimeSpan.FromSeconds(1);
 
         private bool isAwake;
-        private int steps;
-
-        /// <summary>The pending step is long and only looks for more work. Work that comes meanwhile takes its own time,
-        /// or one slow disk would seem seconds faster than another.</summary>
-        private bool isLooking;
-
         private bool hasEnded;
 
-        public void Wake() => Begin(hasWork: true);
+        public void Wake()
+        {
+            if (isAwake || hasEnded)
+                return;
+            isAwake = true;
+            var time = stepTime();
+            if (time >= longStep && step.Target is LogWriter writer)
+                process.Schedule(TimeSpan.Zero, () => BeginSync(writer, time));
+            else
+                process.Schedule(time, Run);
+        }
 
         public void Dispose() => hasEnded = true;
 
-        private void Begin(bool hasWork)
+        /// <summary>A long sync covers only the entries that came before it began. Otherwise one slow disk would seem
+        /// seconds faster than another.</summary>
+        private void BeginSync(LogWriter writer, TimeSpan time)
         {
-            if ((isAwake && !isLooking) || hasEnded)
-                return;
-            var (time, number) = (stepTime(), ++steps);
-            (isAwake, isLooking) = (true, !hasWork && time >= longStep);
-            process.Schedule(time, () =>
-            {
-                if (number == steps)
-                    Run();
-            });
+            if (!hasEnded && writer.TakeBatch() && writer.BatchNeedsSync)
+                process.Schedule(time, Run);
+            else
+                Run();
         }
 
         private void Run()
         {
-            isLooking = false;
             if (!hasEnded && hangs())
             {
                 process.Schedule(TimeSpan.FromMilliseconds(50), Run);
@@ -62,7 +62,7 @@ internal sealed class SimWorkLoops(SimProcess process, Func<string, TimeSpan> st
             try
             {
                 if (step())
-                    Begin(hasWork: false);
+                    Wake();
             }
             catch (Exception failure) when (failure is not OutOfMemoryException)
             {

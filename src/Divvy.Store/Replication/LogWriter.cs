@@ -12,11 +12,15 @@ internal sealed class LogWriter(Replica replica, ILogStore log)
     private List<Item> queue = [];
     private List<Item> taken = [];
     private HardState? skipped;
+    private HardState? earlier;
     private long steps;
     private volatile bool isWriting;
 
     /// <summary>How many steps have done their work on the disk.</summary>
     public long Steps => Interlocked.Read(ref steps);
+
+    public bool BatchNeedsSync =>
+        taken.Exists(static item => item.Ready is { } ready && (ready.MustSync || Applier.WaitsForDisk(ready)));
 
     public bool HasWork
     {
@@ -49,22 +53,29 @@ internal sealed class LogWriter(Replica replica, ILogStore log)
     /// <summary>Does something with the log, in turn.</summary>
     public void Post(Action action) => Add(new Item(null, null, action));
 
-    /// <summary>Writes what is there; false when nothing was.</summary>
-    public bool RunOnce()
+    /// <summary>Fixes what the next step writes; false when there is nothing. A simulation calls it before the step, so
+    /// that time can pass in between.</summary>
+    public bool TakeBatch()
     {
         replica.TakeInbox();
-        HardState? earlier;
         lock (queueGate)
         {
             if (queue.Count == 0)
                 return false;
             (queue, taken, earlier, skipped) = (taken, queue, skipped, null);
             isWriting = true;
+            return true;
         }
+    }
 
+    /// <summary>Writes what is there; false when nothing was.</summary>
+    public bool RunOnce()
+    {
+        if (!isWriting && !TakeBatch())
+            return false;
         if (earlier is not null)
             log.Append(earlier, []);
-        var sync = false;
+        var sync = BatchNeedsSync;
         var last = 0ul;
         foreach (var item in taken)
         {
@@ -75,7 +86,6 @@ internal sealed class LogWriter(Replica replica, ILogStore log)
             }
 
             log.Append(ready.HardState, ready.Entries);
-            sync |= ready.MustSync || Applier.WaitsForDisk(ready);
             last = ready.Number;
             owed.AddRange(ready.MessagesAfterPersist);
             if (ready.Snapshot is { } snapshot)

@@ -93,8 +93,8 @@ public sealed class ShardAdmission : IDisposable, IShardStay
         if (IsServed && shell is not null && Interlocked.Exchange(ref left, 1) == 0)
         {
             eviction.Unregister();
-            if (meter?.Leave() is { } leftAt)
-                traffic?.Record(Shard, leftAt - enteredAt, hasFailed);
+            if (meter?.Leave() is { } leftAt && traffic is not null)
+                meter.CounterIn(traffic, Shard).Record(leftAt - enteredAt, hasFailed);
             shell.Leave(Shard, result.Admission);
         }
     }

@@ -1,3 +1,5 @@
+using Divvy.Client.Metering;
+using Divvy.Core.Identity;
 using Divvy.Core.Keys;
 
 namespace Divvy.Client.Hosting;
@@ -21,6 +23,7 @@ internal sealed class ShardMeter(TimeProvider time)
     private long stays;
     private long requests;
     private Histogram? histogram;
+    private TrafficCounter? counter;
     private (long Requests, long Busy) before;
 
     /// <summary>Returns the time on the meter's clock.</summary>
@@ -39,6 +42,10 @@ internal sealed class ShardMeter(TimeProvider time)
         Interlocked.Add(ref stays, now - Span);
         return now;
     }
+
+    /// <summary>The shard's counter for the history, kept here to save each request a lookup.</summary>
+    public TrafficCounter CounterIn(TrafficMeter traffic, ShardId shard) =>
+        counter is { IsRetired: false } known ? known : counter = traffic.Of(shard);
 
     /// <summary>Notes the key of a request that entered, if the shard is busy enough for that to matter.</summary>
     public void Note(string key)

@@ -20,6 +20,13 @@ internal sealed class TrafficCounter(string shard)
     /// <summary>The smoothed request time.</summary>
     public double Weight { get; private set; }
 
+    /// <summary>Its meter no longer reads it.</summary>
+    public bool IsRetired
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public long LastUsed { get; private set; }
 
     /// <summary>The second of the last failure, or null if there was none.</summary>

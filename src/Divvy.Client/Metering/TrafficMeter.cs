@@ -58,7 +58,7 @@ internal sealed class TrafficMeter
             counter.Take(second, sample.Total, latencies);
             var rank = (second - counter.LastFailure < MemorySeconds ? counter.LastFailure!.Value : -1, counter.Weight);
             if (second - counter.LastUsed >= MemorySeconds)
-                counters.TryRemove(shard, out _);
+                counter.IsRetired = counters.TryRemove(shard, out _);
             else if (best.Count < MaxShards)
                 best.Enqueue(counter, rank);
             else
@@ -70,6 +70,6 @@ internal sealed class TrafficMeter
         return sample;
     }
 
-    private TrafficCounter Of(ShardId? shard) =>
+    public TrafficCounter Of(ShardId? shard) =>
         shard is { } named ? counters.GetOrAdd(named, static shard => new TrafficCounter(shard.Value)) : unnamed;
 }

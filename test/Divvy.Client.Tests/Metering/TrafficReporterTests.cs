@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Divvy.Client.Hosting;
 using Divvy.Client.Metering;
 using Divvy.Client.Servers;
 using Divvy.Core.Identity;
@@ -31,6 +32,17 @@ public sealed class TrafficReporterTests : IDisposable
         (sample.Shards.Count, sample.Total.Latencies.Sum(count => count), sample.Total.Errors).ShouldBe((TrafficMeter.MaxShards, 1_000, 0u));
         sample.Shards.Select(shard => shard.Shard).Intersect(["failed", "7"]).Count().ShouldBe(2);
         meter.Take(61, 1).Shards.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Take_ARequestThatOutlastsItsShardsCounter_IsCounted()
+    {
+        var (traffic, meter, shard) = (new TrafficMeter(), new ShardMeter(time), new ShardId("1"));
+        meter.CounterIn(traffic, shard).Record(20, failed: false);
+        traffic.Take(0, 1);
+        traffic.Take(60, 1).Shards.ShouldBeEmpty();
+        meter.CounterIn(traffic, shard).Record(20, failed: true);
+        traffic.Take(61, 1).Total.Errors.ShouldBe(1u);
     }
 
     [Fact]

@@ -10,7 +10,7 @@ For twenty, the argument is the member limit, and MEGABYTES (default 100) is the
 import asyncio, collections, contextlib, json, os, pathlib, random, re, shutil, signal, socket, statistics, subprocess
 import sys, tempfile, time, urllib.request
 
-DIVVY = pathlib.Path(__file__).resolve().parents[2] / "src/Divvy.Cli/bin/Release/net10.0/divvy"
+DIVVY = os.environ.get("DIVVY") or pathlib.Path(__file__).resolve().parents[2] / "src/Divvy.Cli/bin/Release/net10.0/divvy"
 TTL, RATE, KEYS = 4, int(os.environ.get("RATE", 500)), [f"key-{number}" for number in range(100)]
 MEGABYTES = int(os.environ.get("MEGABYTES", 100))
 now, http = time.monotonic, urllib.request.build_opener(urllib.request.ProxyHandler({}))

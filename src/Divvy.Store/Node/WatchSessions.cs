@@ -52,13 +52,13 @@ internal sealed class WatchSessions(GuardedState state, Replica replica)
             return session.Stream.Take(into, limit);
     }
 
-    /// <summary>Lets watchers that are behind go on, and sends the progress that is due. Only the former takes long
-    /// enough to be worth waking another thread.</summary>
+    /// <summary>Lets watchers that are behind go on, and sends the progress that is due. Only the former, or a
+    /// failpoint, takes long enough to be worth waking another thread.</summary>
     public void Poll()
     {
         lock (state.Gate)
         {
-            if (state.Machine.Watches.UnsyncedCount == 0)
+            if (state.Machine.Watches.UnsyncedCount == 0 && replica.Points.BeforeWatchSync.Terms.Length == 0)
             {
                 PollStreams();
                 return;

@@ -32,6 +32,9 @@ internal sealed class MemberGate(IMemberState member, TimeSpan electionTimeout)
     {
         if (member.IsLearner && !isForLearners)
             return EtcdErrors.NotForLearners();
+        // The leader may be lost again before the next poll.
+        if (outlastsElection && member.HasLeader)
+            NoteLeader();
         return !member.HasLeader && NeedsLeader(context) && !(outlastsElection && IsElecting)
             ? ReplicaErrors.NoLeader()
             : null;
@@ -50,7 +53,7 @@ internal sealed class MemberGate(IMemberState member, TimeSpan electionTimeout)
         if (member.HasLeader)
         {
             leaderlessSince = null;
-            Volatile.Write(ref electionEndTicks, (member.Now + (2 * electionTimeout)).Ticks);
+            NoteLeader();
             return;
         }
 
@@ -60,4 +63,6 @@ internal sealed class MemberGate(IMemberState member, TimeSpan electionTimeout)
         leaderlessSince = member.Now;
         Interlocked.Exchange(ref leaderLost, new CancellationTokenSource()).Cancel();
     }
+
+    private void NoteLeader() => Volatile.Write(ref electionEndTicks, (member.Now + (2 * electionTimeout)).Ticks);
 }

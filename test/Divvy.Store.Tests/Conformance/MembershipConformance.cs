@@ -1,5 +1,6 @@
 using Divvy.Rpc;
 using Divvy.Rpc.Etcd;
+using Google.Protobuf;
 
 namespace Divvy.Store.Tests.Conformance;
 
@@ -68,16 +69,27 @@ public abstract class MembershipConformance(IServer server)
     private Task<MemberAddResponse> AddAsync(params string[] urls) => AddAsync(isLearner: true, urls);
 
     private Task<MemberAddResponse> AddAsync(bool isLearner, params string[] urls) =>
-        api.CallAsync(EtcdMethods.MemberAdd, new MemberAddRequest { PeerURLs = { urls }, IsLearner = isLearner });
+        ChangeAsync(EtcdMethods.MemberAdd, new MemberAddRequest { PeerURLs = { urls }, IsLearner = isLearner });
 
     private Task<MemberRemoveResponse> RemoveAsync(ulong id) =>
-        api.CallAsync(EtcdMethods.MemberRemove, new MemberRemoveRequest { ID = id });
+        ChangeAsync(EtcdMethods.MemberRemove, new MemberRemoveRequest { ID = id });
 
     private Task<MemberUpdateResponse> UpdateAsync(ulong id, params string[] urls) =>
-        api.CallAsync(EtcdMethods.MemberUpdate, new MemberUpdateRequest { ID = id, PeerURLs = { urls } });
+        ChangeAsync(EtcdMethods.MemberUpdate, new MemberUpdateRequest { ID = id, PeerURLs = { urls } });
 
     private Task<MemberPromoteResponse> PromoteAsync(ulong id) =>
-        api.CallAsync(EtcdMethods.MemberPromote, new MemberPromoteRequest { ID = id });
+        ChangeAsync(EtcdMethods.MemberPromote, new MemberPromoteRequest { ID = id });
+
+    /// <summary>etcd responds to a change before its Raft node knows that it is applied, and drops another change until
+    /// then (etcd issue 14040). Any entry in between closes that gap.</summary>
+    private async Task<TResponse> ChangeAsync<TRequest, TResponse>(
+        RpcMethod<TRequest, TResponse> method, TRequest request)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new()
+    {
+        await api.DeleteAsync(Api.NewDelete("no such key"));
+        return await api.CallAsync(method, request);
+    }
 
     private Task<MemberListResponse> ListAsync() =>
         api.CallAsync(EtcdMethods.MemberList, new MemberListRequest());

@@ -6,8 +6,7 @@ usage: bench/nodes/zones.py [ROUNDS]      (after a Release build of src/Divvy.Cl
 Each zone is a network namespace behind a veth pair. The script runs in a new namespace of its own, which routes between
 them, so it changes nothing on the host. A partition silently drops the packets between one zone and the other two. The
 script still reaches all nodes, and keeps reading from those that are cut off to detect a second owner.
-RATE (default 500) is the number of writes per second. DIVVY names another build of the command, such as a ReadyToRun
-one. Without that, a node that becomes the controller compiles the planner first.
+RATE (default 500) is the number of writes per second. DIVVY names another build of the command.
 """
 import asyncio, collections, contextlib, itertools, json, os, pathlib, statistics, subprocess, sys
 sys.dont_write_bytecode = True

@@ -198,6 +198,9 @@ public sealed class CoordinationServer : IAsyncDisposable
                 : Task.CompletedTask,
             options.Warnings is null ? Task.CompletedTask : SuperviseAsync("warnings", PublishWarningsAsync),
             options.Zone.Length == 0 ? Task.CompletedTask : SuperviseAsync("zone", PublishZoneAsync),
+            options.WarmsUp
+                ? SuperviseAsync("warm-up", stop => TakeoverWarmUp.RunAsync(mirror, stop))
+                : Task.CompletedTask,
             SuperviseAsync("controllers", controllers.RunAsync));
         logger.Started(options.ServerId);
         return Task.CompletedTask;

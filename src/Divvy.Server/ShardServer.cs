@@ -317,6 +317,7 @@ public sealed class ShardServer : IAsyncDisposable
             Prefix = settings.Prefix,
             SessionTtl = settings.SessionTtl,
             ControllerTtl = settings.ControllerTtl,
+            WarmsUp = true,
             CompactAfterBytes = settings.Etcd is null ? CompactAfterBytes : null,
         };
         if (settings.Namespace is { } name && !StoreLayout.IsName(name))

@@ -69,9 +69,13 @@ public sealed partial class RaftNode
         }
 
         agreesWithLeader = true;
+        // A notice of a commit needs no response. If the leader did wait for one, it asks again after a heartbeat.
+        var isNotice = message is { Entries.IsEmpty: true, Context: 0 }
+            && LogIndex.Min(message.Log.Index, message.Commit) > log.CommittedIndex;
         var last = log.Merge(message.Log, message.Entries);
         log.CommitTo(LogIndex.Min(message.Commit, last));
-        Acknowledge(last);
+        if (!isNotice)
+            Acknowledge(last);
     }
 
     private void Acknowledge(LogIndex last) => SendAfterPersist(AcknowledgementOf(last));

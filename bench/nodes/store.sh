@@ -3,12 +3,12 @@
 # its commits. CALLERS (64) and KEYS (1000) set the load. COLD=1 measures the first read of stored keys after a restart.
 # ONLY=writes omits reads. The kinds divvy-entities and divvy-entities-postgres use entities. With them, ONLY=reads
 # compares read-only turns with plain calls, and PHASE=timers measures KEYS timers.
-# usage: [PORT=23400] [NO_BUILD=1] bench/nodes/store.sh [SECONDS [KIND...]]      needs PostgreSQL's server programs
+# usage: [PORT=23400] [NO_BUILD=1 | BENCH=FOLDER] bench/nodes/store.sh [SECONDS [KIND...]]      needs PostgreSQL's server programs
 set -eu
 cd "$(dirname "$0")"
 seconds=${1:-5} port=${PORT:-23400} kinds=${*:2} pids=()
-[ -n "${NO_BUILD:-}" ] || dotnet build -c Release -v quiet --nologo
-bench=$PWD/bin/Release/net10.0/store-bench schema=$PWD/orleans.sql folder=$(mktemp -d)
+[ -n "${NO_BUILD:-}${BENCH:-}" ] || dotnet build -c Release -v quiet --nologo
+bench=${BENCH:-$PWD/bin/Release/net10.0}/store-bench schema=$PWD/orleans.sql folder=$(mktemp -d)
 PATH=$PATH:$(echo /usr/lib/postgresql/*/bin | tr ' ' :)
 cd "$folder"
 

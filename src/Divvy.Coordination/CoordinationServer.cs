@@ -133,10 +133,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         admin = new AdminEndpoints(AdminServices);
         namespaces = new NamespaceAdmin(AdminServices);
         listing = new ListingService(listed, namespaces.EnsureAsync, mirror, metrics, options.ServerId);
-        values = new ValueService(store, layout, mirror, new HistoryTrimmer(store, options.CompactAfterBytes))
-        {
-            HasRoom = options.HasRoomForValues,
-        };
+        values = new ValueService(store, layout, mirror, options);
         ServerGauges.AddTo(metrics, mirror, hub, routing, controllers, health, options);
         mirror.Attach(Observe);
     }
@@ -198,9 +195,6 @@ public sealed class CoordinationServer : IAsyncDisposable
                 : Task.CompletedTask,
             options.Warnings is null ? Task.CompletedTask : SuperviseAsync("warnings", PublishWarningsAsync),
             options.Zone.Length == 0 ? Task.CompletedTask : SuperviseAsync("zone", PublishZoneAsync),
-            options.WarmsUp
-                ? SuperviseAsync("warm-up", stop => TakeoverWarmUp.RunAsync(mirror, stop))
-                : Task.CompletedTask,
             SuperviseAsync("controllers", controllers.RunAsync));
         logger.Started(options.ServerId);
         return Task.CompletedTask;

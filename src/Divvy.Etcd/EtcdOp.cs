@@ -49,4 +49,11 @@ public sealed class EtcdOp
 
     /// <summary>A nested transaction.</summary>
     public static EtcdOp Txn(EtcdTxn txn) => new(new RequestOp { RequestTxn = txn.ToRequest() }, txn.IsReadOnly);
+
+    /// <summary>A put that does not copy the value, which must never change.</summary>
+    internal static EtcdOp PutShared(string key, byte[] value)
+    {
+        var put = new PutRequest { Key = EtcdRange.KeyBytes(key), Value = UnsafeByteOperations.UnsafeWrap(value) };
+        return new EtcdOp(new RequestOp { RequestPut = put }, isReadOnly: false);
+    }
 }

@@ -52,6 +52,7 @@ public static class ShardNodeBuilderExtensions
 
     private static NodeRegistration AddNode(IServiceCollection services, string space)
     {
+        Server.ShardServer.WarmUp();
         var registration = new NodeRegistration(space, HostedNamespaces.Of(services));
         NodeSection.AddTo(services);
         services.AddTransient<IOptionsFactory<ShardNodeOptions>, NamespaceOptionsFactory<ShardNodeOptions>>();

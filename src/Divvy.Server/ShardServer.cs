@@ -5,6 +5,7 @@ using Divvy.Access.Audit;
 using Divvy.Client.Etcd;
 using Divvy.Coordination;
 using Divvy.Coordination.Admin;
+using Divvy.Coordination.Control;
 using Divvy.Coordination.Layout;
 using Divvy.Core.Identity;
 using Divvy.Rpc;
@@ -76,6 +77,7 @@ public sealed class ShardServer : IAsyncDisposable
         var options = ServerConsole.Inform(Options(settings), own?.Store) with
         {
             HasRoomForValues = own is null ? null : new ValueQuota(own.Store, client, own.ValueLimit).HasRoomAsync,
+            WriteDirectly = own?.Store.CreateWriter(),
             ReadOwnMember = own is null ? null : () => MemberReadings.Of(own, settings),
             ReadEtcdMetrics = (url, cancel) => MemberReadings.FetchMetricsAsync(url, settings.EtcdCredentials, cancel),
             MemberOf = settings.NodeStore is null ? null : name => ServerConsole.MemberOf(own!.Store, name),
@@ -165,11 +167,15 @@ public sealed class ShardServer : IAsyncDisposable
         }
     }
 
+    /// <summary>Has the controller's code compiled in the background. The earlier, the less a start waits.</summary>
+    internal static void WarmUp() => ControllerWarmUp.Begin();
+
     /// <summary>Opens the store and binds the ports; starts no loop and waits for nobody.</summary>
     internal static async Task<ShardServer> OpenAsync(
         ShardServerOptions settings, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         Options(settings);
+        WarmUp();
         if (settings.EtcdCredentials?.FindFault() is { } fault)
             throw new ShardServerException(ServerProblem.NotFound, fault);
         var control = ServerAccess.Load(settings.Access, loggers);
@@ -317,7 +323,6 @@ public sealed class ShardServer : IAsyncDisposable
             Prefix = settings.Prefix,
             SessionTtl = settings.SessionTtl,
             ControllerTtl = settings.ControllerTtl,
-            WarmsUp = true,
             CompactAfterBytes = settings.Etcd is null ? CompactAfterBytes : null,
         };
         if (settings.Namespace is { } name && !StoreLayout.IsName(name))

@@ -229,6 +229,10 @@ public sealed class EmbeddedStore : IAsyncDisposable
     /// <summary>What is left of a lease; null: this member does not lead, or knows none of this id.</summary>
     internal TimeSpan? LeftOf(long lease) => node.Leases.LeftOf(lease);
 
+    /// <summary>See <see cref="DirectWriter.TryAsync"/>.</summary>
+    internal Func<Rpc.Etcd.TxnRequest, Task<long?>> CreateWriter() =>
+        new DirectWriter(node, options, timeProvider).TryAsync;
+
     /// <summary>The store's numbers now.</summary>
     public StoreSnapshot Snapshot() => node.Snapshot();
 

@@ -66,6 +66,7 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
             SessionTtl = TimeSpan.FromSeconds(4),
             ControllerTtl = TimeSpan.FromSeconds(2),
             CompactAfterBytes = 16 << 10,
+            WriteDirectly = member.CreateWriter(),
             RandomBytes = Distribution.Dice.KeysOf(process),
         };
         var server = new CoordinationServer(options, client, Time, Logs);

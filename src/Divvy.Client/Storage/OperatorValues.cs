@@ -80,7 +80,7 @@ internal sealed class OperatorValues(ShardHost host, RawValues values)
         var key = new StateKey(get.Key, get.Name);
         var response = new OperatorResponse { Outcome = OperatorOutcome.Done };
         if (await values.GetAsync(key, cancellationToken).ConfigureAwait(false) is { } value)
-            response.Values.Add(MessageOf(key, value.Bytes, value.ExpiresMs));
+            response.Values.Add(MessageOf(key, value.Memory, value.ExpiresMs));
         return response;
     }
 
@@ -137,7 +137,7 @@ internal sealed class OperatorValues(ShardHost host, RawValues values)
     private async Task<bool> WriteAsync(OperatorValue change, bool isDelete)
     {
         var key = new StateKey(change.Key, change.Name);
-        var value = isDelete ? null : new StoredValue(change.Bytes.ToByteArray(), change.ExpiresMs);
+        var value = isDelete ? null : StoredValue.CopyOf(change.Bytes.Span, change.ExpiresMs);
         if (value is not null && values.WouldRun(key, value))
             throw new ArgumentException("to import the timers and messages of entities, set Divvy:Entities:IsPaused");
         return await values.WriteAsync(key, value, CancellationToken.None).ConfigureAwait(false);

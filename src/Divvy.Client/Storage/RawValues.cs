@@ -23,7 +23,7 @@ internal sealed class RawValues(OpenShards shards)
     /// <summary>Whether an imported timer or message would run while other values are still being replaced. An order to
     /// retry has no bytes.</summary>
     public bool WouldRun(StateKey key, StoredValue value) =>
-        value.Bytes.Length > 0 && Bookkeeping.DueOf(key, value.ExpiresMs) is not null
+        value.Memory.Length > 0 && Bookkeeping.DueOf(key, value.ExpiresMs) is not null
         && shards.Require(KeyHash.Of(key.Key)).Companion?.IsActive == true;
 
     /// <summary>A page of the values of the shard with this range, in the order of their keys' hashes.</summary>

@@ -44,7 +44,7 @@ public sealed class ShardTransaction
         options.Serializer.Write(output, value);
         CheckSize(key, output.WrittenCount);
         var expires = expiresIn is { } life ? nowMs + (long)Math.Ceiling(life.TotalMilliseconds) : 0;
-        Changes[key] = new StoredValue(output.WrittenSpan.ToArray(), expires) { Fits = typeof(T) };
+        (Changes[key] = StoredValue.CopyOf(output.WrittenSpan, expires)).Fits = typeof(T);
     }
 
     /// <summary>Deletes a value. Returns false if it did not exist.</summary>
@@ -63,7 +63,7 @@ public sealed class ShardTransaction
     internal void Store(StateKey key, StoredValue value)
     {
         Check(key);
-        CheckSize(key, value.Bytes.Length);
+        CheckSize(key, value.Memory.Length);
         ArgumentOutOfRangeException.ThrowIfNegative(value.ExpiresMs);
         Changes[key] = value;
     }

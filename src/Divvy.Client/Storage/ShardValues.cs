@@ -173,12 +173,8 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     }
 
     /// <summary>Notes what the engine has.</summary>
-    public void Store(StateEntry entry)
-    {
-        var bytes = entry.Value.GetValueOrDefault();
-        var isWholeArray = MemoryMarshal.TryGetArray(bytes, out var array) && array.Count == array.Array!.Length;
-        Store(entry.Key, new StoredValue(isWholeArray ? array.Array! : bytes.ToArray(), entry.ExpiresMs));
-    }
+    public void Store(StateEntry entry) =>
+        Store(entry.Key, StoredValue.Of(entry.Value.GetValueOrDefault(), entry.ExpiresMs));
 
     /// <summary>Removes the values of a key from memory. No batch may change them.</summary>
     public void Forget(string key)

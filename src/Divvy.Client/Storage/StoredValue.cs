@@ -1,22 +1,53 @@
+using System.Runtime.InteropServices;
 using System.Text;
+using Divvy.Rpc;
 
 namespace Divvy.Client.Storage;
 
-/// <summary>A value as the serializer wrote it.</summary>
-/// <param name="Bytes">Never changed.</param>
-/// <param name="ExpiresMs">Unix time; 0: never.</param>
-internal sealed record StoredValue(byte[] Bytes, long ExpiresMs)
+/// <summary>A value as the serializer wrote it. Its bytes never change.</summary>
+internal sealed record StoredValue
 {
     /// <summary>About what the store needs for a value besides its key and bytes.</summary>
     private const int Overhead = 256;
 
+    /// <summary>An array, or the boxed end of a <see cref="ValueContent"/>.</summary>
+    private object bytes;
+
+    public StoredValue(byte[] bytes, long expiresMs) => (this.bytes, ExpiresMs) = (bytes, expiresMs);
+
+    /// <summary>Unix time; 0: never.</summary>
+    public long ExpiresMs { get; init; }
+
+    public ReadOnlyMemory<byte> Memory => bytes switch
+    {
+        byte[] whole => whole,
+        var part => (ReadOnlyMemory<byte>)part,
+    };
+
+    /// <summary>For entities, which keep the array. From then on the value is not shared with the store.</summary>
+    public byte[] Bytes => bytes as byte[] ?? (byte[])(bytes = Memory.ToArray());
+
     /// <summary>A type that the bytes are known to fit, which saves the check on later reads.</summary>
     public Type? Fits { get; set; }
+
+    public static StoredValue CopyOf(ReadOnlySpan<byte> value, long expiresMs) =>
+        value.Length < ValueContent.MinSharedBytes
+            ? new(value.ToArray(), expiresMs)
+            : Of(ValueContent.Create(value, expiresMs).AsMemory(^value.Length), expiresMs);
+
+    /// <summary>Copies the value only if it would keep a larger buffer alive.</summary>
+    public static StoredValue Of(ReadOnlyMemory<byte> value, long expiresMs)
+    {
+        if (ValueContent.Find(value, expiresMs) is not null)
+            return new([], expiresMs) { bytes = value };
+        var isWholeArray = MemoryMarshal.TryGetArray(value, out var part) && part.Count == part.Array!.Length;
+        return new(isWholeArray ? part.Array! : value.ToArray(), expiresMs);
+    }
 
     public bool IsLive(long nowMs) => ExpiresMs == 0 || nowMs < ExpiresMs;
 
     /// <summary>What a value, or its deletion, counts towards the limits.</summary>
     public static int SizeOf(StateKey key, StoredValue? value) =>
         Overhead + Encoding.UTF8.GetByteCount(key.Key) + Encoding.UTF8.GetByteCount(key.Name)
-        + (value?.Bytes.Length ?? 0);
+        + (value?.Memory.Length ?? 0);
 }

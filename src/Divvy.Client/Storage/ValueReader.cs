@@ -34,10 +34,10 @@ internal static class ValueReader
         (value, cause) = (default, null);
         try
         {
-            value = serializer.Read<T>(stored.Bytes);
+            value = serializer.Read<T>(stored.Memory.Span);
             if (stored.Fits == typeof(T))
                 return true;
-            if ((serializer as JsonCallSerializer)?.FindMismatch<T>(stored.Bytes) is { } mismatch)
+            if ((serializer as JsonCallSerializer)?.FindMismatch<T>(stored.Memory.Span) is { } mismatch)
                 cause = new InvalidDataException(mismatch);
             else
                 stored.Fits = typeof(T);

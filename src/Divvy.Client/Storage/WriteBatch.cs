@@ -19,7 +19,7 @@ internal sealed class WriteBatch
     public StateEntry[] ToEntries() =>
     [
         .. Changes.Select(change => change.Value is { } value
-            ? new StateEntry(change.Key, value.Bytes, value.ExpiresMs)
+            ? new StateEntry(change.Key, value.Memory, value.ExpiresMs)
             : new StateEntry(change.Key, null)),
     ];
 }

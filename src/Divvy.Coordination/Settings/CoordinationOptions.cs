@@ -82,8 +82,9 @@ public sealed record CoordinationOptions
     /// <summary>Whether this is the only node of its cluster, so that no other instance is about to register.</summary>
     internal Func<bool>? IsOnlyNode { get; init; }
 
-    /// <summary>Whether the server has the planner compiled before it becomes a controller.</summary>
-    internal bool WarmsUp { get; init; }
+    /// <summary>Proposes a transaction at the store member in this process, and returns its revision, or null if it was
+    /// not applied. Throws <see cref="Rpc.RpcException"/> if that is unknown. Null: there is no member.</summary>
+    internal Func<Rpc.Etcd.TxnRequest, Task<long?>>? WriteDirectly { get; init; }
 
     /// <summary>Measures the store member in this process. Null: there is none.</summary>
     internal Func<MemberReport>? ReadOwnMember { get; init; }

@@ -6,7 +6,7 @@ namespace Divvy.Coordination.Values;
 /// Thread-safe.</summary>
 /// <remarks>A place in the log costs many times what one more put in it does. All land or none, so each keeps its own
 /// conditions; when one of them is in the way, each writer has to try alone.</remarks>
-internal sealed class JointWrites(IEtcdClient store)
+internal sealed class JointWrites(IEtcdClient store, Func<Rpc.Etcd.TxnRequest, Task<long?>>? direct = null)
 {
     /// <summary>Far below the 1.5 MiB of a request to etcd.</summary>
     public const int MaxBytes = 256 * 1024;
@@ -17,6 +17,7 @@ internal sealed class JointWrites(IEtcdClient store)
 
     /// <summary>The revision of the write; null: it has not happened.</summary>
     /// <exception cref="EtcdException">It is not known whether it has.</exception>
+    /// <exception cref="Rpc.RpcException">The same, from a member in this process.</exception>
     public Task<long?> TryAsync(EtcdTxn write, int bytes)
     {
         // Its writer goes on at once, so that what it has to write next is in time for the next transaction.
@@ -48,8 +49,9 @@ internal sealed class JointWrites(IEtcdClient store)
         {
             try
             {
-                var result = await store.TxnAsync(group.ToTxn()).ConfigureAwait(false);
-                group.Writers.ForEach(writer => writer.SetResult(result.Succeeded ? result.Revision : null));
+                var txn = group.ToTxn();
+                var revision = await (direct?.Invoke(txn.ToRequest()) ?? CallAsync(txn)).ConfigureAwait(false);
+                group.Writers.ForEach(writer => writer.SetResult(revision));
             }
             catch (EtcdException refusal) when (!refusal.OutcomeUnknown)
             {
@@ -67,6 +69,9 @@ internal sealed class JointWrites(IEtcdClient store)
             }
         }
     }
+
+    private async Task<long?> CallAsync(EtcdTxn txn) =>
+        await store.TxnAsync(txn).ConfigureAwait(false) is { Succeeded: true } result ? result.Revision : null;
 
     private sealed class Group
     {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Divvy.Core.Keys;
+using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 using Google.Protobuf;
 
@@ -14,7 +15,8 @@ internal static class ValueCodec
         $"{KeyHash.Of(value.Key):x16}/{value.Key.Replace("%", "%25").Replace("/", "%2F")}/{value.Name}";
 
     public static byte[] ContentOf(KeyedValue value) =>
-        [.. Encoding.ASCII.GetBytes($"{value.ExpiresMs}:"), .. value.Value.Span];
+        ValueContent.Find(value.Value.Memory, value.ExpiresMs)
+        ?? ValueContent.Create(value.Value.Span, value.ExpiresMs);
 
     /// <summary>Stamps compare as bytes the way they do as numbers.</summary>
     public static byte[] StampOf(long generation, long sequence) =>
@@ -29,17 +31,17 @@ internal static class ValueCodec
             : new();
 
     /// <summary>Null: somebody else has put it there.</summary>
-    public static KeyedValue? Read(string path, ReadOnlySpan<byte> content)
+    public static KeyedValue? Read(string path, ReadOnlyMemory<byte> content)
     {
-        var colon = content.IndexOf((byte)':');
+        var colon = content.Span.IndexOf((byte)':');
         if (path.Split('/', 3) is not [_, var key, var name] || colon < 0
-            || !long.TryParse(content[..colon], NumberStyles.None, CultureInfo.InvariantCulture, out var expires))
+            || !long.TryParse(content.Span[..colon], NumberStyles.None, CultureInfo.InvariantCulture, out var expires))
             return null;
         var value = new KeyedValue
         {
             Key = key.Replace("%2F", "/").Replace("%25", "%"),
             Name = name,
-            Value = ByteString.CopyFrom(content[(colon + 1)..]),
+            Value = UnsafeByteOperations.UnsafeWrap(content[(colon + 1)..]),
             ExpiresMs = expires,
         };
         return PathOf(value) == path ? value : null;

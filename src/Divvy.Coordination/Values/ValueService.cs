@@ -14,14 +14,14 @@ namespace Divvy.Coordination.Values;
 /// generation, so nothing of a former owner lands once the next one is named. And the shard's stamp, the generation and
 /// sequence of its last write, is below that of this one, so a write may be repeated until it is answered, and a copy
 /// that comes late changes nothing. The mirror only proposes the record: a writer is refused by the store's.</remarks>
-internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreMirror mirror, HistoryTrimmer history)
+internal sealed class ValueService(
+    IEtcdClient store, StoreLayout layout, StoreMirror mirror, CoordinationOptions options)
 {
     private const int MaxAttempts = 5;
     private const int PageSize = 500;
 
-    private readonly JointWrites joint = new(store);
-
-    public Func<ValueTask<bool>>? HasRoom { get; init; }
+    private readonly JointWrites joint = new(store, options.WriteDirectly);
+    private readonly HistoryTrimmer history = new(store, options.CompactAfterBytes);
 
     public async ValueTask<WriteValuesResponse> WriteAsync(WriteValuesRequest request, RpcServerContext context)
     {
@@ -29,8 +29,8 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
         Require(request is { Generation: > 0, Sequence: > 0 }, "a generation and a sequence above 0");
         Require(request.Changes.Count <= ValueMethods.MaxChanges, $"at most {ValueMethods.MaxChanges} changes");
         Require(request.Changes.All(change => change.ExpiresMs >= 0), "times of expiry from 0 on");
-        if (HasRoom is not null && request.Changes.Any(change => change.HasValue)
-            && !await HasRoom().ConfigureAwait(false))
+        if (options.HasRoomForValues is { } hasRoom && request.Changes.Any(change => change.HasValue)
+            && !await hasRoom().ConfigureAwait(false))
         {
             throw new RpcException(
                 RpcStatusCode.ResourceExhausted,
@@ -116,7 +116,7 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
             var before = page.Values.Count;
             foreach (var item in found.Items.TakeWhile(_ => bytes < ValueMethods.MaxBytes))
             {
-                page.Values.Add(ValueCodec.Read(last = item.Key[prefix.Length..], item.Value.Span)
+                page.Values.Add(ValueCodec.Read(last = item.Key[prefix.Length..], item.Value)
                     ?? throw new RpcException(
                         RpcStatusCode.DataLoss, $"{item.Key} was not written by a ShardStore: delete it"));
                 bytes += page.Values[^1].CalculateSize();
@@ -153,7 +153,7 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
         var known = mirror.Current.Get(request.Namespace).Shards.GetValueOrDefault(shard);
         var (isFirst, bytes) = (false, request.CalculateSize());
         // The write before a load has no changes, and is often the first of its shard.
-        if (request.Changes.Count > 0 && IsOwner(request, known.Record)
+        if (request.Changes.Count > 0 && bytes <= ValueMethods.MaxBytes && IsOwner(request, known.Record)
             && await joint.TryAsync(Write(), bytes).ConfigureAwait(false) is { } revision)
             return Wrote(revision, null);
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
@@ -183,7 +183,7 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
                 EtcdCompare.ModRevision(recordKey).Equal(known.Revision.Value),
                 isFirst ? EtcdCompare.Missing(stampKey) : EtcdCompare.Value(stampKey).Less(stamp))
             .Then(request.Changes.Count > 0
-                ? [EtcdOp.Put(stampKey, stamp), .. ChangesOf(request, known.Record)]
+                ? [EtcdOp.PutShared(stampKey, stamp), .. ChangesOf(request, known.Record)]
                 : [EtcdOp.Get(stampKey), EtcdOp.Put(stampKey, stamp)]);
 
         WriteValuesResponse Wrote(long at, RangeResult? before)
@@ -203,7 +203,7 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
         {
             Require(record.Range.Contains(KeyHash.Of(change.Key)), "keys of its own shard");
             var key = prefix + ValueCodec.PathOf(change);
-            yield return change.HasValue ? EtcdOp.Put(key, ValueCodec.ContentOf(change)) : EtcdOp.Delete(key);
+            yield return change.HasValue ? EtcdOp.PutShared(key, ValueCodec.ContentOf(change)) : EtcdOp.Delete(key);
         }
     }
 

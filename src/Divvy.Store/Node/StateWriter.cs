@@ -12,7 +12,7 @@ namespace Divvy.Store.Node;
 
 /// <summary>Changes a member's state as its log says, and lets tokens, leases and watches follow.</summary>
 internal sealed class StateWriter(
-    NodeId id, GuardedState state, TokenBook tokens, LeaseKeeper leases, WatchSessions watches)
+    NodeId id, GuardedState state, TokenBook tokens, LeaseKeeper leases, WatchSessions watches, Replica replica)
 {
     private volatile bool isLearner = state.Machine.Membership.IsLearner(id);
 
@@ -66,6 +66,8 @@ internal sealed class StateWriter(
         }
 
         var (request, proposer, caller, command) = CommandCodec.Decode(entry.Data);
+        if (proposer == id && command is TxnOperation)
+            command = replica.OriginalOf(request, entry.Data.Span) ?? command;
         var result = state.Machine.Apply(at, caller, command);
         if (command is MemberUpdateCommand)
             batch.Peers = state.Addresses;

@@ -43,7 +43,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
         replica = new Replica(start.Options, start.Raft, start.Log, this, start.Transport, timeProvider);
         leaseKeeper = new LeaseKeeper(State, replica, options);
         Watches = new WatchSessions(State, replica);
-        writer = new StateWriter(id, State, Tokens, leaseKeeper, Watches);
+        writer = new StateWriter(id, State, Tokens, leaseKeeper, Watches, replica);
         Records = new RecordWalks(State, replica, options.Metrics);
         Snapshots = new SnapshotUpkeep(disks.Snapshots, Identity.ClusterId, State, replica, options, logger);
         retention = new RetentionDuty(State, replica, options);
@@ -83,6 +83,15 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
     public ClusterVersion Version { get; }
 
     public long QuotaBytes => options.QuotaBytes;
+
+    public bool HasRoom
+    {
+        get
+        {
+            lock (State.Gate)
+                return State.Machine.Mvcc.EstimatedBytes <= options.QuotaBytes;
+        }
+    }
 
     public StoreMetrics Metrics => options.Metrics;
 
@@ -146,12 +155,8 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
     /// <exception cref="Rpc.RpcException">ResourceExhausted: there is no room.</exception></summary>
     public async ValueTask CheckRoomAsync()
     {
-        lock (State.Gate)
-        {
-            if (State.Machine.Mvcc.EstimatedBytes <= options.QuotaBytes)
-                return;
-        }
-
+        if (HasRoom)
+            return;
         var alarm = new Alarm(new NodeId(Identity.MemberId), AlarmKind.NoSpace);
         await replica.ProposeAsync(new AlarmCommand(alarm, Raise: true), Caller.Internal).ConfigureAwait(false);
         throw ReplicaErrors.NoSpace();

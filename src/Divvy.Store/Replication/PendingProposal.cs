@@ -16,6 +16,9 @@ internal sealed class PendingProposal(ulong request, byte[] data, TimeSpan deadl
     /// <summary>The command as it goes into the log.</summary>
     public byte[] Data { get; } = data;
 
+    /// <summary>What <see cref="Data"/> encodes, if this process made it.</summary>
+    public StoreCommand? Original { get; init; }
+
     /// <summary>When the caller is told that it took too long.</summary>
     public TimeSpan Deadline { get; } = deadline;
 

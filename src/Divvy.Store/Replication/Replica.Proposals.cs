@@ -28,7 +28,10 @@ internal sealed partial class Replica
     {
         var request = Interlocked.Increment(ref nextRequest);
         var data = CommandCodec.Encode(new LogCommand(request, options.Id, caller, command));
-        var proposal = new PendingProposal(request, data, Now + options.RequestTimeout);
+        var proposal = new PendingProposal(request, data, Now + options.RequestTimeout)
+        {
+            Original = caller == Caller.Internal ? command : null,
+        };
         lock (inboxGate)
         {
             if (stopped)
@@ -88,6 +91,16 @@ internal sealed partial class Replica
 
         Drive();
         return (proposal.Task, null);
+    }
+
+    /// <summary>The command of an entry, if this process proposed it and still waits. Applying it instead of a decoded
+    /// one lets the state share its values with the proposer.</summary>
+    public StoreCommand? OriginalOf(ulong request, ReadOnlySpan<byte> data)
+    {
+        PendingProposal? proposal;
+        lock (pending)
+            pending.TryGetValue(request, out proposal);
+        return proposal?.Original is { } command && data.SequenceEqual(proposal.Data) ? command : null;
     }
 
     private bool HasGathered

@@ -184,15 +184,8 @@ public sealed class ControllerRoundTests
     }
 
     [Fact]
-    public void WarmUp_LargeNamespace_PlansTakeoversOfAFewShards()
-    {
-        var records = Enumerable.Range(0, 1000).Select(number => Record($"{number}", a));
-
-        var decision = TakeoverWarmUp.Rehearse(Space(new NamespaceConfig { Shards = 1000 }, [a, b], [.. records]), now);
-
-        decision.Steps.Count.ShouldBe(TakeoverWarmUp.MaxShards);
-        decision.Steps.ShouldAllBe(step => step.Kind == StepKind.Takeover && step.Replacement!.Owner == b);
-    }
+    public void WarmUp_PlansAFirstLayoutAndATakeover() =>
+        ControllerWarmUp.Rehearse().Select(step => step.Kind).Distinct().ShouldBe([StepKind.Create, StepKind.Takeover]);
 
     private static RoundDecision Decide(NamespaceSnapshot space) =>
         ControllerRound.Decide(space, now, new MoveDeadlines(space.Config!.ToDeadlines()), FleetHealth.AllWell, 0);

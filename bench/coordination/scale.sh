@@ -55,6 +55,7 @@ began=$(now) used=$(cpu)
 children+=($!)
 until_true is_shared_out
 report "$shards shards on $instances instances, all active:"
+if curl -s "$admin/metrics" | grep '^divvy_steps_total{kind="takeover"'; then echo "sessions expired meanwhile"; fi
 began=$(now) used=$(cpu)
 sleep "${REST:-5}"
 report "at rest:"

@@ -43,6 +43,13 @@ internal sealed class NamespaceController(string space, ControllerServices servi
     /// delays.</summary>
     private const int MaxSettleDelays = 5;
 
+    /// <summary>The steps that are committed before the mirror has to show them. Otherwise a large plan keeps the
+    /// mirror, and with it every session, from its turn.</summary>
+    internal const int MaxStepsAhead = 1_000;
+
+    /// <summary>From this size a plan gets a thread of its own: heartbeats need those of the pool meanwhile.</summary>
+    private const int OwnThreadShards = 20_000;
+
     private readonly ChangeSignal changed = new();
     private readonly Reshaper reshaper = new(space, services);
     private readonly LoadPatience patience = new();
@@ -241,7 +248,7 @@ internal sealed class NamespaceController(string space, ControllerServices servi
             return RoundOutcome.Idle;
         var startMs = clock.NowMs;
         var decision = plan
-            ? Plan(now, snapshot.Revision, deadlines)
+            ? await PlanAsync(now, snapshot.Revision, deadlines).ConfigureAwait(false)
             : remainder is not null
             ? ControllerRound.GoOn(now, deadlines, services.Health.At(space), clock.NowMs, remainder)
             : ControllerRound.DecideWhatIsDue(now, deadlines, clock.NowMs);
@@ -279,6 +286,12 @@ internal sealed class NamespaceController(string space, ControllerServices servi
         }
     }
 
+    private Task<RoundDecision> PlanAsync(NamespaceSnapshot now, Revision revision, MoveDeadlines deadlines) =>
+        Math.Max(now.Config!.Shards, now.Shards.Count) < OwnThreadShards
+            ? Task.FromResult(Plan(now, revision, deadlines))
+            : Task.Factory.StartNew(
+                () => Plan(now, revision, deadlines), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
     private RoundDecision Plan(NamespaceSnapshot now, Revision revision, MoveDeadlines deadlines)
     {
         var start = services.Time.GetTimestamp();
@@ -302,13 +315,16 @@ internal sealed class NamespaceController(string space, ControllerServices servi
     {
         try
         {
-            var results = await services.Committer.CommitAsync(space, steps, key, cancellationToken)
-                .ConfigureAwait(false);
-            if (results.Any(result => result.Verdict == StepVerdict.NotLeader))
-                return false;
-            var committed = results.Where(result => result.Verdict == StepVerdict.Committed)
-                .Select(result => result.Revision).DefaultIfEmpty(Revision.None).Max();
-            await services.Mirror.WaitForAsync(committed, cancellationToken).ConfigureAwait(false);
+            foreach (var part in steps.Chunk(MaxStepsAhead))
+            {
+                var results = await services.Committer.CommitAsync(space, part, key, cancellationToken)
+                    .ConfigureAwait(false);
+                if (results.Any(result => result.Verdict == StepVerdict.NotLeader))
+                    return false;
+                var committed = results.Where(result => result.Verdict == StepVerdict.Committed)
+                    .Select(result => result.Revision).DefaultIfEmpty(Revision.None).Max();
+                await services.Mirror.WaitForAsync(committed, cancellationToken).ConfigureAwait(false);
+            }
         }
         catch (EtcdException failure)
         {

@@ -74,6 +74,9 @@ public sealed class StepCommitter
         var chunks = StepChunker.Chunk(steps, maxOperations, guard is not null);
         await Parallel.ForEachAsync(chunks, parallel, async (chunk, token) =>
         {
+            // A store in this process can respond at once. The workers would then keep the pool from heartbeats.
+            if (chunk.Count < steps.Count)
+                await Task.Yield();
             var outcome = await CommitChunkAsync(space, chunk, guard, token).ConfigureAwait(false);
             lock (gate)
             {

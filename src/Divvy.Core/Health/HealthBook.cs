@@ -23,7 +23,7 @@ public sealed class HealthBook(HealthPolicy policy)
 
     private readonly SortedDictionary<SessionRef, Entry> entries = [];
     private readonly Dictionary<SessionRef, long> gaveAtMs = [];
-    private readonly Dictionary<ShardId, long> movedAtMs = [];
+    private readonly RecentMoves moves = new();
     private readonly PenaltyBook penalties = new(policy);
 
     /// <summary>Whether a suspension or a penalty is waiting to expire.</summary>
@@ -79,7 +79,7 @@ public sealed class HealthBook(HealthPolicy policy)
     }
 
     /// <summary>The shard has another owner.</summary>
-    public void Moved(ShardId shard, long nowMs) => movedAtMs[shard] = nowMs;
+    public void Moved(ShardId shard, long nowMs) => moves.Add(shard, nowMs);
 
     /// <summary>The session is over. What its instance could not do with single shards is remembered: it may come back
     /// as it was.</summary>
@@ -106,19 +106,15 @@ public sealed class HealthBook(HealthPolicy policy)
     /// <summary>Returns a snapshot of all health information.</summary>
     public FleetHealth At(long nowMs)
     {
-        foreach (var shard in movedAtMs.Where(move => nowMs - move.Value >= policy.CooldownMs).ToArray())
-        {
-            movedAtMs.Remove(shard.Key);
-        }
-
-        return entries.Count + gaveAtMs.Count + movedAtMs.Count == 0 && penalties.IsEmpty
+        var moved = moves.After(nowMs - policy.CooldownMs);
+        return entries.Count + gaveAtMs.Count + moved.Count == 0 && penalties.IsEmpty
             ? FleetHealth.AllWell
             : new FleetHealth(
                 entries.Keys.ToImmutableSortedDictionary(session => session, session => Of(session, nowMs)),
                 penalties.At(nowMs),
                 [.. gaveAtMs.Where(gave => nowMs - gave.Value < GivesForMs).Select(gave => gave.Key)])
             {
-                MovedOfLate = [.. movedAtMs.Keys],
+                MovedOfLate = moved,
             };
     }
 

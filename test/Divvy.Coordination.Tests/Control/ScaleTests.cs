@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
+using Divvy.Client.Etcd;
+using Divvy.Coordination.Control;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Tests.Fixtures;
 using Divvy.Rpc.Sharding;
@@ -25,6 +28,21 @@ public sealed class ScaleTests(StoreFixture stores, ITestOutputHelper output) : 
         var only = await cluster.JoinAsync("only");
 
         await only.UntilAsync(self => self.Active == 2, "its shards").WaitAsync(TimeSpan.FromSeconds(50));
+    }
+
+    [Theory, MemberData(nameof(Stores))]
+    public async Task LargePlan_IsNotCommittedFarAheadOfTheMirror(StoreKind kind)
+    {
+        const int Count = 3 * NamespaceController.MaxStepsAhead;
+        await using var cluster = new TestCluster(stores, kind);
+        var server = await cluster.AddServerAsync(
+            options => options with { ControllerTtl = TimeSpan.FromMinutes(1) }, store => new LeadMeter(store, cluster));
+        await server.Server.EnsureNamespaceAsync(TestCluster.Space, new NamespaceConfig { Shards = Count });
+
+        await cluster.JoinAsync("only");
+        await cluster.UntilAsync(space => space.Shards.Count == Count, "all records");
+
+        ((LeadMeter)server.Store).Leads.Max().ShouldBeLessThanOrEqualTo(NamespaceController.MaxStepsAhead);
     }
 
     [Theory, MemberData(nameof(Stores))]
@@ -64,5 +82,20 @@ public sealed class ScaleTests(StoreFixture stores, ITestOutputHelper output) : 
 
         await cluster.SettledAsync(1_000);
         await Task.WhenAll(joined.Skip(1).Select(instance => instance.UntilAsync(self => self.Active is 111 or 112, "its share")));
+    }
+
+    /// <summary>Notes after each transaction how many records the store has that the mirror lacks.</summary>
+    private sealed class LeadMeter(IEtcdClient inner, TestCluster cluster) : DelegatingEtcdClient(inner)
+    {
+        public ConcurrentQueue<long> Leads { get; } = [];
+
+        public override async Task<TxnResult> TxnAsync(EtcdTxn txn, CancellationToken cancellationToken = default)
+        {
+            var result = await base.TxnAsync(txn, cancellationToken);
+            var records = EtcdRange.Prefix(cluster.Layout.ShardPrefix(TestCluster.Space));
+            var stored = await GetAsync(records, new GetOptions { CountOnly = true }, cancellationToken);
+            Leads.Enqueue(stored.Count - cluster.Now.Shards.Count);
+            return result;
+        }
     }
 }

@@ -12,6 +12,20 @@ public sealed class HealthBookTests
     private readonly HealthBook book = new(policy);
 
     [Fact]
+    public void Moved_CoolsDownFromTheLastMove_AndAnUnchangedSetIsNotBuiltAgain()
+    {
+        book.Moved(new("once"), 0);
+        book.Moved(new("twice"), 0);
+        book.Moved(new("twice"), 10);
+
+        var both = book.At(10).MovedOfLate;
+        book.At(policy.CooldownMs - 1).MovedOfLate.ShouldBeSameAs(both);
+        book.At(policy.CooldownMs).MovedOfLate.ShouldBe([new ShardId("twice")]);
+        book.At(policy.CooldownMs + 10).MovedOfLate.ShouldBeEmpty();
+        both.Count.ShouldBe(2);
+    }
+
+    [Fact]
     public void Failed_ServingNothing_IsSuspendedAtOnceAndThenTriedEverMoreSeldom()
     {
         var attempts = new List<long>();

@@ -25,6 +25,8 @@ internal sealed class ClockedStore : IAsyncDisposable
 
     public Api Own { get; }
 
+    public Task<long?> WriteDirectlyAsync(Rpc.Etcd.TxnRequest request) => store.CreateWriter()(request);
+
     public void Pass(double seconds)
     {
         for (var tenths = Math.Round(seconds * 10); tenths > 0; tenths--)

@@ -17,6 +17,30 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    public void CommitNotice_GetsAResponseOnlyWhenItIsRepeated()
+    {
+        var cluster = SimulatedCluster.WithLeader(3);
+        cluster.Propose(1, "a");
+        var append = cluster.Network.Single(message => message.To == cluster[2].Id);
+        var last = cluster[1].Node.LastEntry;
+        var notice = append with { Entries = [], Log = last, Commit = last.Index };
+
+        ResponsesTo(append).ShouldBe(1);
+        ResponsesTo(notice).ShouldBe(0);
+        SimulatedCluster.Commands(cluster[2]).ShouldBe(["a"]);
+        ResponsesTo(notice).ShouldBe(1);
+
+        int ResponsesTo(Message message)
+        {
+            cluster.Network.Clear();
+            cluster.Deliver(message);
+            while (cluster[2].HasUnwritten)
+                cluster.Write(cluster[2]);
+            return cluster.Network.Count;
+        }
+    }
+
+    [Fact]
     public void Propose_SingleMember_CommitsOnlyWhatItsDiskHolds()
     {
         var cluster = SimulatedCluster.WithLeader(1);

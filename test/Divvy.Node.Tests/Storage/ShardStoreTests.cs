@@ -77,6 +77,22 @@ public sealed class ShardStoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task LargeValue_WrittenOrLoaded_IsHeldOnceInTheProcess()
+    {
+        var (writer, loader, text) = (bench.Instance(), bench.Instance(), new string('x', 5_000));
+        await (await bench.OwnAsync(writer, 1)).SetAsync("a", text, TimeSpan.FromHours(1));
+        (await bench.OwnAsync(loader, 2)).Get<string>("a").ShouldBe(text);
+
+        var stored = (await bench.Etcd.GetAsync(EtcdRange.Prefix("/values/"))).Items.ShouldHaveSingleItem().Value;
+        foreach (var owner in (OpenShards[])[writer, loader])
+        {
+            var value = owner.All.Single().Read("a").ShouldNotBeNull();
+            value.Memory.Span.Overlaps(stored.Span).ShouldBeTrue();
+            value.Bytes.ShouldBe(stored[^(text.Length + 2)..].ToArray());
+        }
+    }
+
+    [Fact]
     public async Task Write_OfAFormerOwner_IsRefusedByTheStore()
     {
         var former = await bench.OwnAsync(1);

@@ -26,7 +26,7 @@ internal sealed class StoreBench : IAsyncDisposable
     {
         var (services, never) = (new RpcServices(), new ManualTimeProvider());
         store = new EmbeddedStore(new EmbeddedStoreOptions(), never);
-        store.MapTo(services);
+        store.MapInternalTo(services);
         Server = new InProcessChannel(services, never);
         Etcd = EtcdClient.InProcess(Server, timeProvider: never);
         server = new CoordinationServer(new() { ServerId = "s", CompactAfterBytes = 100_000 }, Etcd, never);

@@ -3,14 +3,21 @@
 
 usage: bench/app/run.py build                      packs Divvy and publishes the applications
        bench/app/run.py ROW [RUNS [SYSTEM...]]     runs the systems in turns, 5 times by default, and prints the medians
+       bench/app/run.py all [RUNS]                 all rows, which takes about 90 minutes
 
 start   from process start to the first response, with a new data directory and with an existing one
 http    64 connections to each of three processes in equal parts, 1,000 keys: the first 10 s, and warm
-writes  durable writes by call (bench/nodes/store.sh), also beside Orleans in memory; build bench/nodes first
+writes  durable writes by call (bench/nodes/store.sh), also beside Orleans in memory
+calls   typed calls and a routed HttpClient (bench/peers), beside Orleans and a bare HttpClient
+forward RequireShard through a random node (bench/peers), beside Orleans behind an endpoint
+scale   100,000 shards on 100 instances (bench/coordination/scale.sh)
+gateway beside HAProxy (bench/gateway/compare.sh)
+size    the application's assemblies
 rest    processor time and memory of a node of three, a minute after its start
 keys    memory of a node of three with KEYS (1,000,000) keys, and the time from its restart until it serves them
 
-Needs wrk and PostgreSQL's server programs. Uses loopback ports from 23500. APPS names the folder of the applications.
+Needs wrk, haproxy, redis-server and PostgreSQL's server programs.
+Uses loopback ports from 23500. APPS names the folder of the applications.
 """
 import contextlib, glob, http.client, os, pathlib, re, shutil, statistics, subprocess, sys, tempfile, time
 
@@ -36,6 +43,14 @@ def build():
         run("dotnet", "publish", source, "-o", APPS / name, "-p:NuGetAudit=false",
             f"-p:RestoreAdditionalProjectSources={APPS / 'feed'}", f"-p:RestorePackagesPath={APPS / 'packages'}")
     run("dotnet", "publish", HERE / "orleans", "-o", APPS / "orleans")
+    # Peers are compiled ahead as a whole. Divvy has only the precompiled assemblies that its packages bring.
+    for name, source in ("writes/divvy", "nodes"), ("peers/divvy", "peers/divvy"):
+        run("dotnet", "publish", HERE.parent / source, "-o", APPS / name, "-p:PublishReadyToRun=false")
+        shutil.copytree(next(APPS.glob("divvy/runtimes/linux-x64/lib/*")), APPS / name, dirs_exist_ok=True)
+    for name, source in ("writes/orleans", "nodes"), ("peers/orleans", "peers/orleans"), ("peers/bare", "peers/bare"):
+        run("dotnet", "publish", HERE.parent / source, "-o", APPS / name, "-p:PublishReadyToRun=true")
+    run("dotnet", "build", HERE.parent / "gateway/Peer", "-c", "Release")
+    run(ROOT / "divvy", "--version")
 
 
 class Cluster(contextlib.ExitStack):
@@ -133,7 +148,7 @@ def requests(system):
 
 
 def writes(system):
-    report = run("env", "ONLY=writes", "NO_BUILD=1", HERE.parent / "nodes/store.sh", 8, system)
+    report = run("env", "ONLY=writes", f"BENCH={APPS}/writes/{system.split('-')[0]}", HERE.parent / "nodes/store.sh", 8, system)
     return {f"{what}, /s": int(rate.replace(",", "")) for what, rate in re.findall(r"writes, (.+?) +([\d,]+) /s", report)}
 
 
@@ -160,13 +175,30 @@ def keys(system):
         return {"keys": stored, "MB at once": loaded, "MB after 30 s": rested, "restart, s": cluster.start(2)}
 
 
-ROWS = {"start": (start, "divvy empty"), "http": (requests, "divvy orleans"), "rest": (rest, "divvy"), "keys": (keys, "divvy"),
-        "writes": (writes, "divvy orleans-postgres orleans-memory")}
+def scale(_):
+    report = run(HERE.parent / "coordination/scale.sh")
+    assert "expired" not in report, report
+    active, _, drained = (int(ms) / 1000 for ms in re.findall(r"(\d+) ms, server", report))
+    return {"all active, s": active, "drain, s": drained}
 
-if __name__ == "__main__":
-    row, runs, *systems = sys.argv[1:] + ["5"] if len(sys.argv) == 2 else sys.argv[1:] or sys.exit(__doc__)
-    if row == "build":
-        sys.exit(build())
+
+def size(system):
+    return {f"{name}, MB": sum(file.stat().st_size for file in (APPS / system).glob(pattern)) / 1e6
+            for name, pattern in (("portable", "*.dll"), ("precompiled", "runtimes/**/*.dll"))}
+
+
+PEERS = [f"PEERS={APPS}/peers", "BURSTS=5", "WARM=1", "CLOSED=5", HERE.parent / "peers/run.sh", "f"]
+# These take turns and print medians themselves. A command is followed by the number of runs, and by its arguments.
+SCRIPTS = {"calls": (PEERS, "calls orleans multiplex bare divvy"), "forward": (PEERS, "web-divvy web-orleans"),
+           "gateway": ([f"DIVVY={ROOT}/divvy", HERE.parent / "gateway/compare.sh"], "3")}
+ROWS = {"start": (start, "divvy empty"), "http": (requests, "divvy orleans"), "rest": (rest, "divvy"), "keys": (keys, "divvy"),
+        "writes": (writes, "divvy orleans-postgres orleans-memory"), "scale": (scale, "divvy"), "size": (size, "divvy")}
+
+
+def report_row(row, runs, systems):
+    if row in SCRIPTS:
+        command, usual = SCRIPTS[row]
+        return print(run("env", *command, runs, *(systems or usual.split())))
     measure, usual = ROWS.get(row) or sys.exit(__doc__)
     results = {system: [] for system in systems or usual.split()}
     for _ in range(int(runs)):
@@ -177,3 +209,12 @@ if __name__ == "__main__":
         for name in found[0]:
             values = [one[name] for one in found]
             print(f"{system:18}{name:18}{show(statistics.median(values)):>10}  ({show(min(values))} to {show(max(values))})")
+
+
+if __name__ == "__main__":
+    chosen, count, *named = sys.argv[1:] + ["5"] if len(sys.argv) == 2 else sys.argv[1:] or sys.exit(__doc__)
+    if chosen == "build":
+        sys.exit(build())
+    for one in [*ROWS, *SCRIPTS] if chosen == "all" else [chosen]:
+        print(f"== {one}", flush=True)
+        report_row(one, count, named)

@@ -33,6 +33,8 @@ public sealed class ServedCluster : IAsyncDisposable
         try
         {
             await cluster.FoundAsync(size, change ?? (static options => options));
+            foreach (var member in cluster.members)
+                await Eventually.Until(() => KnowsAllAsync(member), "a member's contact with all others");
             return cluster;
         }
         catch
@@ -109,6 +111,11 @@ public sealed class ServedCluster : IAsyncDisposable
             await member.DisposeAsync();
         folder.Dispose();
     }
+
+    /// <summary>A member reports an earlier version until it has asked every member that has a name.</summary>
+    private static async Task<bool> KnowsAllAsync(StoreHost host) =>
+        (await host.Channel.UnaryAsync(EtcdMethods.MemberList, new())).Members.All(member => member.Name.Length > 0)
+        && (await host.Channel.UnaryAsync(EtcdMethods.Status, new())).Version == Node.ApiVersion.Current;
 
     private async Task FoundAsync(int size, Func<EmbeddedStoreOptions, EmbeddedStoreOptions> change)
     {

@@ -230,8 +230,9 @@ public sealed class EmbeddedStore : IAsyncDisposable
     internal TimeSpan? LeftOf(long lease) => node.Leases.LeftOf(lease);
 
     /// <summary>See <see cref="DirectWriter.TryAsync"/>.</summary>
-    internal Func<Rpc.Etcd.TxnRequest, Task<long?>> CreateWriter() =>
-        new DirectWriter(node, options, timeProvider).TryAsync;
+    internal Func<Rpc.Etcd.TxnRequest, Task<long?>> CreateWriter() => new DirectWriter(
+        node, options.ClientLimits.ForOwnProcess(), options.RequestTimeout, options.LearnerServesProcess, timeProvider)
+        .TryAsync;
 
     /// <summary>The store's numbers now.</summary>
     public StoreSnapshot Snapshot() => node.Snapshot();

@@ -11,6 +11,7 @@ namespace Divvy.Consensus.Mvcc;
 /// </summary>
 internal sealed partial class KeyIndex
 {
+    /// <summary>At most 64: a leaf has a bit for each key.</summary>
     private const int Fanout = 64;
 
     private Node root = new Leaf();
@@ -72,6 +73,11 @@ internal sealed partial class KeyIndex
         var history = record.History;
         if (!Packs || !PackedKey.Fits(history) || history[0] != record)
             return;
+        if (last is { Count: > 0 } && last.Holds(last.Count - 1, history))
+        {
+            last.Pack(last.Count - 1);
+            return;
+        }
         var leaf = LeafFor(history.Key);
         if (leaf.Search(history.Key, out var position) && leaf.Holds(position, history))
             leaf.Pack(position);

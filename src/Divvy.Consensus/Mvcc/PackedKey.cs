@@ -1,19 +1,24 @@
 namespace Divvy.Consensus.Mvcc;
 
-/// <summary>A key and its only record in one array, which takes less memory than their four objects. The start
+/// <summary>A key and its only record as a run of bytes, which takes less memory than their four objects. The start
 /// of the key is left out where it equals a <i>stem</i> that neighboring keys share. Immutable.</summary>
-/// <remarks>The array has the length of that start (one byte), the length of the rest (one byte), the rest, four
-/// unsigned LEB128 numbers (mod revision, sub revision, mod less create revision, version), and the value.</remarks>
-internal readonly struct PackedKey(byte[] octets, byte[] stem)
+/// <remarks>The run has its own length (two bytes), the length of that start and of the rest (one byte each), the
+/// rest, four unsigned LEB128 numbers (mod revision, sub revision, mod less create revision, version), and the value.
+/// </remarks>
+internal readonly struct PackedKey(byte[] octets, int start, byte[] stem)
 {
     /// <summary>A larger value would gain little, and each read copies it.</summary>
     private const int MaxValueBytes = 1024;
 
     private const int MaxNumberBytes = 10;
 
-    private int Shared => octets[0];
+    private const int HeadBytes = 4;
 
-    private ReadOnlySpan<byte> Rest => octets.AsSpan(2, octets[1]);
+    public ReadOnlySpan<byte> Run => octets.AsSpan(start, octets[start] | (octets[start + 1] << 8));
+
+    private int Shared => octets[start + 2];
+
+    private ReadOnlySpan<byte> Rest => octets.AsSpan(start + HeadBytes, octets[start + 3]);
 
     public static bool Fits(KeyHistory history) =>
         history is { Count: 1, Key.Length: <= byte.MaxValue, Live: { Lease: 0, Octets.Length: <= MaxValueBytes } };
@@ -28,7 +33,12 @@ internal readonly struct PackedKey(byte[] octets, byte[] stem)
         Write(record.SubRevision, numbers, ref length);
         Write(record.ModRevision - record.CreateRevision, numbers, ref length);
         Write(record.Version, numbers, ref length);
-        return [(byte)shared, (byte)(key.Length - shared), .. key[shared..], .. numbers[..length], .. record.Octets];
+        var size = HeadBytes + key.Length - shared + length + record.Octets.Length;
+        return
+        [
+            (byte)size, (byte)(size >> 8), (byte)shared, (byte)(key.Length - shared), .. key[shared..],
+            .. numbers[..length], .. record.Octets,
+        ];
     }
 
     /// <summary>Less than zero if <paramref name="key"/> comes before this key.</summary>
@@ -42,13 +52,13 @@ internal readonly struct PackedKey(byte[] octets, byte[] stem)
     /// <summary>A new history with the record.</summary>
     public KeyHistory Unpack()
     {
-        var (history, at) = (new KeyHistory(ToKey()), 2 + Rest.Length);
+        var (history, at) = (new KeyHistory(ToKey()), start + HeadBytes + Rest.Length);
         var revision = Read(ref at);
         history.Append(new KeyRecord(history, revision, (int)Read(ref at))
         {
             CreateRevision = revision - Read(ref at),
             Version = Read(ref at),
-            Octets = octets[at..],
+            Octets = Run[(at - start)..].ToArray(),
         });
         return history;
     }

@@ -8,7 +8,7 @@ namespace Divvy.Coordination.Values;
 internal sealed class HistoryTrimmer(IEtcdClient store, long? afterBytes)
 {
     /// <summary>About what the store needs for a version besides its key and value.</summary>
-    private const int VersionBytes = 128;
+    private const int VersionBytes = 256;
 
     private readonly Lock gate = new();
     private long written;

@@ -7,6 +7,8 @@ public sealed class PackedKeyTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
     public void Store_WithPackedKeys_ReadsLikeOneThatIsNeverCompacted(int seed)
     {
         var (dice, packed, plain) = (new Random(seed), new Driver(), new Driver());

@@ -12,6 +12,9 @@ internal struct NamedValues
 
     public readonly bool IsEmpty => only.Value is null && several is null;
 
+    /// <summary>Has no value unless there is exactly one.</summary>
+    public readonly (string Name, StoredValue? Value) Only => only;
+
     public readonly IEnumerable<(string Name, StoredValue Value)> All =>
         several?.AsEnumerable() ?? (only.Value is { } value ? [(only.Name, value)] : []);
 

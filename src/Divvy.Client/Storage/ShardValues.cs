@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Divvy.Rpc;
 
 namespace Divvy.Client.Storage;
@@ -14,7 +13,7 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     public const int MaxBatches = 64;
 
     /// <summary>Empty if there is a cache, whose keys then hold their values.</summary>
-    private readonly Dictionary<string, NamedValues> resident = [];
+    private readonly ResidentValues resident = new();
 
     private readonly SortedSet<(long AtMs, StateKey Key)> expiries = [];
     private readonly List<WriteBatch> batches = [];
@@ -184,16 +183,11 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     }
 
     private NamedValues Of(string key) =>
-        cache is null ? resident.GetValueOrDefault(key) : cache.Find(key)?.Values ?? default;
+        cache is null ? resident.Of(key) : cache.Find(key)?.Values ?? default;
 
     private void Store(StateKey key, StoredValue? value)
     {
-        ref var values = ref cache is null
-            ? ref CollectionsMarshal.GetValueRefOrAddDefault(resident, key.Key, out _)
-            : ref cache.Find(key.Key)!.Values;
-        var former = values.Set(key.Name, value);
-        if (values.IsEmpty)
-            resident.Remove(key.Key);
+        var former = cache is null ? resident.Set(key, value) : cache.Find(key.Key)!.Values.Set(key.Name, value);
         Count += (value is null ? 0 : 1) - (former is null ? 0 : 1);
         var growth = RoomOf(key, value) - RoomOf(key, former);
         storedBytes += growth;

@@ -25,6 +25,10 @@ internal static class HttpAttempt
         _ => AttemptOutcome.Completed,
     };
 
+    /// <summary>A response with any other status completes the request, whatever its headers are.</summary>
+    public static bool MayBeRejection(HttpStatusCode status) =>
+        status is HttpStatusCode.MisdirectedRequest or HttpStatusCode.ServiceUnavailable;
+
     public static AttemptOutcome OutcomeOf(HttpRequestException failure) =>
         WasNotSent(failure) ? AttemptOutcome.NotSent : AttemptOutcome.Broken;
 

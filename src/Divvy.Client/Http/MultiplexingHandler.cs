@@ -18,8 +18,9 @@ internal sealed class MultiplexingHandler : DelegatingHandler
         : base(primary)
     {
         this.router = router;
+        var http = new HttpMessageInvoker(primary);
         tunnels = new(new TunnelHandler(
-            new HttpMessageInvoker(primary), router.Namespace, () => router.Credential!, router.Time, ended.Token));
+            http, new TunnelPool(http, router.Namespace, () => router.Credential!, router.Time, ended.Token)));
     }
 
     /// <summary>A request must have the same result with and without a tunnel, so the primary handler may do nothing

@@ -6,14 +6,18 @@ namespace Divvy.Client.Peers;
 /// activity for each request also where nobody traces; there the caller's header passes as it came.</summary>
 internal sealed class TraceParentHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
-    private const string Header = "traceparent";
+    public const string Header = "traceparent";
+
+    /// <summary>The header's value; null: nobody traces.</summary>
+    public static string? Current =>
+        Activity.Current is { IdFormat: ActivityIdFormat.W3C } span && span.Source.HasListeners() ? span.Id : null;
 
     public static void Stamp(HttpRequestMessage request)
     {
-        if (Activity.Current is { IdFormat: ActivityIdFormat.W3C } span && span.Source.HasListeners())
+        if (Current is { } id)
         {
             request.Headers.Remove(Header);
-            request.Headers.TryAddWithoutValidation(Header, span.Id);
+            request.Headers.TryAddWithoutValidation(Header, id);
         }
     }
 

@@ -21,6 +21,9 @@ internal static class TunnelProtocol
     /// <summary>How much of a response's body may be sent before it is read.</summary>
     public const int WindowBytes = 128 * 1024;
 
+    /// <summary>Whether a request without a body has <c>Content-Length: 0</c>, as from HttpClient.</summary>
+    public static bool StatesLength(string method) => method is not ("GET" or "HEAD" or "OPTIONS" or "DELETE");
+
     /// <summary>Whether a server would pass the target's path on as it is. Other paths use HTTP, so that only the
     /// server decodes and normalizes them.</summary>
     public static bool IsPlain(ReadOnlySpan<char> target)

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
@@ -14,9 +15,7 @@ internal static class HopHeaders
     /// <summary>The headers that YARP removes, and those that owners send to the gateway itself.</summary>
     private static readonly FrozenSet<string> Names = FrozenSet.Create(
         StringComparer.OrdinalIgnoreCase,
-        "Connection", "Keep-Alive", "Transfer-Encoding", "TE", "Upgrade", "Proxy-Connection", "Proxy-Authenticate",
-        "Proxy-Authentication-Info", "Proxy-Authorization", "Proxy-Features", "Proxy-Instruction", "Security-Scheme",
-        "ALPN", "Close", "HTTP2-Settings", "Alt-Svc", CopyProtocol.Header, CopyProtocol.SharingHeader);
+        [.. EndToEndHeaders.Excluded, CopyProtocol.Header, CopyProtocol.SharingHeader]);
 
     public static bool Contains(string name) => Names.Contains(name);
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Security.Cryptography;
+using Divvy.Client.Tunnels.Serving;
 using Divvy.TestKit;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -57,6 +58,10 @@ public sealed class KestrelLikenessTests
         ["nothing of its length"] = (http, _) => Task.FromResult(http.Response.ContentLength = 3),
         ["exact"] = (http, _) => WriteAsync(http, 5, "exact"),
         ["not flushed"] = (http, _) => Task.Run(() => http.Response.BodyWriter.Write("late"u8)),
+        ["hop headers"] = (http, _) => Task.FromResult(
+            (http.Response.Headers.AltSvc, http.Response.Headers.ProxyAuthenticate, http.Response.Headers.StrictTransportSecurity) = ("a", "b", "c")),
+        ["misdirected"] = (http, _) => Task.FromResult(http.Response.StatusCode = 421),
+        ["unavailable"] = (http, _) => Results.Text("busy", statusCode: 503).ExecuteAsync(http),
         ["no content"] = (http, _) => Task.FromResult(http.Response.StatusCode = 204),
         ["reason"] = (http, _) => Task.FromResult(http.Features.GetRequiredFeature<IHttpResponseFeature>().ReasonPhrase = "Fine"),
         ["line break"] = (http, _) => Task.FromResult(http.Response.Headers.Location = "a\r\nSet-Cookie: b"),
@@ -98,24 +103,48 @@ public sealed class KestrelLikenessTests
         fixture.PlainRequests.ShouldBe(before);
     }
 
+    [Theory]
+    [InlineData("GET")]
+    [InlineData("HEAD")]
+    [InlineData("POST")]
+    public async Task Handlers_BehindAForwarder_BehaveAsBehindYarp(string method)
+    {
+        await using var fixture = await TunnelFixture.StartAsync();
+        var (frames, yarp) = (await fixture.StartForwarderAsync(true), await fixture.StartForwarderAsync(false));
+
+        // How much of a broken response arrives is a matter of timing.
+        foreach (var name in Handlers.Keys.Except(["throws late", "too short", "aborts"])
+            .Where(name => method != "HEAD" || name is "mirror" or "exact" or "throws" or "large body"))
+        {
+            var tunneled = await ObserveAsync(fixture, frames, method, name, http => http.Features.ShouldBeOfType<TunneledRequest>());
+            tunneled.ShouldBe(await ObserveAsync(fixture, yarp, method, name), name);
+        }
+    }
+
     private static Task WriteAsync(HttpContext http, int length, string text)
     {
         http.Response.ContentLength = length;
         return http.Response.Body.WriteAsync(System.Text.Encoding.ASCII.GetBytes(text)).AsTask();
     }
 
-    private static async Task<string> ObserveAsync(TunnelFixture fixture, HttpClient client, string method, string name)
+    private static async Task<string> ObserveAsync(
+        TunnelFixture fixture, HttpClient client, string method, string name, Action<HttpContext>? check = null)
     {
         var (notes, completed) = (new ConcurrentQueue<object?>(), new TaskCompletionSource());
         fixture.Handler = http =>
         {
             http.Response.OnCompleted(() => Task.Run(completed.SetResult));
+            check?.Invoke(http);
             return Handlers[name](http, notes.Enqueue);
         };
         using var request = new HttpRequestMessage(new(method), "/t/a;b+c?x=%20&y=/../")
         {
             Content = method == "POST" ? new StringContent("the body") : null,
-            Headers = { { "Cookie", ["a=1", "b=2"] }, { "X-Many", ["1", "2"] } },
+            Headers =
+            {
+                { "Cookie", ["a=1", "b=2"] }, { "X-Many", ["1", "2"] }, { "Proxy-Authorization", "Basic a" },
+                { "x-forwarded-for", "192.0.2.1" }, { "divvy-shard", "s9" }, { "Upgrade-Insecure-Requests", "1" },
+            },
         };
         string result;
         try

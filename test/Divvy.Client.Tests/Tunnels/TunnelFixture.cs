@@ -1,6 +1,9 @@
+using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.Hosting;
+using Divvy.Client.Routing;
 using Divvy.Client.Tests.Endpoints;
 using Divvy.Client.Tunnels.Sending;
+using Divvy.Client.Tunnels.Serving;
 using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -35,9 +38,32 @@ internal sealed class TunnelFixture : DisposableGroup
             configure: configure, use: app => app.Map("/t/{**rest}", (RequestDelegate)(http => fixture.Handler(http)))));
         fixture.Network = fixture.Own(new TcpTunnel(fixture.Instance.Client.BaseAddress!.Port));
         var http = fixture.Own(new HttpMessageInvoker(new Counter(fixture)));
-        var handler = new TunnelHandler(http, "orders", () => fixture.Instance.Hosting.Host.Verifier.Credential, fixture.Time, default);
+        var handler = new TunnelHandler(http, new(http, "orders", () => fixture.Instance.Hosting.Host.Verifier.Credential, fixture.Time, default));
         fixture.Sender = fixture.Own(new HttpClient(handler) { BaseAddress = new($"http://127.0.0.1:{fixture.Network.Port}") });
         return fixture;
+    }
+
+    /// <summary>Starts a server that forwards all requests to the instance, and returns its client. A failed attempt gets
+    /// status 599, with its outcome and whether it may be retried.</summary>
+    public async Task<HttpClient> StartForwarderAsync(bool usesTunnels, Action<HttpContext>? middleware = null)
+    {
+        var forwarder = new RequestForwarder(Instance.Hosting.Host, usesTunnels);
+        var target = new ForwardTarget($"{Sender.BaseAddress}", new("s1"), default, default, IsHandOff: false);
+        var app = Own(TestApplication.CreateBuilder().Build());
+        app.Run(async http =>
+        {
+            RequestArrival.Of(http);
+            middleware?.Invoke(http);
+            var result = await forwarder.SendAsync(http, target, TimeSpan.FromSeconds(1), response => (int)response.StatusCode != 421);
+            if (result.Outcome != AttemptOutcome.Completed)
+                await Results.Text($"{result.Outcome} {result.MayRetry}", statusCode: 599).ExecuteAsync(http);
+        });
+        await app.StartAsync();
+        var client = Own(new HttpClient(new SocketsHttpHandler { UseCookies = false }) { BaseAddress = new(app.Urls.Single()) });
+        client.DefaultRequestHeaders.Host = "localhost";
+        Handler = http => http.Response.WriteAsync($"{http.Features is TunneledRequest}");
+        await Eventually.Until(async () => await client.GetStringAsync("/t/") == $"{usesTunnels}", "an open tunnel");
+        return client;
     }
 
     public Task OpenAsync() => Eventually.Until(IsTunneledAsync, "an open tunnel");

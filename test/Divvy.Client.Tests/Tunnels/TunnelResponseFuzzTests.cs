@@ -32,9 +32,9 @@ public sealed class TunnelResponseFuzzTests
     private static async Task<string> ReceiveAsync(byte[] bytes)
     {
         var tunnel = new Tunnel(new Recording(bytes), new ManualTimeProvider());
-        var sent = tunnel.TrySend(new HttpRequestMessage(HttpMethod.Get, "http://a/b"), default, default)!;
+        var sent = tunnel.TrySend(default, default)!;
         await tunnel.RunAsync().Within("the end of the tunnel");
-        using var response = await sent.Within("the response");
+        using var response = (await sent.WaitAsync(default).Within("the response")).ToMessage(sent);
         var body = await response.Content.ReadAsByteArrayAsync().Within("the body");
         return $"{(int)response.StatusCode} {response.Content.Headers.ContentType} {System.Text.Encoding.Latin1.GetString(body)}";
     }

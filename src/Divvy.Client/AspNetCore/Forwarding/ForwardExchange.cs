@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Divvy.Client.Http;
 using Divvy.Client.Peers;
+using Divvy.Client.Tunnels;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -14,9 +15,9 @@ namespace Divvy.Client.AspNetCore.Forwarding;
 /// </summary>
 /// <param name="target">Where it goes.</param>
 /// <param name="space">The namespace.</param>
-/// <param name="isForCaller">Decides over each answer; one that is not for the caller is dropped.</param>
+/// <param name="isForCaller">Decides whether a response is dropped. It gets null for one that is no rejection.</param>
 internal sealed class ForwardExchange(
-    ForwardTarget target, string space, Func<HttpResponseMessage, bool> isForCaller) : HttpTransformer
+    ForwardTarget target, string space, Func<HttpResponseMessage?, bool> isForCaller) : HttpTransformer
 {
     /// <summary>The id of the sender's cluster; null or empty: not known.</summary>
     public string? Cluster { get; init; }
@@ -25,14 +26,49 @@ internal sealed class ForwardExchange(
 
     public required RequestArrival Arrival { get; init; }
 
-    /// <summary>What was sent; null: it did not come to that.</summary>
-    public HttpRequestMessage? Sent { get; private set; }
+    public bool WasSent { get; set; }
+
+    /// <summary>What ended the attempt, if it used a tunnel.</summary>
+    public Exception? Failure { get; set; }
 
     /// <summary>An answer has come.</summary>
     public bool HasResponse { get; private set; }
 
     /// <summary>An answer has come and was dropped.</summary>
     public bool IsRefused { get; private set; }
+
+    /// <summary>The headers that this instance sets. They replace the caller's of the same name.</summary>
+    public HeaderList AddedHeaders(HttpContext context)
+    {
+        var headers = new HeaderList(12);
+        OriginHeaders.Append(context, Arrival, headers);
+        headers.Add((PeerCredential.Header, Credential.ProofFor(PeerPurpose.Forward)));
+        if (Credential.IsHost)
+            headers.Add((ShardHeaders.Origin, Arrival.Origin.ToString()));
+        headers.Add((ShardHeaders.Namespace, space));
+        if (Cluster is { Length: > 0 })
+            headers.Add((ShardHeaders.Cluster, Cluster));
+        headers.Add((ShardHeaders.Shard, target.Shard.Value));
+        headers.Add((ShardHeaders.Revision, Text(target.Revision.Value)));
+        headers.Add(target.IsHandOff
+            ? (ShardHeaders.Forwarded, "1")
+            : (ShardHeaders.Generation, Text(target.Generation.Value)));
+        return headers;
+    }
+
+    /// <summary>A response has come. If it is for the caller, prepares the caller's response for it.</summary>
+    public bool Accept(HttpContext context, HttpResponseMessage? possibleRejection)
+    {
+        HasResponse = true;
+        IsRefused = !isForCaller(possibleRejection);
+        if (IsRefused)
+            return false;
+        // What this instance's middleware does to a response, the owner's has done already.
+        context.Response.Headers.Clear();
+        context.Features.Get<IStatusCodePagesFeature>()?.Enabled = false;
+        context.Features.Get<IHttpsCompressionFeature>()?.Mode = HttpsCompressionMode.DoNotCompress;
+        return true;
+    }
 
     public override async ValueTask TransformRequestAsync(
         HttpContext httpContext,
@@ -59,19 +95,12 @@ internal sealed class ForwardExchange(
         // The owner builds links for the host the caller named. With TLS the name has to be the certificate's.
         if (proxyRequest.RequestUri.Scheme == Uri.UriSchemeHttps)
             proxyRequest.Headers.Host = null;
-        Credential.AddTo(proxyRequest, PeerPurpose.Forward);
-        if (Credential.IsHost)
-            Set(proxyRequest, ShardHeaders.Origin, Arrival.Origin.ToString());
-        Set(proxyRequest, ShardHeaders.Namespace, space);
-        if (Cluster is { Length: > 0 })
-            Set(proxyRequest, ShardHeaders.Cluster, Cluster);
-        Set(proxyRequest, ShardHeaders.Shard, target.Shard.Value);
-        Set(proxyRequest, ShardHeaders.Revision, Text(target.Revision.Value));
-        if (target.IsHandOff)
-            Set(proxyRequest, ShardHeaders.Forwarded, "1");
-        else
-            Set(proxyRequest, ShardHeaders.Generation, Text(target.Generation.Value));
-        Sent = proxyRequest;
+        foreach (var (name, value) in AddedHeaders(httpContext))
+        {
+            proxyRequest.Headers.Remove(name);
+            proxyRequest.Headers.TryAddWithoutValidation(name, value);
+        }
+        WasSent = true;
     }
 
     public override async ValueTask<bool> TransformResponseAsync(
@@ -80,14 +109,8 @@ internal sealed class ForwardExchange(
         if (proxyResponse is null)
             return await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken)
                 .ConfigureAwait(false);
-        HasResponse = true;
-        IsRefused = !isForCaller(proxyResponse);
-        if (IsRefused)
+        if (!Accept(httpContext, HttpAttempt.MayBeRejection(proxyResponse.StatusCode) ? proxyResponse : null))
             return false;
-        // What this instance's middleware does to a response, the owner's has done already.
-        httpContext.Response.Headers.Clear();
-        httpContext.Features.Get<IStatusCodePagesFeature>()?.Enabled = false;
-        httpContext.Features.Get<IHttpsCompressionFeature>()?.Mode = HttpsCompressionMode.DoNotCompress;
         var isCopied = await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken)
             .ConfigureAwait(false);
         EndToEndHeaders.Copy(proxyResponse, httpContext.Response.Headers);
@@ -109,7 +132,6 @@ internal sealed class ForwardExchange(
         if (!context.Request.Headers.ContainsKey(HeaderNames.ContentEncoding)
             && headers.Remove(HeaderNames.ContentEncoding))
             headers.Remove(HeaderNames.ContentLength);
-        OriginHeaders.Append(context, headers);
         return headers;
     }
 
@@ -139,10 +161,4 @@ internal sealed class ForwardExchange(
         && !HttpMethods.IsConnect(context.Request.Method);
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
-
-    private static void Set(HttpRequestMessage request, string name, string value)
-    {
-        request.Headers.Remove(name);
-        request.Headers.TryAddWithoutValidation(name, value);
-    }
 }

@@ -1,3 +1,4 @@
+using Divvy.Client.Tunnels;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 
@@ -14,11 +15,11 @@ internal static class OriginHeaders
     private const string Separator = ", ";
 
     /// <summary>Appends what this instance's middleware has made of the caller.</summary>
-    public static void Append(HttpContext context, IHeaderDictionary headers)
+    public static void Append(HttpContext context, RequestArrival arrival, HeaderList headers)
     {
-        Append(headers, For, context.Connection.RemoteIpAddress?.ToString());
-        Append(headers, Proto, context.Request.Scheme);
-        Append(headers, Host, context.Request.Host.ToUriComponent());
+        headers.Add(Append(arrival, For, context.Connection.RemoteIpAddress?.ToString()));
+        headers.Add(Append(arrival, Proto, context.Request.Scheme));
+        headers.Add(Append(arrival, Host, context.Request.Host.ToUriComponent()));
     }
 
     public static void RemoveLast(IHeaderDictionary headers)
@@ -28,8 +29,11 @@ internal static class OriginHeaders
         RemoveLast(headers, Host);
     }
 
-    private static void Append(IHeaderDictionary headers, string name, string? value) =>
-        headers[name] = string.Join(Separator, headers[name].Append(value is { Length: > 0 } ? value : "unknown"));
+    private static (string Name, string Value) Append(RequestArrival arrival, string name, string? value)
+    {
+        var (earlier, entry) = (arrival.HeaderOf(name), value is { Length: > 0 } ? value : "unknown");
+        return (name, earlier.Count == 0 ? entry : string.Join(Separator, earlier.Append(entry)));
+    }
 
     private static void RemoveLast(IHeaderDictionary headers, string name)
     {

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Divvy.Client.Http;
 using Divvy.Client.Peers;
 using Microsoft.AspNetCore.Http;
@@ -56,8 +57,20 @@ internal sealed class RequestArrival
     /// <summary>The caller, with a certificate that may have been asked for since.</summary>
     public CallerOrigin Origin => origin with { Certificate = tls?.ClientCertificate };
 
+    public ReadOnlySpan<KeyValuePair<string, StringValues>> Headers => CollectionsMarshal.AsSpan(headers);
+
     public static RequestArrival Of(HttpContext context) =>
         context.Features.Get<RequestArrival>() ?? new RequestArrival(context);
+
+    public StringValues HeaderOf(string name)
+    {
+        foreach (var header in Headers)
+        {
+            if (header.Key.Equals(name, StringComparison.OrdinalIgnoreCase))
+                return header.Value;
+        }
+        return default;
+    }
 
     /// <summary>A copy of the request's headers.</summary>
     public HeaderDictionary CopyHeaders() => new(new Dictionary<string, StringValues>(
@@ -91,9 +104,20 @@ internal sealed class RequestArrival
         return copy;
     }
 
+    private bool HasExactly(List<KeyValuePair<string, StringValues>> kept)
+    {
+        var present = response.Headers;
+        foreach (var (name, values) in kept)
+        {
+            if (present[name] != values)
+                return false;
+        }
+        return present.Count == kept.Count;
+    }
+
     private Task RestoreOwnerHeaders()
     {
-        if (ownerResponse is not var (status, kept) || status != response.StatusCode)
+        if (ownerResponse is not var (status, kept) || status != response.StatusCode || HasExactly(kept))
             return Task.CompletedTask;
         foreach (var name in response.Headers.Keys.Where(name => !Framing.Contains(name)).ToList())
             response.Headers.Remove(name);

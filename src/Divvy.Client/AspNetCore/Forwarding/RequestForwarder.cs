@@ -3,7 +3,6 @@ using Divvy.Client.AspNetCore.Streaming;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
 using Divvy.Client.Routing;
-using Divvy.Client.Tunnels.Sending;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
@@ -23,17 +22,15 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
             .GetRequiredService<IHttpForwarder>());
 
     /// <summary>An application's own handler may have to see each request.</summary>
-    private readonly HttpMessageInvoker peers =
-        usesTunnels && host.Options is { MultiplexForwarding: true, PeerHandler: null }
-            ? new(new TunnelHandler(host.Peers, host.Namespace, () => host.Verifier.Credential, host.Time, host.Ended))
-            : host.Peers;
+    private readonly TunnelForwarder? tunnels =
+        usesTunnels && host.Options is { MultiplexForwarding: true, PeerHandler: null } ? new(host) : null;
 
     /// <summary>One attempt.</summary>
     /// <param name="context">The request. Its response must not have begun.</param>
     /// <param name="target">Where to.</param>
     /// <param name="patience">How long the other side may be silent before its answer begins. What it streams from
     /// there on, and a body on its way there, take as long as they take.</param>
-    /// <param name="isForCaller">Whether an answer is the caller's.</param>
+    /// <param name="isForCaller">Whether a response that may be a rejection is the caller's.</param>
     /// <param name="abandoned">The other side has lost its session: a request that may run twice does not wait for its
     /// answer to begin.</param>
     public async Task<ForwardResult> SendAsync(
@@ -65,6 +62,8 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
         {
             lost.Dispose();
             silence.CancelAfter(Timeout.InfiniteTimeSpan);
+            if (response is null)
+                return true;
             responded = HttpAttempt.OutcomeOf(response);
             return isForCaller(response);
         })
@@ -75,12 +74,12 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
         };
         try
         {
-            var config = ConfigOf(context, target, isCleartextHttp2);
-            // An address with a path shares its port with other instances, behind a proxy.
-            var client = target.Address.AsSpan().TrimEnd('/').Count('/') > 2 ? host.Peers : peers;
-            var error = await Forwarder.Value
-                .SendAsync(context, target.Address, client, config, exchange, silence.Token)
-                .ConfigureAwait(false);
+            var error = tunnels is null || NeedsPriorKnowledge(context.Request, target, isCleartextHttp2)
+                ? null
+                : await tunnels.TrySendAsync(context, target.Address, exchange, body, silence).ConfigureAwait(false);
+            error ??= await Forwarder.Value.SendAsync(
+                context, target.Address, host.Peers, ConfigOf(context, target, isCleartextHttp2), exchange,
+                silence.Token).ConfigureAwait(false);
             if (context.RequestAborted.IsCancellationRequested || context.Response.HasStarted
                 || (error == ForwarderError.None && !exchange.IsRefused)
                 // The caller's body was too large, too slow or broken, and the status says which.
@@ -106,7 +105,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
     /// <summary>Prepares for another response. Returns the exception that ended the attempt, if any.</summary>
     private static Exception? ResetResponse(HttpContext context, ForwardExchange exchange)
     {
-        var failure = context.Features.Get<IForwarderErrorFeature>()?.Exception;
+        var failure = exchange.Failure ?? context.Features.Get<IForwarderErrorFeature>()?.Exception;
         context.Features.Set<IForwarderErrorFeature>(null);
         // What the forwarder set for the answer that is not given.
         context.Response.StatusCode = StatusCodes.Status200OK;
@@ -120,7 +119,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
         // Nothing but a connection that does not come about ends in a TimeoutException.
         if (failure?.InnerException is TimeoutException || (broken is not null && HttpAttempt.WasNotSent(broken)))
             return AttemptOutcome.NotSent;
-        return broken is not null && exchange is { Sent: not null, HasResponse: false }
+        return broken is not null && exchange is { WasSent: true, HasResponse: false }
             ? AttemptOutcome.Broken
             : AttemptOutcome.Unanswered;
     }
@@ -140,18 +139,20 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
     }
 
     /// <summary>Without TLS nothing negotiates a version. gRPC needs HTTP/2; whatever else comes over HTTP/2 without
-    /// TLS came to a port that speaks nothing else, and the owner's is like it. An upgrade stays one: over HTTP/2 it
-    /// would be a CONNECT, which an endpoint for GET does not take.</summary>
+    /// TLS came to a port that speaks nothing else, and the owner's is like it.</summary>
+    private static bool NeedsPriorKnowledge(HttpRequest request, ForwardTarget target, bool isCleartextHttp2) =>
+        target.Address.StartsWith("http:", StringComparison.OrdinalIgnoreCase)
+        && (isCleartextHttp2 || (HttpProtocol.IsHttp2(request.Protocol) && GrpcCall.Is(request)));
+
+    /// <summary>An upgrade stays one: over HTTP/2 it would be a CONNECT, which an endpoint for GET does not take.
+    /// </summary>
     private static ForwarderRequestConfig ConfigOf(HttpContext context, ForwardTarget target, bool isCleartextHttp2)
     {
-        var request = context.Request;
-        var needsPriorKnowledge = target.Address.StartsWith("http:", StringComparison.OrdinalIgnoreCase)
-            && (isCleartextHttp2 || (HttpProtocol.IsHttp2(request.Protocol) && GrpcCall.Is(request)));
         var isUpgrade = context.Features.Get<IHttpUpgradeFeature>()?.IsUpgradableRequest == true;
         return new ForwarderRequestConfig
         {
             Version = isUpgrade ? HttpVersion.Version11 : HttpVersion.Version20,
-            VersionPolicy = needsPriorKnowledge
+            VersionPolicy = NeedsPriorKnowledge(context.Request, target, isCleartextHttp2)
                 ? HttpVersionPolicy.RequestVersionExact
                 : HttpVersionPolicy.RequestVersionOrLower,
             ActivityTimeout = Timeout.InfiniteTimeSpan,

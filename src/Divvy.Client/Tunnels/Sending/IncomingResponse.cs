@@ -1,19 +1,16 @@
 using System.Buffers.Binary;
-using System.Globalization;
-using System.Net;
 using Divvy.Client.IO;
 
 namespace Divvy.Client.Tunnels.Sending;
 
 /// <summary>A response that comes out of a tunnel: the length of its head in four bytes, the head, and the body, as
 /// which it is read. Thread-safe for the tunnel and one reader.</summary>
-internal sealed class IncomingResponse(Tunnel tunnel, uint number, HttpRequestMessage request) : SequentialStream
+internal sealed class IncomingResponse(Tunnel tunnel, uint number) : SequentialStream
 {
     private const int MaxUnreadBytes = sizeof(int) + TunnelProtocol.MaxResponseHeadBytes + TunnelProtocol.WindowBytes;
 
     private readonly Lock gate = new();
-    private readonly TaskCompletionSource<HttpResponseMessage> head =
-        new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<IncomingHead> head = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private CancellationTokenRegistration cancellation;
     private TaskCompletionSource? arrival;
@@ -24,7 +21,7 @@ internal sealed class IncomingResponse(Tunnel tunnel, uint number, HttpRequestMe
     private bool isComplete;
     private string? failure;
 
-    public Task<HttpResponseMessage> WaitAsync(CancellationToken cancellationToken)
+    public Task<IncomingHead> WaitAsync(CancellationToken cancellationToken)
     {
         var registration = cancellationToken.UnsafeRegister(
             static (state, token) => ((IncomingResponse)state!).GiveUp(token), this);
@@ -77,7 +74,7 @@ internal sealed class IncomingResponse(Tunnel tunnel, uint number, HttpRequestMe
             if (BinaryPrimitives.TryReadUInt32LittleEndian(bytes, out var length) && length <= end - sizeof(int))
             {
                 start = sizeof(int) + (int)length;
-                head.SetResult(Parse(new(bytes[sizeof(int)..start], recent)));
+                head.SetResult(new(new(bytes[sizeof(int)..start], recent), isComplete ? end - start : 0));
                 cancellation.Unregister();
             }
             else if (isComplete)
@@ -98,6 +95,17 @@ internal sealed class IncomingResponse(Tunnel tunnel, uint number, HttpRequestMe
         }
     }
 
+    /// <summary>Takes the unread part of the body, if all of it has come.</summary>
+    public bool TryTakeRest(out ReadOnlyMemory<byte> rest)
+    {
+        lock (gate)
+        {
+            rest = isComplete ? buffer.AsMemory(start..end) : default;
+            start += rest.Length;
+            return isComplete;
+        }
+    }
+
     public override async ValueTask<int> ReadAsync(Memory<byte> target, CancellationToken cancellationToken = default)
     {
         int count;
@@ -113,8 +121,11 @@ internal sealed class IncomingResponse(Tunnel tunnel, uint number, HttpRequestMe
 
     protected override void Dispose(bool disposing)
     {
-        tunnel.Cancel(number);
-        Fail("the response was disposed");
+        if (!Volatile.Read(ref isComplete))
+        {
+            tunnel.Cancel(number);
+            Fail("the response was disposed");
+        }
         base.Dispose(disposing);
     }
 
@@ -142,27 +153,5 @@ internal sealed class IncomingResponse(Tunnel tunnel, uint number, HttpRequestMe
                 ? (arrival = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task
                 : throw new HttpIOException(HttpRequestError.ResponseEnded, failure);
         }
-    }
-
-    private HttpResponseMessage Parse(HeadReader reader)
-    {
-        if (!int.TryParse(reader.ReadText(), NumberStyles.None, CultureInfo.InvariantCulture, out var status)
-            || status > 999 || reader.ReadText() is not { } reason || reason.AsSpan().ContainsAny('\r', '\n', '\0'))
-            throw new InvalidDataException("a tunneled response has an invalid status");
-        var response = new HttpResponseMessage((HttpStatusCode)status)
-        {
-            ReasonPhrase = reason.Length > 0 ? reason : null,
-            RequestMessage = request,
-            Content = new StreamContent(this),
-        };
-        var content = response.Content.Headers;
-        while (reader.TryReadHeader(out var name, out var value))
-        {
-            if (!response.Headers.TryAddWithoutValidation(name, value))
-                content.TryAddWithoutValidation(name, value);
-        }
-        if (isComplete && end > start && !content.NonValidated.Contains("Content-Length"))
-            content.TryAddWithoutValidation("Content-Length", (end - start).ToString(CultureInfo.InvariantCulture));
-        return response;
     }
 }

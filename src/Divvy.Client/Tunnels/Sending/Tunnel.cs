@@ -1,6 +1,4 @@
-using System.Buffers;
 using System.Buffers.Binary;
-using System.Net.Http.Headers;
 using Divvy.Client.Framing;
 using Divvy.Client.Overload;
 
@@ -51,24 +49,21 @@ internal sealed class Tunnel(Stream stream, TimeProvider time)
     }
 
     /// <summary>Null: nothing was sent, because the request is too large or the tunnel takes no more.</summary>
-    public Task<HttpResponseMessage>? TrySend(
-        HttpRequestMessage request, ReadOnlySpan<byte> body, CancellationToken cancellationToken)
+    public IncomingResponse? TrySend(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body)
     {
-        using var head = Scratch.Rent();
-        WriteHead(head, request);
-        if (head.Written.Length + body.Length > Frame.PieceBytes)
+        if (head.Length + body.Length > Frame.PieceBytes)
             return null;
         IncomingResponse response;
         lock (gate)
         {
             if (isRetired || responses.Count >= TunnelProtocol.MaxRequests)
                 return null;
-            response = new(this, ++last, request);
+            response = new(this, ++last);
             responses.Add(last, response);
             sentMs ??= time.NowMs();
-            writer.Write(FrameKind.Request, last, head.Written, body);
+            writer.Write(FrameKind.Request, last, head, body);
         }
-        return response.WaitAsync(cancellationToken);
+        return response;
     }
 
     public void Grant(uint number, int bytes)
@@ -126,27 +121,6 @@ internal sealed class Tunnel(Stream stream, TimeProvider time)
         news.ForEach(response => response.Fail("the instance sent an invalid response"));
         writer.Close();
         await stream.DisposeAsync().ConfigureAwait(false);
-    }
-
-    /// <summary>The headers are those that <see cref="SocketsHttpHandler"/> would send.</summary>
-    private static void WriteHead(IBufferWriter<byte> head, HttpRequestMessage request)
-    {
-        head.WriteText(request.Method.Method);
-        head.WriteText(request.RequestUri!.PathAndQuery);
-        if (!request.Headers.NonValidated.Contains("Host"))
-            head.WriteHeader("Host", request.RequestUri.Authority);
-        Write(request.Headers);
-        if (request.Content is { } content)
-            Write(content.Headers);
-        else if (request.Method.Method is not ("GET" or "HEAD" or "OPTIONS" or "DELETE"))
-            head.WriteHeader("Content-Length", "0");
-        head.EndHeaders();
-
-        void Write(HttpHeaders headers)
-        {
-            foreach (var (name, values) in headers.NonValidated)
-                head.WriteHeader(name, values.ToString());
-        }
     }
 
     private void RetireIfUnused()

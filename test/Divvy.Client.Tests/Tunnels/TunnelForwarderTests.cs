@@ -1,0 +1,94 @@
+using Divvy.Client.Tunnels.Serving;
+using Divvy.TestKit;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Divvy.Client.Tests.Tunnels;
+
+/// <summary>A forwarded request meets a fault. The result is the same with and without a tunnel.</summary>
+public sealed class TunnelForwarderTests
+{
+    [Theory]
+    [InlineData(true, "silence", "Unanswered False")]
+    [InlineData(false, "silence", "Unanswered False")]
+    [InlineData(true, "network", "Broken False")]
+    [InlineData(false, "network", "Broken False")]
+    [InlineData(true, "caller", null)]
+    [InlineData(false, "caller", null)]
+    public async Task Post_BeforeItsResponse_IsAbortedAtTheOwnerAndNotRetried(bool usesTunnels, string fault, string? outcome)
+    {
+        await using var fixture = await TunnelFixture.StartAsync();
+        var (client, arrived) = (await fixture.StartForwarderAsync(usesTunnels), new TaskCompletionSource<CancellationToken>());
+        fixture.Handler = async http =>
+        {
+            await http.Request.Body.CopyToAsync(Stream.Null);
+            arrived.SetResult(http.RequestAborted);
+            await Task.Delay(Timeout.Infinite, http.RequestAborted);
+        };
+        var sent = client.PostAsync("/t/", new StringContent("body"));
+        var aborted = await arrived.Task.Within("the request");
+
+        if (fault == "network")
+            fixture.Network.Break();
+        else if (fault == "caller")
+            client.CancelPendingRequests();
+
+        await Eventually.Until(IsAborted, "the abort");
+        if (outcome is not null)
+            (await (await sent.Within("the response")).Content.ReadAsStringAsync()).ShouldBe(outcome);
+
+        bool IsAborted()
+        {
+            if (fault == "silence")
+                fixture.Instance.Hosting.Time.Advance(TimeSpan.FromSeconds(1));
+            return aborted.IsCancellationRequested;
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Stream_ThatBreaks_SendsItsHeadersAheadAndDoesNotLookComplete(bool usesTunnels)
+    {
+        await using var fixture = await TunnelFixture.StartAsync();
+        var client = await fixture.StartForwarderAsync(usesTunnels);
+        fixture.Handler = async http =>
+        {
+            await http.Response.Body.FlushAsync();
+            await Task.Delay(Timeout.Infinite, http.RequestAborted);
+        };
+        using var response = await client.GetAsync("/t/", HttpCompletionOption.ResponseHeadersRead).Within("the headers");
+
+        fixture.Network.Break();
+
+        await Should.ThrowAsync<HttpRequestException>(() => response.Content.ReadAsStringAsync().Within("the end"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Body_AboveTheServersLimit_Gets413(bool usesTunnels)
+    {
+        await using var fixture = await TunnelFixture.StartAsync();
+        var client = await fixture.StartForwarderAsync(
+            usesTunnels, http => http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = 2);
+
+        ((int)(await client.PostAsync("/t/", new StringContent("body"))).StatusCode).ShouldBe(413);
+    }
+
+    [Theory]
+    [InlineData(16_384, 1, 100_000, true)]
+    [InlineData(16_385, 1, 100_000, false)]
+    [InlineData(16_384, 20_000, 100_000, false)]
+    [InlineData(16_384, 20_000, 100, false)]
+    public async Task Body_AtTheLimitsOfAFrame_ArrivesWhole(int bytes, int headerBytes, int repeatedBytes, bool isTunneled)
+    {
+        await using var fixture = await TunnelFixture.StartAsync(options => options.MaxRepeatedBytes = repeatedBytes);
+        var (client, body) = (await fixture.StartForwarderAsync(usesTunnels: true), new string('b', bytes));
+        fixture.Handler = async http => await http.Response.WriteAsync(
+            $"{http.Features is TunneledRequest} {await new StreamReader(http.Request.Body).ReadToEndAsync() == body}");
+        client.DefaultRequestHeaders.Add("X-Large", new string('h', headerBytes));
+
+        (await (await client.PostAsync("/t/", new StringContent(body))).Content.ReadAsStringAsync()).ShouldBe($"{isTunneled} True");
+    }
+}

@@ -171,7 +171,7 @@ public sealed class CoordinationServer : IAsyncDisposable
     public void MapAdmin(IEndpointRouteBuilder endpoints)
     {
         admin.Map(endpoints);
-        endpoints.MapOpenApi("/openapi/{documentName}.json").WithMetadata(AccessRule.ViewAny);
+        endpoints.MapGet("/openapi/{documentName}.json", OpenApiEndpoint.ServeAsync).WithMetadata(AccessRule.ViewAny);
     }
 
     /// <summary>Starts the loops and returns; it does not wait for the store, which may be down.</summary>

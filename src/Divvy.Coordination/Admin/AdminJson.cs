@@ -7,6 +7,7 @@ namespace Divvy.Coordination.Admin;
 /// <summary>The JSON of the admin API: camelCase; unknown members of a request are rejected, since they are typos
 /// settings.</summary>
 [JsonSourceGenerationOptions(
+    GenerationMode = JsonSourceGenerationMode.Metadata,
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow)]
 [JsonSerializable(typeof(CallerView))]

@@ -5,6 +5,7 @@ namespace Divvy.Coordination.Admin;
 
 /// <summary>The JSON of the routes for history and links, with the rules of <see cref="AdminJson"/>.</summary>
 [JsonSourceGenerationOptions(
+    GenerationMode = JsonSourceGenerationMode.Metadata,
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow)]
 [JsonSerializable(typeof(HistoryView))]

@@ -4,6 +4,7 @@ namespace Divvy.Coordination.Admin;
 
 /// <summary>The JSON of the routes for values, with the rules of <see cref="AdminJson"/>.</summary>
 [JsonSourceGenerationOptions(
+    GenerationMode = JsonSourceGenerationMode.Metadata,
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
     RespectNullableAnnotations = true,

@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
@@ -20,6 +21,7 @@ internal static class AssetFiles
         };
         (http.Response.Headers.CacheControl, http.Response.Headers.XContentTypeOptions) = ("no-cache", "nosniff");
         var version = new EntityTagHeaderValue($"\"{assembly.ManifestModule.ModuleVersionId:n}\"");
-        return Results.Stream(content, type, entityTag: version).ExecuteAsync(http);
+        return Results.Stream(new GZipStream(content, CompressionMode.Decompress), type, entityTag: version)
+            .ExecuteAsync(http);
     }
 }

@@ -1,7 +1,6 @@
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
-using Divvy.Coordination.Steps;
 using Divvy.Coordination.Timing;
 using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
@@ -43,15 +42,12 @@ internal sealed class NamespaceController(string space, ControllerServices servi
     /// delays.</summary>
     private const int MaxSettleDelays = 5;
 
-    /// <summary>The steps that are committed before the mirror has to show them. Otherwise a large plan keeps the
-    /// mirror, and with it every session, from its turn.</summary>
-    internal const int MaxStepsAhead = 1_000;
-
     /// <summary>From this size a plan gets a thread of its own: heartbeats need those of the pool meanwhile.</summary>
     private const int OwnThreadShards = 20_000;
 
     private readonly ChangeSignal changed = new();
     private readonly Reshaper reshaper = new(space, services);
+    private readonly PlanCommitter committer = new(space, services, DeadlineInterval);
     private readonly LoadPatience patience = new();
     private readonly MonotonicClock clock = new(services.Time);
     private volatile bool leads;
@@ -256,7 +252,7 @@ internal sealed class NamespaceController(string space, ControllerServices servi
         Report(decision, now);
         if (decision.Steps.Count > 0)
         {
-            return await CommitAsync(key, decision.Steps, cancellationToken).ConfigureAwait(false)
+            return await committer.CommitAsync(key, now, decision.Steps, cancellationToken).ConfigureAwait(false)
                 ? RoundOutcome.Stepped
                 : RoundOutcome.Deposed;
         }
@@ -281,7 +277,7 @@ internal sealed class NamespaceController(string space, ControllerServices servi
         {
             services.Metrics.StoreError("commit");
             services.Logger.CommitFailed(space, failure.Message);
-            await CatchUpAsync(cancellationToken).ConfigureAwait(false);
+            await committer.CatchUpAsync(cancellationToken).ConfigureAwait(false);
             return true;
         }
     }
@@ -307,81 +303,6 @@ internal sealed class NamespaceController(string space, ControllerServices servi
         Volatile.Write(ref lastPlanTookMs, (long)took.TotalMilliseconds);
         Volatile.Write(ref lastPlanMs, clock.NowMs);
         return decision;
-    }
-
-    /// <summary>False: this server does not lead any more.</summary>
-    private async Task<bool> CommitAsync(
-        LeaderKey key, IReadOnlyList<RecordStep> steps, CancellationToken cancellationToken)
-    {
-        try
-        {
-            foreach (var part in steps.Chunk(MaxStepsAhead))
-            {
-                var results = await services.Committer.CommitAsync(space, part, key, cancellationToken)
-                    .ConfigureAwait(false);
-                if (results.Any(result => result.Verdict == StepVerdict.NotLeader))
-                    return false;
-                var committed = results.Where(result => result.Verdict == StepVerdict.Committed)
-                    .Select(result => result.Revision).DefaultIfEmpty(Revision.None).Max();
-                await services.Mirror.WaitForAsync(committed, cancellationToken).ConfigureAwait(false);
-            }
-        }
-        catch (EtcdException failure)
-        {
-            services.Metrics.StoreError("commit");
-            services.Logger.CommitFailed(space, failure.Message);
-            if (failure.OutcomeUnknown)
-            {
-                await ResignAsync(key, cancellationToken).ConfigureAwait(false);
-                return false;
-            }
-            await CatchUpAsync(cancellationToken).ConfigureAwait(false);
-        }
-        return true;
-    }
-
-    /// <summary>A transaction with an unknown outcome may reach the store much later, after the next plan has spent its
-    /// budget. Deleting the leader key makes its guard fail.</summary>
-    private async Task ResignAsync(LeaderKey key, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            try
-            {
-                await services.Store.TxnAsync(EtcdTxn.If(key.Guard).Then(EtcdOp.Delete(key.Key)), cancellationToken)
-                    .ConfigureAwait(false);
-                return;
-            }
-            catch (EtcdException)
-            {
-                services.Metrics.StoreError("commit");
-                await Task.Delay(DeadlineInterval, services.Time, cancellationToken).ConfigureAwait(false);
-            }
-        }
-    }
-
-    /// <summary>Some steps of a commit that failed may have been done. A plan from a mirror that does not show them yet
-    /// would spend their part of the budget a second time.</summary>
-    private async Task CatchUpAsync(CancellationToken cancellationToken)
-    {
-        var newest = new GetOptions { KeysOnly = true, Limit = 1, SortBy = EtcdSort.ModRevision, Descending = true };
-        while (true)
-        {
-            try
-            {
-                var records = await services.Store
-                    .GetAsync(EtcdRange.Prefix(services.Layout.ShardPrefix(space)), newest, cancellationToken)
-                    .ConfigureAwait(false);
-                var revision = new Revision(records.First?.ModRevision ?? 0);
-                await services.Mirror.WaitForAsync(revision, cancellationToken).ConfigureAwait(false);
-                return;
-            }
-            catch (EtcdException)
-            {
-                services.Metrics.StoreError("commit");
-                await Task.Delay(DeadlineInterval, services.Time, cancellationToken).ConfigureAwait(false);
-            }
-        }
     }
 
     private void Report(RoundDecision decision, NamespaceSnapshot now)

@@ -33,7 +33,7 @@ public sealed class ScaleTests(StoreFixture stores, ITestOutputHelper output) : 
     [Theory, MemberData(nameof(Stores))]
     public async Task LargePlan_IsNotCommittedFarAheadOfTheMirror(StoreKind kind)
     {
-        const int Count = 3 * NamespaceController.MaxStepsAhead;
+        const int Count = 3 * PlanCommitter.MaxStepsAhead;
         await using var cluster = new TestCluster(stores, kind);
         var server = await cluster.AddServerAsync(
             options => options with { ControllerTtl = TimeSpan.FromMinutes(1) }, store => new LeadMeter(store, cluster));
@@ -42,7 +42,24 @@ public sealed class ScaleTests(StoreFixture stores, ITestOutputHelper output) : 
         await cluster.JoinAsync("only");
         await cluster.UntilAsync(space => space.Shards.Count == Count, "all records");
 
-        ((LeadMeter)server.Store).Leads.Max().ShouldBeLessThanOrEqualTo(NamespaceController.MaxStepsAhead);
+        ((LeadMeter)server.Store).Leads.Max().ShouldBeLessThanOrEqualTo(PlanCommitter.MaxStepsAhead);
+    }
+
+    [Theory, MemberData(nameof(Stores))]
+    public async Task LargePlan_WhenAnInstanceIsLost_IsGivenUpForANewOne(StoreKind kind)
+    {
+        const int Count = 3 * PlanCommitter.MaxStepsAhead;
+        await using var cluster = new TestCluster(stores, kind);
+        var server = await cluster.AddServerAsync(
+            options => options with { ControllerTtl = TimeSpan.FromMinutes(1) }, store => new InstanceKiller(store, cluster));
+        await server.Server.EnsureNamespaceAsync(TestCluster.Space, new NamespaceConfig { Shards = Count });
+
+        await cluster.JoinAsync("only");
+        await cluster.UntilAsync(space => space.Shards.Count > 0 && space.Instances.Count == 0, "the loss");
+        await cluster.JoinAsync("next");
+        await cluster.UntilAsync(space => space.Shards.Count == Count, "all records");
+
+        ((InstanceKiller)server.Store).Assigned.Distinct().Count().ShouldBeInRange(1, PlanCommitter.MaxStepsAhead);
     }
 
     [Theory, MemberData(nameof(Stores))]
@@ -82,6 +99,26 @@ public sealed class ScaleTests(StoreFixture stores, ITestOutputHelper output) : 
 
         await cluster.SettledAsync(1_000);
         await Task.WhenAll(joined.Skip(1).Select(instance => instance.UntilAsync(self => self.Active is 111 or 112, "its share")));
+    }
+
+    /// <summary>Ends the session of the instance "only" once it has shards, and notes all that were meant for it.</summary>
+    private sealed class InstanceKiller(IEtcdClient inner, TestCluster cluster) : DelegatingEtcdClient(inner)
+    {
+        public ConcurrentQueue<string> Assigned { get; } = [];
+
+        public override async Task<TxnResult> TxnAsync(EtcdTxn txn, CancellationToken cancellationToken = default)
+        {
+            var result = await base.TxnAsync(txn, cancellationToken);
+            var records = txn.ToRequest().Success.Select(one => one.RequestPut)
+                .Where(put => put?.Value.ToStringUtf8().Contains("\"only\"", StringComparison.Ordinal) == true).Select(put => put.Key.ToStringUtf8())
+                .Where(key => key.StartsWith(cluster.Layout.ShardPrefix(TestCluster.Space), StringComparison.Ordinal)).ToList();
+            records.ForEach(Assigned.Enqueue);
+            if (records.Count == 0)
+                return result;
+            await base.TxnAsync(EtcdTxn.If().Then(EtcdOp.Delete(cluster.Layout.Service(TestCluster.Space, new("only")))), cancellationToken);
+            await cluster.UntilAsync(space => !space.Instances.ContainsKey(new("only")), "the end of its session");
+            return result;
+        }
     }
 
     /// <summary>Notes after each transaction how many records the store has that the mirror lacks.</summary>

@@ -1,0 +1,99 @@
+using Divvy.Client.Etcd;
+using Divvy.Coordination.Mirror;
+using Divvy.Coordination.Steps;
+using Divvy.Core.Assignment;
+using Divvy.Core.Identity;
+
+namespace Divvy.Coordination.Control;
+
+/// <summary>Writes a controller's steps to the store, and waits until the mirror shows them.</summary>
+internal sealed class PlanCommitter(string space, ControllerServices services, TimeSpan retryAfter)
+{
+    /// <summary>The steps that are committed before the mirror has to show them. Otherwise a large plan keeps the
+    /// mirror, and with it every session, from its turn.</summary>
+    public const int MaxStepsAhead = 1_000;
+
+    /// <summary>False: this server does not lead any more.</summary>
+    public async Task<bool> CommitAsync(
+        LeaderKey key, NamespaceSnapshot planned, IReadOnlyList<RecordStep> steps, CancellationToken cancellationToken)
+    {
+        try
+        {
+            foreach (var part in steps.Chunk(MaxStepsAhead))
+            {
+                var results = await services.Committer.CommitAsync(space, part, key, cancellationToken)
+                    .ConfigureAwait(false);
+                if (results.Any(result => result.Verdict == StepVerdict.NotLeader))
+                    return false;
+                var committed = results.Where(result => result.Verdict == StepVerdict.Committed)
+                    .Select(result => result.Revision).DefaultIfEmpty(Revision.None).Max();
+                await services.Mirror.WaitForAsync(committed, cancellationToken).ConfigureAwait(false);
+                // Its shards cannot wait for the rest of a large plan, which would also give it more.
+                if (part.Length == MaxStepsAhead && HasLostAnInstance(planned))
+                    break;
+            }
+        }
+        catch (EtcdException failure)
+        {
+            services.Metrics.StoreError("commit");
+            services.Logger.CommitFailed(space, failure.Message);
+            if (failure.OutcomeUnknown)
+            {
+                await ResignAsync(key, cancellationToken).ConfigureAwait(false);
+                return false;
+            }
+            await CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        }
+        return true;
+    }
+
+    /// <summary>A transaction with an unknown outcome may reach the store much later, after the next plan has spent its
+    /// budget. Deleting the leader key makes its guard fail.</summary>
+    private async Task ResignAsync(LeaderKey key, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                await services.Store.TxnAsync(EtcdTxn.If(key.Guard).Then(EtcdOp.Delete(key.Key)), cancellationToken)
+                    .ConfigureAwait(false);
+                return;
+            }
+            catch (EtcdException)
+            {
+                services.Metrics.StoreError("commit");
+                await Task.Delay(retryAfter, services.Time, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Some steps of a commit that failed may have been done. A plan from a mirror that does not show them yet
+    /// would spend their part of the budget a second time.</summary>
+    public async Task CatchUpAsync(CancellationToken cancellationToken)
+    {
+        var newest = new GetOptions { KeysOnly = true, Limit = 1, SortBy = EtcdSort.ModRevision, Descending = true };
+        while (true)
+        {
+            try
+            {
+                var records = await services.Store
+                    .GetAsync(EtcdRange.Prefix(services.Layout.ShardPrefix(space)), newest, cancellationToken)
+                    .ConfigureAwait(false);
+                var revision = new Revision(records.First?.ModRevision ?? 0);
+                await services.Mirror.WaitForAsync(revision, cancellationToken).ConfigureAwait(false);
+                return;
+            }
+            catch (EtcdException)
+            {
+                services.Metrics.StoreError("commit");
+                await Task.Delay(retryAfter, services.Time, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private bool HasLostAnInstance(NamespaceSnapshot planned)
+    {
+        var now = services.Mirror.Current.Get(space).Instances;
+        return planned.Instances.Any(one => now.GetValueOrDefault(one.Key)?.Ref != one.Value.Ref);
+    }
+}

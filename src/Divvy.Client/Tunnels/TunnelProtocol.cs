@@ -21,6 +21,10 @@ internal static class TunnelProtocol
     /// <summary>How much of a response's body may be sent before it is read.</summary>
     public const int WindowBytes = 128 * 1024;
 
+    /// <summary>Waits for a tunnel to open or to answer a ping, for half a second at most. Does not throw.</summary>
+    public static async Task WaitBrieflyAsync(Task ready, TimeProvider time) =>
+        await ready.WaitAsync(TimeSpan.FromSeconds(0.5), time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
     /// <summary>Whether a request without a body has <c>Content-Length: 0</c>, as from HttpClient.</summary>
     public static bool StatesLength(string method) => method is not ("GET" or "HEAD" or "OPTIONS" or "DELETE");
 

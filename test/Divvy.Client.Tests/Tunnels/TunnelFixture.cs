@@ -62,7 +62,7 @@ internal sealed class TunnelFixture : DisposableGroup
         var client = Own(new HttpClient(new SocketsHttpHandler { UseCookies = false }) { BaseAddress = new(app.Urls.Single()) });
         client.DefaultRequestHeaders.Host = "localhost";
         Handler = http => http.Response.WriteAsync($"{http.Features is TunneledRequest}");
-        await Eventually.Until(async () => await client.GetStringAsync("/t/") == $"{usesTunnels}", "an open tunnel");
+        (await client.GetStringAsync("/t/")).ShouldBe($"{usesTunnels}");
         return client;
     }
 

@@ -1,3 +1,4 @@
+using Divvy.Client.Tunnels.Sending;
 using Divvy.Client.Tunnels.Serving;
 using Divvy.TestKit;
 using Microsoft.AspNetCore.Http;
@@ -74,6 +75,38 @@ public sealed class TunnelForwarderTests
             usesTunnels, http => http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = 2);
 
         ((int)(await client.PostAsync("/t/", new StringContent("body"))).StatusCode).ShouldBe(413);
+    }
+
+    [Fact]
+    public async Task Request_AfterAPause_WaitsForThePing()
+    {
+        await using var fixture = await TunnelFixture.StartAsync();
+        var client = await fixture.StartForwarderAsync(usesTunnels: true);
+
+        fixture.Instance.Hosting.Time.Advance(TimeSpan.FromSeconds(2));
+
+        (await client.GetStringAsync("/t/")).ShouldBe("True");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Wait_ForASilentInstance_EndsAfterHalfASecond(bool wasOpen)
+    {
+        await using var fixture = await TunnelFixture.StartAsync();
+        var (host, authority) = (fixture.Instance.Hosting.Host, fixture.Sender.BaseAddress!.Authority);
+        var pool = new TunnelPool(host.Peers, "orders", () => host.Verifier.Credential, fixture.Time, default);
+        if (wasOpen)
+            (pool.Find(authority) ?? await pool.WaitAsync(authority)).ShouldNotBeNull();
+        fixture.Network.Freeze();
+        fixture.Time.Advance(TimeSpan.FromSeconds(2));
+        pool.Find(authority).ShouldBeNull();
+        var waiting = pool.WaitAsync(authority);
+
+        fixture.Time.Advance(TimeSpan.FromSeconds(0.5));
+
+        (await waiting.Within("the end of the wait")).ShouldBeNull();
+        pool.WaitAsync(authority).IsCompleted.ShouldBeTrue();
     }
 
     [Theory]

@@ -30,7 +30,8 @@ internal sealed class TunnelForwarder(ShardHost host)
     {
         var target = RawTarget.Of(context);
         if (!TunnelProtocol.IsPlain(target) || !Fits(context, exchange.Arrival, out var length)
-            || Find(address) is not { } tunnel)
+            || AuthorityOf(address) is not { } authority
+            || (tunnels.Find(authority) ?? await tunnels.WaitAsync(authority).ConfigureAwait(false)) is not { } tunnel)
             return null;
         using var link = context.RequestAborted.UnsafeRegister(
             static source => ((CancellationTokenSource)source!).Cancel(), attempt);
@@ -67,10 +68,10 @@ internal sealed class TunnelForwarder(ShardHost host)
 
     /// <summary>With TLS, HTTP/2 already shares one connection. An address with a path shares its port with other
     /// instances, behind a proxy.</summary>
-    private Tunnel? Find(string address) =>
+    private static string? AuthorityOf(string address) =>
         address.StartsWith(Scheme, StringComparison.Ordinal)
         && address.AsSpan(Scheme.Length).TrimEnd('/') is var authority && !authority.Contains('/')
-            ? tunnels.Find(authority.ToString())
+            ? authority.ToString()
             : null;
 
     /// <summary>The body must be one that can be read again, in case the tunnel does not take it.</summary>

@@ -8,7 +8,7 @@ namespace Divvy.Client.Tunnels.Sending;
 internal sealed class Tunnel(Stream stream, TimeProvider time)
 {
     /// <summary>A request that is sent to an instance that has vanished might have run, whereas a new connection to it
-    /// fails harmlessly. So requests use HTTP while the tunnel has been idle for this long, or has left a frame without
+    /// fails harmlessly. So the tunnel is not used while it has been idle for this long, or has left a frame without
     /// a reply for <see cref="SilentMs"/>, until a ping is answered.</summary>
     private const long IdleMs = 1_000;
 
@@ -30,7 +30,11 @@ internal sealed class Tunnel(Stream stream, TimeProvider time)
     private long heardMs = time.NowMs();
     private long? sentMs;
     private long? pingedMs;
+    private TaskCompletionSource? pong;
     private bool isRetired;
+
+    /// <summary>Ends when the last ping is answered, or is no longer worth waiting for.</summary>
+    public Task Pinging { get; private set; } = Task.CompletedTask;
 
     public bool IsUsable()
     {
@@ -39,8 +43,12 @@ internal sealed class Tunnel(Stream stream, TimeProvider time)
         {
             if (nowMs - heardMs <= IdleMs && !(nowMs - sentMs > SilentMs))
                 return !isRetired;
-            if (pingedMs is null)
+            if (pingedMs is null && !isRetired)
+            {
+                pong = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                Pinging = TunnelProtocol.WaitBrieflyAsync(pong.Task, time);
                 writer.Write(FrameKind.Ping, 0, default, default);
+            }
             if (nowMs - (pingedMs ??= nowMs) <= DeadMs)
                 return false;
         }
@@ -102,7 +110,10 @@ internal sealed class Tunnel(Stream stream, TimeProvider time)
             while (await stream.ReadAsync(incoming.Room).ConfigureAwait(false) is > 0 and var count)
             {
                 lock (gate)
+                {
                     (heardMs, sentMs, pingedMs) = (time.NowMs(), null, null);
+                    pong?.TrySetResult();
+                }
                 incoming.Came(count);
                 TakeAll();
             }
@@ -114,6 +125,7 @@ internal sealed class Tunnel(Stream stream, TimeProvider time)
         lock (gate)
         {
             isRetired = true;
+            pong?.TrySetResult();
             foreach (var response in responses.Values)
                 response.Fail(reason?.Message ?? "the instance closed the connection");
             responses.Clear();

@@ -19,35 +19,49 @@ internal sealed class TunnelPool(
     /// </summary>
     private static readonly TimeSpan askAgainAfter = TimeSpan.FromSeconds(30);
 
-    /// <summary>By host and port. Null: it is being opened, or was rejected.</summary>
-    private readonly ConcurrentDictionary<string, Tunnel?> tunnels = new(StringComparer.Ordinal);
+    /// <summary>By host and port. An entry has no tunnel while it is being opened, or after it was rejected.</summary>
+    private readonly ConcurrentDictionary<string, (Tunnel? Tunnel, Task Opening)> tunnels = new(StringComparer.Ordinal);
 
     /// <summary>Null: there is no usable tunnel. One is opened for later requests.</summary>
     public Tunnel? Find(string authority)
     {
-        if (tunnels.TryGetValue(authority, out var tunnel))
-            return tunnel?.IsUsable() == true ? tunnel : null;
-        if (!ended.IsCancellationRequested && tunnels.TryAdd(authority, null))
+        if (tunnels.TryGetValue(authority, out var known))
+            return known.Tunnel?.IsUsable() == true ? known.Tunnel : null;
+        if (ended.IsCancellationRequested)
+            return null;
+        var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (tunnels.TryAdd(authority, (null, TunnelProtocol.WaitBrieflyAsync(answered.Task, time))))
         {
             using (ExecutionContext.SuppressFlow())
-                _ = Task.Run(() => RunAsync(authority));
+                _ = Task.Run(() => RunAsync(authority, answered));
         }
         return null;
     }
 
-    private async Task RunAsync(string authority)
+    /// <summary>After <see cref="Find"/> has found none: waits briefly for one that is being opened or pinged. That
+    /// costs a burst of requests less than a connection for each.</summary>
+    public async Task<Tunnel?> WaitAsync(string authority)
+    {
+        if (tunnels.TryGetValue(authority, out var known))
+            await (known.Tunnel?.Pinging ?? known.Opening).ConfigureAwait(false);
+        return tunnels.ContainsKey(authority) ? Find(authority) : null;
+    }
+
+    private async Task RunAsync(string authority, TaskCompletionSource answered)
     {
         try
         {
             using var response = await AskAsync(authority).ConfigureAwait(false);
             if (response.StatusCode != HttpStatusCode.SwitchingProtocols)
             {
+                answered.SetResult();
                 await Task.Delay(askAgainAfter, time, ended).ConfigureAwait(false);
                 return;
             }
             var tunnel = new Tunnel(await response.Content.ReadAsStreamAsync(ended).ConfigureAwait(false), time);
             using var leaving = ended.Register(tunnel.Retire);
-            tunnels[authority] = tunnel;
+            tunnels[authority] = (tunnel, answered.Task);
+            answered.SetResult();
             await tunnel.RunAsync().ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException
@@ -58,6 +72,7 @@ internal sealed class TunnelPool(
         finally
         {
             tunnels.TryRemove(authority, out _);
+            answered.TrySetResult();
         }
     }
 

@@ -172,7 +172,10 @@ def keys(system):
         time.sleep(30)
         rested = cluster.megabytes()
         cluster.kill(2, gently=True)
-        return {"keys": stored, "MB at once": loaded, "MB after 30 s": rested, "restart, s": cluster.start(2)}
+        restarted = cluster.start(2)
+        time.sleep(10)
+        cluster.kill(1)
+        return {"keys": stored, "MB at once": loaded, "MB after 30 s": rested, "restart, s": restarted, "after kill -9, s": cluster.start(1)}
 
 
 def scale(_):

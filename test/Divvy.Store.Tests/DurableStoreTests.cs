@@ -66,6 +66,25 @@ public sealed class DurableStoreTests : IDisposable
         gone.Detail.ShouldBe("etcdserver: mvcc: required revision has been compacted");
     }
 
+    [Theory]
+    [InlineData(true, 100_000, true)]
+    [InlineData(true, 10_000, false)]
+    [InlineData(false, 100_000, false)]
+    public async Task Close_WithALongLog_ReplacesItWithASnapshot(bool snapshotsAtStop, int bytes, bool hasSnapshot)
+    {
+        await using (var store = Open(snapshotBytes: 1 << 20, snapshotsAtStop: snapshotsAtStop))
+        {
+            await using var channel = store.Connect();
+            await channel.PutAsync("a", new string('x', bytes));
+        }
+
+        new DirectoryInfo(Path.Combine(folder.Path, "member", "snap")).GetFiles("*.snap").Any(file => file.Length > bytes).ShouldBe(hasSnapshot);
+        await using var again = Open();
+        await using var after = again.Connect();
+        (await GetAsync(after, "a"))!.Value.Length.ShouldBe(bytes);
+        (await after.PutAsync("b", "1")).ShouldBe(3);
+    }
+
     [Fact]
     public async Task Open_WhileAnotherHoldsTheFolder_IsRefusedByName()
     {
@@ -154,12 +173,13 @@ public sealed class DurableStoreTests : IDisposable
         text.Split('\n').First(line => line.StartsWith(name + " ", StringComparison.Ordinal)).Split(' ')[1],
         System.Globalization.CultureInfo.InvariantCulture);
 
-    private EmbeddedStore Open(long snapshotBytes = 64 << 20, FailpointRegistry? failpoints = null) =>
+    private EmbeddedStore Open(long snapshotBytes = 64 << 20, FailpointRegistry? failpoints = null, bool snapshotsAtStop = false) =>
         EmbeddedStore.Open(new EmbeddedStoreOptions
         {
             Name = "test",
             DataDirectory = folder.Path,
             SnapshotBytes = snapshotBytes,
+            SnapshotsAtStop = snapshotsAtStop,
             Failpoints = failpoints ?? new FailpointRegistry(),
             Wal = new Store.Wal.WalOptions { SegmentSize = 1 << 20 },
         });

@@ -56,10 +56,10 @@ internal sealed partial class KeyIndex
             var history = this[position].ToHistory();
             if (stem.Length == 0)
                 stem = history.Key;
-            var run = PackedKey.Pack(history[0], stem);
-            // The last leaf grows faster: keys that arrive in order fill it at once.
+            var run = PackedKey.Pack(history[0], stem, stackalloc byte[PackedKey.MaxBytes]);
+            // Keys that arrive in order fill the last leaf at once.
             if (end + run.Length > packed.Length)
-                Compact(run.Length + (Next is null ? 3 * liveBytes : liveBytes / 4));
+                Compact(run.Length + (Next is null ? (Fanout - Count) * run.Length : liveBytes / 4));
             Release(position);
             slots[position] = Append(run);
         }
@@ -168,6 +168,7 @@ internal sealed partial class KeyIndex
         private void Compact(int moreBytes, byte[]? better = null)
         {
             var former = packed;
+            var buffer = better is null ? [] : new byte[PackedKey.MaxBytes];
             packed = liveBytes + moreBytes == 0 ? [] : new byte[liveBytes + moreBytes];
             end = liveBytes = 0;
             foreach (ref var slot in slots.AsSpan(0, Count))
@@ -175,7 +176,7 @@ internal sealed partial class KeyIndex
                 if (slot < 0)
                     continue;
                 var key = new PackedKey(former, slot, stem);
-                slot = Append(better is null ? key.Run : PackedKey.Pack(key.Unpack()[0], better));
+                slot = Append(better is null ? key.Run : PackedKey.Pack(key.Unpack()[0], better, buffer));
             }
             stem = better ?? stem;
         }

@@ -7,6 +7,8 @@ namespace Divvy.Consensus.Mvcc;
 /// </remarks>
 internal readonly struct PackedKey(byte[] octets, int start, byte[] stem)
 {
+    public const int MaxBytes = HeadBytes + byte.MaxValue + (4 * MaxNumberBytes) + MaxValueBytes;
+
     /// <summary>A larger value would gain little, and each read copies it.</summary>
     private const int MaxValueBytes = 1024;
 
@@ -23,22 +25,22 @@ internal readonly struct PackedKey(byte[] octets, int start, byte[] stem)
     public static bool Fits(KeyHistory history) =>
         history is { Count: 1, Key.Length: <= byte.MaxValue, Live: { Lease: 0, Octets.Length: <= MaxValueBytes } };
 
-    public static byte[] Pack(KeyRecord record, byte[] stem)
+    /// <summary>Writes the run into a buffer of <see cref="MaxBytes"/>, and returns it.</summary>
+    public static Span<byte> Pack(KeyRecord record, byte[] stem, Span<byte> buffer)
     {
-        var key = record.Key.Span;
+        var key = record.History.Key.AsSpan();
         var shared = key.CommonPrefixLength(stem);
-        Span<byte> numbers = stackalloc byte[4 * MaxNumberBytes];
-        var length = 0;
-        Write(record.ModRevision, numbers, ref length);
-        Write(record.SubRevision, numbers, ref length);
-        Write(record.ModRevision - record.CreateRevision, numbers, ref length);
-        Write(record.Version, numbers, ref length);
-        var size = HeadBytes + key.Length - shared + length + record.Octets.Length;
-        return
-        [
-            (byte)size, (byte)(size >> 8), (byte)shared, (byte)(key.Length - shared), .. key[shared..],
-            .. numbers[..length], .. record.Octets,
-        ];
+        key[shared..].CopyTo(buffer[HeadBytes..]);
+        var size = HeadBytes + key.Length - shared;
+        Write(record.ModRevision, buffer, ref size);
+        Write(record.SubRevision, buffer, ref size);
+        Write(record.ModRevision - record.CreateRevision, buffer, ref size);
+        Write(record.Version, buffer, ref size);
+        record.Octets.CopyTo(buffer[size..]);
+        size += record.Octets.Length;
+        (buffer[0], buffer[1]) = ((byte)size, (byte)(size >> 8));
+        (buffer[2], buffer[3]) = ((byte)shared, (byte)(key.Length - shared));
+        return buffer[..size];
     }
 
     /// <summary>Less than zero if <paramref name="key"/> comes before this key.</summary>

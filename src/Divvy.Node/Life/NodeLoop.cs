@@ -150,6 +150,7 @@ internal sealed class NodeLoop
             MaxLearners = Autopilot.MaxMembers,
             LearnerServesProcess = true,
             AppliesOnThreadPool = true,
+            SnapshotsAtStop = true,
             // The first start fills a segment, and every later start reads one.
             Wal = new() { SegmentSize = 16_000_000 },
             // A node knows the new leader at once, and the old one's shards wait for the end of its lease.

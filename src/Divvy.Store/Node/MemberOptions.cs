@@ -45,6 +45,9 @@ public abstract record MemberOptions
     /// Minimum: 4,096. Default: 64 MiB.</summary>
     public long SnapshotBytes { get; init; } = 64 << 20;
 
+    /// <summary>Whether a member that stops replaces a long log with a snapshot, to start again sooner.</summary>
+    internal bool SnapshotsAtStop { get; init; }
+
     /// <summary>The estimated size of all records above which puts are rejected. Compaction frees superseded records.
     /// Default: 2 GiB, as in etcd.</summary>
     public long QuotaBytes { get; init; } = 2L * 1024 * 1024 * 1024;

@@ -19,6 +19,9 @@ internal sealed class SnapshotUpkeep(
     MemberOptions options,
     ILogger logger)
 {
+    /// <summary>Writing more could outlast the time that a process has to stop.</summary>
+    private const long MaxBytesAtStop = 128 << 20;
+
     // Not disposed: it holds no resource, and who waits for it when the member stops is still to be told so.
     private readonly SemaphoreSlim writing = new(1, 1);
     private long bytes = folder?.Newest() is { } newest ? folder.SizeOf(newest.Name) : 0;
@@ -34,6 +37,11 @@ internal sealed class SnapshotUpkeep(
     /// half of what is written (Ongaro: Consensus: bridging theory and practice, 2014, section 5.1.2).</summary>
     private bool IsDue => folder is not null
         && replica.BytesSinceSnapshot >= Math.Max(options.SnapshotBytes, Interlocked.Read(ref bytes));
+
+    /// <summary>Replaying a log takes several times as long as loading a snapshot of its size.</summary>
+    private bool IsWorthItAtStop => options.SnapshotsAtStop && !replica.IsStopped && replica.DiskProblem is null
+        && Regular.Run.IsCompleted && AllocatedBytes <= MaxBytesAtStop
+        && replica.BytesSinceSnapshot >= Math.Max(options.SnapshotBytes, Interlocked.Read(ref bytes)) / 16;
 
     public void WriteWhenDue()
     {
@@ -90,6 +98,8 @@ internal sealed class SnapshotUpkeep(
     /// stopped.</summary>
     public async ValueTask StopAsync()
     {
+        if (IsWorthItAtStop)
+            await WriteQuietlyAsync().ConfigureAwait(false);
         stopping = true;
         await writing.WaitAsync().ConfigureAwait(false);
         writing.Release();

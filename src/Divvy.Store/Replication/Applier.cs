@@ -13,6 +13,9 @@ internal sealed class Applier(Replica replica, IReplicatedState state)
     /// <summary>Entries applied before their callers go on.</summary>
     private const int MaxBatch = 256;
 
+    /// <summary>A batch also ends at this size, because the state is locked for all of it.</summary>
+    private const int BatchBytes = 128 << 10;
+
     private readonly Queue<Item> queue = new();
     private readonly AppliedBatch batch = new();
     private readonly Queue<Completions> inline = new();
@@ -23,8 +26,16 @@ internal sealed class Applier(Replica replica, IReplicatedState state)
     public static bool WaitsForDisk(RaftReady ready) =>
         ready.Committed.Any(static entry => entry.Kind == EntryKind.Membership);
 
-    public void Enqueue(RaftReady ready) =>
-        Add(new Item(ready.Committed, null, null, null, WaitsForDisk(ready) ? ready.Number : 0));
+    public void Enqueue(RaftReady ready)
+    {
+        var (entries, afterReady) = (ready.Committed, WaitsForDisk(ready) ? ready.Number : 0);
+        for (int first = 0, end = 0; first < entries.Length; first = end)
+        {
+            for (var bytes = 0L; end < entries.Length && end - first < MaxBatch && bytes < BatchBytes; end++)
+                bytes += (long)entries[end].Size;
+            Add(new Item(entries.Slice(first, end - first), null, null, null, afterReady));
+        }
+    }
 
     public void Enqueue(LeadershipView leadership) => Add(new Item([], leadership, null, null));
 
@@ -89,26 +100,20 @@ internal sealed class Applier(Replica replica, IReplicatedState state)
 
     private void Apply(ImmutableArray<Entry> entries)
     {
-        for (var at = 0; at < entries.Length; at += MaxBatch)
-        {
-            var part = entries.Length <= MaxBatch
-                ? entries
-                : entries.Slice(at, Math.Min(MaxBatch, entries.Length - at));
-            batch.Clear();
-            var began = Stopwatch.GetTimestamp();
-            replica.Points.BeforeApply.Hit();
-            if (part.Any(static entry => entry.Kind == EntryKind.Membership))
-                replica.Points.BeforeApplyMembership.Hit();
-            state.Apply(part, batch);
-            replica.Observer?.Applied(part);
-            replica.ApplyTook(Stopwatch.GetElapsedTime(began));
-            replica.Points.BeforeCommit.Hit();
-            var bytes = 0L;
-            foreach (var entry in part)
-                bytes += (long)entry.Size;
-            Finish(replica.Applied(part[^1], bytes, batch));
-            replica.Points.AfterCommit.Hit();
-        }
+        batch.Clear();
+        var began = Stopwatch.GetTimestamp();
+        replica.Points.BeforeApply.Hit();
+        if (entries.Any(static entry => entry.Kind == EntryKind.Membership))
+            replica.Points.BeforeApplyMembership.Hit();
+        state.Apply(entries, batch);
+        replica.Observer?.Applied(entries);
+        replica.ApplyTook(Stopwatch.GetElapsedTime(began));
+        replica.Points.BeforeCommit.Hit();
+        var bytes = 0L;
+        foreach (var entry in entries)
+            bytes += (long)entry.Size;
+        Finish(replica.Applied(entries[^1], bytes, batch));
+        replica.Points.AfterCommit.Hit();
     }
 
     /// <summary>Lets callers go on: on the pool, or after the step where the replica has no threads.</summary>

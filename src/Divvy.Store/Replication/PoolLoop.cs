@@ -4,6 +4,10 @@ namespace Divvy.Store.Replication;
 /// which goes on with it, so nobody is woken. Its step must not wait for long.</summary>
 internal sealed class PoolLoop(Func<bool> step, Action<Exception> failed) : IWorkLoop, IThreadPoolWorkItem
 {
+    /// <summary>After this many steps it queues again. A long replay would otherwise keep the connections to the other
+    /// members from the pool until they time out.</summary>
+    internal const int StepsPerTurn = 8;
+
     private readonly Lock stepping = new();
     private volatile bool hasEnded;
 
@@ -27,12 +31,17 @@ internal sealed class PoolLoop(Func<bool> step, Action<Exception> failed) : IWor
     {
         try
         {
+            var steps = 0;
             for (var seen = Volatile.Read(ref wakes); seen > 0; seen = Interlocked.Add(ref wakes, -seen))
             {
                 lock (stepping)
                 {
                     while (!hasEnded && step())
                     {
+                        if (++steps < StepsPerTurn)
+                            continue;
+                        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+                        return;
                     }
                 }
             }

@@ -28,6 +28,23 @@ public sealed class PoolLoopTests
     }
 
     [Fact]
+    public async Task Work_OfManySteps_IsDoneInSeveralTurns()
+    {
+        // The pool clears an async local between two work items.
+        var (inTurn, seen, done) = (new AsyncLocal<int>(), new List<int>(), new TaskCompletionSource());
+        using var loop = new PoolLoop(() =>
+        {
+            seen.Add(++inTurn.Value);
+            return seen.Count < 100 || !done.TrySetResult();
+        }, failure.SetResult);
+
+        loop.Wake();
+
+        await done.Task.WaitAsync(patience);
+        seen.Max().ShouldBe(PoolLoop.StepsPerTurn);
+    }
+
+    [Fact]
     public async Task Dispose_DuringAStep_WaitsForItAndAllowsNoOther()
     {
         var (begun, steps) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), 0);

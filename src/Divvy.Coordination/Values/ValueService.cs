@@ -21,6 +21,7 @@ internal sealed class ValueService(
     private const int PageSize = 500;
 
     private readonly JointWrites joint = new(store, options.WriteDirectly);
+    private readonly ScanWindows windows = new(PageSize);
     private readonly HistoryTrimmer history = new(store, options.CompactAfterBytes);
 
     public async ValueTask<WriteValuesResponse> WriteAsync(WriteValuesRequest request, RpcServerContext context)
@@ -51,8 +52,13 @@ internal sealed class ValueService(
     {
         Require(StoreLayout.IsName(request.Namespace), "a namespace");
         Require(request.Hashes.Count <= ValueMethods.MaxChanges, $"at most {ValueMethods.MaxChanges} hashes");
+        return await ReadUpToAsync(request, windows.EndOf(request), context).ConfigureAwait(false);
+    }
+
+    private async Task<ReadValuesResponse> ReadUpToAsync(ReadValuesRequest request, ulong end, RpcServerContext context)
+    {
         var prefix = layout.ValuePrefix(request.Namespace);
-        var ranges = RangesOf(request, prefix).ToList();
+        var ranges = RangesOf(request, end, prefix).ToList();
         var limit = new GetOptions { Limit = PageSize };
         var read = EtcdTxn.If().Then(
         [
@@ -69,6 +75,8 @@ internal sealed class ValueService(
                     + " Divvy:Store:ConnectionString.");
         }
 
+        if (request.Hashes.Count == 0 && !windows.Learn(request, end, ranges.Count > 0 ? result.Range(2).Count : 0))
+            return await ReadUpToAsync(request, request.LastHash, context).ConfigureAwait(false);
         var page = PageOf(Enumerable.Range(2, ranges.Count).Select(result.Range), prefix);
         if (request.Shard.Length > 0)
             page.Stamp = ValueCodec.ReadStamp(result.Range(1).First is { } stamp ? stamp.Value.Span : default);
@@ -98,10 +106,10 @@ internal sealed class ValueService(
     }
 
     /// <summary>'0' follows the '/' behind a hash.</summary>
-    private static IEnumerable<EtcdRange> RangesOf(ReadValuesRequest request, string prefix) =>
+    private static IEnumerable<EtcdRange> RangesOf(ReadValuesRequest request, ulong lastHash, string prefix) =>
         from span in request.Hashes.Count > 0
             ? request.Hashes.Select(hash => (First: hash, Last: hash))
-            : [(First: request.FirstHash, Last: request.LastHash)]
+            : [(First: request.FirstHash, Last: lastHash)]
         let first = $"{span.First:x16}"
         let end = $"{span.Last:x16}0"
         where string.CompareOrdinal(request.From, end) < 0

@@ -3,7 +3,7 @@
 
 usage: bench/app/run.py build                      packs Divvy and publishes the applications
        bench/app/run.py ROW [RUNS [SYSTEM...]]     runs the systems in turns, 5 times by default, and prints the medians
-       bench/app/run.py all [RUNS]                 all rows, which takes about 90 minutes
+       bench/app/run.py all [RUNS]                 all rows, which takes about two hours
 
 start   from process start to the first response, with a new data directory and with an existing one
 http    64 connections to each of three processes in equal parts, 1,000 keys: the first 10 s, and warm
@@ -190,9 +190,10 @@ def size(system):
             for name, pattern in (("portable", "*.dll"), ("precompiled", "runtimes/**/*.dll"))}
 
 
-PEERS = [f"PEERS={APPS}/peers", "BURSTS=5", "WARM=1", "CLOSED=5", HERE.parent / "peers/run.sh", "f"]
+PEERS = [f"PEERS={APPS}/peers", "WARM=1", "CLOSED=5", HERE.parent / "peers/run.sh", "f"]
 # These take turns and print medians themselves. A command is followed by the number of runs, and by its arguments.
-SCRIPTS = {"calls": (PEERS, "calls orleans multiplex bare divvy"), "forward": (PEERS, "web-divvy web-orleans"),
+SCRIPTS = {"calls": (["BURSTS=5", *PEERS], "calls orleans multiplex bare divvy"),
+           "forward": (["BURSTS=15", *PEERS], "web-divvy web-orleans"),
            "gateway": ([f"DIVVY={ROOT}/divvy", HERE.parent / "gateway/compare.sh"], "3")}
 ROWS = {"start": (start, "divvy empty"), "http": (requests, "divvy orleans"), "rest": (rest, "divvy"), "keys": (keys, "divvy"),
         "writes": (writes, "divvy orleans-postgres orleans-memory"), "scale": (scale, "divvy"), "size": (size, "divvy")}

@@ -67,6 +67,16 @@ public sealed class ManualTimeProvider : TimeProvider
             elapsed = target > elapsed ? target : elapsed;
     }
 
+    /// <summary>Moves time forward at once, and then fires the timers that are due. With <see cref="Advance"/>, a
+    /// continuation on another thread can read any time along the way.</summary>
+    public void Jump(TimeSpan by)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
+        lock (gate)
+            elapsed += by;
+        Advance(TimeSpan.Zero);
+    }
+
     /// <summary>Waits until a timer is armed whose time left satisfies the condition.
     /// <exception cref="TimeoutException">None was, within <see cref="DefaultWait"/> of real
     /// time.</exception></summary>

@@ -53,6 +53,11 @@ internal sealed class AnswerDesk(
             var answer = await receiver.AnswerAsync(peer, request, both.Token).ConfigureAwait(false);
             lanes.Offer(OutgoingFrame.Of(FrameKind.Answer, number, 0, answer));
         }
+        catch (OperationCanceledException) when (limited.IsCancellationRequested)
+        {
+            // Both sides have the same timeout, and this response can arrive before the sender's timer fires.
+            Fail(number, $"its handler did not respond within {timeout.TotalSeconds:0.#} s");
+        }
         catch (Exception failure)
         {
             // Whatever it is belongs to the asker: the contract of AnswerAsync.

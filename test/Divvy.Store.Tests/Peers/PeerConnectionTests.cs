@@ -192,13 +192,18 @@ public sealed class PeerConnectionTests : PeerPairs
         host.Receiver.HasMessages.ShouldBeFalse();
     }
 
-    [Fact]
-    public async Task RequestAsync_NoAnswerInTime_SaysSo()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task RequestAsync_NoAnswerInTime_SaysSo(bool senderNoticesFirst)
     {
-        var time = new ManualTimeProvider();
-        var (first, second) = await PairAsync(
-            options => options with { DeadAfter = TimeSpan.FromHours(1), RequestTimeout = TimeSpan.FromMinutes(5) },
-            time);
+        static PeerTransportOptions Configure(PeerTransportOptions options) =>
+            options with { DeadAfter = TimeSpan.FromHours(1), RequestTimeout = TimeSpan.FromMinutes(5) };
+        var (time, stopped) = (new ManualTimeProvider(), new ManualTimeProvider());
+        await using var first = new PeerHost(1, Configure, senderNoticesFirst ? time : stopped);
+        await using var second = new PeerHost(2, Configure, senderNoticesFirst ? stopped : time);
+        first.Transport.SetPeers([second.Address]);
+        await first.Observer.NextConnectedAsync();
         var asked = new TaskCompletionSource();
         second.Receiver.Answer = async (_, _, cancellationToken) =>
         {
@@ -209,7 +214,8 @@ public sealed class PeerConnectionTests : PeerPairs
         var answer = first.Transport.RequestAsync(second.Id, default, default).AsTask();
         await Eventually.Within(asked.Task, "the request");
 
-        time.Advance(TimeSpan.FromMinutes(6));
+        await time.WaitForTimerAsync(TimeSpan.FromMinutes(5));
+        time.Jump(TimeSpan.FromMinutes(5));
 
         (await Should.ThrowAsync<PeerUnavailableException>(() => Eventually.Within(answer, "the end of the request")))
             .Message.ShouldContain("did not respond within 300 s");

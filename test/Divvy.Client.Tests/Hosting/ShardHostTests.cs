@@ -301,7 +301,7 @@ public sealed class ShardHostTests
         await Eventually.Until(() => fixture.Server.Streams > 0, "a registration");
         await fixture.Time.WaitForTimerAsync(left => left < TimeSpan.FromMilliseconds(60), "the pause after a refusal");
         fixture.Server.Refusal = null;
-        fixture.Time.Advance(TimeSpan.FromSeconds(4));
+        fixture.Time.Jump(TimeSpan.FromSeconds(4));
 
         await (await fixture.NextSessionAsync()).GrantAsync(100, ttlMs: 3000);
         await Eventually.Until(() => fixture.Host.Session == new SessionId(100), "a session");
@@ -315,7 +315,7 @@ public sealed class ShardHostTests
         fixture.Host.Start();
         (await fixture.NextSessionAsync()).Break();
         await fixture.Time.WaitForTimerAsync(left => left < TimeSpan.FromMilliseconds(60), "the pause after a failure");
-        fixture.Time.Advance(TimeSpan.FromSeconds(4));
+        fixture.Time.Jump(TimeSpan.FromSeconds(4));
 
         var stream = await fixture.NextSessionAsync();
         await stream.GrantAsync(100, ttlMs: 10_000);

@@ -118,7 +118,7 @@ public sealed class IssuerTests : IAsyncLifetime
         stream.IsUser.ShouldBeTrue("a change of the users file keeps the keys");
 
         issuer.Published = successor is null ? [] : [successor];
-        bench.Time.Advance(interval);
+        bench.Time.Jump(interval);
         await bench.Time.WaitForTimerAsync(interval);
 
         stream.IsUser.ShouldBeFalse();
@@ -170,7 +170,7 @@ public sealed class IssuerTests : IAsyncLifetime
         (await ShowAsync(issuer.Token(OnCall))).ShouldBe(200);
         issuer.Fault = http => http.Response.WriteAsync($$"""{"jwks_uri":"{{issuer.Url}}/certs","error":"busy"}""");
 
-        bench.Time.Advance(interval);
+        bench.Time.Jump(interval);
         await bench.Time.WaitForTimerAsync(interval);
 
         bench.Caller.IsUser.ShouldBeTrue();

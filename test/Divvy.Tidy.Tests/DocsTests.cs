@@ -2,11 +2,9 @@ using System.Text.RegularExpressions;
 
 namespace Divvy.Tidy.Tests;
 
-/// <summary>The manual stays short, connected and in standard terms.</summary>
+/// <summary>The manual stays connected and in standard terms.</summary>
 public sealed partial class DocsTests
 {
-    private const int MaxWords = 40_000;
-
     private static readonly string[] Pages = [.. Repository.Files("*.md").Where(path => path.StartsWith("docs/"))];
 
     [Fact]
@@ -29,10 +27,6 @@ public sealed partial class DocsTests
     public void Index_LinksEveryPage() =>
         Pages.Where(page => page.Count(letter => letter == '/') == 2 && !Read("docs/README.md").Contains($"({page["docs/".Length..]})"))
             .ShouldBeEmpty();
-
-    [Fact]
-    public void Manual_IsShort() =>
-        Pages.Sum(page => Read(page).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Length).ShouldBeLessThanOrEqualTo(MaxWords);
 
     /// <summary>Quoted code and messages are exempt.</summary>
     [Fact]

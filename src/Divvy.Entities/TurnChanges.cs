@@ -91,7 +91,7 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
             if (messages is not null)
                 NumberMessages(messages, Last(ValueNames.Outbox));
             if (events is not null)
-                NumberEvents(events, Last(ValueNames.Event));
+                EventLog.Append(context, transaction, new() { Type = type, Key = key }, events, Set);
             var bytes = 0;
             foreach (var (name, value) in values)
             {
@@ -130,19 +130,5 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
         }
 
         Set(ValueNames.Last, ValueNames.Outbox, new Counter { Value = last }, context.ExpiryAfter(positionLasts, key));
-    }
-
-    private void NumberEvents(List<ByteString> published, long last)
-    {
-        var (expiresMs, kept) = (context.ExpiryAfter(context.Options.EventRetention, key), context.Options.MaxEvents);
-        foreach (var value in published)
-        {
-            var name = ValueNames.Of(type, ValueNames.Event, ValueNames.Position(++last));
-            Set(name, new(value.ToByteArray(), expiresMs));
-            if (last > kept)
-                Delete(ValueNames.Event, ValueNames.Position(last - kept));
-        }
-
-        Set(ValueNames.Last, ValueNames.Event, new Counter { Value = last }, 0);
     }
 }

@@ -1,4 +1,5 @@
 using Divvy.Client.Hosting;
+using Divvy.Client.Overload;
 using Divvy.Core.Identity;
 
 namespace Divvy.Client.AspNetCore;
@@ -38,6 +39,9 @@ public sealed class Shard
     /// <summary>Whether this instance is a standby that serves a read. Its state was loaded by <c>PrepareAddAsync</c>,
     /// and it must not write.</summary>
     public bool IsReplica => admission.IsReplica;
+
+    /// <summary>The deadline of the call; null for an HTTP request.</summary>
+    internal Deadline? Deadline { get; init; }
 
     public override string ToString() => $"{host.Namespace}/{Id} generation {Generation}";
 }

@@ -5,6 +5,7 @@ using Divvy.Client.Calls.Server;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
+using Divvy.Client.Overload;
 using Divvy.Core.Hosting;
 using Divvy.Core.Routing;
 
@@ -26,8 +27,8 @@ internal static class LocalCall
     {
         if (method.TryCopyRequest(ref request, door.Options) is { } invalid)
             return RejectRequest(call, invalid, door.Options);
-        if (method.Authorization.Count > 0 && await door.AuthorizeLocalAsync().ConfigureAwait(false) is var rights
-            && !rights.Allows(method, isForwarded: false))
+        if (method.IsGuarded && await door.AuthorizeLocalAsync().ConfigureAwait(false) is var rights
+            && !method.Allows(rights, isForwarded: false, request))
         {
             call.Refuse(new CallRefusal(rights.DescribeForbidden()));
             return CallStatus.Forbidden;
@@ -125,7 +126,8 @@ internal static class LocalCall
             door.Host.EnterScope(ShardScope.Current, admission);
             try
             {
-                var reply = await method.InvokeAsync(door.Host, admission, key, request, ending.Token)
+                var deadline = new Deadline(door.Time, door.NowMs + (long)left.TotalMilliseconds);
+                var reply = await method.InvokeAsync(door.Host, admission, key, request, deadline, ending.Token)
                     .ConfigureAwait(false);
                 return admission.MayRelease() ? reply : throw new OwnershipLostException(admission.Shard);
             }

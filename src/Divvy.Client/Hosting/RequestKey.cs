@@ -41,6 +41,9 @@ internal sealed class RequestKey(string space, ShardAdmission admission, string?
     /// <summary>For work that a request may trigger, but that is no part of it.</summary>
     public static void Clear() => Ambient.Value = null;
 
+    /// <summary>Continues a request in another execution context.</summary>
+    public static void Restore(RequestKey? request) => Ambient.Value = request;
+
     public bool IsIn(ShardContext shard) => shard.Shard == admission.Shard && shard.Namespace == space;
 
     /// <summary>Explains why this request cannot use <paramref name="other"/>, and what to do instead.</summary>

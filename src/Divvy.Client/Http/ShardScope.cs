@@ -45,6 +45,12 @@ internal static class ShardScope
     /// handler. What it sends has the earliest stamp, so it waits for no request.</summary>
     public static IDisposable EnterMove() => Chain.Value = new Frame(null, default, null) { OuterStamp = 0 };
 
+    /// <summary>The current scope, for <see cref="Restore"/>.</summary>
+    public static object? Capture() => Chain.Value;
+
+    /// <summary>Continues a captured scope in another execution context.</summary>
+    public static void Restore(object? captured) => Chain.Value = (Frame?)captured;
+
     public static long? StampOf(string? chain) =>
         chain?.StartsWith(StampPrefix, StringComparison.Ordinal) == true
         && long.TryParse(

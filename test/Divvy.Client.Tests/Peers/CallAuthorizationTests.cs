@@ -77,7 +77,7 @@ public sealed class CallAuthorizationTests
     public void Allows_AForbiddenCall_OnlyIfAHostHasForwardedIt(bool isHost, bool isForwarded, bool isAllowed)
     {
         var method = new CallMethod<Add, long>(new Guarded()).AuthorizedAs(typeof(Guarded));
-        var rights = new CallerRights(new("ann", isHost, PeerPurpose.Connect, new(ByteString.Empty)), new HashSet<CallMethod> { method }, null);
+        var rights = new CallerRights(new("ann", isHost, PeerPurpose.Connect, new(ByteString.Empty)), new HashSet<CallGuard> { method }, null);
         rights.Allows(method, isForwarded).ShouldBe(isAllowed);
     }
 
@@ -87,7 +87,7 @@ public sealed class CallAuthorizationTests
         var time = new ManualTimeProvider();
         var verifier = new PeerVerifier(mayAcceptOlderPeers: true, time);
         var rights = new CallerRights(
-            new("ann", true, PeerPurpose.Connect, new(ByteString.Empty)), new HashSet<CallMethod>(), time.GetUtcNow().AddMinutes(5));
+            new("ann", true, PeerPurpose.Connect, new(ByteString.Empty)), new HashSet<CallGuard>(), time.GetUtcNow().AddMinutes(5));
         rights.IsCurrent(verifier, time).ShouldBeTrue();
         (rights with { Peer = null }).IsCurrent(verifier, time).ShouldBeFalse();
         time.Advance(TimeSpan.FromMinutes(5));

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Divvy.Client.Calls.Server;
 
-/// <summary>Evaluates the <c>[Authorize]</c> attributes of call handlers, once for each connection.
+/// <summary>Evaluates the <c>[Authorize]</c> attributes of call handlers and entities, once for each connection.
 /// Thread-safe.</summary>
 /// <remarks>The principal is what the application's authentication makes of the request that opens the connection,
 /// plus the claims of the peer's credential. Those alone do not count as a login.</remarks>
@@ -19,7 +19,11 @@ internal sealed class CallAuthorizer(IEnumerable<CallMethod> methods, IServicePr
     private const string UserClaim = "divvy:user";
     private const string RoleClaim = "divvy:role";
 
-    private readonly CallMethod[] guarded = [.. methods.Where(method => method.Authorization.Count > 0)];
+    private readonly CallGuard[] guarded =
+    [
+        .. methods.SelectMany(method => method.RequestGuards.Append(method))
+            .Where(guard => guard.Authorization.Count > 0),
+    ];
 
     /// <summary>Stops the application if a policy does not exist.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
@@ -46,7 +50,7 @@ internal sealed class CallAuthorizer(IEnumerable<CallMethod> methods, IServicePr
 
     public async Task<CallerRights> AuthorizeAsync(HttpContext context, PeerIdentity? peer)
     {
-        var forbidden = new HashSet<CallMethod>();
+        var forbidden = new HashSet<CallGuard>();
         var expiries = new List<DateTimeOffset?>();
         foreach (var method in guarded)
         {
@@ -77,7 +81,7 @@ internal sealed class CallAuthorizer(IEnumerable<CallMethod> methods, IServicePr
         new Claim(RoleClaim, peer.IsHost ? CredentialSignature.HostRole : CredentialSignature.ViewRole),
     ]);
 
-    private async Task<AuthorizationPolicy> PolicyOfAsync(CallMethod method)
+    private async Task<AuthorizationPolicy> PolicyOfAsync(CallGuard method)
     {
         var policies = services.GetService<IAuthorizationPolicyProvider>() ?? throw new InvalidOperationException(
             $"The handler of call '{method.Name}' has [Authorize]: call builder.Services.AddAuthorization().");

@@ -194,7 +194,7 @@ internal sealed class CallEndpoint : IPeerEndpoint, IDisposable
             : Options.MaxMessageBytes;
         var peer = RequestArrival.Of(context).Peer;
         var rights = Authorizer is null
-            ? new CallerRights(peer, FrozenSet<CallMethod>.Empty, null)
+            ? new CallerRights(peer, FrozenSet<CallGuard>.Empty, null)
             : await Authorizer.AuthorizeAsync(context, peer).ConfigureAwait(false);
         var line = new ServerConnection(this, await upgrade.UpgradeAsync().ConfigureAwait(false), most, rights);
         ticker.Add(line);

@@ -4,29 +4,30 @@ using Divvy.Client.AspNetCore;
 using Divvy.Client.AspNetCore.CacheLeases;
 using Divvy.Client.Framing;
 using Divvy.Client.Hosting;
-using Microsoft.AspNetCore.Authorization;
+using Divvy.Client.Overload;
 using Microsoft.Extensions.ObjectPool;
 
 namespace Divvy.Client.Calls.Server;
 
 /// <summary>One kind of call that this application answers.</summary>
-internal abstract class CallMethod(string name)
+internal abstract class CallMethod(string name) : CallGuard(name)
 {
-    public string Name => name;
-
-    /// <summary>The <c>[Authorize]</c> attributes that apply to its handler.</summary>
-    public IReadOnlyList<IAuthorizeData> Authorization { get; private set; } = [];
+    /// <summary>The guards with a policy that apply to only some of its requests.</summary>
+    public abstract IReadOnlyList<CallGuard> RequestGuards { get; }
 
     /// <summary>Its handler held up the reader of a line the last time: the next one runs beside it.</summary>
     public bool IsSlow { get; set; }
 
-    /// <summary>Applies the attributes of the handler's method and class, as ASP.NET Core does for an action.</summary>
+    /// <inheritdoc cref="CallGuard.Authorize"/>
     public CallMethod AuthorizedAs(params MemberInfo?[] members)
     {
-        var attributes = members.SelectMany(member => member?.GetCustomAttributes(inherit: true) ?? []).ToList();
-        Authorization = attributes.OfType<IAllowAnonymous>().Any() ? [] : [.. attributes.OfType<IAuthorizeData>()];
+        Authorize(members);
         return this;
     }
+
+    /// <summary>Whether a caller may make a call with this request.</summary>
+    public abstract bool Allows(
+        CallerRights rights, bool isForwarded, ReadOnlySpan<byte> payload, IShardCallSerializer serializer);
 
     /// <summary>Has the serializer learn its types; no handler runs.</summary>
     public abstract void WarmUp(IShardCallSerializer serializer);
@@ -45,6 +46,27 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
     private MessageCopier<TRequest>? requests;
     private MessageCopier<TReply>? replies;
 
+    /// <summary>Null: the same policy applies to all requests.</summary>
+    public IRequestGuards<TRequest>? Guards { get; init; }
+
+    public override IReadOnlyList<CallGuard> RequestGuards => Guards?.All ?? [];
+
+    public bool IsGuarded => Authorization.Count > 0 || RequestGuards.Count > 0;
+
+    public bool Allows(CallerRights rights, bool isForwarded, TRequest request)
+    {
+        var guards = Guards?.Of(request, isFromHost: rights.Peer is { IsHost: true }) ?? [];
+        return guards.Append(this).All(guard => rights.Allows(guard, isForwarded));
+    }
+
+    public override bool Allows(
+        CallerRights rights, bool isForwarded, ReadOnlySpan<byte> payload, IShardCallSerializer serializer)
+    {
+        if (RequestGuards.Count == 0 || rights.Forbidden.Count == 0)
+            return rights.Allows(this, isForwarded);
+        return ReadIfValid(payload, serializer, out var request) && Allows(rights, isForwarded, request);
+    }
+
     public CopyFailure? TryCopyRequest(ref TRequest request, ShardCallOptions options) =>
         (requests ??= new(options)).TryCopy(ref request);
 
@@ -54,9 +76,15 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
     /// <summary>Calls the handler. It may change what gateways keep copies of, so these are taken back first
     /// (R26).</summary>
     public ValueTask<TReply> InvokeAsync(
-        ShardHost host, ShardAdmission admission, string? key, TRequest request, CancellationToken cancellationToken)
+        ShardHost host,
+        ShardAdmission admission,
+        string? key,
+        TRequest request,
+        Deadline deadline,
+        CancellationToken cancellationToken)
     {
         RequestKey.Enter(host.Namespace, admission, key);
+        var shard = new Shard(host, admission, key) { Deadline = deadline };
         var hash = CacheLeaseMiddleware.HashOf(key);
         var taken = host.Copies.BeginWriteAsync(admission.Shard, hash, writer: null);
         // Asked once: it may complete at any moment.
@@ -66,9 +94,9 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
         try
         {
             if (awaited is null)
-                reply = handler.HandleAsync(new Shard(host, admission, key), request, cancellationToken);
+                reply = handler.HandleAsync(shard, request, cancellationToken);
             isRunning = !reply.IsCompleted || awaited is not null;
-            return isRunning ? FinishAsync(host, admission, key, request, awaited, reply, cancellationToken) : reply;
+            return isRunning ? FinishAsync(host, admission, shard, request, awaited, reply, cancellationToken) : reply;
         }
         finally
         {
@@ -96,11 +124,25 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
         return call;
     }
 
+    private static bool ReadIfValid(ReadOnlySpan<byte> payload, IShardCallSerializer serializer, out TRequest request)
+    {
+        try
+        {
+            request = IProtocolMessage.SerializerOf<TRequest>(serializer).Read<TRequest>(payload);
+            return true;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            request = default!;
+            return false;
+        }
+    }
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<TReply> FinishAsync(
         ShardHost host,
         ShardAdmission admission,
-        string? key,
+        Shard shard,
         TRequest request,
         Task? taken,
         ValueTask<TReply> reply,
@@ -114,12 +156,11 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
             // The session may have ended meanwhile (R19).
             if (!admission.MayRelease())
                 throw new OwnershipLostException(admission.Shard) { WasExecuted = false };
-            return await handler.HandleAsync(new Shard(host, admission, key), request, cancellationToken)
-                .ConfigureAwait(false);
+            return await handler.HandleAsync(shard, request, cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            host.Copies.EndWrite(admission.Shard, CacheLeaseMiddleware.HashOf(key));
+            host.Copies.EndWrite(admission.Shard, CacheLeaseMiddleware.HashOf(shard.Key));
         }
     }
 

@@ -6,7 +6,7 @@ namespace Divvy.Client.Calls.Server;
 /// <param name="Peer">Null: it has no credential, and was accepted as an older peer.</param>
 /// <param name="Forbidden">The calls whose authorization policy it does not meet.</param>
 /// <param name="Expires">When its login to the application ends; null: it has none, or that does not end.</param>
-internal sealed record CallerRights(PeerIdentity? Peer, IReadOnlySet<CallMethod> Forbidden, DateTimeOffset? Expires)
+internal sealed record CallerRights(PeerIdentity? Peer, IReadOnlySet<CallGuard> Forbidden, DateTimeOffset? Expires)
 {
     /// <summary>False: the caller has to connect again.</summary>
     public bool IsCurrent(PeerVerifier verifier, TimeProvider time) =>
@@ -14,8 +14,8 @@ internal sealed record CallerRights(PeerIdentity? Peer, IReadOnlySet<CallMethod>
         && (Expires is null || time.GetUtcNow() < Expires);
 
     /// <summary>An instance that forwards a call has checked its caller already.</summary>
-    public bool Allows(CallMethod method, bool isForwarded) =>
-        method.Authorization.Count == 0 || !Forbidden.Contains(method) || (isForwarded && Peer is { IsHost: true });
+    public bool Allows(CallGuard guard, bool isForwarded) =>
+        guard.Authorization.Count == 0 || !Forbidden.Contains(guard) || (isForwarded && Peer is { IsHost: true });
 
     public string DescribeForbidden() =>
         $"the caller (user '{Peer?.User}' of the servers) does not meet the handler's authorization policy";

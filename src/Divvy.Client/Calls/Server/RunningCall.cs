@@ -102,7 +102,8 @@ internal sealed class RunningCall<TRequest, TReply> : RunningCall
     {
         try
         {
-            reply = method.InvokeAsync(Line.Host, Admission, Key, request, Token).GetAwaiter();
+            var deadline = new Deadline(Line.Door.Time, DueMs);
+            reply = method.InvokeAsync(Line.Host, Admission, Key, request, deadline, Token).GetAwaiter();
         }
         catch (Exception failure)
         {

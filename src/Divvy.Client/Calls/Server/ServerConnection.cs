@@ -220,7 +220,7 @@ internal sealed class ServerConnection : ITicked
             Refuse(number, CallStatus.UnknownMethod, new CallRefusal(Door.DescribeUnknown(head.Method)));
             return true;
         }
-        if (TryForbid(number, method, head.IsForwarded) || TryShed(number, head.LeftMs))
+        if (TryForbid(number, method, head.IsForwarded, payload) || TryShed(number, head.LeftMs))
             return true;
         if (Door.TryEnter(head.Shard, out var place) is not { } admission)
         {
@@ -240,7 +240,7 @@ internal sealed class ServerConnection : ITicked
         return Run(call, isInline: !method.IsSlow);
     }
 
-    private bool TryForbid(uint number, CallMethod method, bool isForwarded)
+    private bool TryForbid(uint number, CallMethod method, bool isForwarded, ReadOnlySpan<byte> payload)
     {
         if (!rights.IsCurrent(Host.Verifier, Door.Time))
         {
@@ -249,7 +249,7 @@ internal sealed class ServerConnection : ITicked
             Refuse(number, CallStatus.NotExecuted, new CallRefusal("the credentials of its connection have expired"));
             return true;
         }
-        if (rights.Allows(method, isForwarded))
+        if (method.Allows(rights, isForwarded, payload, Door.Options.Serializer))
             return false;
         Refuse(number, CallStatus.Forbidden, new CallRefusal(rights.DescribeForbidden()));
         return true;

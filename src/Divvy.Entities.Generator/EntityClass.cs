@@ -53,6 +53,23 @@ internal sealed class EntityClass
 
     public static bool IsToken(ITypeSymbol type) => Is(type, "System.Threading", "CancellationToken");
 
+    /// <summary>The attribute that makes a parameter a service; null: it is an argument or the token.</summary>
+    public static AttributeData? ServiceAttributeOf(IParameterSymbol parameter) =>
+        parameter.GetAttributes().FirstOrDefault(attribute =>
+            Is(attribute.AttributeClass, "Microsoft.Extensions.DependencyInjection", "FromKeyedServicesAttribute")
+            || attribute.AttributeClass?.AllInterfaces.Any(one => one.Name == "IFromServiceMetadata") == true);
+
+    /// <summary>The parameters whose values a caller sends.</summary>
+    public static List<IParameterSymbol> ArgumentsOf(IMethodSymbol method) =>
+        [.. method.Parameters.Where(one => !IsToken(one.Type) && ServiceAttributeOf(one) is null)];
+
+    /// <summary>Whether the method, or one that it overrides, has <c>[Authorize]</c> or <c>[AllowAnonymous]</c>.
+    /// </summary>
+    public static bool HasAuthorization(IMethodSymbol method) =>
+        Declarations(method).SelectMany(one => one.GetAttributes())
+            .SelectMany(attribute => attribute.AttributeClass?.AllInterfaces ?? [])
+            .Any(one => one.Name is "IAuthorizeData" or "IAllowAnonymous");
+
     public static bool IsTask(ITypeSymbol type) => Is(type, "System.Threading.Tasks", "Task", "ValueTask");
 
     /// <summary>What a caller receives; null: nothing.</summary>

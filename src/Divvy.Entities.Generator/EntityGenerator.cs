@@ -32,9 +32,10 @@ public sealed class EntityGenerator : IIncrementalGenerator
             || context.Node != type.DeclaringSyntaxReferences.Select(part => part.GetSyntax(cancellationToken))
                 .First(part => part is ClassDeclarationSyntax { BaseList: not null }))
             return ("", null, ImmutableArray<Diagnostic>.Empty);
-        var problems = EntityRules.Check(entity).ToImmutableArray();
+        var uses = new StateUse(context.SemanticModel, cancellationToken);
+        var problems = EntityRules.Check(entity, uses).ToImmutableArray();
         var isValid = problems.All(problem => problem.Severity != DiagnosticSeverity.Error);
         var file = $"{type.ToDisplayString().Replace("@", "")}.g.cs";
-        return (file, isValid ? EntitySource.Write(entity) : null, problems);
+        return (file, isValid ? EntitySource.Write(entity, uses) : null, problems);
     }
 }

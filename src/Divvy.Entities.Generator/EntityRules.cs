@@ -15,16 +15,18 @@ internal static class EntityRules
 
     private static readonly DiagnosticDescriptor invalidName = Rule("DIVVY003", "The name cannot be used", "'{0}' {1}");
 
-    private static readonly DiagnosticDescriptor authorized = Rule(
-        "DIVVY004", "Entities do not check authorization",
-        "[Authorize] has no effect on '{0}': put it on the endpoint that calls the entity");
-
     private static readonly DiagnosticDescriptor notStored = Rule(
         "DIVVY005", "The member is not stored",
         "'{0}' is not stored, and is lost whenever the entity leaves memory: move it into State",
         DiagnosticSeverity.Warning);
 
-    public static IEnumerable<Diagnostic> Check(EntityClass entity)
+    private static readonly DiagnosticDescriptor flushAfterChange = Rule(
+        "DIVVY006", "FlushAsync does not store the current turn",
+        "'{0}' calls FlushAsync after a change, which is stored only when the method returns: give the other system"
+            + " TurnId as its idempotency key, or reveal the change in a later turn",
+        DiagnosticSeverity.Warning);
+
+    public static IEnumerable<Diagnostic> Check(EntityClass entity, StateUse uses)
     {
         var type = entity.Type;
         if (ProblemOf(type) is { } problem)
@@ -39,8 +41,12 @@ internal static class EntityRules
                 yield return Report(invalidName, method, clash);
         }
 
-        foreach (var symbol in entity.Own.Concat<ISymbol>(entity.Methods).Where(IsAuthorized))
-            yield return Report(authorized, symbol);
+        foreach (var method in entity.Own.SelectMany(own => own.GetMembers()).OfType<IMethodSymbol>())
+        {
+            if (uses.FindFlushAfterChange(method) is { } flush)
+                yield return Diagnostic.Create(flushAfterChange, flush, method.Name);
+        }
+
         foreach (var field in entity.Own.SelectMany(own => own.GetMembers()).OfType<IFieldSymbol>().Where(IsMutable))
             yield return Report(notStored, field.AssociatedSymbol ?? field);
     }
@@ -75,8 +81,8 @@ internal static class EntityRules
             return "is async void, so its turn would end at its first await";
         if (method.RefKind != RefKind.None || method.Parameters.Any(one => one.RefKind != RefKind.None))
             return "passes a value by reference";
-        var arguments = method.Parameters.Where(
-            one => !EntityClass.IsToken(one.Type) || one.Ordinal < method.Parameters.Length - 1);
+        var sent = method.Parameters.Where(one => EntityClass.ServiceAttributeOf(one) is null).ToList();
+        var arguments = sent.Where((one, index) => !EntityClass.IsToken(one.Type) || index < sent.Count - 1);
         return arguments.Select(one => one.Type).Append(EntityClass.ResultOf(method)).FirstOrDefault(IsUnserializable)
             is { } type
             ? $"passes a {type.ToDisplayString()}, which cannot be serialized"
@@ -100,9 +106,6 @@ internal static class EntityRules
             ? "has the name of another method: the methods of an entity cannot be overloaded"
             : null;
     }
-
-    private static bool IsAuthorized(ISymbol symbol) => symbol.GetAttributes()
-        .Any(attribute => attribute.AttributeClass?.AllInterfaces.Any(one => one.Name == "IAuthorizeData") == true);
 
     /// <summary>The parameters of a primary constructor are services.</summary>
     private static bool IsMutable(IFieldSymbol field) =>

@@ -7,8 +7,9 @@ namespace Divvy.Entities;
 /// <summary>An object for a key, whose public methods can be called from any process. Each run of a method is a turn.
 /// Turns of one entity run one at a time, in the order of arrival. A turn's changes to the state, its timers and its
 /// messages are stored together, or not at all if it throws.</summary>
-/// <remarks>The constructor can take services, from a scope that lasts while the object is in memory. The object is
-/// discarded when it is idle or a turn fails, so keep all data in <see cref="Entity{TState}.State"/>.</remarks>
+/// <remarks>The constructor can take services, and so can a parameter that is marked <c>[FromServices]</c>. Each turn
+/// has a scope of its own, and sees nothing ambient of its caller. The object can be discarded after any turn, so keep
+/// all data in <see cref="Entity{TState}.State"/>.</remarks>
 public abstract class Entity
 {
     /// <summary>The entity's key.</summary>
@@ -17,7 +18,24 @@ public abstract class Entity
     /// <summary>The time of the clock that timers use. A test can replace it.</summary>
     protected DateTimeOffset Now => Turn.Context.Now;
 
+    /// <summary>Identifies this turn. It is the same when the turn runs again after a crash or a failure, so pass it to
+    /// other systems as their idempotency key. Each occurrence of a timer has its own.</summary>
+    /// <exception cref="InvalidOperationException">The method is read-only.</exception>
+    protected Guid TurnId => Turn.Id;
+
+    /// <summary>The time for which this occurrence of a timer was scheduled, however late it runs. It is null if no
+    /// timer has caused the turn.</summary>
+    protected DateTimeOffset? DueAt => Turn.Source.IsCall ? null : Turn.Source.Identity.DueAt;
+
+    /// <summary>Whether the state can be changed without its setter.</summary>
+    internal virtual bool HasMutableState => false;
+
     private protected EntityTurn Turn => EntityTurn.Of(this);
+
+    /// <summary>Creates an identifier, for example the key of a new entity. Each run of this turn gets the same
+    /// identifiers in the same order.</summary>
+    /// <exception cref="InvalidOperationException">The method is read-only.</exception>
+    protected Guid NewId() => Turn.NewId();
 
     /// <summary>Sends a message: <c>Send&lt;Account&gt;(to).Deposit(5)</c>. It is stored with this turn and applied
     /// exactly once, after the earlier messages from this entity to the same one.</summary>
@@ -31,12 +49,17 @@ public abstract class Entity
     }
 
     /// <summary>Sets a timer that calls a method of this entity once: <c>Schedule&lt;Cart&gt;("expire",
-    /// TimeSpan.FromDays(1)).Clear()</c>. It replaces the timer with the same name.</summary>
+    /// TimeSpan.FromDays(1)).Clear()</c>. It replaces the timer with the same name. With
+    /// <see cref="Timeout.InfiniteTimeSpan"/> it never fires, so it only cancels that timer.</summary>
     /// <typeparam name="T">This entity's class.</typeparam>
     protected EntitySender<T> Schedule<T>(string name, TimeSpan dueIn)
-        where T : Entity => Schedule<T>(name, Now + dueIn);
+        where T : Entity => dueIn == Timeout.InfiniteTimeSpan
+            ? Turn.Changes.Begin<T>(_ => CancelTimer(name))
+            : Schedule<T>(name, Now + dueIn);
 
-    /// <inheritdoc cref="Schedule{T}(string, TimeSpan)"/>
+    /// <summary>Sets a timer that calls a method of this entity once, at a given time. It replaces the timer with the
+    /// same name.</summary>
+    /// <typeparam name="T">This entity's class.</typeparam>
     protected EntitySender<T> Schedule<T>(string name, DateTimeOffset dueAt)
         where T : Entity => Schedule<T>(name, dueAt, null);
 
@@ -51,11 +74,26 @@ public abstract class Entity
     }
 
     /// <summary>Cancels a timer, even if it is due and waits for its turn. An unknown name has no effect.</summary>
-    protected void CancelTimer(string name) => Turn.Changes.Delete(ValueNames.Timer, CheckName(name));
+    protected void CancelTimer(string name) => Turn.Changes.CancelTimer(CheckName(name));
 
-    /// <summary>Waits until the earlier turns are stored. Call it before you reveal the state to another system.
-    /// Replies, messages, events and calls to entities wait by themselves.</summary>
-    protected Task FlushAsync() => Turn.FlushAsync();
+    /// <summary>Waits until the earlier turns are stored. It does not store this turn, whose changes are lost if the
+    /// method fails or its process crashes. So call it before any change, and use <see cref="TurnId"/> where another
+    /// system needs a stable reference. Replies, messages, events and calls to entities wait by themselves.</summary>
+    protected Task FlushAsync()
+    {
+        var turn = Turn;
+        if (HasChangedIn(turn) && turn.Context.WarnedMethods.TryAdd(turn.Method!, true))
+            EntityLog.FlushAfterChange(turn.Context.Log, turn);
+        return turn.FlushAsync();
+    }
+
+    /// <summary>An object without services that holds the state between turns; null: there is no state.</summary>
+    internal virtual Entity? NewStateHolder() => null;
+
+    /// <summary>Continues with the state of another object of the same entity.</summary>
+    internal virtual void TakeStateOf(Entity other)
+    {
+    }
 
     internal virtual void Load(StateKey key, StoredValue? stored, ShardStoreOptions options)
     {
@@ -74,6 +112,9 @@ public abstract class Entity
         ShardTransaction.CheckText(name);
         return name;
     }
+
+    private bool HasChangedIn(EntityTurn turn) =>
+        !turn.IsReadOnly && (turn.Changes.HasOwnChanges || HasChanged(turn.StartState, turn.Context.Store));
 
     private EntitySender<T> Schedule<T>(string name, DateTimeOffset dueAt, Schedule? schedule)
         where T : Entity

@@ -9,6 +9,17 @@ public sealed class EntityClient
 
     internal EntityTransport Transport { get; }
 
+    /// <summary>Identifies the current HTTP request if its endpoint has <c>WithIdempotencyKey</c> and it has such a
+    /// key. It is the same when the request runs again, so pass it to other systems as their idempotency key. Otherwise
+    /// it is null.</summary>
+    public Guid? RequestId => KeyedRequest.Current?.Id;
+
+    /// <summary>Creates an identifier, for example the key of a new entity. In a turn, and in an HTTP request with an
+    /// idempotency key, each run gets the same identifiers in the same order. Elsewhere it is random.</summary>
+    public Guid NewId() => EntityTurn.Current is { IsRunning: true } turn
+        ? turn.NewId()
+        : KeyedRequest.Current?.NewId() ?? Guid.NewGuid();
+
     /// <summary>Gets a reference to an entity. Every key has one; it needs no creation.</summary>
     /// <param name="key">Case-sensitive, and at most 1,024 bytes as UTF-8.</param>
     public EntityRef<T> Get<T>(string key)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Divvy.Client.Calls;
 using Divvy.Client.Framing;
 using Divvy.Client.Storage;
@@ -29,6 +30,12 @@ internal sealed class EntityContext
     public required Func<bool> HasSession { get; init; }
 
     public required ILogger Log { get; init; }
+
+    /// <summary>The space for the namespace's request records.</summary>
+    public long MaxRecordBytes { get; init; } = long.MaxValue;
+
+    /// <summary>The methods whose use of <c>FlushAsync</c> has been logged.</summary>
+    public ConcurrentDictionary<EntityMethod, bool> WarnedMethods { get; } = [];
 
     public Pacer Timers => LazyInitializer.EnsureInitialized(ref field, () => new(Transport.Time));
 

@@ -7,13 +7,17 @@ namespace Divvy.Entities;
 /// <summary>A call to an entity failed. Unless <see cref="MayHaveRun"/> is true, it has changed nothing.</summary>
 public sealed class EntityException : Exception, IHttpFailure
 {
-    internal EntityException(string message, EntityReply reply, bool mayHaveRun)
-        : base(message) => (Reply, MayHaveRun) = (reply, mayHaveRun);
+    internal EntityException(string message, EntityReply reply, bool mayHaveRun, Exception? cause = null)
+        : base(message, cause)
+    {
+        Reply = reply;
+        MayHaveRun = mayHaveRun;
+    }
 
     public EntityFailure Failure => (EntityFailure)(Reply.Outcome - Outcome.MethodFailed);
 
-    /// <summary>Whether the call may have taken effect or still may, or its method has called other entities before it
-    /// failed. With an idempotency key it is safe to repeat.</summary>
+    /// <summary>Whether the call may have taken effect or still may, or its method has changed other entities, in this
+    /// run or in one before a crash. With an idempotency key it is safe to repeat.</summary>
     public bool MayHaveRun { get; }
 
     /// <summary>The message of the exception that the method threw, or the cause of another failure.</summary>
@@ -21,8 +25,9 @@ public sealed class EntityException : Exception, IHttpFailure
 
     (int Status, string Title)? IHttpFailure.Response => Failure switch
     {
-        EntityFailure.KeyReused => StatusCodes.Status422UnprocessableEntity,
-        EntityFailure.TooLarge => StatusCodes.Status413PayloadTooLarge,
+        EntityFailure.OutcomeUnknown => StatusCodes.Status504GatewayTimeout,
+        EntityFailure.KeyReused when !MayHaveRun => StatusCodes.Status422UnprocessableEntity,
+        EntityFailure.TooLarge when !MayHaveRun => StatusCodes.Status413PayloadTooLarge,
         _ when Reply.IsFault => 0,
         _ when MayHaveRun => StatusCodes.Status504GatewayTimeout,
         EntityFailure.Full => StatusCodes.Status507InsufficientStorage,

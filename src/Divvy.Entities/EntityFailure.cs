@@ -9,7 +9,8 @@ public enum EntityFailure
     /// <summary>The owner does not have the class or the method: it is not registered, or of another version.</summary>
     UnknownMethod,
 
-    /// <summary>The stored state or an argument does not match its type.</summary>
+    /// <summary>The stored state or an argument does not match its type, or the owner's version does not know an
+    /// argument.</summary>
     Unreadable,
 
     /// <summary>The call would wait for an entity that waits for it.</summary>
@@ -33,4 +34,11 @@ public enum EntityFailure
     /// <summary>The owner or its store did not respond within <see cref="EntityOptions.CallTimeout"/>, or rejected the
     /// call.</summary>
     Unavailable,
+
+    /// <summary>The method or endpoint ran again after a crash or failure, and did not make the calls that its earlier
+    /// run has made. Those calls may have taken effect.</summary>
+    OutcomeUnknown,
+
+    /// <summary>The calling process does not meet the <c>[Authorize]</c> policy of the class or method.</summary>
+    Forbidden,
 }

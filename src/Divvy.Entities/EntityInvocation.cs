@@ -10,8 +10,11 @@ public readonly struct EntityInvocation
     private readonly IShardCallSerializer serializer;
     private readonly Invocation invocation;
 
-    private EntityInvocation(IShardCallSerializer serializer, string method) =>
-        (this.serializer, invocation) = (serializer, new() { Method = method });
+    private EntityInvocation(IShardCallSerializer serializer, string method)
+    {
+        this.serializer = serializer;
+        invocation = new() { Method = method };
+    }
 
     public static EntityInvocation Of<T>(EntityRef<T> entity, string method)
         where T : Entity => new(entity.Transport.Serializer, method);
@@ -22,20 +25,36 @@ public readonly struct EntityInvocation
     public EntityInvocation With<TArgument>(TArgument argument)
     {
         invocation.Arguments.Add(serializer.ToBytes(argument));
+        invocation.DefaultArguments = 0;
+        return this;
+    }
+
+    /// <summary>Adds the argument of a parameter that has a default value.</summary>
+    public EntityInvocation WithOptional<TArgument>(TArgument argument, TArgument defaultValue)
+    {
+        var isDefault = EqualityComparer<TArgument>.Default.Equals(argument, defaultValue);
+        invocation.Arguments.Add(serializer.ToBytes(argument));
+        invocation.DefaultArguments = isDefault ? invocation.DefaultArguments + 1 : 0;
         return this;
     }
 
     public void Send<T>(EntitySender<T> entity)
         where T : Entity => entity.Add(invocation);
 
-    public Task CallAsync<T>(EntityRef<T> entity, bool isReadOnly, CancellationToken cancellationToken)
-        where T : Entity => StartAsync(entity, isReadOnly, cancellationToken).AsTask();
+    public async Task CallAsync<T>(EntityRef<T> entity, bool isReadOnly, CancellationToken cancellationToken)
+        where T : Entity
+    {
+        var call = CallOf(entity, isReadOnly);
+        ThrowIfFailed(call, await SendAsync(call, cancellationToken).ConfigureAwait(false));
+    }
 
     public async Task<TResult> QueryAsync<T, TResult>(
         EntityRef<T> entity, bool isReadOnly, CancellationToken cancellationToken)
         where T : Entity
     {
-        var reply = await StartAsync(entity, isReadOnly, cancellationToken).ConfigureAwait(false);
+        var call = CallOf(entity, isReadOnly);
+        var reply = await SendAsync(call, cancellationToken).ConfigureAwait(false);
+        ThrowIfFailed(call, reply);
         try
         {
             return reply.HasResult
@@ -45,12 +64,33 @@ public readonly struct EntityInvocation
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             var unreadable = EntityReply.Failed(Outcome.Unreadable, $"The result cannot be read. {failure.Message}");
-            throw new EntityException($"{entity}.{invocation.Method}: {unreadable.Error}", unreadable, true);
+            throw new EntityException($"{call}: {unreadable.Error}", unreadable, mayHaveRun: true);
         }
     }
 
-    private ValueTask<EntityReply> StartAsync<T>(EntityRef<T> entity, bool isReadOnly, CancellationToken cancellation)
-        where T : Entity => entity.Transport.CallAsync(
-            EntityType.Of<T>().Name, entity.Key, new() { Invocation = invocation }, isReadOnly, entity.IdempotencyKey,
-            cancellation);
+    /// <summary>The call belongs to the turn or the HTTP request that the current code runs for, if there is one.
+    /// </summary>
+    private static ValueTask<EntityReply> SendAsync(OutgoingCall call, CancellationToken cancellation)
+    {
+        if (EntityTurn.Current is ({ IsRunning: true } or { HasTimedOut: true }) and var turn)
+            return turn.CallAsync(call, cancellation);
+        return KeyedRequest.Current is { } request
+            ? request.CallAsync(call, cancellation)
+            : call.Transport.CallAsync(call, cancellation);
+    }
+
+    private static void ThrowIfFailed(OutgoingCall call, EntityReply reply)
+    {
+        if (!reply.IsDone)
+            throw new EntityException($"{call}: {reply.Cause}", reply, reply.MayHaveRun);
+    }
+
+    private OutgoingCall CallOf<T>(EntityRef<T> entity, bool isReadOnly)
+        where T : Entity
+    {
+        var call = new Call { Invocation = invocation };
+        if (!isReadOnly && entity.IdempotencyKey is { } key)
+            call.Once = new() { Name = ValueNames.Digest($"key/{key}") };
+        return new(entity.Transport, EntityType.Of<T>().Name, entity.Key, call, isReadOnly);
+    }
 }

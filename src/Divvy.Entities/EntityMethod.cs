@@ -1,3 +1,5 @@
+using System.Reflection;
+
 namespace Divvy.Entities;
 
 /// <summary>A method of an entity. Only generated code uses it.</summary>
@@ -7,6 +9,15 @@ public sealed class EntityMethod(string name, bool isReadOnly, Func<Entity, Enti
     private const int CheckEvery = 128;
 
     private int runs;
+
+    /// <summary>How many arguments it takes; null: an older generator has not stated it.</summary>
+    public int? ArgumentCount { get; init; }
+
+    /// <summary>The compiler has found that its code cannot change the state.</summary>
+    public bool IsPure { get; init; }
+
+    /// <summary>Null: it has no attributes about authorization.</summary>
+    public MethodInfo? Declaration { get; init; }
 
     internal string Name => name;
 
@@ -18,6 +29,10 @@ public sealed class EntityMethod(string name, bool isReadOnly, Func<Entity, Enti
     /// its own, and not the one that reads the calls of other keys.</summary>
     internal bool IsSlow { get; set; } = true;
 
-    /// <summary>Whether to check that this run leaves the state alone: all early ones, and then a sample.</summary>
+    /// <summary>A check has found that it changes the state although it seemed pure, for example through a property
+    /// that the serializer reads.</summary>
+    internal bool HasChangedState { get; set; }
+
+    /// <summary>Whether to check a run of a pure method: all early ones, and then a sample.</summary>
     internal bool IsDueForCheck() => (uint)++runs < CheckEvery || runs % CheckEvery == 0;
 }

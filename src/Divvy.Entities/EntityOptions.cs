@@ -3,6 +3,9 @@ namespace Divvy.Entities;
 /// <summary>Options for entities and their callers, bound to the <c>Divvy:Entities</c> configuration section.</summary>
 public sealed class EntityOptions
 {
+    /// <summary>How long a receipt outlasts its caller's patience. It covers clocks that differ, and pauses.</summary>
+    internal static readonly TimeSpan ReceiptMargin = TimeSpan.FromMinutes(2);
+
     /// <summary>The time limit for a call, including retries. Keep it above the session TTL, so that callers do not
     /// notice a crash of the owner. At most one hour. Default: 30 seconds.</summary>
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(30);
@@ -25,6 +28,11 @@ public sealed class EntityOptions
     /// <summary>How long an idempotency key is remembered. At most 30 days. Default: one hour.</summary>
     public TimeSpan IdempotencyRetention { get; set; } = TimeSpan.FromHours(1);
 
+    /// <summary>The space for the records of HTTP requests with an idempotency key, in bytes for the whole namespace.
+    /// Beyond it, requests with a new key get status 429. Default: 0, which means half of the space for values, or no
+    /// limit for values that are loaded on demand from a database.</summary>
+    public long MaxIdempotencyBytes { get; set; }
+
     /// <summary>How many events of an entity are kept for subscribers that resume. Default: 1,000.</summary>
     public int MaxEvents { get; set; } = 1000;
 
@@ -41,6 +49,10 @@ public sealed class EntityOptions
     /// <summary>Whether timers and messages wait, as they must during an export or import. Default: false.</summary>
     public bool IsPaused { get; set; }
 
+    /// <summary>How long a new call of a run waits until concurrent code has repeated the calls of earlier runs.
+    /// </summary>
+    internal TimeSpan RerunPatience { get; set; } = TimeSpan.FromSeconds(2);
+
     internal IEnumerable<string> Errors()
     {
         var (errors, least, month) = (new OptionErrors(), TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(30));
@@ -51,6 +63,7 @@ public sealed class EntityOptions
         errors.Positive(MaxOutbox);
         errors.Positive(MaxAttempts);
         errors.InRange(IdempotencyRetention, least, month);
+        errors.NotNegative(MaxIdempotencyBytes);
         errors.Positive(MaxEvents);
         errors.InRange(EventRetention, least, month);
         errors.NotNegative(IdleTimeout);

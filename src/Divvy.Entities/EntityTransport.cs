@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Divvy.Client.Calls;
 using Divvy.Client.Storage;
+using Divvy.Core.Identity;
 using Divvy.Entities.Protocol;
 
 namespace Divvy.Entities;
@@ -18,12 +19,26 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     private static readonly TimeSpan firstPause = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan longestPause = TimeSpan.FromMilliseconds(250);
 
+    private static readonly TimeSpan greetFor = TimeSpan.FromSeconds(1);
+
     private readonly ShardCaller caller = calls.ForEntities(options.CallTimeout);
-    private readonly CallSlots slots = new(calls.Router.Dice.NextInt64());
+    private readonly CallSlots slots = new(calls.Router.Dice.NextInt64(), calls.Router.Time);
     private readonly ConcurrentDictionary<(string Type, string Key, long After), Lazy<Task<EntityReply>>> polls = [];
     private volatile bool isDisposed;
+    private long sequence;
+    private Task? greeting;
 
     public string Namespace => calls.Router.Namespace;
+
+    /// <summary>Null: no server has named it yet.</summary>
+    public string? Cluster => calls.Router.Cluster;
+
+    public EntityOptions Options => options;
+
+    public OlderInstances OlderInstances { get; } = new(calls.Router.Time, options.IdempotencyRetention);
+
+    /// <summary>The slots of the calls of HTTP requests, whose receipts last as long as an idempotency key.</summary>
+    public CallSlots RequestSlots => LazyInitializer.EnsureInitialized(ref field, () => new(Dice.NextInt64(), Time));
 
     public IShardCallSerializer Serializer => calls.Options.Serializer;
 
@@ -40,43 +55,55 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         return [.. items.Take(MaxBatch).TakeWhile((one, index) => (left -= sizeOf(one)) >= 0 || index == 0)];
     }
 
-    /// <exception cref="EntityException">The call failed.</exception>
+    /// <summary>A number that is higher than all earlier ones of this process.</summary>
+    public long NextSequence() => Interlocked.Increment(ref sequence);
+
+    /// <summary>Sends a call that is not journaled. A failure is a reply too.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<EntityReply> CallAsync(
-        string type, string key, Call call, bool isReadOnly, string? idempotencyKey, CancellationToken cancellation)
+    public async ValueTask<EntityReply> CallAsync(OutgoingCall call, CancellationToken cancellation)
     {
-        var turn = EntityTurn.Current is { IsRunning: true } or { HasTimedOut: true } ? EntityTurn.Current : null;
-        turn?.Describe(call, Namespace, new() { Type = type, Key = key }, isReadOnly);
-        if (!isReadOnly)
+        var reply = call.IsReadOnly ? await ReadAsync(call, cancellation).ConfigureAwait(false) : null;
+        return reply is null or { Outcome: Outcome.NeedsSlot }
+            ? await WriteAsync(call, isResent: false, cancellation).ConfigureAwait(false)
+            : reply;
+    }
+
+    /// <summary>Sends a call without a slot, which the owner runs only if the method is read-only.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<EntityReply> ReadAsync(OutgoingCall call, CancellationToken cancellation)
+    {
+        var request = new EntityRequest { Type = call.Type, Call = call.Call };
+        var reply = await SendAsync(call.Key, request, cancellation).ConfigureAwait(false);
+        reply.MayHaveRun = false;
+        return reply;
+    }
+
+    /// <summary>Sends a call that takes effect once. It gets a slot unless it has one.</summary>
+    /// <param name="call">The call.</param>
+    /// <param name="isResent">An earlier run of the caller may have sent it.</param>
+    /// <param name="cancellation">Stops the wait.</param>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<EntityReply> WriteAsync(OutgoingCall call, bool isResent, CancellationToken cancellation)
+    {
+        var request = new EntityRequest { Type = call.Type, Call = call.Call, IsRetry = isResent };
+        CallSlots.Taken? slot = null;
+        if (call.Call.Page is "")
         {
-            call.Once = idempotencyKey is not null
-                ? new() { Name = ValueNames.Digest($"key/{idempotencyKey}") }
-                : call.Once ?? IdempotentRequest.Identify(type, key);
+            slot = slots.Take(call.Key, call.Call);
+            call.Call.PatienceMs = (long)options.CallTimeout.TotalMilliseconds;
         }
 
-        // The call reveals what earlier turns have changed (E3).
-        if (turn is not null)
-            await turn.FlushAsync().ConfigureAwait(false);
-        var request = new EntityRequest { Type = type, Call = call };
-        var reply = isReadOnly ? await SendAsync(key, request, cancellation).ConfigureAwait(false) : null;
-        if (reply is null or { Outcome: Outcome.NeedsSlot })
+        try
         {
-            var slot = slots.Take(key, call);
-            call.PatienceMs = (long)options.CallTimeout.TotalMilliseconds;
-            try
-            {
-                reply = await SendAsync(key, request, cancellation).ConfigureAwait(false);
-            }
-            finally
-            {
-                slots.Return(slot);
-            }
+            var reply = await SendAsync(call.Key, request, cancellation).ConfigureAwait(false);
+            reply.MayHaveRun |= request.IsRetry && !reply.IsDone && !reply.IsFault;
+            return reply;
         }
-
-        return reply.IsDone ? reply : throw new EntityException(
-            $"{type}/{key}.{call.Invocation.Method}: {reply.Cause}",
-            reply,
-            mayHaveRun: call.Page != "" && (reply.MayHaveRun || (request.IsRetry && !reply.IsFault)));
+        finally
+        {
+            if (slot is { } taken)
+                slots.Return(taken);
+        }
     }
 
     /// <summary>A failure is a reply too. Only cancellation throws.</summary>
@@ -84,19 +111,30 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     public async ValueTask<EntityReply> SendAsync(string key, EntityRequest request, CancellationToken cancellation)
     {
         var start = Time.GetTimestamp();
+        request.Protocol = EntityRequest.CurrentProtocol;
         try
         {
             var reply = await caller.CallAsync<EntityRequest, EntityReply>(key, request, cancellation)
                 .ConfigureAwait(false);
+            OlderInstances.Observe(reply.Protocol);
             return reply.Outcome == Outcome.Retry
                 ? await RetryAsync(key, request, reply, start, cancellation).ConfigureAwait(false)
                 : reply;
         }
         catch (ShardCallException failure)
         {
-            return new(ReplyOf(failure)) { MayHaveRun = request.IsRetry || failure.MayHaveRun };
+            var mayHaveRun = request.IsRetry || failure.MayHaveRun;
+            return new(ReplyOf(failure)) { MayHaveRun = mayHaveRun, Protocol = EntityRequest.CurrentProtocol };
         }
     }
+
+    /// <summary>Asks each owner for its protocol, once in the life of this process, so that
+    /// <see cref="OlderInstances"/> does not depend on the traffic so far.</summary>
+    public Task GreetOwnersAsync() => LazyInitializer.EnsureInitialized(ref greeting, () =>
+    {
+        var owners = calls.Router.Table.Entries.Where(entry => entry.Address is not null);
+        return Task.WhenAll(owners.DistinctBy(entry => entry.Address).Select(entry => GreetAsync(entry.Shard)));
+    });
 
     /// <summary>Waits for events. The subscribers of an entity that have seen the same events share one call.</summary>
     public Task<EntityReply> PollAsync(string type, string key, long after)
@@ -136,8 +174,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
             {
                 if (calls.Router.Table.Find(hash)?.Shard is { } shard)
                 {
-                    reply = await caller.CallShardAsync<EntityRequest, EntityReply>(
-                        shard, new() { Type = type, ListFrom = from }, cancellation).ConfigureAwait(false);
+                    reply = await SendListAsync(shard, type, from, cancellation).ConfigureAwait(false);
                 }
             }
             catch (ShardCallException failure)
@@ -169,8 +206,31 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
             EntityReply.Failed(Outcome.TooLarge, failure.Message),
         ShardCallFailure.UnknownCall => EntityReply.Failed(
             Outcome.UnknownMethod, $"The owner hosts no entities: call AddEntity. {failure.Message}"),
+        ShardCallFailure.Forbidden => EntityReply.Failed(Outcome.Forbidden, failure.Message),
         _ => EntityReply.Failed(Outcome.Unavailable, failure.Message),
     };
+
+    private ValueTask<EntityReply> SendListAsync(
+        ShardId shard, string type, string from, CancellationToken cancellation)
+    {
+        var request = new EntityRequest { Type = type, ListFrom = from, Protocol = EntityRequest.CurrentProtocol };
+        return caller.CallShardAsync<EntityRequest, EntityReply>(shard, request, cancellation);
+    }
+
+    /// <summary>Every version responds to a request for the page of keys after the last hash.</summary>
+    private async Task GreetAsync(ShardId shard)
+    {
+        using var patience = new CancellationTokenSource(greetFor, Time);
+        try
+        {
+            var reply = await SendListAsync(shard, "", $"{ulong.MaxValue:x16}", patience.Token).ConfigureAwait(false);
+            OlderInstances.Observe(reply.Protocol);
+        }
+        catch (Exception silent) when (silent is ShardCallException or OperationCanceledException)
+        {
+            // Its later requests and replies state its protocol.
+        }
+    }
 
     private async Task<EntityReply> RetryAsync(
         string key, EntityRequest request, EntityReply reply, long start, CancellationToken cancellation)
@@ -178,22 +238,25 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         var left = options.CallTimeout - Time.GetElapsedTime(start);
         using var late = new CancellationTokenSource(left > TimeSpan.Zero ? left : TimeSpan.Zero, Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        request.IsRetry = true;
         try
         {
             for (var failures = 1; reply.Outcome == Outcome.Retry; failures++)
             {
+                request.IsRetry |= !reply.HasNotBegun;
                 await PauseAsync(failures, both.Token).ConfigureAwait(false);
                 reply = await caller.CallAsync<EntityRequest, EntityReply>(key, request, both.Token)
                     .ConfigureAwait(false);
+                OlderInstances.Observe(reply.Protocol);
             }
 
             return reply;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return EntityReply.Failed(
-                Outcome.Unavailable, $"No result within {options.CallTimeout.TotalSeconds} s. {reply.Error}");
+            // The attempt that was cancelled may still run.
+            request.IsRetry = true;
+            var error = $"No result within {options.CallTimeout.TotalSeconds} s. {reply.Error}";
+            return new(EntityReply.Failed(Outcome.Unavailable, error)) { Protocol = EntityRequest.CurrentProtocol };
         }
     }
 }

@@ -1,6 +1,8 @@
+using System.Text;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Google.Protobuf;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Entities;
 
@@ -12,27 +14,25 @@ public sealed class EntityTurn
 
     private static readonly AsyncLocal<EntityTurn?> ambient = new();
 
-    private readonly CancellationToken caller;
-    private CancellationTokenSource? ending;
-    private CancellationTokenRegistration link;
-    private CallCounter? calls;
+    private TurnCancellation? cancellation;
+    private TurnCalls? calls;
     private TurnChanges? changes;
     private volatile Entity? entity;
+    private int createdIds;
 
     internal EntityTurn(
-        EntityContext context, OpenShard shard, string type, string key, ITurnSource source, CancellationToken token) =>
-        (Context, Shard, Type, Key, Source, caller) = (context, shard, type, key, source, token);
-
-    /// <summary>Cancelled when the turn times out, its caller gives up, or the shard is lost.</summary>
-    public CancellationToken CancellationToken
+        EntityContext context, OpenShard shard, string type, string key, ITurnSource source, TurnCaller caller)
     {
-        get
-        {
-            ending = new(Context.Options.TurnTimeout, Shard.Time);
-            link = caller.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), ending);
-            return ending.Token;
-        }
+        Context = context;
+        Shard = shard;
+        Type = type;
+        Key = key;
+        Source = source;
+        Caller = caller;
     }
+
+    /// <summary>Cancelled when the turn times out, the application cancels its call, or the shard is lost.</summary>
+    public CancellationToken CancellationToken => (cancellation ??= new(this)).Token;
 
     /// <summary>The turn whose method the current code runs in, or has run in.</summary>
     internal static EntityTurn? Current => ambient.Value;
@@ -45,7 +45,12 @@ public sealed class EntityTurn
 
     internal string Key { get; }
 
+    /// <summary>The entity, as the chain of a call names it.</summary>
+    internal string Address => $"{Context.Transport.Namespace}/{Type}/{Key}";
+
     internal ITurnSource Source { get; }
+
+    internal TurnCaller Caller { get; }
 
     /// <summary>Null: this instance does not host the class.</summary>
     internal HostedType? Hosted => field ??= Context.Types.GetValueOrDefault(Type);
@@ -59,15 +64,32 @@ public sealed class EntityTurn
 
     internal bool HasTimedOut { get; set; }
 
-    /// <summary>It has made a call that its own failure does not undo.</summary>
-    internal bool HasCalled => calls is not null;
+    /// <summary>Nobody wants its result any more, so its failure is not the method's.</summary>
+    internal bool IsCalledOff => Caller.HasLostShard || (Source.IsCall && Caller.HasCancelled);
 
-    internal bool WasCancelled => ending?.IsCancellationRequested == true;
+    internal bool WasCancelled => cancellation?.Token.IsCancellationRequested == true;
+
+    /// <summary>Null: neither this run nor an earlier one has made a call that is journaled.</summary>
+    internal TurnCalls? Calls => calls;
+
+    /// <summary>The scope of its services; null: it has not needed one.</summary>
+    internal AsyncServiceScope? Scope { get; private set; }
+
+    /// <summary>The services of this turn alone (E14 in docs/design/entities.md).</summary>
+    internal IServiceProvider Services => (Scope ??= Context.Services.CreateAsyncScope()).ServiceProvider;
+
+    /// <summary>The state at the turn's start, serialized; null: the class has none.</summary>
+    internal byte[]? StartState { get; set; }
 
     /// <summary>All that the turn has seen is stored when this batch is; null: it is already.</summary>
     internal WriteBatch? Dependency { get; set; }
 
     internal ByteString? Result { get; private set; }
+
+    /// <summary>The same in every run of the turn.</summary>
+    internal Guid Id => IsReadOnly
+        ? throw new InvalidOperationException($"{this} is marked [ReadOnly], so it has no identifier.")
+        : DerivedIds.Of(Encoding.UTF8.GetBytes($"{Key.Length}/{Address}/{Source.Identity.Lane}/{Source.Identity.Id}"));
 
     /// <summary>Null: it has changed nothing.</summary>
     internal TurnChanges? Staged => changes is { IsEmpty: false } ? changes : null;
@@ -93,6 +115,15 @@ public sealed class EntityTurn
     public T Argument<T>(int index, string name, T otherwise) =>
         index < Source.Invocation.Arguments.Count ? Argument<T>(index, name) : otherwise;
 
+    /// <summary>Resolves a parameter that is marked <c>[FromServices]</c> or <c>[FromKeyedServices]</c>.</summary>
+    public T Service<T>(object? key, bool isRequired)
+    {
+        var service = key is null ? Services.GetService(typeof(T)) : Services.GetKeyedService(typeof(T), key);
+        return service is not null || !isRequired
+            ? (T)service!
+            : throw new InvalidOperationException($"No service of type {typeof(T)} is registered for {this}.");
+    }
+
     public void Return<T>(T value) => Result = Context.Serializer.ToBytes(value);
 
     public override string ToString() => $"{Type}/{Key}.{Source.Invocation.Method}";
@@ -106,18 +137,32 @@ public sealed class EntityTurn
 
     internal StateKey KeyOf(string kind, string rest = "") => new(Key, ValueNames.Of(Type, kind, rest));
 
+    internal Guid NewId() => DerivedIds.Of(Id, Interlocked.Increment(ref createdIds));
+
+    /// <summary>Loads what earlier runs of the turn have called.</summary>
+    internal void Resume(scoped in ShardView view)
+    {
+        if (!IsReadOnly && Source.MayHaveRunBefore)
+            calls = TurnCalls.Resume(this, view);
+    }
+
     /// <summary>From here on, this flow of control runs the entity's method.</summary>
-    internal void Enter(Entity running) => (entity, ambient.Value) = HasTimedOut
-        ? throw new TimeoutException()
-        : (running, this);
+    internal void Enter(Entity running)
+    {
+        if (HasTimedOut)
+            throw new TimeoutException();
+        entity = running;
+        ambient.Value = this;
+    }
 
     internal void Leave()
     {
         entity = null;
-        link.Dispose();
-        // Its timer is left to cancel a method that is still running.
-        if (!HasTimedOut)
-            ending?.Dispose();
+        // A method that has timed out may still be running, and needs its token.
+        if (HasTimedOut)
+            cancellation?.Detach();
+        else
+            cancellation?.Dispose();
     }
 
     internal void DiscardChanges() => changes = null;
@@ -128,40 +173,53 @@ public sealed class EntityTurn
         return TurnChanges.CountOf(view.Ahead(KeyOf(ValueNames.Last, kind)));
     }
 
+    /// <summary>Waits until the earlier turns are stored.</summary>
     internal async Task FlushAsync()
     {
         if (Dependency is { } batch)
             await Shard.ConfirmAsync(batch, Key, default).ConfigureAwait(false);
     }
 
-    /// <summary>Completes a call that the method makes: its chain (E8), and the identity that makes it take effect once
-    /// if this turn runs again.</summary>
-    internal void Describe(Call call, string space, Address target, bool isReadOnly)
+    /// <summary>Makes a call for the method.</summary>
+    internal async ValueTask<EntityReply> CallAsync(OutgoingCall call, CancellationToken cancellationToken)
+    {
+        ThrowIfTimedOut();
+        if (IsReadOnly && !call.IsReadOnly)
+            throw new InvalidOperationException($"{this} is marked [ReadOnly], so it can call only such methods.");
+        AddChain(call);
+
+        // The call reveals what earlier turns have changed (E3).
+        await FlushAsync().ConfigureAwait(false);
+        ThrowIfTimedOut();
+        // A call that the method has not awaited can get here after the turn.
+        if (IsReadOnly || !IsRunning)
+            return await call.Transport.CallAsync(call, cancellationToken).ConfigureAwait(false);
+        var journaled = LazyInitializer.EnsureInitialized(ref calls, () => TurnCalls.Begin(this));
+        return await journaled.CallAsync(call, cancellationToken).ConfigureAwait(false);
+    }
+
+    internal void ThrowIfTimedOut()
     {
         if (HasTimedOut)
             throw Failure(Outcome.TimedOut, $"{this} has timed out, and must make no more calls.");
-        if (IsReadOnly && !isReadOnly)
-            throw new InvalidOperationException($"{this} is marked [ReadOnly], so it can call only such methods.");
-        var own = Context.Transport.Namespace;
-        call.Chain.AddRange(Source.Chain.Append($"{own}/{Type}/{Key}"));
-        if (call.Chain.Contains($"{space}/{target.Text}") || call.Chain.Count > MaxChain)
-        {
-            throw Failure(
-                Outcome.Cycle,
-                $"The calls {string.Join(" -> ", call.Chain)} -> {space}/{target.Text} would wait for each other, or"
-                    + $" are more than {MaxChain}. Use Send, or call a method of the same object directly.");
-        }
-
-        if (isReadOnly)
-            return;
-        var ((lane, id), number) = (Source.Identity, LazyInitializer.EnsureInitialized(ref calls).Next(target));
-        var name = ValueNames.Digest($"{number}/{call.Chain[^1]}/{lane}");
-        call.Once = new() { Name = name, Id = id, Generation = Shard.Shard.Generation.Value };
-        call.Once.IsLasting = Source.IsLasting;
     }
 
     private static EntityException Failure(Outcome outcome, string error) =>
         new(error, EntityReply.Failed(outcome, error), mayHaveRun: false);
+
+    /// <summary>Tells the callee which entities wait for it, and rejects a call to one of them (E8).</summary>
+    private void AddChain(OutgoingCall call)
+    {
+        var chain = call.Call.Chain;
+        chain.AddRange(Source.Chain.Append(Address));
+        if (chain.Contains(call.Target) || chain.Count > MaxChain)
+        {
+            throw Failure(
+                Outcome.Cycle,
+                $"The calls {string.Join(" -> ", chain)} -> {call.Target} would wait for each other, or"
+                    + $" are more than {MaxChain}. Use Send, or call a method of the same object directly.");
+        }
+    }
 
     private TurnChanges NewChanges() => new(Context, Type, Key);
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 
@@ -30,6 +31,8 @@ public abstract class Entity<TState> : Entity
         }
     }
 
+    internal override bool HasMutableState => RuntimeHelpers.IsReferenceOrContainsReferences<TState>();
+
     /// <summary>Deletes the stored state, and resets <see cref="State"/>. Timers and messages stay.</summary>
     protected void ClearState()
     {
@@ -51,6 +54,12 @@ public abstract class Entity<TState> : Entity
         options.Serializer.ToBytes(state) is var current && !current.Span.SequenceEqual(loaded)
         && options.Serializer.ToBytes(options.Serializer.Read<TState>(loaded)) != current
         && options.Serializer.ToBytes(state) == current;
+
+    internal override Entity NewStateHolder() => new StateHolder();
+
+    internal override void TakeStateOf(Entity other) => state = ((Entity<TState>)other).state;
+
+    private sealed class StateHolder : Entity<TState>;
 }
 
 /// <summary>An <see cref="Entity{TState}"/> that publishes events to live subscribers.</summary>

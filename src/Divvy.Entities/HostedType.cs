@@ -4,8 +4,9 @@ namespace Divvy.Entities;
 /// <param name="Type">Its description.</param>
 /// <param name="Class">The class.</param>
 /// <param name="Create">Creates an object.</param>
-/// <param name="HasServices">Its constructor has parameters, so each object needs a scope.</param>
-internal sealed record HostedType(EntityType Type, Type Class, Func<IServiceProvider, Entity> Create, bool HasServices)
+/// <param name="IsPerTurn">Its constructor takes a service that is not a singleton, so each turn needs an object of its
+/// own.</param>
+internal sealed record HostedType(EntityType Type, Type Class, Func<IServiceProvider, Entity> Create, bool IsPerTurn)
 {
     /// <summary>A new state. One that differs from it, for example by a random identifier, is stored even if its turn
     /// changes nothing.</summary>

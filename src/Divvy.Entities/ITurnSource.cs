@@ -10,11 +10,17 @@ internal interface ITurnSource
     /// <summary>Known after <see cref="Begin"/> has returned null.</summary>
     Invocation Invocation { get; }
 
-    /// <summary>The same when the turn runs again. A lane has one turn at a time.</summary>
-    (string Lane, string Id) Identity { get; }
+    /// <summary>Known after <see cref="Begin"/> has returned null.</summary>
+    TurnIdentity Identity { get; }
 
-    /// <summary>The turn can run again after the deadline of a call.</summary>
-    bool IsLasting => true;
+    /// <summary>Whether the application waits for the turn. Otherwise Divvy retries it until it has run.</summary>
+    bool IsCall => false;
+
+    /// <summary>False: this is certainly the turn's first run, so it has no journal.</summary>
+    bool MayHaveRunBefore => true;
+
+    /// <summary>Whether later turns of its lane may have run before it.</summary>
+    bool HasLeftLane => false;
 
     /// <summary>More turns will probably follow, so the object stays in memory.</summary>
     bool KeepsEntity => true;
@@ -24,6 +30,13 @@ internal interface ITurnSource
 
     /// <summary>The W3C parent of the turn's span; null: the current one.</summary>
     string? Trace => null;
+
+    /// <summary>For how long the turn can run again; null: without a limit.</summary>
+    TimeSpan? RerunWindow(EntityOptions options) => null;
+
+    /// <summary>The value that must be stored with the turn's journal so that the journal is deleted one day; null:
+    /// the journal expires, or is deleted with its message or timer.</summary>
+    (string Name, StoredValue Value)? MarkOf(EntityTurn turn) => null;
 
     /// <summary>Null: the method runs. Otherwise the reply.</summary>
     EntityReply? Begin(EntityTurn turn, scoped in ShardView view);

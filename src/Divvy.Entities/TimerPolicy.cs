@@ -3,16 +3,28 @@ using Divvy.Entities.Protocol;
 
 namespace Divvy.Entities;
 
-/// <summary>When timers fire and failures are retried (E7). Reads no clock.</summary>
+/// <summary>When timers fire and failures are retried (E7 in docs/design/entities.md). Reads no clock.</summary>
 internal static class TimerPolicy
 {
     public const int MaxNameLength = 200;
 
     public static readonly DateTimeOffset Latest = new(3000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
+    /// <summary>Smaller differences between clocks, or steps of one clock, are ignored.</summary>
+    public static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan missedAfter = TimeSpan.FromMinutes(1);
 
-    public static DateTimeOffset DueOf(StoredTimer timer) => new(timer.DueTicks, TimeSpan.Zero);
+    public static DateTimeOffset DueOf(StoredTimer timer) =>
+        new(timer.ShiftedTicks > 0 ? timer.ShiftedTicks : timer.DueTicks, TimeSpan.Zero);
+
+    /// <summary>An interval timer that is further away than its interval was set by a clock that has been set back
+    /// since. Returns when it fires instead; null: it is not such a timer.</summary>
+    public static DateTimeOffset? Shifted(StoredTimer timer, DateTimeOffset now)
+    {
+        var interval = TimeSpan.FromTicks(timer.Schedule?.IntervalTicks ?? 0);
+        return interval > TimeSpan.Zero && DueOf(timer) - now > interval + ClockTolerance ? now + interval : null;
+    }
 
     /// <summary>The first occurrence after a time.</summary>
     /// <exception cref="ArgumentException">There is none.</exception>

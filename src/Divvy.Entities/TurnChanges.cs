@@ -1,11 +1,13 @@
 using System.Diagnostics;
 using Divvy.Client.Storage;
+using Divvy.Entities.Journals;
 using Divvy.Entities.Protocol;
 using Google.Protobuf;
 
 namespace Divvy.Entities;
 
-/// <summary>What a turn changes. It reaches the store in one transaction, or not at all (E2). Thread-safe.</summary>
+/// <summary>What a turn changes. It reaches the store in one transaction, or not at all (E2 in
+/// docs/design/entities.md). Thread-safe.</summary>
 internal sealed class TurnChanges(EntityContext context, string type, string key)
 {
     /// <summary>For the addresses and the last error that are stored with a message.</summary>
@@ -18,11 +20,15 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     private readonly Dictionary<string, StoredValue?> values = [];
     private List<Envelope>? messages;
     private List<ByteString>? events;
+    private List<string>? replacedTimers;
     private int unfinished;
 
     public bool IsEmpty => values.Count == 0 && messages is null && events is null;
 
     public bool HasMessages => messages is not null;
+
+    /// <summary>The method has sent a message, published an event, or set or cancelled a timer.</summary>
+    public bool HasOwnChanges => messages is not null || events is not null || replacedTimers is not null;
 
     /// <summary>A <c>Send</c> or <c>Schedule</c> was not followed by a method.</summary>
     public bool IsUnfinished => Volatile.Read(ref unfinished) > 0;
@@ -77,7 +83,15 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     public void StartTimer(string name, StoredTimer timer)
     {
         timer.Message.Position = ValueNames.Position(context.Transport.Dice.NextInt64());
+        CancelTimer(name);
         SetTimer(name, timer, TimerPolicy.DueOf(timer));
+    }
+
+    public void CancelTimer(string name)
+    {
+        lock (gate)
+            (replacedTimers ??= []).Add(name);
+        Delete(ValueNames.Timer, name);
     }
 
     public void SetTimer(string name, StoredTimer timer, DateTimeOffset wake) =>
@@ -92,6 +106,7 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
                 NumberMessages(messages, Last(ValueNames.Outbox));
             if (events is not null)
                 EventLog.Append(context, transaction, new() { Type = type, Key = key }, events, Set);
+            replacedTimers?.ForEach(name => DeleteJournalOfTimer(name, transaction));
             var bytes = 0;
             foreach (var (name, value) in values)
             {
@@ -118,6 +133,15 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
                 ShardStoreFailure.TooLarge,
                 $"A message, timer or event has {bytes} bytes. MaxValueBytes and MaxMessageBytes allow {limit}.");
         }
+    }
+
+    /// <summary>An occurrence that has failed after a call will not run again.</summary>
+    private void DeleteJournalOfTimer(string name, ShardTransaction transaction)
+    {
+        if (transaction.Find(new(key, ValueNames.Of(type, ValueNames.Timer, name))) is not { } stored)
+            return;
+        var identity = TurnIdentity.OfTimer(name, StoredTimer.Parser.ParseFrom(stored.Bytes));
+        transaction.Remove(new StoredJournal(key, identity.JournalName(type)).PageAt(0));
     }
 
     private void NumberMessages(List<Envelope> envelopes, long last)

@@ -169,7 +169,7 @@ public sealed class CallTests
 
     [Theory]
     [InlineData("Done", "Cancel", "\"a parameter was added\"")]
-    [InlineData("Done", "Cancel", "\"name\"", "\"step\"", "\"the caller has added one\"")]
+    [InlineData("The owner's version of Probe.Cancel takes 2 arguments", "Cancel", "\"name\"", "\"step\"", "\"the caller has added one\"")]
     [InlineData("The argument 'item' cannot be read. It is missing", "Append")]
     [InlineData("The argument 'item' cannot be read", "Append", "7")]
     [InlineData("The owner's version of Probe has no method Gone", "Gone")]
@@ -180,6 +180,22 @@ public sealed class CallTests
         var reply = await SendAsync(world, 1, isRetry: false, method, arguments);
 
         (reply.IsDone ? "Done" : reply.Error).ShouldStartWith(expected);
+    }
+
+    [Fact]
+    public async Task Argument_ThatTheOwnerDoesNotKnow_IsIgnoredOnlyIfItHasItsDefaultValue()
+    {
+        await using var world = await World.StartAsync(1);
+        var probe = world["k"];
+
+        await PayAsync(fee: 0);
+        var failure = await Should.ThrowAsync<EntityException>(PayAsync(fee: 3));
+
+        (failure.Failure, failure.MayHaveRun).ShouldBe((EntityFailure.Unreadable, false));
+        (await probe.ItemsAsync()).ShouldBe(["5000 JPY"]);
+
+        Task PayAsync(int fee) =>
+            EntityInvocation.Of(probe, "Pay").With(5000).WithOptional("JPY", "EUR").WithOptional(fee, 0).CallAsync(probe, isReadOnly: false, default);
     }
 
     [Fact]

@@ -30,9 +30,12 @@ public sealed class GeneratorTests
     [InlineData("DIVVY002", "cannot be serialized", "public class A : Entity { public IAsyncEnumerable<int> M() => null!; }")]
     [InlineData("DIVVY003", "overloaded", "public class A : Entity { public void M() { } public Task MAsync() => null!; }")]
     [InlineData("DIVVY003", "EntityName", "[EntityName(\"a/b\")] public class A : Entity { }")]
-    [InlineData("DIVVY004", "no effect", "public class A : Entity { [Microsoft.AspNetCore.Authorization.Authorize] public void M() { } }")]
     [InlineData("DIVVY005", "'count' is not stored", "public class A : Entity { private int count; public int M() => ++count; }")]
     [InlineData("DIVVY005", "'Items' is not stored", "public class A : Entity { public List<int> Items { get; } = []; }")]
+    [InlineData("DIVVY006", "TurnId", "public class A : Entity<int> { public async Task M() { State++; await FlushAsync(); } }")]
+    [InlineData("DIVVY006", "TurnId", "public class A : Entity<List<int>> { public async Task M() { State.Add(1); await FlushAsync(); } }")]
+    [InlineData("DIVVY006", "TurnId", "public class A : Entity<List<int?>> { Task M() { State[0] ??= 1; return FlushAsync(); } }")]
+    [InlineData("DIVVY006", "TurnId", "public class A : Entity { public Task M() { Send<A>(Key).N(); return FlushAsync(); } public void N() { } }")]
     public void Mistake_IsADiagnostic(string id, string text, string source) =>
         Compile(source).Select(one => $"{one.Id}: {one.GetMessage()}").Distinct().ShouldAllBe(one => one.StartsWith(id, StringComparison.Ordinal) && one.Contains(text));
 
@@ -62,6 +65,10 @@ public sealed class GeneratorTests
                         long? n = null, string s = "a\"\n", char c = '\'', DateTime t = default, ulong u = ulong.MaxValue) => default;
                     public (int A, string B) Names(int entity, int turn, int cancellationToken, params int[] rest) => default;
                     public void Token(int cancellationToken) { }
+                    public async Task Flush() { _ = State.Contains(1); await FlushAsync(); State.Add(1); }
+                    [Microsoft.AspNetCore.Authorization.Authorize("admin")] public void Guarded(string? name, (int A, int B) pair, CancellationToken token) { }
+                    public void Served(int before, [Microsoft.AspNetCore.Mvc.FromServices] Action service, CancellationToken token,
+                        [Microsoft.Extensions.DependencyInjection.FromKeyedServices(Kind.B)] TimeProvider? keyed) { }
                 }
                 internal sealed partial class Inner : IComparable { int IComparable.CompareTo(object? other) => 0; }
             }
@@ -74,6 +81,7 @@ public sealed class GeneratorTests
                     _ = (await inner.NamesAsync(1, 2, 3, 4, 5)).B;
                     await inner.DefaultsAsync(m: 2);
                     await foreach (EntityEvent<string?> one in inner.ReadEventsAsync()) { }
+                    await inner.ServedAsync(1);
                     sender.Inherited();
                     sender.Find("x");
                 }
@@ -82,15 +90,62 @@ public sealed class GeneratorTests
         """,
         isValid: true).ShouldBeEmpty();
 
+    [Theory]
+    [InlineData(true, "return State;")]
+    [InlineData(true, "return State.Items.Where(one => one > 1).Sum() + State.Number;")]
+    [InlineData(true, "return State.Names.TryGetValue(Key, out var name) ? new { name } : null;")]
+    [InlineData(true, "var sum = 0; foreach (var one in State.Items) sum += one; return sum;")]
+    [InlineData(true, "return Outside.Use(State.Items.Count, State.Names[Key]);")]
+    [InlineData(false, "State.Items.Add(1); return null;")]
+    [InlineData(false, "return State.Number++;")]
+    [InlineData(false, "State.Items[0] = 1; return null;")]
+    [InlineData(false, "(State.Number, _) = (1, 2); return null;")]
+    [InlineData(false, "var items = State.Items; items.Sort(); return null;")]
+    [InlineData(false, "return Outside.Use(State.Items);")]
+    [InlineData(false, "return Outside.Use(this);")]
+    [InlineData(false, "return Interlocked.Increment(ref State.Field);")]
+    [InlineData(false, "ref var field = ref State.Field; return field = 1;")]
+    [InlineData(false, "return State.Lazy;")]
+    [InlineData(false, "return State.Items.Select(State.Items.Remove).ToList();")]
+    [InlineData(false, "return State.Items.Sum(_ => State.Number = 1);")]
+    [InlineData(false, "return new S { Items = State.Items }.Items.RemoveAll(_ => true);")]
+    [InlineData(false, "return Helper();")]
+    public void ReadOnlyMethod_IsPure_OnlyIfItCannotChangeTheState(bool isPure, string body)
+    {
+        var source = $$"""
+            using System.Linq;
+            public class S
+            {
+                public int Field;
+                public int Number { get; set; }
+                public int Lazy => Number++;
+                public List<int> Items { get; set; } = [];
+                public Dictionary<string, string> Names { get; set; } = [];
+            }
+            public static class Outside { public static object Use(params object[] values) => values; }
+            public class A : Entity<S> { [ReadOnly] public object? M() { {{body}} } private int Helper() => State.Number++; }
+            """;
+
+        Generate(source, out var reported).SyntaxTrees.Last().ToString().Contains("IsPure = true", StringComparison.Ordinal).ShouldBe(isPure);
+
+        reported.ShouldBeEmpty();
+    }
+
     private static ImmutableArray<Diagnostic> Compile(string source, bool isValid = false)
+    {
+        var result = Generate(source, out var reported);
+        reported.IsEmpty.ShouldBe(isValid, string.Join('\n', reported));
+        return isValid ? [.. result.GetDiagnostics().Where(one => one.Severity >= DiagnosticSeverity.Warning)] : reported;
+    }
+
+    private static Compilation Generate(string source, out ImmutableArray<Diagnostic> reported)
     {
         var generator = (IIncrementalGenerator)Assembly.LoadFrom(Path.Combine(AppContext.BaseDirectory, "Divvy.Entities.Generator.dll"))
             .CreateInstance("Divvy.Entities.Generator.EntityGenerator")!;
         var compilation = CSharpCompilation.Create(
             "test", [CSharpSyntaxTree.ParseText(Usings + source)], References,
             new(OutputKind.DynamicallyLinkedLibrary, nullableContextOptions: NullableContextOptions.Enable));
-        CSharpGeneratorDriver.Create(generator).RunGeneratorsAndUpdateCompilation(compilation, out var result, out var reported);
-        reported.IsEmpty.ShouldBe(isValid, string.Join('\n', reported));
-        return isValid ? [.. result.GetDiagnostics().Where(one => one.Severity >= DiagnosticSeverity.Warning)] : reported;
+        CSharpGeneratorDriver.Create(generator).RunGeneratorsAndUpdateCompilation(compilation, out var result, out reported);
+        return result;
     }
 }

@@ -3,6 +3,7 @@ using System.Security.Claims;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Storage;
 using Divvy.Entities.Tests.Fixtures;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -31,22 +32,23 @@ public sealed class HttpTests
     }
 
     [Fact]
-    public async Task Endpoint_RepeatedWhileItRuns_WaitsForTheFirstResponse()
+    public async Task Endpoint_RepeatedWhileItRuns_Gets409_AndThenTheFirstResponse()
     {
         await using var world = await StartAsync();
         var held = world.Script.Hold("written");
         var first = PostAsync(world, "/plain/a?amount=5", "one");
         await world.EnteredAsync("written");
 
-        var second = PostAsync(world, "/plain/a?amount=5", "one");
+        (await PostAsync(world, "/plain/a?amount=5", "one")).ShouldMatch("^409 .*still running");
         held.SetResult();
 
-        (await Task.WhenAll(first, second)).ShouldBe(["200 5", "200 5"]);
+        (await first).ShouldBe("200 5");
+        (await PostAsync(world, "/plain/a?amount=5", "one")).ShouldBe("200 5");
     }
 
     [Theory]
     [InlineData("begun", "^200 5$")]
-    [InlineData("written", "^409 .*has taken effect")]
+    [InlineData("written", "^504 .*has taken effect")]
     public async Task Endpoint_ThatFails_RunsAgainOnlyIfItHasNotWritten(string step, string repeated)
     {
         await using var world = await StartAsync();
@@ -73,7 +75,9 @@ public sealed class HttpTests
         await world.EnteredAsync("aborted");
         held.SetResult();
 
-        (await PostAsync(world, "/plain/a?amount=5", "one")).ShouldBe("200 5");
+        var repeated = "";
+        await Eventually.Until(async () => !(repeated = await PostAsync(world, "/plain/a?amount=5", "one")).StartsWith("409", StringComparison.Ordinal), "the end of the request");
+        repeated.ShouldBe("200 5");
     }
 
     [Fact]

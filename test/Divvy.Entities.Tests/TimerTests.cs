@@ -86,6 +86,55 @@ public sealed class TimerTests
     }
 
     [Fact]
+    public async Task Occurrences_ThatFail_AreEachParked_AndKeepTheirDueTimes()
+    {
+        await using var world = await World.StartAsync(1, options => options.MaxAttempts = 1);
+        var start = world.Clock.GetUtcNow();
+        world.Programs["pay"] = _ => throw new HttpRequestException("The provider is down.");
+        await world.Scripted("k").RunEveryAsync(Hour, "pay");
+        await world.AdvanceAsync(3.5 * Hour);
+        world.Programs["pay"] = run => Task.FromResult($"{(run.DueAt - start)?.TotalHours}");
+
+        await world.RetryParkedAsync("k", nameof(Scripted));
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["1", "2", "3"], ignoreOrder: true);
+        (await world.Scripted("k").RunAsync("pay")).ShouldBe("");
+    }
+
+    [Fact]
+    public async Task Timer_WithAnInfiniteDelay_NeverFires_AndReplacesTheOneOfItsName()
+    {
+        await using var world = await World.StartAsync(1);
+        await world["k"].InAsync("timer", Hour, "replaced");
+
+        await world["k"].InAsync("timer", Timeout.InfiniteTimeSpan, "never");
+        await world.AdvanceAsync(2 * Hour);
+
+        (await world["k"].ItemsAsync()).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(ValueLoading.Resident)]
+    [InlineData(ValueLoading.OnDemand)]
+    public async Task IntervalTimer_WhenTheClockIsSetBack_KeepsItsInterval_AndOtherTimersTheirTimes(ValueLoading loading)
+    {
+        await using var world = await World.StartAsync(1, loading: loading);
+        var minute = TimeSpan.FromMinutes(1);
+        world.Programs["tick"] = run => Task.FromResult($"{run.TurnId}");
+        await world.Scripted("k").RunEveryAsync(minute, "tick");
+        await world["k"].InAsync("once", 2 * minute, "once");
+        await world.AdvanceAsync(minute);
+
+        world.Clock.SetBack(5 * minute);
+        await world.Cluster.WaitForEntitiesAsync();
+        for (var passed = 0; passed < 6; passed++)
+            await world.AdvanceAsync(minute);
+
+        (await world.Scripted("k").ResultsAsync()).Distinct().Count().ShouldBe(7);
+        (await world["k"].ItemsAsync()).ShouldBe(["once"]);
+    }
+
+    [Fact]
     public async Task Timers_OfOneSlowEntity_LeaveRoomForOthersInItsShard()
     {
         await using var world = await World.StartAsync(1);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.TestKit;
 using Microsoft.Extensions.DependencyInjection;
@@ -233,30 +234,86 @@ public sealed class TurnTests
     [Theory]
     [InlineData(0, 60)]
     [InlineData(1 << 20, 0)]
-    public async Task Entity_BeyondTheBudgetOrIdle_IsEvictedWithItsScope(int bytes, int seconds)
+    public async Task Entity_BeyondTheBudgetOrIdle_IsEvictedAndDisposed(int bytes, int seconds)
     {
-        await using var world = await World.StartAsync(1, options => (options.MaxIdleBytes, options.IdleTimeout) = (bytes, TimeSpan.FromSeconds(seconds)));
-        await world["k"].AppendAsync("x");
-        var scope = await world["k"].ScopeAsync();
+        await using var world = await World.StartAsync(
+            1, options => (options.MaxIdleBytes, options.IdleTimeout) = (bytes, TimeSpan.FromSeconds(seconds)), more: services => services.AddEntity<Kept>());
+        var kept = world.ClientFor("k").Get<Kept>("k");
+        await kept.NoteAsync();
+        var first = await kept.TouchAsync();
 
-        await Eventually.Until(() => Scoped.Disposed.ContainsKey(scope.Id), "the end of the scope");
+        await Eventually.Until(() => Scoped.Disposed.ContainsKey(first), "the end of the object");
 
-        (await world["k"].ScopeAsync()).ShouldNotBe(scope);
-        (await world["k"].ItemsAsync()).ShouldBe(["x"]);
+        (await kept.TouchAsync()).ShouldNotBe(first);
+        (await kept.ItemsAsync()).Count.ShouldBe(1);
     }
 
     [Fact]
     public async Task Entity_ThatOnlyATimerHasLoaded_DoesNotStayInMemory()
     {
-        await using var world = await World.StartAsync(options: options => options.IdleTimeout = TimeSpan.FromDays(1));
-        await world["k"].NoteScopeInAsync(TimeSpan.FromHours(1));
+        await using var world = await World.StartAsync(options: options => options.IdleTimeout = TimeSpan.FromDays(1), more: services => services.AddEntity<Kept>());
+        var kept = world.ClientFor("k").Get<Kept>("k");
+        await kept.NoteInAsync(TimeSpan.FromHours(1));
         // A failed turn discards the object.
-        await Should.ThrowAsync<EntityException>(world["k"].DoAllAndThrowAsync());
+        await Should.ThrowAsync<EntityException>(kept.ThrowAsync());
 
         await world.AdvanceAsync(TimeSpan.FromHours(1));
 
-        var used = Guid.Parse((await world["k"].ItemsAsync()).Single());
-        (await world["k"].ScopeAsync()).Id.ShouldNotBe(used);
+        var used = Guid.Parse((await kept.ItemsAsync()).Single());
+        (await kept.TouchAsync()).ShouldNotBe(used);
+    }
+
+    [Fact]
+    public async Task State_WithARandomDefault_IsTheSameFromItsFirstReadOn_WithoutCreatingTheEntity()
+    {
+        await using var world = await World.StartAsync(3, options => options.MaxIdleBytes = 0, more: services => services.AddEntity<Token>());
+        var read = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => Token().PeekAsync()));
+        await world.Cluster.OwnerOf("k").CrashAsync();
+
+        read.Distinct().ShouldBe([await Token().PeekAsync()]);
+        (await world.ClientFor("k").ListAsync<Token>().ToListAsync()).ShouldBeEmpty();
+        (await Token().TakeAsync()).ShouldBe(read[0]);
+        (await world.ValuesAsync("k", ValueNames.Draft, nameof(Token))).ShouldBeEmpty();
+        await Token().ClearAsync();
+        var next = await Token().PeekAsync();
+        next.ShouldNotBe(read[0]);
+        (await Token().PeekAsync()).ShouldBe(next);
+
+        EntityRef<Token> Token() => world.ClientFor("k").Get<Token>("k");
+    }
+
+    [Fact]
+    public async Task ReadOnlyMethod_ThatChangesTheStateAfterManyRuns_ChangesNothingThatOtherTurnsSee()
+    {
+        await using var world = await World.StartAsync(1, more: services => services.AddEntity<Kept>());
+        var kept = world.ClientFor("k").Get<Kept>("k");
+        for (var run = 0; run < 200; run++)
+            await kept.LookAsync(cheats: false);
+        var held = world.Script.Hold("cheated");
+        var cheat = kept.LookAsync(cheats: true, "cheated");
+        await world.EnteredAsync("cheated");
+
+        (await kept.ItemsAsync()).ShouldBeEmpty();
+        (await kept.LookAsync(cheats: false)).ShouldBe(0);
+        held.SetResult();
+
+        (await Should.ThrowAsync<EntityException>(cheat)).Message.ShouldContain("marked [ReadOnly]");
+        await kept.NoteAsync();
+        (await kept.ItemsAsync()).ShouldNotContain("cheat");
+    }
+
+    [Theory]
+    [InlineData("state", 1)]
+    [InlineData("message", 1)]
+    [InlineData("nothing", 0)]
+    public async Task Flush_AfterAChange_LogsAWarningOnce(string change, int warnings)
+    {
+        await using var world = await World.StartAsync(1);
+
+        await world["k"].FlushAsync(change);
+        await world["k"].FlushAsync(change);
+
+        world.Log.Lines.Count(line => line.StartsWith("Probe/k.Flush calls FlushAsync after a change", StringComparison.Ordinal)).ShouldBe(warnings);
     }
 
     [Theory]

@@ -14,6 +14,14 @@ internal static class EntitiesCommand
 {
     private const int PreviewLength = 60;
 
+    private delegate Task<ValuesChanged> ParkedChange(
+        ValueClient client,
+        string type,
+        string key,
+        string id,
+        Dictionary<string, byte[]> values,
+        CancellationToken cancel);
+
     public static Command Create(AdminVerb verb) =>
         new("entities", "Show entities with their timers and messages, and retry or drop parked messages.")
         {
@@ -67,7 +75,7 @@ internal static class EntitiesCommand
     private static Command Retry(AdminVerb verb) => Change(
         verb, "retry", "Run a parked message once more.",
         "It will run now. If it fails again, it stays parked: see 'divvy entities show'.",
-        (client, type, key, id, cancel) =>
+        (client, type, key, id, _, cancel) =>
         {
             var (name, expiresMs) = EntityItem.RetryOrder(type, id);
             return client.SetAsync(key, name, new([], expiresMs), cancel);
@@ -75,14 +83,16 @@ internal static class EntitiesCommand
 
     private static Command Drop(AdminVerb verb) => Change(
         verb, "drop", "Delete a parked message.", "Dropped.",
-        (client, type, key, id, cancel) => client.DeleteAsync(key, ValueNames.Of(type, ValueNames.Parked, id), cancel));
+        async (client, type, key, id, values, cancel) =>
+        {
+            var names = EntityItem.DropOrder(type, id, values);
+            var dropped = await client.DeleteAsync(key, names[0], cancel);
+            foreach (var page in names.Skip(1))
+                await client.DeleteAsync(key, page, cancel);
+            return dropped;
+        });
 
-    private static Command Change(
-        AdminVerb verb,
-        string name,
-        string description,
-        string done,
-        Func<ValueClient, string, string, string, CancellationToken, Task<ValuesChanged>> change)
+    private static Command Change(AdminVerb verb, string name, string description, string done, ParkedChange change)
     {
         var (type, key) = (TypeArgument(), ValuesCommand.KeyArgument());
         var id = new Argument<string>("ID") { Description = "As 'divvy entities parked' shows it." };
@@ -91,13 +101,15 @@ internal static class EntitiesCommand
             var parsed = call.Parsed;
             var one = (Type: parsed.GetRequiredValue(type), Key: parsed.GetRequiredValue(key));
             var parked = ValueNames.Of(one.Type, ValueNames.Parked, parsed.GetRequiredValue(id));
-            if (!await ReadAsync(call, one.Key, cancel).AnyAsync(value => value.Name == parked, cancel))
+            var values = await ReadAsync(call, one.Key, cancel)
+                .ToDictionaryAsync(value => value.Name, value => value.Bytes, cancellationToken: cancel);
+            if (!values.ContainsKey(parked))
             {
                 throw new CommandException(
                     ExitCode.NotFound, $"{one.Type} '{one.Key}' has no parked message {parsed.GetValue(id)}");
             }
 
-            call.Say(await change(new(call), one.Type, one.Key, parsed.GetRequiredValue(id), cancel), done);
+            call.Say(await change(new(call), one.Type, one.Key, parsed.GetRequiredValue(id), values, cancel), done);
         });
     }
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls;
+using Divvy.Client.Calls.Server;
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
 using Divvy.Entities.Protocol;
@@ -14,96 +15,114 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
     /// <summary>A delivery then ends early, so that it holds up no move and meets its deadline.</summary>
     private static readonly TimeSpan deliverFor = TimeSpan.FromSeconds(1);
 
+    private readonly EntityContext context;
     private readonly OpenShards shards;
     private readonly EventPolls polls;
 
     /// <summary>Create it before the first shard opens.</summary>
     public EntityHost(EntityContext context, OpenShards shards)
     {
-        (this.shards, polls) = (shards, new(context));
+        this.context = context;
+        this.shards = shards;
+        polls = new(context);
         shards.Accompany = shard => new EntityShard(context, shard);
     }
 
     public IEnumerable<EntityShard> Shards => shards.All.Select(shard => (EntityShard)shard.Companion!);
 
+    /// <summary>The handler of the calls, with the authorization of the hosted classes.</summary>
+    public CallMethod ToCallMethod() =>
+        new CallMethod<EntityRequest, EntityReply>(this) { Guards = new EntityGuards(context.Types.Values) };
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<EntityReply> HandleAsync(
         Shard shard, EntityRequest request, CancellationToken cancellationToken)
     {
+        context.Transport.OlderInstances.Observe(request.Protocol);
         EntityTurn? turn = null;
+        EntityReply reply;
         try
         {
-            if (shard.Key is not { } key)
-                return await ListAsync(request, cancellationToken).ConfigureAwait(false);
-            var open = shards.Require(KeyHash.Of(key));
-            var turns = ((EntityShard)open.Companion!).Turns;
-            turn = request.Call is null
-                ? null
-                : turns.NewTurn(request.Type, key, new CallSource(request), cancellationToken);
-            return await (request switch
+            var caller = new TurnCaller(shard, cancellationToken);
+            if (request.Call is not null && shard.Key is { } key)
             {
-                { Call: { } call } => CallAsync(turns, turn!, call, cancellationToken),
-                { Delivery: not null } => new(DeliverAsync(turns, key, request, cancellationToken)),
-                { HasFire: true } => FireAsync(turns, key, request, cancellationToken),
-                { Probe: not null } => open.UseAsync(key, (key, request), Probe, cancellationToken),
-                { HasEventsAfter: true } => new(polls.ReadAsync(open, shard, request, cancellationToken)),
-                _ => new(EntityReply.Failed(Outcome.Unavailable, "The owner needs an upgrade for this request.")),
-            }).ConfigureAwait(false);
+                var turns = EntitiesOf(shards.Require(KeyHash.Of(key))).Turns;
+                turn = turns.NewTurn(request.Type, key, new CallSource(request), caller);
+                reply = await CallAsync(turns, turn, request.Call).ConfigureAwait(false);
+            }
+            else
+            {
+                reply = await HandleOtherAsync(shard, request, caller).ConfigureAwait(false);
+            }
         }
         catch (ShardStoreException failure)
         {
-            return new(EntityReply.Of(failure)) { MayHaveRun = turn?.HasCalled == true };
+            reply = EntityReply.Of(failure);
+            reply.MayHaveRun = turn?.Calls?.HasEffects == true;
         }
+
+        reply.Protocol = EntityRequest.CurrentProtocol;
+        return reply;
     }
 
-    private static ValueTask<EntityReply> FireAsync(
-        TurnRunner turns, string key, EntityRequest request, CancellationToken cancellationToken)
+    private static EntityShard EntitiesOf(OpenShard shard) => (EntityShard)shard.Companion!;
+
+    private static ValueTask<EntityReply> CallAsync(TurnRunner turns, EntityTurn turn, Call call)
     {
-        var (type, kind, rest) = ValueNames.Parse(request.Fire)!.Value;
+        turn.IsReadOnly = turn.Method?.IsReadOnly ?? call.Page is "";
+        return turn.IsReadOnly || call.Page is not ""
+            ? turns.RunAsync(turn, turn.Caller.Token)
+            : new(new EntityReply { Outcome = Outcome.NeedsSlot });
+    }
+
+    private static ValueTask<EntityReply> FireAsync(TurnRunner turns, string key, string value, TurnCaller caller)
+    {
+        var (type, kind, rest) = ValueNames.Parse(value)!.Value;
         ITurnSource source = kind == ValueNames.Retry ? new RetrySource(rest) : new TimerSource(rest);
-        return turns.RunAsync(turns.NewTurn(type, key, source, cancellationToken), cancellationToken);
+        return turns.RunAsync(turns.NewTurn(type, key, source, caller), caller.Token);
     }
 
     private static async Task<EntityReply> DeliverAsync(
-        TurnRunner turns, string key, EntityRequest request, CancellationToken cancellationToken)
+        OpenShard shard, string key, EntityRequest request, TurnCaller caller)
     {
-        var (result, last, start) = (new EntityReply(), default(EntityTurn), 0L);
+        var turns = EntitiesOf(shard).Turns;
+        var start = shard.Time.GetTimestamp();
+        var result = new EntityReply();
+        EntityTurn? last = null;
         for (var index = 0; index < request.Delivery.Messages.Count && result.IsDone; index++)
         {
-            if (last?.Shard.Time.GetElapsedTime(start) > deliverFor)
+            if (index > 0 && shard.Time.GetElapsedTime(start) > deliverFor)
                 break;
             var source = new MessageSource(request.Delivery, index);
-            var turn = turns.NewTurn(request.Type, key, source, cancellationToken);
-            start = last is null ? turn.Shard.Time.GetTimestamp() : start;
-            var reply = await turns.StartAsync(turn, cancellationToken).ConfigureAwait(false);
-            // Otherwise it did not start from the writes of the turns before it, which have failed.
-            last = reply.IsDone || reply.IsFault || last is null ? turn : last;
+            var turn = turns.NewTurn(request.Type, key, source, caller);
+            var reply = await turns.StartAsync(turn, caller.Token).ConfigureAwait(false);
+            // Otherwise it has not run, or has not started from the writes of the turns before it.
+            if (reply.IsDone || reply.IsFault || last is null)
+                last = turn;
             result = reply.IsDone || source.IsParked
                 ? new() { Delivered = index + 1 }
                 : new(reply) { Delivered = index, WasAttempted = reply.IsFault };
         }
 
         if (last?.Dependency is { } batch)
-            await last.Shard.ConfirmAsync(batch, key, cancellationToken).ConfigureAwait(false);
+            await shard.ConfirmAsync(batch, key, caller.Token).ConfigureAwait(false);
         return result;
     }
 
-    private static EntityReply Probe(OpenShard shard, (string Key, EntityRequest Request) asked)
+    private ValueTask<EntityReply> HandleOtherAsync(Shard shard, EntityRequest request, TurnCaller caller)
     {
-        var probe = asked.Request.Probe;
-        var outbox = ValueNames.Of(asked.Request.Type, ValueNames.Outbox, $"{probe.Receiver.Digest}/");
-        using var view = shard.View();
-        var oldest = view.From(new(asked.Key, outbox), outbox).Select(one => one.Key.Name).FirstOrDefault();
-        return new() { IsPending = oldest is not null && string.CompareOrdinal(oldest, outbox + probe.Position) <= 0 };
-    }
-
-    private static ValueTask<EntityReply> CallAsync(
-        TurnRunner turns, EntityTurn turn, Call call, CancellationToken cancellationToken)
-    {
-        turn.IsReadOnly = turn.Method?.IsReadOnly ?? call.Page is "";
-        return turn.IsReadOnly || call.Page is not ""
-            ? turns.RunAsync(turn, cancellationToken)
-            : new(new EntityReply { Outcome = Outcome.NeedsSlot });
+        if (shard.Key is not { } key)
+            return new(ListAsync(request, caller.Token));
+        var open = shards.Require(KeyHash.Of(key));
+        return request switch
+        {
+            { Delivery: not null } => new(DeliverAsync(open, key, request, caller)),
+            { HasFire: true } => FireAsync(EntitiesOf(open).Turns, key, request.Fire, caller),
+            { Record: { } operation } => new(EntitiesOf(open).Records.HandleAsync(key, operation, caller.Token)),
+            { Probe: not null } => open.UseAsync(key, (key, request), Probes.Answer, caller.Token),
+            { HasEventsAfter: true } => new(polls.ReadAsync(open, shard, request, caller.Token)),
+            _ => new(EntityReply.Failed(Outcome.Unavailable, "The owner needs an upgrade for this request.")),
+        };
     }
 
     private async Task<EntityReply> ListAsync(EntityRequest request, CancellationToken cancellationToken)

@@ -1,4 +1,5 @@
 using Divvy.Client.Storage;
+using Divvy.Entities.Requests;
 using Divvy.Entities.Scheduling;
 using Divvy.Entities.Turns;
 
@@ -9,13 +10,17 @@ internal sealed class EntityShard : IShardCompanion
 {
     public EntityShard(EntityContext context, OpenShard shard)
     {
-        (Turns, IsActive) = (new(context, shard), !context.Options.IsPaused);
+        IsActive = !context.Options.IsPaused;
+        Turns = new(context, shard);
+        Records = new(context, shard);
         Scheduler = new(context, shard, new DueWork(context, shard, Turns));
     }
 
     public bool IsActive { get; }
 
     public TurnRunner Turns { get; }
+
+    public RequestRecords Records { get; }
 
     public Scheduler Scheduler { get; }
 

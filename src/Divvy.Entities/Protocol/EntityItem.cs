@@ -23,6 +23,21 @@ internal sealed record EntityItem(
     public static (string Name, long ExpiresMs) RetryOrder(string type, string id) =>
         (ValueNames.Of(type, ValueNames.Retry, id), Bookkeeping.ExpiryOf(0));
 
+    /// <summary>The names of the values to delete, in this order, to drop a parked message. Its journal follows it, so
+    /// that the message never exists without the journal.</summary>
+    /// <param name="type">The entity's class.</param>
+    /// <param name="id">The parked message.</param>
+    /// <param name="values">All values of the entity's key, by name.</param>
+    public static List<string> DropOrder(string type, string id, IReadOnlyDictionary<string, byte[]> values)
+    {
+        var name = ValueNames.Of(type, ValueNames.Parked, id);
+        if (!values.TryGetValue(name, out var parked))
+            return [name];
+        var journal = TurnIdentity.Of(Parked.Parser.ParseFrom(parked)).JournalName(type);
+        var pages = values.Keys.Where(page => page.StartsWith(journal, StringComparison.Ordinal));
+        return [name, .. pages.Order(StringComparer.Ordinal)];
+    }
+
     /// <summary>Null: the value is something else, or is malformed.</summary>
     /// <param name="key">The value's key.</param>
     /// <param name="name">Its name.</param>

@@ -10,12 +10,19 @@ internal sealed partial class EntityReply : IProtocolMessage
     public bool IsDone => Outcome == Outcome.Done;
 
     /// <summary>The failure is the method's own, and not that of the store or the network.</summary>
-    public bool IsFault => Outcome is >= Outcome.MethodFailed and <= Outcome.TooLarge;
+    public bool IsFault =>
+        Outcome is (>= Outcome.MethodFailed and <= Outcome.TooLarge) or Outcome.IsUnknown or Outcome.Forbidden;
+
+    /// <summary>The call, or a call that its method has made, has taken effect or may have.</summary>
+    public bool MayHaveEffect => IsDone || MayHaveRun;
 
     public string Cause => ErrorType == "" ? Error : $"{ErrorType}: {Error}";
 
     public static EntityReply Failed(Outcome outcome, string error) =>
         new() { Outcome = outcome, Error = error.Length > MaxErrorLength ? $"{error[..MaxErrorLength]}..." : error };
+
+    /// <summary>The failure of a turn or request that has had effects, but cannot be completed.</summary>
+    public static EntityReply Unknown(string error) => new(Failed(Outcome.IsUnknown, error)) { MayHaveRun = true };
 
     public static EntityReply Of(ShardStoreException failure) => Failed(
         failure.Failure switch

@@ -38,6 +38,22 @@ internal static class ValueNames
     /// <summary>A <see cref="Counter"/> for the kinds <see cref="Outbox"/> and <see cref="Event"/>.</summary>
     public const string Last = "last";
 
+    /// <summary>A <see cref="JournalPage"/> for each lane, turn and page number, and the epoch of a lane.</summary>
+    public const string Run = "run";
+
+    /// <summary>A new state with random values that was read, but not yet written.</summary>
+    public const string Draft = "draft";
+
+    /// <summary>A <see cref="RequestRecord"/>. It has no type, and its key is the digest of the caller and the
+    /// idempotency key.</summary>
+    public const string Request = "request";
+
+    /// <summary>A <see cref="JournalPage"/> of a request for each page number.</summary>
+    public const string Step = "step";
+
+    /// <summary>A part of a large response.</summary>
+    public const string Body = "body";
+
     private const int DigestBytes = 16;
 
     public static string Of(string type, string kind, string rest = "") =>

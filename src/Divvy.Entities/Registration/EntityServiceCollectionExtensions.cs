@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using Divvy.Client.Calls;
 using Divvy.Client.Calls.Server;
 using Divvy.Client.Hosting;
@@ -7,7 +8,9 @@ using Divvy.Client.Storage;
 using Divvy.Configuration;
 using Divvy.Entities;
 using Divvy.Entities.Hosting;
-using Divvy.Entities.Protocol;
+using Divvy.Entities.Http;
+using Divvy.Entities.Requests;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -31,8 +34,8 @@ public static class EntityServiceCollectionExtensions
     {
         space = NamespaceOf(services, space);
         var type = EntityType.Of<T>();
-        var hosted = services.Where(one => one.ServiceType == typeof(HostedType) && Equals(one.ServiceKey, space))
-            .Select(one => (HostedType)one.KeyedImplementationInstance!).ToList();
+        var hosted = services.Where(one => one.ServiceType == typeof(Registration) && Equals(one.ServiceKey, space))
+            .Select(one => ((Registration)one.KeyedImplementationInstance!).Hosted).ToList();
         if (hosted.Find(one => one.Type.Name == type.Name) is { } known)
         {
             return known.Class == typeof(T) ? services : throw new InvalidOperationException(
@@ -42,9 +45,9 @@ public static class EntityServiceCollectionExtensions
         if (hosted.Count == 0)
             AddHost(services, space);
         var create = ActivatorUtilities.CreateFactory<T>([]);
-        var hasServices = typeof(T).GetConstructors().Any(constructor => constructor.GetParameters().Length > 0);
-        return services.AddKeyedSingleton(
-            space, new HostedType(type, typeof(T), scope => create(scope, null), hasServices));
+        var parameters = typeof(T).GetConstructors().SelectMany(constructor => constructor.GetParameters());
+        var added = new HostedType(type, typeof(T), scope => create(scope, null), IsPerTurn: false);
+        return services.AddKeyedSingleton(space, new Registration(added, [.. parameters]));
     }
 
     /// <summary>Runs a method of one entity on a schedule, once in the whole cluster:
@@ -92,6 +95,8 @@ public static class EntityServiceCollectionExtensions
             new EntityTransport(provider.GetRequiredKeyedService<ShardCaller>(space), OptionsOf(provider, space)));
         services.AddKeyedSingleton(
             space, (provider, _) => new EntityClient(provider.GetRequiredKeyedService<EntityTransport>(space)));
+        services.AddSingleton(new ClientRegistration(space));
+        services.TryAddSingleton(CreateRecordHomes);
         HostedNamespaces.Of(services).AddDefault<EntityClient>(services, space);
         StoreFailureFilter.AddTo(services);
         return services;
@@ -117,32 +122,53 @@ public static class EntityServiceCollectionExtensions
     private static void AddHost(IServiceCollection services, string space)
     {
         services.AddShardStore(space).AddEntityClient(space);
-        services.AddKeyedSingleton(space, (provider, _) => CreateHost(provider, space));
+        services.AddKeyedSingleton(space, (provider, _) => CreateHost(provider, services, space));
         // The handlers of calls are created before any host starts.
         services.AddSingleton(new CallHandlerRegistration(space, nameof(Entity), provider =>
-            new CallMethod<EntityRequest, EntityReply>(provider.GetRequiredKeyedService<EntityHost>(space))));
+            provider.GetRequiredKeyedService<EntityHost>(space).ToCallMethod()));
         services.AddDoor();
     }
 
-    private static EntityHost CreateHost(IServiceProvider provider, string space)
+    private static ILogger LoggerOf(IServiceProvider provider) => provider.GetRequiredService<ILogger<Entity>>();
+
+    private static RecordHomes CreateRecordHomes(IServiceProvider provider)
     {
+        var transports = provider.GetServices<ClientRegistration>()
+            .Select(client => provider.GetRequiredKeyedService<EntityTransport>(client.Namespace));
+        return new([.. transports], LoggerOf(provider));
+    }
+
+    private static EntityHost CreateHost(IServiceProvider provider, IServiceCollection services, string space)
+    {
+        var options = OptionsOf(provider, space);
+        // Only now are all services registered.
+        var types = provider.GetKeyedServices<Registration>(space)
+            .Select(one => one.Hosted with { IsPerTurn = !ServiceLifetimes.AreSingletons(services, one.Parameters) });
+        var heapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
         var shards = provider.GetRequiredKeyedService<OpenShards>(space);
         var host = HostedNamespaces.HostOf(provider, space)!;
         var context = new EntityContext
         {
-            Options = OptionsOf(provider, space),
+            Options = options,
             Store = shards.Options,
             Transport = provider.GetRequiredKeyedService<EntityTransport>(space),
-            Types = provider.GetKeyedServices<HostedType>(space).ToFrozenDictionary(one => one.Type.Name),
+            Types = types.ToFrozenDictionary(one => one.Type.Name),
             Jobs = [.. provider.GetKeyedServices<EntityJob>(space)],
             Services = provider,
             Dates = shards.Time is ExpiryClock ? provider.GetRequiredService<TimeProvider>() : shards.Time,
             HasSession = () => host.HasSession,
-            Log = provider.GetRequiredService<ILogger<Entity>>(),
+            Log = LoggerOf(provider),
+            MaxRecordBytes = RecordBudget.LimitOf(options, shards.Options, shards.Client.IsDatabase, heapBytes),
         };
         // A mistake in a job stops the application.
         foreach (var job in context.Jobs)
             job.Describe(context.Serializer);
         return new(context, shards);
     }
+
+    /// <summary>A hosted class, with the parameters of its constructor.</summary>
+    private sealed record Registration(HostedType Hosted, ParameterInfo[] Parameters);
+
+    /// <summary>A namespace whose entities the application calls.</summary>
+    private sealed record ClientRegistration(string Namespace);
 }

@@ -1,30 +1,49 @@
 using Divvy.Entities;
 using Divvy.Entities.Http;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Extension methods for the <c>Idempotency-Key</c> header.</summary>
 public static class IdempotencyEndpointConventionBuilderExtensions
 {
-    /// <summary>Lets a user repeat a request with the same <c>Idempotency-Key</c> header, for
-    /// <see cref="EntityOptions.IdempotencyRetention"/>. Its calls to entities take effect once, and return their first
-    /// results. With <c>RequireShard</c>, so do its writes to the <c>ShardStore</c>; the response is then buffered and
-    /// stored. It needs <c>AddEntity</c> or <c>AddEntityClient</c>.</summary>
+    /// <summary>Lets a caller repeat a request with the same <c>Idempotency-Key</c> header, for
+    /// <see cref="EntityOptions.IdempotencyRetention"/>. The repeat passes the endpoint's filters, and gets the first
+    /// response. If the first request has failed or crashed, the handler runs again, and its calls to entities return
+    /// their first results. With <c>RequireShard</c>, its writes to the <c>ShardStore</c> also take effect once.
+    /// Callers are told apart by their claims and credentials. It needs <c>AddEntity</c> or <c>AddEntityClient</c>.
+    /// </summary>
     public static T WithIdempotencyKey<T>(this T builder)
+        where T : IEndpointConventionBuilder => Add(builder, scope: null);
+
+    /// <summary>Lets a caller repeat a request with the same <c>Idempotency-Key</c> header, and says who the caller
+    /// is.</summary>
+    /// <param name="builder">An endpoint or a group.</param>
+    /// <param name="scope">Names the caller of a request, after the endpoint's filters have run. Requests share a key
+    /// only if it returns the same text, so include the user and the tenant, and nothing that differs in a repeat.
+    /// </param>
+    public static T WithIdempotencyKey<T>(this T builder, Func<HttpContext, string?> scope)
         where T : IEndpointConventionBuilder
     {
+        ArgumentNullException.ThrowIfNull(scope);
+        return Add(builder, scope);
+    }
+
+    private static T Add<T>(T builder, Func<HttpContext, string?>? scope)
+        where T : IEndpointConventionBuilder
+    {
+        builder.Add(endpoint =>
+        {
+            var idempotent = IdempotentEndpoint.AddTo(endpoint);
+            idempotent.Scope = scope ?? idempotent.Scope;
+        });
         builder.Finally(endpoint =>
         {
             var services = endpoint.ApplicationServices.GetService<IServiceProviderIsService>();
             if (services?.IsService(typeof(EntityClient)) != true)
                 throw new InvalidOperationException("WithIdempotencyKey needs AddEntity or AddEntityClient.");
-            // Both a group and its endpoint may ask for it.
-            if (endpoint.Metadata.OfType<IdempotentEndpoint>().Any())
-                return;
-            var idempotent = new IdempotentEndpoint(endpoint.RequestDelegate!);
-            endpoint.Metadata.Add(idempotent);
-            endpoint.RequestDelegate = idempotent.InvokeAsync;
+            IdempotentEndpoint.AddTo(endpoint).Wrap(endpoint);
         });
         return builder;
     }

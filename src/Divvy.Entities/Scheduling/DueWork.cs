@@ -8,13 +8,13 @@ using Microsoft.Extensions.Logging;
 namespace Divvy.Entities.Scheduling;
 
 /// <summary>Does what a stored value is due for. It reads only stored values, so nothing leaves before its turn is
-/// durable (E3). Each method returns when to come back, if it knows.</summary>
+/// durable (E3 in docs/design/entities.md). Each method returns when to come back, if it knows.</summary>
 internal sealed partial class DueWork(EntityContext context, OpenShard shard, TurnRunner turns)
 {
     private const long PauseMs = 1000;
-    private const long LogEveryMs = 60_000;
 
-    private long loggedMs;
+    /// <summary>One message covers all work of the shard.</summary>
+    private readonly LogThrottle delayLog = new();
 
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
     public async Task<long?> RunAsync(StateKey value)
@@ -29,10 +29,12 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
                 return await DeliverAsync(own, value).ConfigureAwait(false);
             if (Read(value) is not { } stored || Bookkeeping.DueOf(value, stored.ExpiresMs) is not { } dueMs)
                 return null;
-            return dueMs > context.NowMs
-                ? dueMs
-                : await (kind == ValueNames.Mark ? ProbeAsync(own, value, stored) : FireAsync(own, value, stored))
-                    .ConfigureAwait(false);
+            if (dueMs > context.NowMs)
+                return dueMs;
+            if (kind != ValueNames.Mark)
+                return await FireAsync(own, value, stored).ConfigureAwait(false);
+            await new MarkProbe(context, shard, value, stored).RunAsync(own).ConfigureAwait(false);
+            return null;
         }
         finally
         {
@@ -52,6 +54,30 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
         }
     }
 
+    /// <summary>Brings forward the interval timers that a clock has set before it was set back.</summary>
+    /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
+    public async Task ShiftTimersAsync()
+    {
+        var latestMs = TimerPolicy.Latest.ToUnixTimeMilliseconds();
+        await foreach (var page in shard.FindDueAsync(latestMs).ConfigureAwait(false))
+        {
+            var soonMs = (context.Now + TimerPolicy.ClockTolerance).ToUnixTimeMilliseconds();
+            foreach (var (value, _) in page.Where(one => one.DueMs > soonMs))
+            {
+                if (ValueNames.Parse(value.Name) is (var type, ValueNames.Timer, var name)
+                    && await shard.UseAsync(value.Key, value, NeedsShift, default).ConfigureAwait(false))
+                {
+                    var turn = turns.NewTurn(type, value.Key, new ShiftSource(name), default);
+                    await turns.RunAsync(turn, default).ConfigureAwait(false);
+                }
+            }
+        }
+    }
+
+    private bool NeedsShift(OpenShard _, StateKey timer) =>
+        Read(timer) is { } stored
+        && TimerPolicy.Shifted(StoredTimer.Parser.ParseFrom(stored.Memory.Span), context.Now) is not null;
+
     private StoredValue? Read(StateKey value)
     {
         using var view = shard.View();
@@ -67,7 +93,7 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
         if (Read(value) != stored)
             return null;
         // It is due within this millisecond.
-        return reply.IsDone ? context.NowMs + 1 : Delay(own.Text, reply, startMs);
+        return reply.IsDone ? context.NowMs + 1 : await DelayAsync(own.Text, reply, startMs).ConfigureAwait(false);
     }
 
     private async Task<long?> DeliverAsync(Address own, StateKey outbox)
@@ -100,36 +126,22 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
         }).ConfigureAwait(false);
         return reply.IsDone || reply.WasAttempted
             ? 0
-            : Delay($"{own.Text} to {receiver.Text}", reply, delivery.SentMs);
-    }
-
-    private async Task<long?> ProbeAsync(Address own, StateKey value, StoredValue stored)
-    {
-        var mark = Mark.Parser.ParseFrom(stored.Bytes);
-        var probe = new OutboxProbe { Receiver = own, Position = mark.Position };
-        var request = new EntityRequest { Type = mark.Sender.Type, Probe = probe };
-        var reply = await context.Transport.SendAsync(mark.Sender.Key, request, default).ConfigureAwait(false);
-        var expiresMs = reply.IsDone && !reply.IsPending
-            ? context.NowMs + (2 * (long)MessageSource.MaxAge.TotalMilliseconds)
-            : Bookkeeping.ExpiryOf(context.ExpiryAfter(MessageSource.ProbeAfter, own.Key));
-        await WriteAsync(own.Key, transaction =>
-        {
-            if (Resident.AreEqual(transaction.Find(value)?.Bytes, stored.Bytes))
-                transaction.Store(value, new(stored.Bytes, expiresMs));
-        }).ConfigureAwait(false);
-        return null;
+            : await DelayAsync($"{own.Text} to {receiver.Text}", reply, delivery.SentMs).ConfigureAwait(false);
     }
 
     private ValueTask WriteAsync(string key, Action<ShardTransaction> body) =>
         shard.Write(key, body) is { } batch ? shard.ConfirmAsync(batch, key, default) : default;
 
-    private long Delay(string subject, EntityReply reply, long startMs)
+    /// <summary>Returns when to try again.</summary>
+    private async Task<long> DelayAsync(string subject, EntityReply reply, long startMs)
     {
-        // One message for all work of the shard: an outage would otherwise flood the log.
-        var (nowMs, lastMs) = (context.NowMs, Volatile.Read(ref loggedMs));
-        if (nowMs - lastMs > LogEveryMs && Interlocked.CompareExchange(ref loggedMs, nowMs, lastMs) == lastMs)
+        if (delayLog.IsDue(context.NowMs))
             LogDelayed(context.Log, subject, reply.Cause);
-        return startMs + PauseMs;
+        if (reply.Outcome != Outcome.Overloaded)
+            return startMs + PauseMs;
+        // The work keeps its place meanwhile, so the other work for the same busy entity waits too (E15).
+        await Task.Delay(TimeSpan.FromMilliseconds(PauseMs), context.Transport.Time).ConfigureAwait(false);
+        return context.NowMs;
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Timers or messages are delayed, such as {Subject}. {Cause}")]

@@ -5,10 +5,10 @@ using Microsoft.Extensions.Logging;
 namespace Divvy.Entities.Scheduling;
 
 /// <summary>Starts the work of one shard when it is due: timers, deliveries and probes. Thread-safe.</summary>
-/// <remarks>The stored values are the schedule, and only a window of it is in memory (E7). A scan fills the window when
-/// the shard opens, and again before the window is half over. What is written meanwhile is added as it is stored. Work
-/// stays due until its own write says otherwise, so whatever is dropped or fails here is found by the next scan.
-/// </remarks>
+/// <remarks>The stored values are the schedule, and only a window of it is in memory (E7 in docs/design/entities.md). A
+/// scan fills the window when the shard opens, and again before the window is half over. What is written meanwhile is
+/// added as it is stored. Work stays due until its own write says otherwise, so whatever is dropped or fails here is
+/// found by the next scan. </remarks>
 internal sealed partial class Scheduler(EntityContext context, OpenShard shard, DueWork work)
 {
     private const long ScanEveryMs = 10_000;
@@ -38,6 +38,11 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
     private TaskCompletionSource? room;
     private long scannedMs;
     private long started;
+    private long lastNowMs;
+
+    /// <summary>The clock may be behind the one that has set the interval timers. A new owner checks that only if the
+    /// timers are in memory.</summary>
+    private bool needsShift = shard.Loader is null;
 
     /// <summary>How much work it has started; null: some is running or due.</summary>
     public long? StartedIfIdle
@@ -81,10 +86,17 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
                 return;
             }
 
-            // The second condition is for a clock that was set back.
-            if (!isScanning && (scanMs <= nowMs || scanMs > nowMs + ScanEveryMs))
+            if (nowMs < lastNowMs - TimerPolicy.ClockTolerance.TotalMilliseconds)
             {
-                (isScanning, scanMs) = (true, nowMs + ScanEveryMs);
+                needsShift = true;
+                scanMs = nowMs;
+            }
+
+            lastNowMs = nowMs;
+            if (!isScanning && scanMs <= nowMs)
+            {
+                isScanning = true;
+                scanMs = nowMs + ScanEveryMs;
                 ThreadPool.UnsafeQueueUserWorkItem(until => _ = ScanAsync(until), nowMs + WindowMs, false);
             }
 
@@ -185,6 +197,7 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
             }
 
             await work.DeclareJobsAsync().ConfigureAwait(false);
+            await ShiftTimersAsync().ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -195,6 +208,21 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
         lock (gate)
             (isScanning, scanMs) = (false, hasFailed ? context.NowMs + RetryMs : scanMs);
         Run();
+    }
+
+    private async Task ShiftTimersAsync()
+    {
+        if (!Interlocked.Exchange(ref needsShift, false))
+            return;
+        try
+        {
+            await work.ShiftTimersAsync().ConfigureAwait(false);
+        }
+        catch (ShardStoreException)
+        {
+            Volatile.Write(ref needsShift, true);
+            throw;
+        }
     }
 
     [LoggerMessage(Level = LogLevel.Error, Message = "The timers or messages of {Subject} failed; retrying.")]

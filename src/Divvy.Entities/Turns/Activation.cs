@@ -21,6 +21,15 @@ internal sealed class Activation(string type, string key)
     /// <summary>What it has written since it last waited for the store.</summary>
     public int PendingBytes { get; set; }
 
+    /// <summary>How long its last method has run.</summary>
+    public TimeSpan LastDuration { get; set; }
+
+    /// <summary>Whether a call has caused its last method, and not a message or timer.</summary>
+    public bool LastWasCall { get; set; }
+
+    /// <summary>How many messages and timers wait in its queue or are running.</summary>
+    public int BackgroundTurns { get; set; }
+
     public int IdleTicks { get; set; }
 
     /// <summary>One of its turns has asked to keep it in memory.</summary>
@@ -37,7 +46,18 @@ internal sealed class Activation(string type, string key)
         Resident = null;
     }
 
-    /// <summary>Takes a new object. One that a turn has created after its time is only disposed.</summary>
+    /// <summary>Gives the object to a turn that must not share it; null: other turns may be using it.</summary>
+    public Resident? Lend()
+    {
+        if (Queue.Running.Count > 1)
+            return null;
+        var lent = Resident;
+        Resident = null;
+        return lent;
+    }
+
+    /// <summary>Takes an object that a turn has created or borrowed. One that is not current is only disposed.
+    /// </summary>
     public void Adopt(Resident resident, bool isCurrent)
     {
         if (isCurrent && Resident is null)

@@ -1,10 +1,11 @@
 using System.Collections.Concurrent;
 using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
 
 namespace Divvy.Entities.Turns;
 
-/// <summary>The entities of one shard that are in memory. It admits their turns, and evicts the idle ones (E9).
-/// Thread-safe.</summary>
+/// <summary>The entities of one shard that are in memory. It admits their turns, and evicts the idle ones (E9 in
+/// docs/design/entities.md). Thread-safe.</summary>
 internal sealed class Activations(EntityContext context, OpenShard shard)
 {
     private readonly ConcurrentDictionary<(string Type, string Key), Activation> all = [];
@@ -22,21 +23,29 @@ internal sealed class Activations(EntityContext context, OpenShard shard)
             {
                 if (activation.IsEvicted)
                     continue;
-                if (activation.Queue.TryStart(ticket, turn.IsReadOnly))
-                    return activation;
-                if (activation.Queue.WaitingCount >= context.Options.MaxQueuedTurns)
-                {
-                    throw new ShardStoreException(
-                        ShardStoreFailure.Overloaded,
-                        $"{activation.Queue.WaitingCount} turns wait for the entity, which is"
-                            + " Divvy:Entities:MaxQueuedTurns; retry later.");
-                }
-
-                ticket.Started = new(TaskCreationOptions.RunContinuationsAsynchronously);
-                activation.Queue.Wait(ticket, turn.IsReadOnly);
+                if (!activation.Queue.TryStart(ticket, turn.IsReadOnly))
+                    Wait(activation, ticket);
+                activation.BackgroundTurns += turn.Source.IsCall ? 0 : 1;
                 return activation;
             }
         }
+    }
+
+    /// <summary>Decides whether a turn that has waited still runs; null: it does.</summary>
+    public EntityReply? Decline(Activation activation, Ticket ticket)
+    {
+        var turn = ticket.Turn;
+        var waiter = new BacklogPolicy.Waiter
+        {
+            IsCall = turn.Source.IsCall,
+            Waited = shard.Time.GetElapsedTime(ticket.WaitingSince),
+            TimeLeft = turn.Caller.TimeLeft,
+            IsLeaving = turn.Caller.IsLeaving,
+            OthersWait = activation.Queue.WaitingCount > 0,
+            LastDuration = activation.LastDuration,
+            LastWasCall = activation.LastWasCall,
+        };
+        return BacklogPolicy.Decline(waiter, context.Options.TurnTimeout);
     }
 
     public void Leave(Activation activation, Ticket ticket)
@@ -44,7 +53,8 @@ internal sealed class Activations(EntityContext context, OpenShard shard)
         List<Resident>? retired;
         lock (activation)
         {
-            activation.Queue.Remove(ticket, ticket.Turn.IsReadOnly);
+            if (activation.Queue.Remove(ticket, ticket.Turn.IsReadOnly) && !ticket.Turn.Source.IsCall)
+                activation.BackgroundTurns--;
             while (activation.Queue.TakeReady() is { } next)
                 next.Started!.SetResult();
             activation.IdleTicks = 0;
@@ -81,6 +91,24 @@ internal sealed class Activations(EntityContext context, OpenShard shard)
         }
     }
 
+    private void Wait(Activation activation, Ticket ticket)
+    {
+        var turn = ticket.Turn;
+        var isFull = activation.Queue.WaitingCount >= context.Options.MaxQueuedTurns
+            || (!turn.Source.IsCall && activation.BackgroundTurns >= BacklogPolicy.MaxBackgroundTurns(context.Options));
+        if (isFull)
+        {
+            throw new ShardStoreException(
+                ShardStoreFailure.Overloaded,
+                $"{activation.Queue.WaitingCount} turns wait for the entity; see Divvy:Entities:MaxQueuedTurns, and"
+                    + " retry later.");
+        }
+
+        ticket.Started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        ticket.WaitingSince = shard.Time.GetTimestamp();
+        activation.Queue.Wait(ticket, turn.IsReadOnly);
+    }
+
     /// <summary>Its writes may be in flight: the next activation reads them, and waits for them.</summary>
     private void EvictIfIdle(Activation activation)
     {
@@ -92,12 +120,11 @@ internal sealed class Activations(EntityContext context, OpenShard shard)
         all.TryRemove(activation.Id, out _);
     }
 
-    /// <summary>The application's code runs on no thread that holds a lock or reads calls.</summary>
     private void Dispose(List<Resident>? retired)
     {
         if (retired is null)
             return;
-        foreach (var one in retired.Where(one => one.NeedsDisposal))
-            ThreadPool.UnsafeQueueUserWorkItem(resident => _ = resident.DisposeAsync(context.Log), one, false);
+        foreach (var resident in retired)
+            resident.DisposeLater(context.Log);
     }
 }

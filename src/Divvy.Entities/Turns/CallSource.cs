@@ -4,77 +4,147 @@ using Google.Protobuf;
 
 namespace Divvy.Entities.Turns;
 
-/// <summary>A call, which takes effect once however often it arrives (E5).</summary>
-/// <remarks>A call that changes something stores its reply as the receipt of its slot. One that changes nothing needs
-/// a receipt only if it is a retry: its first attempt could still arrive, and take effect after its caller was told
-/// otherwise.</remarks>
+/// <summary>A call, which takes effect once however often it arrives (E5 in docs/design/entities.md).</summary>
+/// <remarks><para>A call that changes something stores its reply as the receipt of its slot. One that changes nothing
+/// needs a receipt only if it is a retry: its first attempt could still arrive, and take effect after its caller was
+/// told otherwise.</para>
+/// <para>A call that another process can make again has a name (<see cref="Once"/>), and a second receipt under that
+/// name. If a turn that can run again at any time has made it, that receipt has no expiry. A <see cref="Mark"/> then
+/// has the owner ask the caller whether it is still needed.</para></remarks>
 internal sealed class CallSource(EntityRequest request) : ITurnSource
 {
-    /// <summary>How long a receipt outlasts its caller's patience. It covers clocks that differ, and pauses.</summary>
-    private static readonly TimeSpan margin = TimeSpan.FromMinutes(2);
-
     private readonly Call call = request.Call;
     private StateKey pageKey;
     private byte[] page = [];
 
+    /// <summary>The name of the second receipt; null: the call has no name.</summary>
+    private string? receiptName;
+
     public Invocation Invocation => call.Invocation;
 
-    public (string Lane, string Id) Identity => call.Once is { } once
-        ? (once.Name, once.Id is "" ? "key" : once.Id)
-        : (SlotName, ValueNames.Position(call.Number));
+    public TurnIdentity Identity => call.Once is { IsOptional: false } once
+        ? new(receiptName!, once.Id is "" ? "key" : once.Id)
+        : new(SlotName, ValueNames.Position(call.Number));
 
-    public bool IsLasting => call.Once is { Id: "" } or { IsLasting: true };
+    public bool IsCall => true;
+
+    public bool MayHaveRunBefore => request.IsRetry || call.Once is { IsOptional: false };
 
     public IEnumerable<string> Chain => call.Chain;
 
     private string SlotName => $"{call.Page}/{call.Slot}";
 
-    private ByteString Hash => field ??= ByteString.CopyFrom(ValueNames.Digest(call.Invocation.ToByteArray()));
+    private TimeSpan SlotLife => TimeSpan.FromMilliseconds(call.PatienceMs) + EntityOptions.ReceiptMargin;
+
+    private ByteString Hash => field ??= call.Invocation.ToReceiptHash();
+
+    public TimeSpan? RerunWindow(EntityOptions options) => call.Once switch
+    {
+        null or { IsOptional: true } => SlotLife,
+        _ => ReceiptLife(options),
+    };
+
+    public (string Name, StoredValue Value)? MarkOf(EntityTurn turn)
+    {
+        if (call.Once is not { Caller: { } caller } once)
+            return null;
+        var mark = new Mark { Sender = caller, Call = once };
+        var expiresMs = Bookkeeping.ExpiryOf(turn.Context.ExpiryAfter(MessageSource.ProbeAfter, turn.Key));
+        return (ValueNames.Of(turn.Type, ValueNames.Mark, once.Name), new(mark.ToByteArray(), expiresMs));
+    }
 
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
         if (turn.IsReadOnly)
             return null;
-        page = view.Ahead(pageKey = turn.KeyOf(ValueNames.Slot, call.Page))?.Bytes ?? [];
-        if (ReceiptPage.Find(page, call.Slot) is var last && last.Number >= call.Number)
+        pageKey = turn.KeyOf(ValueNames.Slot, call.Page);
+        page = view.Ahead(pageKey)?.Bytes ?? [];
+        var last = ReceiptPage.Find(page, call.Slot);
+        if (last.Number >= call.Number)
         {
             var reply = last.Reply?.ToArray() ?? view.Ahead(turn.KeyOf(ValueNames.Reply, SlotName))?.Bytes;
             return last.Number == call.Number && reply is not null ? EntityReply.Parser.ParseFrom(reply) : Obsolete();
         }
 
-        if (call.Once is not { } once || Read(view.Ahead(turn.KeyOf(ValueNames.Once, once.Name))) is not { } first)
+        if (call.Once is not { } once || FindReceipt(turn, view, once) is not { } first)
             return null;
-        if (first.Once.Id != once.Id)
-            return once.Generation < first.Once.Generation ? Obsolete() : null;
-        return first.RequestHash == Hash ? first.Reply : EntityReply.Failed(
-            Outcome.KeyReused,
-            once.Id is ""
-                ? "The idempotency key was used for another request."
-                : "An earlier run of the calling turn has made this call with other arguments. Use Send instead.");
+        if (first.Once.Id != once.Id || first.Reply is null)
+            return IsBefore(once, first.Once) ? Obsolete() : null;
+        return first.RequestHash == Hash ? first.Reply : Reused(once);
     }
 
     public void End(EntityTurn turn, EntityReply reply)
     {
-        reply.MayHaveRun = !reply.IsDone && turn.HasCalled;
-        var (context, life) = (turn.Context, TimeSpan.FromMilliseconds(call.PatienceMs) + margin);
-        if (reply.IsDone && call.Once is { } once)
-        {
-            turn.Changes.Set(
-                ValueNames.Once, once.Name, new Receipt { Reply = reply, Once = once, RequestHash = Hash },
-                context.ExpiryAfter(IsLasting ? context.Options.IdempotencyRetention : life, turn.Key));
-        }
-
+        if (call.Once is { } once)
+            AddReceipt(turn, once, reply);
         if (turn.Staged is null && !request.IsRetry)
             return;
-        var (next, hasReply) = ReceiptPage.With(page, call, reply, context.Store.MaxValueBytes);
-        var expiresMs = context.ExpiryAfter(life, turn.Key);
+        var (next, hasReply) = ReceiptPage.With(page, call, reply, turn.Context.Store.MaxValueBytes);
+        var expiresMs = turn.Context.ExpiryAfter(SlotLife, turn.Key);
         turn.Changes.Set(pageKey.Name, new(next, expiresMs));
         if (!hasReply)
             turn.Changes.Set(ValueNames.Reply, SlotName, reply, expiresMs);
     }
 
-    private static Receipt? Read(StoredValue? stored) => stored is null ? null : Receipt.Parser.ParseFrom(stored.Bytes);
+    /// <summary>Whether a call was sent before the one that has left a receipt. After an import into another cluster,
+    /// generations start again, and no call of the former cluster can arrive.</summary>
+    private static bool IsBefore(Once call, Once recorded)
+    {
+        if (call.Cluster is not "" && call.Cluster != recorded.Cluster)
+            return false;
+        return call.Generation < recorded.Generation
+            || (call.Generation == recorded.Generation && call.Sequence < recorded.Sequence);
+    }
 
-    private static EntityReply Obsolete() =>
-        EntityReply.Failed(Outcome.Unavailable, "A later call of the same caller has arrived before this one.");
+    private static EntityReply Obsolete() => new(
+        EntityReply.Failed(Outcome.Unavailable, "A later call of the same caller has arrived before this one."))
+    {
+        MayHaveRun = true,
+    };
+
+    private static EntityReply Reused(Once once) => once.Id is ""
+        ? EntityReply.Failed(Outcome.KeyReused, "The idempotency key was used for another request.")
+        : EntityReply.Unknown("An earlier run of the calling turn has made this call with other arguments.");
+
+    private static Receipt? Read(EntityTurn turn, scoped in ShardView view, string name) =>
+        view.Ahead(turn.KeyOf(ValueNames.Once, name)) is { } stored ? Receipt.Parser.ParseFrom(stored.Bytes) : null;
+
+    /// <summary>Finds the receipt and its name. HTTP requests of different callers can have the same name for a call,
+    /// and the later one then adds the key of its record.</summary>
+    private Receipt? FindReceipt(EntityTurn turn, scoped in ShardView view, Once once)
+    {
+        var receipt = Read(turn, view, once.Name);
+        receiptName = once.Name;
+        if (once.Record is "")
+            return receipt;
+        var ownName = $"{once.Name}-{once.Record}";
+        var own = Read(turn, view, ownName);
+        var isOfAnotherCaller = receipt is { Once.Record: not "" } && receipt.Once.Record != once.Record;
+        if (own is null && !isOfAnotherCaller)
+            return receipt;
+        receiptName = ownName;
+        return own;
+    }
+
+    /// <summary>Null: the receipt is kept until its caller no longer needs it.</summary>
+    private TimeSpan? ReceiptLife(EntityOptions options) => call.Once switch
+    {
+        { Caller: not null } => null,
+        { Id: "" } or { IsLasting: true } => options.IdempotencyRetention,
+        _ => SlotLife,
+    };
+
+    /// <summary>A failed call can be made again. If an earlier run has sent it too, a receipt without a reply keeps
+    /// that attempt from taking effect after the caller has seen the failure.</summary>
+    private void AddReceipt(EntityTurn turn, Once once, EntityReply reply)
+    {
+        var context = turn.Context;
+        if (!(reply.IsDone || once.IsResent) || (once.IsOptional && !context.Transport.OlderInstances.MayBePresent))
+            return;
+        var receipt = new Receipt { Reply = reply.IsDone ? reply : null, Once = once, RequestHash = Hash };
+        var expiresMs = ReceiptLife(context.Options) is { } life ? context.ExpiryAfter(life, turn.Key) : 0;
+        turn.Changes.Set(ValueNames.Once, receiptName!, receipt, expiresMs);
+        if (MarkOf(turn) is var (name, mark))
+            turn.Changes.Set(name, mark);
+    }
 }

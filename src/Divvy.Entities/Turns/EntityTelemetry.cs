@@ -21,10 +21,15 @@ internal static partial class EntityTelemetry
     private static readonly Counter<long> parked = meter.CreateCounter<long>(
         "divvy.entity.parked", description: "Messages and timers that were parked after their last attempt.");
 
-    public static Activity? Start(EntityTurn turn) => source.HasListeners()
-        ? source.StartActivity($"{turn.Type}.{turn.Source.Invocation.Method}", ActivityKind.Internal, turn.Source.Trace)
-            ?.SetTag("key", turn.Key)
-        : null;
+    public static Activity? Start(EntityTurn turn)
+    {
+        if (!source.HasListeners())
+            return null;
+        // A parent that is given by its identifier passes on neither baggage nor tags, as that of a remote caller.
+        var parent = turn.Source.Trace ?? Activity.Current?.Id;
+        return source.StartActivity($"{turn.Type}.{turn.Source.Invocation.Method}", ActivityKind.Internal, parent)
+            ?.SetTag("key", turn.Key);
+    }
 
     public static void End(Activity? span, EntityTurn turn, Outcome outcome, long start)
     {

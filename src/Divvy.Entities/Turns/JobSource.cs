@@ -8,7 +8,7 @@ internal sealed class JobSource(EntityJob job, Invocation invocation) : ITurnSou
 {
     public Invocation Invocation => invocation;
 
-    public (string Lane, string Id) Identity => (EntityJob.TimerName, "");
+    public TurnIdentity Identity => new(EntityJob.TimerName, "");
 
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
@@ -21,6 +21,7 @@ internal sealed class JobSource(EntityJob job, Invocation invocation) : ITurnSou
         {
             Message = new() { Invocation = invocation },
             DueTicks = isOnSchedule ? timer!.DueTicks : TimerPolicy.First(job.Schedule, turn.Context.Now).UtcTicks,
+            ShiftedTicks = isOnSchedule ? timer!.ShiftedTicks : 0,
             Schedule = job.Schedule,
             IsJob = true,
         });

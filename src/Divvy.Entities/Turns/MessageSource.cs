@@ -3,7 +3,8 @@ using Divvy.Entities.Protocol;
 
 namespace Divvy.Entities.Turns;
 
-/// <summary>One message of a delivery, which is applied once and in order (E6, E11).</summary>
+/// <summary>One message of a delivery, which is applied once and in order (E6, E11 in
+/// docs/design/entities.md).</summary>
 /// <remarks><para>The receiver keeps a mark for each sender: the position of the last message that it has applied or
 /// parked. A sender always begins with its oldest message, so whatever is above the mark is new.</para>
 /// <para>A mark may be dropped only when no repeat can arrive. So the receiver later probes the sender, and lets the
@@ -21,7 +22,7 @@ internal sealed class MessageSource(Delivery delivery, int index) : ITurnSource
 
     public Invocation Invocation => message.Invocation;
 
-    public (string Lane, string Id) Identity => (sender, message.Position);
+    public TurnIdentity Identity => new(sender, message.Position);
 
     public string? Trace => message.Trace is "" ? null : message.Trace;
 

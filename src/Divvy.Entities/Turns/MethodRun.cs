@@ -1,12 +1,14 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
+using Divvy.Client.Calls.Server;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 
 namespace Divvy.Entities.Turns;
 
-/// <summary>The application's part of a turn: creates the object, runs the method, and notes what it has done to the
-/// state. After a failure the object is discarded, so that nothing of the turn stays in memory (E2).</summary>
+/// <summary>The application's part of a turn: runs the method apart from its caller, within its time limit, and makes a
+/// reply of its result or failure (E2 and E14 in docs/design/entities.md).</summary>
 /// <remarks>Await it, and then call <see cref="EndAsync"/>. The method starts only once the turn has been suspended. So
 /// if it blocks its thread, <see cref="TryAbandon"/> can resume the turn on another one, and no turn needs a timer. A
 /// quick read saves that step; if it blocks, its caller waits for it, but its entity does not.</remarks>
@@ -23,26 +25,38 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
 
     private readonly long start = turn.Shard.Time.GetTimestamp();
     private readonly Activity? span = EntityTelemetry.Start(turn);
+    private readonly TurnObjects objects = new(turn, activation, stored);
 
     /// <summary>When the method took its thread, plus one; 0: it does not hold one.</summary>
     private long runningSince;
 
     private Action? resume;
     private ValueTask run;
-    private Resident? resident;
+    private bool hasEnteredMethod;
 
     public bool IsCompleted => turn.IsReadOnly && !Method.IsSlow;
 
     private EntityMethod Method => turn.Method!;
 
-    public static EntityReply Unknown(EntityTurn turn)
+    /// <summary>The reply to a turn that this version cannot run as it was meant (E21); null: it can.</summary>
+    public static EntityReply? Reject(EntityTurn turn)
     {
-        var reply = EntityReply.Failed(
-            Outcome.UnknownMethod,
-            turn.Hosted is null
-                ? $"The owner does not host the entity class {turn.Type}: it needs AddEntity, or another version."
-                : $"The owner's version of {turn.Type} has no method {turn.Source.Invocation.Method}.");
-        EntityTelemetry.LogFailed(turn.Context.Log, null, turn, reply.Cause);
+        var invocation = turn.Source.Invocation;
+        var reply = turn switch
+        {
+            { Hosted: null } => EntityReply.Failed(
+                Outcome.UnknownMethod,
+                $"The owner does not host the entity class {turn.Type}: it needs AddEntity, or another version."),
+            { Method: null } => EntityReply.Failed(
+                Outcome.UnknownMethod, $"The owner's version of {turn.Type} has no method {invocation.Method}."),
+            { Method.ArgumentCount: { } known } when invocation.RequiredArguments > known => EntityReply.Failed(
+                Outcome.Unreadable,
+                $"The owner's version of {turn.Type}.{invocation.Method} takes {known} arguments, but has got"
+                    + $" {invocation.RequiredArguments}."),
+            _ => null,
+        };
+        if (reply is not null)
+            EntityTelemetry.LogFailed(turn.Context.Log, null, turn, reply.Cause);
         return reply;
     }
 
@@ -72,38 +86,42 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
             || turn.Shard.Time.GetElapsedTime(since - 1) <= turn.Context.Options.TurnTimeout
             || Interlocked.CompareExchange(ref runningSince, Abandoned, since) != since)
             return false;
-        (turn.HasTimedOut, Method.IsSlow) = (true, true);
+        turn.HasTimedOut = true;
+        Method.IsSlow = true;
         turn.Leave();
         activation.Retire();
         return resume is null || !ThreadPool.UnsafeQueueUserWorkItem(static next => next(), resume, false);
     }
 
-    /// <exception cref="ShardStoreException">The turn has lost its place in the queue.</exception>
-    /// <exception cref="OperationCanceledException">Its caller has given up.</exception>
+    /// <exception cref="ShardStoreException">The store has failed, or the turn has lost its place in the queue.
+    /// </exception>
+    /// <exception cref="OperationCanceledException">The turn was called off.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<EntityReply> EndAsync(CancellationToken cancellationToken)
+    public async ValueTask<EntityReply> EndAsync()
     {
-        var (reply, isAbandoned) = (default(EntityReply), Volatile.Read(ref runningSince) == Abandoned);
+        EntityReply? reply = null;
+        var isAbandoned = Volatile.Read(ref runningSince) == Abandoned;
+        var hasLostItsPlace = isAbandoned && resume is null;
         try
         {
-            if (isAbandoned && resume is null)
+            if (hasLostItsPlace)
                 throw new ShardStoreException(ShardStoreFailure.Unavailable, TimedOut(turn));
-            await (isAbandoned ? throw new TimeoutException() : run.IsCompleted ? run : new(AwaitAsync()))
-                .ConfigureAwait(false);
-            return reply = End(turn, Method, resident!);
+            if (isAbandoned)
+                throw new TimeoutException();
+            await (run.IsCompleted ? run : new(AwaitAsync())).ConfigureAwait(false);
+            reply = Succeed();
+            return reply;
         }
-        catch (Exception failure) when (!isAbandoned || resume is not null)
+        catch (Exception failure) when (!hasLostItsPlace)
         {
-            lock (activation)
-                activation.Retire();
-            cancellationToken.ThrowIfCancellationRequested();
-            reply = ReplyOf(turn, failure);
-            EntityTelemetry.LogFailed(turn.Context.Log, failure, turn, reply.Cause);
+            reply = Fail(failure);
             return reply;
         }
         finally
         {
             turn.Leave();
+            activation.LastDuration = turn.Shard.Time.GetElapsedTime(start);
+            activation.LastWasCall = turn.Source.IsCall;
             EntityTelemetry.End(span, turn, reply?.Outcome ?? Outcome.Retry, start);
         }
     }
@@ -121,51 +139,59 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
 
     private async ValueTask InvokeAsync()
     {
-        // Read-only turns that start together may each create one.
-        if ((resident = activation.Resident) is null)
+        CallIsolation.Enter();
+        if (span is not null)
+            Activity.Current = span;
+        try
         {
-            resident = new(turn.Context, turn.Hosted!, new(turn.Key, turn.Type), stored);
-            lock (activation)
-                activation.Adopt(resident, isCurrent: !turn.HasTimedOut);
+            var entity = objects.Prepare();
+            turn.Enter(entity);
+            hasEnteredMethod = true;
+            await Method.Invoke(entity, turn).ConfigureAwait(false);
         }
-
-        turn.Enter(resident.Entity);
-        await Method.Invoke(resident.Entity, turn).ConfigureAwait(false);
+        finally
+        {
+            if (objects.NeedsRelease)
+                await objects.ReleaseAsync().ConfigureAwait(false);
+        }
     }
 
     private async Task AwaitAsync()
     {
-        var (task, time) = (run.AsTask(), turn.Shard.Time);
+        var task = run.AsTask();
+        var time = turn.Shard.Time;
         var left = turn.Context.Options.TurnTimeout - time.GetElapsedTime(start);
         await task.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         turn.HasTimedOut = !task.IsCompleted;
-        await (turn.HasTimedOut ? throw new TimeoutException() : task).ConfigureAwait(false);
+        if (turn.HasTimedOut)
+            throw new TimeoutException();
+        await task.ConfigureAwait(false);
     }
 
-    private static EntityReply End(EntityTurn turn, EntityMethod method, Resident resident)
+    private EntityReply Succeed()
     {
         // From here on, work that the method has left running cannot reach the state.
         turn.Leave();
-        if (method.IsReadOnly)
-        {
-            if (method.IsDueForCheck() && resident.Entity.HasChanged(resident.Loaded, turn.Context.Store))
-                throw new InvalidOperationException("The state has changed in a method that is marked [ReadOnly].");
-        }
-        else if (turn.Changes.IsUnfinished)
-        {
-            throw new InvalidOperationException("Send and Schedule must be followed by the method to run.");
-        }
-        else if (turn.Context.Save(resident.Entity) is { } state)
-        {
-            var isCleared = Resident.AreEqual(state, turn.Changes.ClearedState);
-            var stored = isCleared ? null : Resident.AreEqual(state, resident.Unchanged) ? resident.Stored : state;
-            if (stored != resident.Stored)
-                turn.Changes.SetState(stored);
-            resident.Written(stored, state);
-        }
-
+        turn.Calls?.ThrowIfIncomplete();
+        objects.Complete();
         return turn.Result is { } result ? new() { Result = result } : new();
+    }
+
+    private EntityReply Fail(Exception thrown)
+    {
+        turn.Leave();
+        objects.Discard();
+        if (turn.IsCalledOff)
+            throw new OperationCanceledException("The turn was called off.", thrown, turn.Caller.Token);
+        var failure = turn.Calls?.Stopped ?? thrown;
+        // Divvy's own writes are no fault of the method.
+        var isOwnWrite = !hasEnteredMethod || failure == turn.Calls?.Stopped;
+        if (isOwnWrite && failure is ShardStoreException store && !EntityReply.Of(store).IsFault)
+            ExceptionDispatchInfo.Throw(store);
+        var reply = ReplyOf(turn, failure);
+        EntityTelemetry.LogFailed(turn.Context.Log, failure, turn, reply.Cause);
+        return reply;
     }
 
     private static EntityReply ReplyOf(EntityTurn turn, Exception failure)

@@ -15,8 +15,18 @@ internal static class Parking
     public static void Park(EntityTurn turn, string id, Message message, EntityReply failure, string origin)
     {
         var failed = Failed(message, failure);
-        var parked = new Parked { Message = failed, Origin = origin, ParkedMs = turn.Context.NowMs };
-        (parked.Lane, parked.Id) = turn.Source.Identity;
+        var identity = turn.Source.Identity;
+        var parked = new Parked
+        {
+            Message = failed,
+            Origin = origin,
+            ParkedMs = turn.Context.NowMs,
+            Lane = identity.Lane,
+            Id = identity.Id,
+            IsJournaled = turn.Source is not RetrySource || turn.Source.HasLeftLane,
+        };
+        if (!turn.Source.HasLeftLane)
+            turn.Calls?.LeaveLane();
         turn.Changes.Set(ValueNames.Parked, id, parked, 0);
         EntityTelemetry.Parks(turn, id, failed);
     }

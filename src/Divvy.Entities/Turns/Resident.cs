@@ -1,45 +1,49 @@
 using Divvy.Client.Storage;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Entities.Turns;
 
-/// <summary>An entity's object, with the stored state that it reflects.</summary>
-internal sealed partial class Resident
+/// <summary>An entity's state in memory, with the stored state that it reflects.</summary>
+internal sealed class Resident
 {
     /// <summary>About what an idle entity needs besides its state.</summary>
     private const int Overhead = 500;
 
-    private readonly AsyncServiceScope? scope;
-
+    /// <param name="turn">The turn that needs it.</param>
+    /// <param name="holder">The object that gets the state; null: the class has none.</param>
+    /// <param name="stored">The stored state.</param>
     /// <exception cref="ShardStoreException">The state is unreadable.</exception>
-    public Resident(EntityContext context, HostedType type, StateKey key, StoredValue? stored)
+    public Resident(EntityTurn turn, Entity? holder, StoredValue? stored)
     {
-        scope = type.HasServices ? context.Services.CreateAsyncScope() : null;
-        try
+        Holder = holder;
+        Stored = stored?.Bytes;
+        if (holder is null)
+            return;
+        var context = turn.Context;
+        var type = turn.Hosted!;
+        var key = new StateKey(turn.Key, turn.Type);
+        if (type.Initial is null)
         {
-            Entity = type.Create(scope?.ServiceProvider ?? context.Services);
-            if (type.Initial is null)
-            {
-                Entity.Load(key, null, context.Store);
-                type.Initial = context.Save(Entity);
-            }
-
-            Entity.Load(key, stored, context.Store);
-            var current = context.Save(Entity);
-            (Stored, Loaded) = (stored?.Bytes, current);
-            Unchanged = stored is null ? type.Initial : current;
-            if (current.AsSpan().SequenceEqual(Stored))
-                Unchanged = Loaded = Stored;
+            holder.Load(key, null, context.Store);
+            type.Initial = context.Save(holder);
         }
-        catch
+
+        holder.Load(key, stored, context.Store);
+        Loaded = context.Save(holder);
+        Unchanged = stored is null ? type.Initial : Loaded;
+        if (stored is null && !AreEqual(Loaded, type.Initial))
         {
-            _ = DisposeAsync(context.Log);
-            throw;
+            Loaded = StateDraft.Adopt(turn, holder, Loaded!);
+            IsDraft = true;
+        }
+        else if (AreEqual(Loaded, Stored))
+        {
+            Unchanged = Loaded = Stored;
         }
     }
 
-    public Entity Entity { get; }
+    /// <summary>The entity's object, or one that only holds the state if each turn has an object of its own.</summary>
+    public Entity? Holder { get; }
 
     /// <summary>The state in the store; null: there is none.</summary>
     public byte[]? Stored { get; private set; }
@@ -51,32 +55,43 @@ internal sealed partial class Resident
     /// that changes nothing leaves another version's state alone.</summary>
     public byte[]? Unchanged { get; private set; }
 
+    /// <summary>Its state is a <see cref="StateDraft"/>, which each turn must look up again.</summary>
+    public bool IsDraft { get; private set; }
+
     /// <summary>An object takes more memory than its serialized state.</summary>
     public int Size => Overhead + (3 * (Loaded?.Length ?? 0));
-
-    public bool NeedsDisposal => scope is not null || Entity is IDisposable or IAsyncDisposable;
 
     public static bool AreEqual(byte[]? one, byte[]? other) =>
         one == other || (one is not null && other is not null && one.AsSpan().SequenceEqual(other));
 
-    public void Written(byte[]? stored, byte[] state) => (Stored, Loaded, Unchanged) = (stored, state, state);
-
-    public async Task DisposeAsync(ILogger log)
+    /// <summary>Disposes an entity's object or a scope, and logs a failure.</summary>
+    public static async ValueTask DisposeAsync(object? target, ILogger log)
     {
         try
         {
-            await using var services = scope;
-            if (Entity is IAsyncDisposable asynchronous)
+            if (target is IAsyncDisposable asynchronous)
                 await asynchronous.DisposeAsync().ConfigureAwait(false);
             else
-                (Entity as IDisposable)?.Dispose();
+                (target as IDisposable)?.Dispose();
         }
         catch (Exception failure)
         {
-            LogDisposeFailed(log, failure);
+            EntityLog.DisposeFailed(log, failure);
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Disposing an entity or one of its services failed.")]
-    private static partial void LogDisposeFailed(ILogger logger, Exception failure);
+    /// <summary>The application's code runs on no thread that holds a lock or reads calls.</summary>
+    public void DisposeLater(ILogger log)
+    {
+        if (Holder is IDisposable or IAsyncDisposable)
+            ThreadPool.UnsafeQueueUserWorkItem(entity => _ = DisposeAsync(entity, log).AsTask(), Holder, false);
+    }
+
+    public void Written(byte[]? stored, byte[] state)
+    {
+        Stored = stored;
+        Loaded = state;
+        Unchanged = state;
+        IsDraft = false;
+    }
 }

@@ -11,7 +11,10 @@ internal sealed class RetrySource(string id) : ITurnSource
 
     public Invocation Invocation => parked.Message.Invocation;
 
-    public (string Lane, string Id) Identity => (parked.Lane, parked.Id);
+    public TurnIdentity Identity => TurnIdentity.Of(parked);
+
+    /// <summary>Without a journal, only the receipts of its lane can tell which calls it has made.</summary>
+    public bool HasLeftLane => parked.IsJournaled;
 
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {

@@ -10,4 +10,7 @@ internal sealed class Ticket(EntityTurn turn)
 
     /// <summary>Null: it did not have to wait.</summary>
     public TaskCompletionSource? Started { get; set; }
+
+    /// <summary>The timestamp at which it began to wait.</summary>
+    public long WaitingSince { get; set; }
 }

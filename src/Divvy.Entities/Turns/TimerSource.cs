@@ -3,15 +3,15 @@ using Divvy.Entities.Protocol;
 
 namespace Divvy.Entities.Turns;
 
-/// <summary>A timer that may be due (E7). The stored timer alone decides, once the turn has begun. So a firing that was
-/// queued before the timer was cancelled, replaced or fired has no effect.</summary>
+/// <summary>A timer that may be due (E7 in docs/design/entities.md). The stored timer alone decides, once the turn has
+/// begun. So a firing that was queued before the timer was cancelled, replaced or fired has no effect.</summary>
 internal sealed class TimerSource(string name) : ITurnSource
 {
     private StoredTimer timer = null!;
 
     public Invocation Invocation => timer.Message.Invocation;
 
-    public (string Lane, string Id) Identity => ($"timer/{name}", $"{timer.Message.Position}/{timer.DueTicks}");
+    public TurnIdentity Identity => TurnIdentity.OfTimer(name, timer);
 
     /// <summary>A backlog of timers would otherwise take the memory of the entities that are being called.</summary>
     public bool KeepsEntity => timer?.Schedule is not null;
@@ -54,8 +54,8 @@ internal sealed class TimerSource(string name) : ITurnSource
             return;
         }
 
-        // The occurrences of a recurring timer share an identifier, so only its last failure is kept.
-        Parking.Park(turn, Parking.IdOf(timer.Message.Position), timer.Message, reply, $"timer {name}");
+        var origin = timer.Schedule is null ? $"timer {name}" : $"timer {name}, due {Identity.DueAt:u}";
+        Parking.Park(turn, Parking.IdOf(Identity.Id), timer.Message, reply, origin);
         Advance(turn, now);
     }
 
@@ -67,8 +67,12 @@ internal sealed class TimerSource(string name) : ITurnSource
             return;
         }
 
-        var following = new StoredTimer(timer) { DueTicks = next.UtcTicks };
-        (following.Message.Attempts, following.Message.Error) = (0, "");
+        var following = new StoredTimer(timer) { DueTicks = next.UtcTicks, ShiftedTicks = 0 };
+        following.Message.Attempts = 0;
+        following.Message.Error = "";
+        // After the clock was set back, due times can repeat, but the identities of occurrences must not.
+        if (timer.ShiftedTicks > 0)
+            following.Message.Position = ValueNames.Position(turn.Context.Transport.Dice.NextInt64());
         turn.Changes.SetTimer(name, following, next);
     }
 }

@@ -1,7 +1,8 @@
 namespace Divvy.Entities.Turns;
 
-/// <summary>Decides which turns of one entity run (E1): in the order of arrival, and one at a time, except that
-/// read-only turns that follow each other run together. Reads no clock, sends nothing, not thread-safe.</summary>
+/// <summary>Decides which turns of one entity run (E1 in docs/design/entities.md): in the order of arrival, and one at
+/// a time, except that read-only turns that follow each other run together. Reads no clock, sends nothing, not
+/// thread-safe.</summary>
 internal sealed class TurnQueue<T>
     where T : class
 {
@@ -20,12 +21,8 @@ internal sealed class TurnQueue<T>
 
     public void Wait(T turn, bool isReadOnly) => (waiting ??= []).AddLast((turn, isReadOnly));
 
-    /// <summary>A turn has ended, or has stopped waiting. Repeating it has no effect.</summary>
-    public void Remove(T turn, bool isReadOnly)
-    {
-        if (!running.Remove(turn))
-            waiting?.Remove((turn, isReadOnly));
-    }
+    /// <summary>A turn has ended, or has stopped waiting. False: it was removed before.</summary>
+    public bool Remove(T turn, bool isReadOnly) => running.Remove(turn) || waiting?.Remove((turn, isReadOnly)) == true;
 
     /// <summary>A waiting turn that runs from now on; null: there is none.</summary>
     public T? TakeReady()

@@ -4,7 +4,7 @@ using Divvy.Entities.Protocol;
 
 namespace Divvy.Entities.Turns;
 
-/// <summary>Runs the turns of one shard's entities. Thread-safe.</summary>
+/// <summary>Runs the turns of one shard's entities, by the rules in docs/design/entities.md. Thread-safe.</summary>
 /// <remarks><para>A turn starts from the entity's values as they will be after the writes in flight, and ends with one
 /// transaction (E2). The next turn starts at once, so many turns of a key share a commit. In return a reply is only
 /// provisional until the batch that it depends on is stored (E3).</para>
@@ -18,8 +18,8 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
 
     public Activations Activations { get; } = new(context, shard);
 
-    public EntityTurn NewTurn(string type, string key, ITurnSource source, CancellationToken token) =>
-        new(context, shard, type, key, source, token);
+    public EntityTurn NewTurn(string type, string key, ITurnSource source, TurnCaller caller) =>
+        new(context, shard, type, key, source, caller);
 
     /// <summary>Runs a turn, and waits until its reply is durable.</summary>
     /// <exception cref="ShardStoreException">The turn was not run, or its outcome is unknown.</exception>
@@ -44,7 +44,12 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         {
             var hasWaited = ticket.Started is not null;
             if (ticket.Started is { } started)
+            {
                 await started.Task.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+                if (Activations.Decline(activation, ticket) is { } declined)
+                    return declined;
+            }
+
             if ((hold = shard.Loader?.Take([turn.Key])) is { Loaded: { IsCompletedSuccessfully: false } loaded })
             {
                 await loaded.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -59,10 +64,13 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
 
             if (Begin(turn, activation, out var stored) is { } known)
                 return Commit(turn, activation, stored, known);
-            if (turn.Method is not null)
-                await (ticket.Run = new(turn, activation, stored, hasOwnThread: hasWaited));
-            var reply = await (ticket.Run?.EndAsync(cancellationToken) ?? new(MethodRun.Unknown(turn)))
-                .ConfigureAwait(false);
+            if (MethodRun.Reject(turn) is not { } reply)
+            {
+                ticket.Run = new(turn, activation, stored, hasOwnThread: hasWaited);
+                await ticket.Run;
+                reply = await ticket.Run.EndAsync().ConfigureAwait(false);
+            }
+
             return turn.IsReadOnly ? reply : Finish(turn, activation, stored, reply);
         }
         finally
@@ -86,6 +94,8 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         using var view = shard.View();
         stored = view.Ahead(new(turn.Key, turn.Type));
         var known = turn.Source.Begin(turn, view);
+        if (known is null)
+            turn.Resume(view);
         lock (activation)
         {
             if (HasFailed(activation.Pending) || !Resident.AreEqual(activation.Resident?.Stored, stored?.Bytes))
@@ -107,6 +117,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         {
             if (reply.IsDone)
             {
+                turn.Calls?.Close(hasSucceeded: true);
                 turn.Source.End(turn, reply);
                 return Commit(turn, activation, stored, reply);
             }
@@ -121,6 +132,8 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         }
 
         turn.DiscardChanges();
+        turn.Calls?.Close(hasSucceeded: false);
+        reply.MayHaveRun |= turn.Calls?.HasEffects == true;
         turn.Source.End(turn, reply);
         return Commit(turn, activation, stored, reply);
     }
@@ -142,7 +155,28 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
 
             activation.PendingBytes += changes.WriteTo(transaction);
         });
+        if (turn.Calls is { PageCount: > 1 } calls)
+            _ = DeleteJournalAsync(turn, calls);
         return reply;
+    }
+
+    private async Task DeleteJournalAsync(EntityTurn turn, TurnCalls calls)
+    {
+        var hold = shard.Loader?.Take([turn.Key]);
+        try
+        {
+            await turn.FlushAsync().ConfigureAwait(false);
+            calls.DeleteLaterPages();
+        }
+        catch (ShardStoreException)
+        {
+            // No run reads pages that the first one does not link.
+        }
+        finally
+        {
+            if (hold is { } held)
+                shard.Loader!.Release(held);
+        }
     }
 
     private void RejectIfOutboxIsFull(EntityTurn turn)

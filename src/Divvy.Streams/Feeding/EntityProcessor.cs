@@ -6,8 +6,9 @@ using Divvy.Streams.Kinesis;
 
 namespace Divvy.Streams.Feeding;
 
-/// <summary>Delivers records to entities as messages whose sender is the stream's shard (E11). An entity ignores what
-/// it has applied, so a record takes effect once although workers read it at least once.</summary>
+/// <summary>Delivers records to entities as messages whose sender is the stream's shard (E11 in
+/// docs/design/entities.md). An entity ignores what it has applied, so a record takes effect once although workers read
+/// it at least once.</summary>
 internal sealed class EntityProcessor<T>(RecordRoute<T> route, TimeProvider time) : IRecordProcessor
     where T : Entity
 {
@@ -84,6 +85,10 @@ internal sealed class EntityProcessor<T>(RecordRoute<T> route, TimeProvider time
             else if (reply.Outcome == Outcome.TooLarge)
             {
                 throw new InvalidOperationException($"A record for {request.Type}/{key} is too large. {reply.Error}");
+            }
+            else if (reply.Outcome == Outcome.Forbidden)
+            {
+                throw new InvalidOperationException($"A record for {request.Type}/{key} is forbidden. {reply.Error}");
             }
             else if (!reply.IsDone)
             {

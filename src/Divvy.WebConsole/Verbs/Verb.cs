@@ -136,13 +136,30 @@ internal sealed record Verb(
 
     public static readonly Verb DropParked = new(
         "Drop", AdminRules.DeleteValue, _ => new("The message is deleted, and never takes effect."),
-        (admin, order, cancel) => new ValueAdmin(admin).DeleteAsync(
-            order.Namespace!, order.Target, ValueNames.Of(order["type"]!, ValueNames.Parked, order["id"]!), cancel));
+        DropParkedAsync);
 
     public Func<AdminServices, Scene, IReadOnlyList<Field>> Form { get; init; } = (_, _) => [];
 
     private static Func<AdminServices, Order, CancellationToken, Task> Say(OperatorStatus? status) =>
         (admin, order, cancel) => new InstanceAdmin(admin).SayAsync(order.Namespace!, order.Target, status, cancel);
+
+    private static async Task DropParkedAsync(AdminServices admin, Order order, CancellationToken cancel)
+    {
+        var store = new ValueAdmin(admin);
+        Dictionary<string, byte[]> values = [];
+        string? next = null;
+        do
+        {
+            var page = await store.ListAsync(order.Namespace!, order.Target, next, ValueBatch.MaxValues, cancel);
+            foreach (var value in page.Values)
+                values[value.Name] = value.Bytes;
+            next = page.Next;
+        }
+        while (next is not null);
+
+        foreach (var name in EntityItem.DropOrder(order["type"]!, order["id"]!, values))
+            await store.DeleteAsync(order.Namespace!, order.Target, name, cancel);
+    }
 
     private static Field Instances(string name, Scene scene) =>
         new(name, "Target instance", Choices: [.. scene.Space.Instances.Keys.Select(id => id.Value)]);

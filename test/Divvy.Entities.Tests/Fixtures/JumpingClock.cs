@@ -17,6 +17,8 @@ internal sealed class JumpingClock : TimeProvider
 
     public Task WaitForTimerAsync(TimeSpan left) => timers.WaitForTimerAsync(left);
 
+    public void SetBack(TimeSpan by) => Interlocked.Add(ref ticks, -by.Ticks);
+
     public void Advance(TimeSpan by)
     {
         Interlocked.Add(ref ticks, by.Ticks);

@@ -29,9 +29,17 @@ public sealed class Probe(Script script, EntityClient entities, Scoped scoped) :
 
     public Scoped Scope() => scoped;
 
-    public void NoteScopeIn(TimeSpan delay) => Schedule<Probe>("scope", delay).NoteScope();
+    public void Pay(int amount, string currency = "EUR") => State.Items.Add($"{amount} {currency}");
 
-    public void NoteScope() => State.Items.Add($"{scoped.Id}");
+    public async Task Flush(string change)
+    {
+        if (change == "state")
+            Grow(1);
+        else if (change == "message")
+            Tell("other", "x");
+        await FlushAsync();
+        Grow(1);
+    }
 
     public void Tell(string to, params string[] items) => Array.ForEach(items, item => Send<Probe>(to).Append(item));
 
@@ -105,6 +113,11 @@ public sealed class Token : Entity<Token.Random>
 {
     public Guid Take() => State.Id;
 
+    public void Clear() => ClearState();
+
+    [ReadOnly]
+    public Guid Peek() => State.Id;
+
     public sealed class Random
     {
         public Guid Id { get; set; } = Guid.NewGuid();
@@ -122,6 +135,34 @@ public sealed class Aging : Entity<Aging.Birth>
 
         public long Age => DateTime.UtcNow.Ticks - At;
     }
+}
+
+/// <summary>An entity whose object is kept between turns, because its only service is a singleton.</summary>
+public sealed class Kept(Script script) : Entity<List<string>>, IDisposable
+{
+    private readonly Guid id = Guid.NewGuid();
+
+    public Guid Touch() => id;
+
+    public void NoteIn(TimeSpan delay) => Schedule<Kept>("note", delay).Note();
+
+    public void Note() => State.Add($"{id}");
+
+    public void Throw() => throw new FormatException("It was told to.");
+
+    [ReadOnly]
+    public List<string> Items() => State;
+
+    [ReadOnly]
+    public async Task<int> Look(bool cheats, string step = "")
+    {
+        if (cheats)
+            State.Add("cheat");
+        await script.RunAsync(step, default);
+        return State.Count;
+    }
+
+    public void Dispose() => Scoped.Disposed[id] = true;
 }
 
 public sealed class Unhosted : Entity

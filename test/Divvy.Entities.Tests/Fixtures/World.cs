@@ -19,6 +19,8 @@ internal sealed class World : IAsyncDisposable
 
     public Script Script { get; } = new();
 
+    public Programs Programs { get; } = new();
+
     public CollectedLog Log { get; } = new(LogLevel.Warning);
 
     public static async Task<World> StartAsync(
@@ -34,6 +36,8 @@ internal sealed class World : IAsyncDisposable
             (cluster.TimeProvider, cluster.Shards, cluster.UseDatabase) = (world.Clock, 4, database is not null);
             cluster.ConfigureWebHost = host => host.ConfigureServices(services =>
             {
+                services.AddSingleton(world.Programs).AddEntity<Scripted>();
+                services.AddEntityClient(Space, entities => entities.RerunPatience = TimeSpan.FromMilliseconds(50));
                 services.AddSingleton(world.Script).AddScoped<Scoped>().AddEntity<Probe>().AddEntityClient(Space, options);
                 services.AddShardStore(Space, store => (store.Loading, store.ConnectionString) = (loading, database));
                 services.AddLogging(logging => logging.ClearProviders().AddProvider(world.Log));
@@ -49,11 +53,29 @@ internal sealed class World : IAsyncDisposable
 
     public EntityRef<Probe> this[string key] => ClientFor(key).Get<Probe>(key);
 
+    public EntityRef<Scripted> Scripted(string key) => ClientFor(key).Get<Scripted>(key);
+
+    /// <summary>A key that another instance owns.</summary>
+    public string KeyAwayFrom(string key) =>
+        Enumerable.Range(0, 1000).Select(number => $"key-{number}").First(other => Cluster.OwnerOf(other) != Cluster.OwnerOf(key));
+
+    /// <summary>Has the parked messages of an entity tried once more, as an operator does.</summary>
+    public async Task RetryParkedAsync(string key, string type)
+    {
+        foreach (var id in (await ValuesAsync(key, ValueNames.Parked, type)).Keys)
+        {
+            var (order, expiresMs) = EntityItem.RetryOrder(type, id);
+            await WriteAsync(key, order, new([], expiresMs));
+        }
+
+        await Cluster.WaitForEntitiesAsync();
+    }
+
     public OpenShards ShardsOf(string key) => Cluster.OwnerOf(key).Services.GetRequiredKeyedService<OpenShards>(Space);
 
-    /// <summary>The values of a kind that a probe has stored, by the rest of their names.</summary>
-    public async Task<Dictionary<string, StoredValue>> ValuesAsync(string key, string kind) =>
-        await ShardsOf(key).Require(KeyHash.Of(key)).UseAsync(key, ValueNames.Of(nameof(Probe), kind), (shard, prefix) =>
+    /// <summary>The values of a kind that an entity has stored, by the rest of their names.</summary>
+    public async Task<Dictionary<string, StoredValue>> ValuesAsync(string key, string kind, string type = nameof(Probe)) =>
+        await ShardsOf(key).Require(KeyHash.Of(key)).UseAsync(key, ValueNames.Of(type, kind), (shard, prefix) =>
         {
             using var view = shard.View();
             return view.From(new(key, prefix), prefix).ToDictionary(one => one.Key.Name[prefix.Length..], one => one.Value);

@@ -1,0 +1,17 @@
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Entities;
+
+/// <summary>The log messages about mistakes in an entity's code.</summary>
+internal static partial class EntityLog
+{
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "{Turn} calls FlushAsync after a change, but FlushAsync does not store the current turn. After a"
+            + " crash the method runs again from the earlier state. Give the other system TurnId as its idempotency"
+            + " key, or store the change in one turn and reveal it in the next. This is logged once for each method.")]
+    public static partial void FlushAfterChange(ILogger logger, EntityTurn turn);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Disposing an entity or one of its services failed.")]
+    public static partial void DisposeFailed(ILogger logger, Exception failure);
+}

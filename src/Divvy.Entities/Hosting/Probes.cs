@@ -1,0 +1,35 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Journals;
+using Divvy.Entities.Protocol;
+
+namespace Divvy.Entities.Hosting;
+
+/// <summary>Tells a receiver whether an entity may still repeat a message or a call. It reads only stored values, which
+/// are all that a later owner would have.</summary>
+internal static class Probes
+{
+    public static EntityReply Answer(OpenShard shard, (string Key, EntityRequest Request) asked)
+    {
+        var probe = asked.Request.Probe;
+        var isPending = probe.Call is { } call
+            ? MayResend(shard, new(asked.Key, call.Journal), call)
+            : HasMessage(shard, asked.Key, asked.Request.Type, probe);
+        return new() { IsPending = isPending };
+    }
+
+    private static bool HasMessage(OpenShard shard, string key, string type, OutboxProbe probe)
+    {
+        var outbox = ValueNames.Of(type, ValueNames.Outbox, $"{probe.Receiver.Digest}/");
+        using var view = shard.View();
+        var oldest = view.From(new(key, outbox), outbox).Select(one => one.Key.Name).FirstOrDefault();
+        return oldest is not null && string.CompareOrdinal(oldest, outbox + probe.Position) <= 0;
+    }
+
+    private static bool MayResend(OpenShard shard, StoredJournal stored, Once call)
+    {
+        List<JournalPage> pages;
+        using (var view = shard.View())
+            pages = stored.Read(view, onlyDurable: true);
+        return new Journal(pages, int.MaxValue).Steps.Any(step => step.IsOpen && step.Intent!.Once.Name == call.Name);
+    }
+}

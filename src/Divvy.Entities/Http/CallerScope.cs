@@ -1,0 +1,97 @@
+using System.Security.Claims;
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Net.Http.Headers;
+
+namespace Divvy.Entities.Http;
+
+/// <summary>Tells the callers of an endpoint apart, so that they never share an idempotency key (E12 in
+/// docs/design/entities.md).</summary>
+/// <remarks>A mistake in either direction does harm: callers that look alike get each other's responses, and a caller
+/// that looks different in its repeat takes effect twice. So everything counts that can identify a caller, except what
+/// is known to change when a token is renewed or a request is retried.</remarks>
+internal static class CallerScope
+{
+    private const StringComparison IgnoreCase = StringComparison.OrdinalIgnoreCase;
+    private const string Schemas = "http://schemas.microsoft.com";
+
+    /// <summary>Claims about a token, a login or permissions.</summary>
+    private static readonly HashSet<string> changingClaims = new(StringComparer.OrdinalIgnoreCase)
+    {
+        "exp", "nbf", "iat", "jti", "nonce", "at_hash", "c_hash", "s_hash", "auth_time", "sid", "session_state", "amr",
+        "acr", "cnf", "updated_at", "uti", "rh", "aio", "ipaddr", "origin_jti", "event_id", "oi_tkn_id", "oi_au_id",
+        "scope", "scp", "role", "roles", "groups", "permissions", "AspNet.Identity.SecurityStamp", ClaimTypes.Role,
+        ClaimTypes.Expiration, ClaimTypes.AuthenticationInstant, ClaimTypes.AuthenticationMethod,
+        $"{Schemas}/claims/authnmethodsreferences", $"{Schemas}/claims/authnclassreference",
+        $"{Schemas}/identity/claims/scope",
+    };
+
+    /// <summary>Claims that name a caller, whichever credential it has used.</summary>
+    private static readonly HashSet<string> subjectClaims =
+        ["sub", "client_id", "oid", "appid", ClaimTypes.NameIdentifier, ClaimTypes.Name];
+
+    /// <summary>Parts of the names of headers that say for whom a request is made.</summary>
+    private static readonly string[] partyWords =
+        ["tenant", "org", "account", "workspace", "customer", "company", "user", "client", "key"];
+
+    /// <summary>Parts of the names of headers with a credential that can be renewed.</summary>
+    private static readonly string[] credentialWords = ["auth", "token", "secret", "session", "credential", "password"];
+
+    /// <summary>Parts of the names of headers and cookies that can differ between a request and its repeat.</summary>
+    private static readonly string[] changingWords =
+    [
+        "idempotency", "request", "trace", "correlation", "retry", "attempt", "agent", "version", "-ip", "forwarded",
+        "time", "date", "nonce", "signature", "csrf", "xsrf", "antiforgery", "affinity", "awsalb", "divvy", "shard",
+    ];
+
+    /// <summary>The default scope of a request's key.</summary>
+    public static string Of(HttpContext context)
+    {
+        var claims = context.User.Claims.Where(claim => !changingClaims.Contains(claim.Type)).ToList();
+        var hasSubject = claims.Exists(claim => subjectClaims.Contains(claim.Type) && claim.Value.Length > 0);
+        var facts = claims.ConvertAll(claim => Fact("claim", claim.Issuer, claim.Type, claim.Value));
+        foreach (var (header, values) in context.Request.Headers)
+        {
+            var identifies = HasAny(header, partyWords) || (!hasSubject && HasAny(header, credentialWords));
+            if (identifies && !HasAny(header, changingWords))
+                facts.Add(Fact("header", header.ToUpperInvariant(), values.ToString()));
+        }
+
+        if (!hasSubject)
+        {
+            facts.AddRange(CookiesOf(context.Request));
+            facts.Add(Fact("certificate", context.Connection.ClientCertificate?.Thumbprint ?? ""));
+        }
+
+        return string.Concat(facts.Distinct().Order(StringComparer.Ordinal));
+    }
+
+    /// <summary>The text by which versions without request records name a caller and its key.</summary>
+    public static string FormerOf(HttpContext context, string header)
+    {
+        var claim = context.User.FindFirst(ClaimTypes.NameIdentifier) ?? context.User.FindFirst("sub");
+        var user = claim is null ? context.User.Identity?.Name : $"{claim.Issuer} {claim.Value}";
+        return $"{user?.Length}/{user}/{header}";
+    }
+
+    /// <summary>Analytics cookies begin with an underscore, and change all the time.</summary>
+    private static IEnumerable<string> CookiesOf(HttpRequest request) =>
+        from cookie in request.Cookies
+        where !IsAnalytics(cookie.Key) && !HasAny(cookie.Key, changingWords)
+        select Fact(HeaderNames.Cookie, cookie.Key, cookie.Value);
+
+    private static bool IsAnalytics(string cookie) =>
+        cookie.StartsWith('_') && !cookie.StartsWith("__Host-", IgnoreCase)
+        && !cookie.StartsWith("__Secure-", IgnoreCase) && !HasAny(cookie, credentialWords);
+
+    private static bool HasAny(string name, string[] words) => words.Any(word => name.Contains(word, IgnoreCase));
+
+    /// <summary>Each part has its length, so different facts never give the same text.</summary>
+    private static string Fact(params ReadOnlySpan<string> parts)
+    {
+        var text = new StringBuilder();
+        foreach (var part in parts)
+            text.Append(part.Length).Append(':').Append(part);
+        return text.Append(';').ToString();
+    }
+}

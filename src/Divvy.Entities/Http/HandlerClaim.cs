@@ -1,0 +1,186 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+using Divvy.Entities.Requests;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
+
+namespace Divvy.Entities.Http;
+
+/// <summary>Decides whether the handler of a request with an idempotency key runs, and records how it has ended (E12
+/// and E13 in docs/design/entities.md).</summary>
+/// <param name="context">The request.</param>
+/// <param name="homes">The requests that run in this process.</param>
+/// <param name="home">The namespace of its record.</param>
+/// <param name="receipt">Null: it cannot write to a store.</param>
+/// <param name="name">Its caller and key.</param>
+internal sealed class HandlerClaim(
+    HttpContext context, RecordHomes homes, EntityTransport home, StoreReceipt? receipt, RequestName name)
+    : IDisposable
+{
+    private bool isRunningHere;
+
+    /// <summary>Not null: the handler runs.</summary>
+    public RequestAttempt? Attempt { get; private set; }
+
+    /// <summary>Not null: the handler does not run, and this is the response.</summary>
+    public RepeatResponse? Repeat { get; private set; }
+
+    private string? EndpointName => context.GetEndpoint()?.DisplayName;
+
+    /// <summary>Sets <see cref="Attempt"/> or <see cref="Repeat"/>.</summary>
+    /// <exception cref="EntityException">The record could not be stored.</exception>
+    public async Task BeginAsync(ByteString fingerprint)
+    {
+        try
+        {
+            Repeat = await ClaimRecordAsync(fingerprint).ConfigureAwait(false);
+            await home.GreetOwnersAsync().ConfigureAwait(false);
+            Repeat ??= await FindLocalAttemptAsync(fingerprint).ConfigureAwait(false);
+        }
+        catch
+        {
+            RequestTelemetry.Count(home.Namespace, "rejected");
+            await GiveUpAsync().ConfigureAwait(false);
+            throw;
+        }
+
+        if (Repeat is not null)
+            await GiveUpAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>The endpoint has produced a response. It is stored unless a repeat should run the handler again.
+    /// </summary>
+    /// <param name="response">Gets the response; null: it is too large.</param>
+    /// <exception cref="EntityException">The response must not be sent, because the outcome is unknown.</exception>
+    public async Task CompleteAsync(Func<StoredResponse?> response)
+    {
+        var attempt = Attempt!;
+        await ThrowIfIncompleteAsync(attempt).ConfigureAwait(false);
+        var status = context.Response.StatusCode;
+        var hasWritten = status >= StatusCodes.Status400BadRequest && await HasWrittenAsync().ConfigureAwait(false);
+        if (status < StatusCodes.Status400BadRequest || hasWritten || (attempt.HasEffects && !InvitesRetry(status)))
+        {
+            RequestTelemetry.Count(home.Namespace, "completed");
+            await TryAsync(() => StoreAsync(attempt, response())).ConfigureAwait(false);
+            return;
+        }
+
+        RequestTelemetry.Count(home.Namespace, "failed");
+        await TryAsync(attempt.ReleaseAsync).ConfigureAwait(false);
+    }
+
+    /// <summary>The endpoint has thrown an exception. A repeat continues the request.</summary>
+    /// <exception cref="EntityException">That exception would tell the client that nothing has happened.</exception>
+    public async Task FailAsync(Exception failure)
+    {
+        var attempt = Attempt!;
+        await ThrowIfIncompleteAsync(attempt).ConfigureAwait(false);
+        await TryAsync(attempt.ReleaseAsync).ConfigureAwait(false);
+        RequestTelemetry.Count(home.Namespace, "failed");
+        await ThrowIfPartlyDoneAsync(attempt, failure).ConfigureAwait(false);
+    }
+
+    public void Dispose()
+    {
+        Attempt?.Dispose();
+        if (isRunningHere)
+            homes.Running.TryRemove(name.Record, out _);
+        isRunningHere = false;
+    }
+
+    private static bool InvitesRetry(int status) => status
+        is StatusCodes.Status408RequestTimeout or StatusCodes.Status429TooManyRequests
+        or >= StatusCodes.Status500InternalServerError;
+
+    private async Task<RepeatResponse?> ClaimRecordAsync(ByteString fingerprint)
+    {
+        var client = new RecordClient(home, name.Record);
+        if (await client.BeginAsync(fingerprint).ConfigureAwait(false) is not { Record: var record } begun)
+        {
+            Attempt = RequestAttempt.WithoutRecord(home, name, fingerprint);
+            return null;
+        }
+
+        if (record.Fingerprint != fingerprint)
+            return RepeatResponse.KeyReused;
+        if (record.Response is not null)
+            return RepeatResponse.Replay(await client.ReadResponseAsync(record).ConfigureAwait(false));
+        if (record.Attempt != client.Attempt)
+            return RepeatResponse.InProgress;
+        Attempt = await RequestAttempt.ResumeAsync(home, name, client, begun).ConfigureAwait(false);
+        return null;
+    }
+
+    /// <summary>The record does not cover writes to the store, which all attempts make in the key's owner.</summary>
+    private async Task<RepeatResponse?> FindLocalAttemptAsync(ByteString fingerprint)
+    {
+        isRunningHere = homes.Running.TryAdd(name.Record, true);
+        if (!isRunningHere)
+            return RepeatResponse.InProgress;
+        if (receipt is null || await receipt.FindAsync(name, fingerprint, home).ConfigureAwait(false) is not { } found)
+            return null;
+        return found.RequestHash == fingerprint ? RepeatResponse.Replay(found) : RepeatResponse.KeyReused;
+    }
+
+    private async Task GiveUpAsync()
+    {
+        using var attempt = Attempt;
+        Attempt = null;
+        if (attempt is not null)
+            await TryAsync(attempt.ReleaseAsync).ConfigureAwait(false);
+    }
+
+    private async Task StoreAsync(RequestAttempt attempt, StoredResponse? response)
+    {
+        var needsReceipt = attempt.NeedsReceipts;
+        if (needsReceipt && receipt is not null)
+            await receipt.KeepAsync(response, home.Options.IdempotencyRetention).ConfigureAwait(false);
+        await attempt.CompleteAsync(response).ConfigureAwait(false);
+        if (!needsReceipt && receipt is not null)
+            await receipt.DeleteAsync().ConfigureAwait(false);
+    }
+
+    private async Task ThrowIfIncompleteAsync(RequestAttempt attempt)
+    {
+        try
+        {
+            attempt.ThrowIfIncomplete();
+        }
+        catch (EntityException cause)
+        {
+            await TryAsync(attempt.ReleaseAsync).ConfigureAwait(false);
+            RequestTelemetry.Count(home.Namespace, cause.MayHaveRun ? "unknown" : "failed");
+            if (cause.MayHaveRun)
+                RequestTelemetry.LogUnknown(homes.Log, EndpointName, cause.Message);
+            await ThrowIfPartlyDoneAsync(attempt, cause).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>The status of a rejected call or write says that it had no effect, but earlier ones had.</summary>
+    private async Task ThrowIfPartlyDoneAsync(RequestAttempt attempt, Exception failure)
+    {
+        var status = StoreStatusPolicy.ResponseTo(failure)?.Status;
+        if (status is null or StatusCodes.Status500InternalServerError or StatusCodes.Status504GatewayTimeout)
+            return;
+        if (!attempt.HasEffects && !await HasWrittenAsync().ConfigureAwait(false))
+            return;
+        var error = $"A part of the request has taken effect; repeat it with the same key. {failure.Message}";
+        throw new EntityException(error, EntityReply.Unknown(error), mayHaveRun: true, failure);
+    }
+
+    private Task<bool> HasWrittenAsync() => receipt?.HasWrittenAsync() ?? Task.FromResult(false);
+
+    /// <summary>The response is right even if it cannot be stored, because the journal protects a repeat.</summary>
+    private async Task TryAsync(Func<Task> update)
+    {
+        try
+        {
+            await update().ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is EntityException or ShardStoreException)
+        {
+            RequestTelemetry.LogNotStored(homes.Log, EndpointName, failure.Message);
+        }
+    }
+}

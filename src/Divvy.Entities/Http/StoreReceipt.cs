@@ -1,0 +1,100 @@
+using Divvy.Client.Hosting;
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Divvy.Entities.Http;
+
+/// <summary>Keeps the writes of a <c>RequireShard</c> endpoint to the <see cref="ShardStore"/> from being repeated.
+/// </summary>
+/// <remarks>A write cannot be replayed like a call. So each transaction also stores a receipt under the request's key,
+/// and a repeat that finds it does not run the endpoint. The receipt is deleted once the request's record has the
+/// response. Where no record can be relied on, the receipt gets the response instead.</remarks>
+internal sealed class StoreReceipt(ShardStore store, OpenShards shards, RequestKey request, string key)
+{
+    private StateKey name;
+    private StoredResponse receipt = null!;
+    private long expiresMs;
+    private bool hasTriedToWrite;
+
+    /// <summary>Whether the writes of the current flow of control are the handler's.</summary>
+    public bool IsTracking { get; set; }
+
+    /// <summary>Null: the request does not run in a shard with a store.</summary>
+    public static StoreReceipt? For(HttpContext context)
+    {
+        if (RequestKey.Current is not { Key: { } key } request
+            || context.RequestServices.GetKeyedService<ShardStore>(request.Namespace) is not { } store)
+            return null;
+        return new(store, context.RequestServices.GetRequiredKeyedService<OpenShards>(request.Namespace), request, key);
+    }
+
+    /// <summary>Adds the receipt to the transactions of the current flow of control.</summary>
+    public void Enter() => ShardStore.AfterChanges(transaction =>
+    {
+        // Not in the handler of a call that the endpoint makes within this process.
+        if (!IsTracking || RequestKey.Current != request)
+            return;
+        request.OwnershipEnded.ThrowIfCancellationRequested();
+        hasTriedToWrite = true;
+        transaction.Store(name, new(receipt.ToByteArray(), expiresMs));
+    });
+
+    /// <summary>Finds what an earlier attempt has left; null: none has written.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="fingerprint">Its fingerprint.</param>
+    /// <param name="home">The namespace of its record.</param>
+    public Task<StoredResponse?> FindAsync(RequestName request, ByteString fingerprint, EntityTransport home)
+    {
+        receipt = new() { RequestHash = fingerprint, Record = request.Record };
+        var life = RecordOperation.UnfinishedLife(home.Options.IdempotencyRetention);
+        expiresMs = (shards.Time.GetUtcNow() + life).ToUnixTimeMilliseconds();
+        var own = NameOf(request.Record);
+        var former = NameOf(ValueNames.Digest(request.Former));
+        // A transaction, because it waits for the writes in flight.
+        return store.TransactAsync(key, transaction =>
+        {
+            var shared = Read(transaction, former);
+            var isOfAnotherCaller = shared is { Record: not "" } && shared.Record != request.Record;
+            name = home.OlderInstances.MayBePresent && !isOfAnotherCaller ? former : own;
+            return Read(transaction, own) ?? (isOfAnotherCaller ? null : shared);
+        });
+    }
+
+    /// <summary>Whether a write of this attempt is stored, or may be.</summary>
+    public async Task<bool> HasWrittenAsync()
+    {
+        try
+        {
+            return hasTriedToWrite
+                && await store.TransactAsync(key, transaction => transaction.Contains(name)).ConfigureAwait(false);
+        }
+        catch (ShardStoreException)
+        {
+            return true;
+        }
+    }
+
+    /// <summary>Adds the response to the receipt, if it fits into a value.</summary>
+    public Task KeepAsync(StoredResponse? response, TimeSpan retention)
+    {
+        var full = new StoredResponse(response ?? new()) { RequestHash = receipt.RequestHash, Record = receipt.Record };
+        var kept = full.CalculateSize() <= shards.Options.MaxValueBytes ? full : receipt;
+        var value = new StoredValue(kept.ToByteArray(), (shards.Time.GetUtcNow() + retention).ToUnixTimeMilliseconds());
+        return store.TransactAsync(key, transaction =>
+        {
+            transaction.Store(name, value);
+            return true;
+        });
+    }
+
+    public Task DeleteAsync() =>
+        hasTriedToWrite ? store.TransactAsync(key, transaction => transaction.Remove(name)) : Task.CompletedTask;
+
+    private static StoredResponse? Read(ShardTransaction transaction, StateKey name) =>
+        transaction.Find(name) is { } stored ? StoredResponse.Parser.ParseFrom(stored.Memory.Span) : null;
+
+    private StateKey NameOf(string digest) => new(key, ValueNames.Of(type: "", ValueNames.Once, digest));
+}

@@ -1,0 +1,167 @@
+using Divvy.Entities.Protocol;
+using Google.Protobuf;
+
+namespace Divvy.Entities.Journals;
+
+/// <summary>The calls that a turn or request has made, with their replies, so that it gets the same replies when it
+/// runs again (E13 in docs/design/entities.md). Reads no clock, sends nothing, not thread-safe.</summary>
+/// <remarks><para>A call that can change something is added before it is sent, and the journal is stored first. So the
+/// stored journal has every call that may have taken effect, and every reply that the code had seen by then.</para>
+/// <para>A later run is bound only by what an effect may depend on. Reads and failures that ended after the last
+/// possible effect had begun are forgotten, so that a retry sees current data and tries a failed call again.</para>
+/// <para>Calls are matched by content and not by position, because concurrent calls can start in any order.</para>
+/// </remarks>
+internal sealed class Journal
+{
+    /// <summary>Beyond this size, replies are not recorded. A run that needs one of them has an unknown outcome.
+    /// </summary>
+    public const int MaxBytes = 4 << 20;
+
+    private readonly SortedDictionary<int, JournalStep> steps = [];
+    private readonly Dictionary<ByteString, Queue<JournalStep>> unmatched = [];
+    private readonly HashSet<string> receiptNames = [];
+    private int lastStep = -1;
+    private bool needsRestartEntry;
+
+    /// <param name="stored">The pages that earlier runs have stored.</param>
+    /// <param name="maxPageBytes">The size limit of a page.</param>
+    public Journal(List<JournalPage> stored, int maxPageBytes)
+    {
+        Pages = new(stored, maxPageBytes);
+        needsRestartEntry = stored.Count > 0;
+        Replay(stored.SelectMany(page => page.Entries));
+        ForgetWhatNoEffectDependsOn();
+        foreach (var step in steps.Values)
+        {
+            unmatched.TryAdd(step.Hash, []);
+            unmatched[step.Hash].Enqueue(step);
+            UnmatchedEffects += step.MayHaveEffect ? 1 : 0;
+            if (step.Intent?.Once is { } once)
+                receiptNames.Add(once.Name);
+        }
+    }
+
+    public JournalPages Pages { get; }
+
+    public IEnumerable<JournalStep> Steps => steps.Values;
+
+    /// <summary>How many calls of earlier runs may have taken effect, and were not yet made by this run.</summary>
+    public int UnmatchedEffects { get; private set; }
+
+    public bool HasEffects => Steps.Any(step => step.MayHaveEffect);
+
+    /// <summary>Whether a call of an earlier run has a receipt with this name.</summary>
+    public bool HasReceipt(string name) => receiptNames.Contains(name);
+
+    /// <summary>The next call of an earlier run that has this hash; null: this is a new call.</summary>
+    public JournalStep? Match(ByteString hash)
+    {
+        if (!unmatched.TryGetValue(hash, out var same) || !same.TryDequeue(out var step))
+            return null;
+        UnmatchedEffects -= step.MayHaveEffect ? 1 : 0;
+        return step;
+    }
+
+    public void AddRead(ByteString hash, EntityReply reply)
+    {
+        var step = Add(lastStep + 1, hash, intent: null);
+        Append(new() { Step = step.Number, ReadHash = hash });
+        AddReply(step, reply);
+    }
+
+    /// <summary>Adds a call that can change something. Store the journal before sending it.</summary>
+    public JournalStep AddIntent(Intent intent)
+    {
+        var step = Add(lastStep + 1, intent.Hash, intent);
+        Append(new() { Step = step.Number, Intent = intent });
+        return step;
+    }
+
+    public void AddReply(JournalStep step, EntityReply reply)
+    {
+        if (Pages.Bytes + reply.CalculateSize() > MaxBytes)
+        {
+            step.End(null, reply.MayHaveEffect, lastStep);
+            Append(new() { Step = step.Number, LostReply = reply.MayHaveEffect });
+            return;
+        }
+
+        step.End(reply, reply.MayHaveEffect, lastStep);
+        var rest = reply.ToByteArray().AsMemory();
+        do
+        {
+            var part = rest[..Math.Min(rest.Length, Pages.MaxPartBytes)];
+            rest = rest[part.Length..];
+            var bytes = UnsafeByteOperations.UnsafeWrap(part);
+            Append(new() { Step = step.Number, ReplyPart = bytes, IsLast = rest.IsEmpty });
+        }
+        while (!rest.IsEmpty);
+    }
+
+    private JournalStep Add(int number, ByteString hash, Intent? intent)
+    {
+        lastStep = number;
+        return steps[number] = new(number, hash, intent);
+    }
+
+    private void Append(JournalEntry entry)
+    {
+        if (needsRestartEntry)
+            Pages.Append(new() { Restart = true });
+        needsRestartEntry = false;
+        Pages.Append(entry);
+    }
+
+    /// <exception cref="InvalidDataException">The entries are damaged.</exception>
+    private void Replay(IEnumerable<JournalEntry> entries)
+    {
+        using var reply = new MemoryStream();
+        foreach (var entry in entries)
+        {
+            switch (entry.KindCase)
+            {
+                case JournalEntry.KindOneofCase.ReadHash:
+                    Add(entry.Step, entry.ReadHash, intent: null);
+                    break;
+                case JournalEntry.KindOneofCase.Intent:
+                    Add(entry.Step, entry.Intent.Hash, entry.Intent);
+                    break;
+                case JournalEntry.KindOneofCase.ReplyPart:
+                    reply.Write(entry.ReplyPart.Span);
+                    if (entry.IsLast)
+                        EndWith(StepOf(entry), reply);
+                    break;
+                case JournalEntry.KindOneofCase.LostReply:
+                    StepOf(entry).End(null, entry.LostReply, lastStep);
+                    break;
+                case JournalEntry.KindOneofCase.Restart:
+                    ForgetWhatNoEffectDependsOn();
+                    break;
+                default:
+                    throw new InvalidDataException("The journal has an entry that this version does not know.");
+            }
+        }
+    }
+
+    private JournalStep StepOf(JournalEntry entry) => steps.GetValueOrDefault(entry.Step)
+        ?? throw new InvalidDataException("The journal has a reply without a call.");
+
+    private void EndWith(JournalStep step, MemoryStream bytes)
+    {
+        var reply = EntityReply.Parser.ParseFrom(bytes.GetBuffer(), 0, (int)bytes.Length);
+        bytes.SetLength(0);
+        step.End(reply, reply.MayHaveEffect, lastStep);
+    }
+
+    private void ForgetWhatNoEffectDependsOn()
+    {
+        var lastEffect = Steps.LastOrDefault(step => step.MayHaveEffect)?.Number ?? -1;
+        foreach (var step in Steps.Where(step => step.EndedAfter >= lastEffect).ToList())
+        {
+            if (!step.MayHaveEffect)
+                steps.Remove(step.Number);
+            else if (step.IsOpen)
+                step.Reopen();
+        }
+    }
+}

@@ -1,0 +1,109 @@
+using System.Text;
+using Divvy.Entities.Protocol;
+using Google.Protobuf;
+
+namespace Divvy.Entities;
+
+/// <summary>Reads and writes the record of an HTTP request at the owner of its key, for one attempt. Thread-safe if
+/// updates are sent one at a time.</summary>
+/// <param name="transport">The namespace that keeps the record.</param>
+/// <param name="key">The record's key.</param>
+internal sealed class RecordClient(EntityTransport transport, string key)
+{
+    private int updates;
+
+    public long Attempt { get; } = transport.Dice.NextInt64(1, long.MaxValue);
+
+    /// <summary>The request's identifier, if this attempt creates the record.</summary>
+    public ByteString ProposedId => field ??= ByteString.CopyFrom(ValueNames.Digest(Encoding.UTF8.GetBytes(
+        $"{key}/{Attempt}/{transport.Dice.NextInt64()}")));
+
+    /// <summary>The size limit of a page or part. Known after <see cref="BeginAsync"/>.</summary>
+    public int MaxPartBytes { get; private set; } = ushort.MaxValue;
+
+    /// <summary>Creates or claims the record, and returns it with the first page of its journal. Null: the owner keeps
+    /// no records, because it is of an older version or hosts no entities.</summary>
+    /// <exception cref="EntityException">The record could not be stored.</exception>
+    public async Task<EntityReply?> BeginAsync(ByteString fingerprint)
+    {
+        var record = new RequestRecord { Fingerprint = fingerprint, Id = ProposedId };
+        var reply = await SendAsync(key, new() { Begin = record }).ConfigureAwait(false);
+        MaxPartBytes = reply?.MaxPartBytes ?? MaxPartBytes;
+        return reply;
+    }
+
+    /// <param name="begun">The reply of <see cref="BeginAsync"/>.</param>
+    public async Task<List<JournalPage>> ReadJournalAsync(EntityReply begun)
+    {
+        List<JournalPage> pages = begun.HasResult ? [JournalPage.Parser.ParseFrom(begun.Result)] : [];
+        while (pages is [.., { HasNext: true }])
+        {
+            var reply = await SendAsync(key, new() { ReadPage = pages.Count }).ConfigureAwait(false);
+            if (reply is not { HasResult: true })
+                throw Failure(EntityReply.Unknown("Another attempt has completed the request."));
+            pages.Add(JournalPage.Parser.ParseFrom(reply.Result));
+        }
+
+        return pages;
+    }
+
+    /// <exception cref="EntityException">It failed, or another attempt has the record.</exception>
+    public Task UpdateAsync(RecordUpdate update)
+    {
+        update.Number = ++updates;
+        return SendAsync(key, new() { Update = update });
+    }
+
+    /// <summary>Prepares a response for the record. A large one is stored in parts with keys of their own, so that it
+    /// fills no shard.</summary>
+    /// <exception cref="EntityException">A part could not be stored.</exception>
+    public async Task<FinalResponse> WriteResponseAsync(StoredResponse response)
+    {
+        var bytes = response.ToByteString();
+        if (bytes.Length <= MaxPartBytes)
+            return new() { Whole = bytes };
+        var parts = 0;
+        for (var rest = bytes.Memory; !rest.IsEmpty; parts++)
+        {
+            var part = rest[..Math.Min(rest.Length, MaxPartBytes)];
+            rest = rest[part.Length..];
+            var operation = new RecordOperation { WritePart = UnsafeByteOperations.UnsafeWrap(part) };
+            await SendAsync(KeyOfPart(Attempt, parts), operation).ConfigureAwait(false);
+        }
+
+        return new() { Parts = parts };
+    }
+
+    /// <summary>Null: the response was not kept.</summary>
+    public async Task<StoredResponse?> ReadResponseAsync(RequestRecord record)
+    {
+        if (record.Response.Parts == 0)
+            return record.Response.Whole.IsEmpty ? null : StoredResponse.Parser.ParseFrom(record.Response.Whole);
+        using var whole = new MemoryStream();
+        for (var index = 0; index < record.Response.Parts; index++)
+        {
+            var operation = new RecordOperation { ReadPart = true };
+            var reply = await SendAsync(KeyOfPart(record.Attempt, index), operation).ConfigureAwait(false);
+            if (reply is not { HasResult: true })
+                return null;
+            reply.Result.WriteTo(whole);
+        }
+
+        return StoredResponse.Parser.ParseFrom(whole.GetBuffer(), 0, (int)whole.Length);
+    }
+
+    private static EntityException Failure(EntityReply reply) => new(
+        $"The record of the idempotency key: {reply.Error}", reply, mayHaveRun: reply.Outcome == Outcome.IsUnknown);
+
+    private string KeyOfPart(long attempt, int index) => $"{key}/{attempt:x}/{index}";
+
+    private async Task<EntityReply?> SendAsync(string target, RecordOperation operation)
+    {
+        operation.Attempt = Attempt;
+        operation.RetentionMs = (long)transport.Options.IdempotencyRetention.TotalMilliseconds;
+        var reply = await transport.SendAsync(target, new() { Record = operation }, default).ConfigureAwait(false);
+        if (reply.Outcome == Outcome.UnknownMethod || reply.Protocol < EntityRequest.CurrentProtocol)
+            return null;
+        return reply.IsDone ? reply : throw Failure(reply);
+    }
+}

@@ -1,0 +1,202 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Journals;
+using Divvy.Entities.Protocol;
+using Google.Protobuf;
+
+namespace Divvy.Entities.Requests;
+
+/// <summary>Keeps the records of HTTP requests whose keys are in one shard (E12 in docs/design/entities.md). Each
+/// operation is one transaction, and has the same effect if it is repeated. Thread-safe.</summary>
+internal sealed class RequestRecords(EntityContext context, OpenShard shard)
+{
+    private const int MaxPartBytes = 128 * 1024;
+
+    /// <summary>For the other fields of a record.</summary>
+    private const int RecordReserve = 256;
+
+    /// <summary>Further pages of a journal are left to expire.</summary>
+    private const int MaxDeletedPages = 64;
+
+    private static readonly string recordName = ValueNames.Of("", ValueNames.Request);
+    private static readonly string journalName = ValueNames.Of("", ValueNames.Step);
+    private static readonly string partName = ValueNames.Of("", ValueNames.Body);
+
+    private readonly RecordBudget budget = new(ShareOf(context.MaxRecordBytes, shard));
+    private readonly LogThrottle noRoomLog = new();
+    private int isCounted;
+
+    /// <summary>Whether the shard takes the record of another request.</summary>
+    public bool HasRoom => budget.HasRoom(context.NowMs);
+
+    public async Task<EntityReply> HandleAsync(string key, RecordOperation operation, CancellationToken cancellation)
+    {
+        if (budget.Limit < long.MaxValue && Interlocked.Exchange(ref isCounted, 1) == 0)
+            _ = CountStoredAsync();
+        var change = new Change(key, operation, context.NowMs);
+        var reply = await shard.TransactAsync(key, transaction => Apply(change, transaction), cancellation)
+            .ConfigureAwait(false);
+        change.Sizes.ForEach(one => budget.Add(one.ExpiresMs, one.Bytes));
+        return reply;
+    }
+
+    private static long ShareOf(long limit, OpenShard shard) =>
+        limit == long.MaxValue ? limit : (long)((shard.Shard.Range.Width * (ulong)limit) >> 64);
+
+    private static EntityReply Found(StoredValue? value) =>
+        value is null ? new() : new() { Result = UnsafeByteOperations.UnsafeWrap(value.Memory) };
+
+    private EntityReply Apply(Change change, ShardTransaction transaction) => change.Operation.KindCase switch
+    {
+        RecordOperation.KindOneofCase.Begin => Begin(change, transaction),
+        RecordOperation.KindOneofCase.Update => Update(change, transaction),
+        RecordOperation.KindOneofCase.ReadPage =>
+            Found(transaction.Find(change.Journal.PageAt(change.Operation.ReadPage))),
+        RecordOperation.KindOneofCase.WritePart => WritePart(change, transaction),
+        RecordOperation.KindOneofCase.ReadPart => Found(transaction.Find(new(change.Key, partName))),
+        _ => EntityReply.Failed(Outcome.Unavailable, "The owner needs an upgrade for this request."),
+    };
+
+    private EntityReply Begin(Change change, ShardTransaction transaction)
+    {
+        var operation = change.Operation;
+        var record = change.ReadRecord(transaction);
+        if (record is null && !HasRoom)
+            return NoRoom();
+        record ??= new(operation.Begin) { EndsMs = change.After(RecordOperation.UnfinishedLife(change.Retention)) };
+        // A lease that is too far away was given before the clock was set back.
+        var isLeased = record.LeaseMs > change.NowMs && record.LeaseMs < change.After(2 * RecordOperation.Lease);
+        var isFree = record.Response is null && !isLeased && record.Attempt != operation.Attempt;
+        if (isFree && record.Fingerprint == operation.Begin.Fingerprint)
+        {
+            record.Attempt = operation.Attempt;
+            record.LeaseMs = change.After(RecordOperation.Lease);
+            record.Updates = 0;
+            change.Set(transaction, change.RecordKey, new(record.ToByteArray(), record.EndsMs));
+        }
+
+        var isOwn = record.Attempt == operation.Attempt;
+        var reply = Found(isOwn ? transaction.Find(change.Journal.PageAt(0)) : null);
+        var valueBytes = Math.Min(context.Store.MaxValueBytes, context.Transport.MaxMessageBytes / 2);
+        reply.MaxPartBytes = Math.Clamp(valueBytes - RecordReserve, 1, MaxPartBytes);
+        reply.Record = record;
+        return reply;
+    }
+
+    private static EntityReply Update(Change change, ShardTransaction transaction)
+    {
+        var update = change.Operation.Update;
+        var record = change.ReadRecord(transaction);
+        if (record is null && update.Forget)
+            return new();
+        if (record?.Attempt != change.Operation.Attempt)
+            return EntityReply.Unknown("A repeat of the request has taken over, or the record has expired.");
+        if (record.Response is not null || update.Number <= record.Updates)
+            return new();
+        if (update.Forget || update.Response is not null)
+        {
+            Finish(change, transaction, record);
+            return new();
+        }
+
+        record.Updates = update.Number;
+        record.LeaseMs = update.Release ? 0 : change.After(RecordOperation.Lease);
+        change.Set(transaction, change.RecordKey, new(record.ToByteArray(), record.EndsMs));
+        if (update.HasPage)
+        {
+            var page = new StoredValue(update.Page.ToByteArray(), record.EndsMs);
+            change.Set(transaction, change.Journal.PageAt(update.PageIndex), page);
+        }
+
+        return new();
+    }
+
+    private static void Finish(Change change, ShardTransaction transaction, RequestRecord record)
+    {
+        for (var index = 0; index < MaxDeletedPages && transaction.Contains(change.Journal.PageAt(index)); index++)
+            change.Set(transaction, change.Journal.PageAt(index), null);
+        if (change.Operation.Update.Response is not { } response)
+        {
+            change.Set(transaction, change.RecordKey, null);
+            return;
+        }
+
+        var finished = new RequestRecord { Fingerprint = record.Fingerprint, Attempt = record.Attempt };
+        finished.Response = response;
+        change.Set(transaction, change.RecordKey, new(finished.ToByteArray(), change.After(change.Retention)));
+    }
+
+    private EntityReply WritePart(Change change, ShardTransaction transaction)
+    {
+        if (!HasRoom)
+            return NoRoom();
+        // The record is written after its parts, and must not outlive them.
+        var expiresMs = change.After(change.Retention + EntityOptions.ReceiptMargin);
+        change.Set(transaction, new(change.Key, partName), new(change.Operation.WritePart.ToByteArray(), expiresMs));
+        return new();
+    }
+
+    private EntityReply NoRoom()
+    {
+        var error = $"The records of shard {shard.Shard.Shard} have reached {budget.Limit} bytes, its share of"
+            + " Divvy:Entities:MaxIdempotencyBytes. Retry later, raise that limit, or lower IdempotencyRetention.";
+        if (noRoomLog.IsDue(context.NowMs))
+            RequestTelemetry.LogNoRoom(context.Log, error);
+        return EntityReply.Failed(Outcome.Overloaded, error);
+    }
+
+    /// <summary>Counts the records that earlier owners have stored. Requests do not wait for it.</summary>
+    private async Task CountStoredAsync()
+    {
+        List<(long ExpiresMs, int Bytes)> sizes = [];
+        try
+        {
+            var from = "";
+            do
+            {
+                var page = await shard.ScanAsync(from, default).ConfigureAwait(false);
+                sizes.AddRange(page.Entries.Where(entry => RecordBudget.Counts(entry.Key)).Select(entry =>
+                    (entry.ExpiresMs, StoredValue.SizeOf(entry.Key, null) + (entry.Value?.Length ?? 0))));
+                from = page.Next;
+            }
+            while (from.Length > 0);
+
+            sizes.ForEach(one => budget.Add(one.ExpiresMs, one.Bytes));
+        }
+        catch (ShardStoreException)
+        {
+            // The next request tries again.
+            Volatile.Write(ref isCounted, 0);
+        }
+    }
+
+    /// <summary>One operation, and the sizes of the values that it stores and replaces.</summary>
+    private sealed record Change(string Key, RecordOperation Operation, long NowMs)
+    {
+        public List<(long ExpiresMs, int Bytes)> Sizes { get; } = [];
+
+        public StateKey RecordKey => new(Key, recordName);
+
+        public StoredJournal Journal => new(Key, journalName);
+
+        public TimeSpan Retention => TimeSpan.FromMilliseconds(Operation.RetentionMs);
+
+        public long After(TimeSpan span) => NowMs + (long)span.TotalMilliseconds;
+
+        public RequestRecord? ReadRecord(ShardTransaction transaction) =>
+            transaction.Find(RecordKey) is { } stored ? RequestRecord.Parser.ParseFrom(stored.Memory.Span) : null;
+
+        public void Set(ShardTransaction transaction, StateKey key, StoredValue? value)
+        {
+            if (transaction.Find(key) is { } former)
+                Sizes.Add((former.ExpiresMs, -StoredValue.SizeOf(key, former)));
+            if (value is null)
+            {
+                transaction.Remove(key);
+                return;
+            }
+
+            transaction.Store(key, value);
+            Sizes.Add((value.ExpiresMs, StoredValue.SizeOf(key, value)));
+        }
+    }
+}

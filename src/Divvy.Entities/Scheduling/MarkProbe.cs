@@ -1,0 +1,73 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+using Divvy.Entities.Turns;
+
+namespace Divvy.Entities.Scheduling;
+
+/// <summary>Asks the sender of a <see cref="Mark"/> whether it may still repeat its message or call. If not, what
+/// recognizes the repeat gets an expiry (E6 and E13 in docs/design/entities.md).</summary>
+/// <param name="context">The namespace.</param>
+/// <param name="shard">The shard of the receiver.</param>
+/// <param name="key">The mark's key and name.</param>
+/// <param name="stored">The mark.</param>
+internal sealed class MarkProbe(EntityContext context, OpenShard shard, StateKey key, StoredValue stored)
+{
+    private readonly Mark mark = Mark.Parser.ParseFrom(stored.Bytes);
+
+    /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
+    public async Task RunAsync(Address receiver)
+    {
+        var probe = new OutboxProbe { Receiver = receiver, Position = mark.Position, Call = mark.Call };
+        var request = new EntityRequest { Type = mark.Sender.Type, Probe = probe };
+        var reply = await context.Transport.SendAsync(mark.Sender.Key, request, default).ConfigureAwait(false);
+        if (!reply.IsDone || reply.IsPending)
+        {
+            var dueMs = context.ExpiryAfter(MessageSource.ProbeAfter, key.Key);
+            await SetExpiryAsync(key, Bookkeeping.ExpiryOf(dueMs)).ConfigureAwait(false);
+        }
+        else if (mark.Call is { } call)
+        {
+            await ReleaseCallAsync(receiver.Type, call).ConfigureAwait(false);
+        }
+        else
+        {
+            await SetExpiryAsync(key, After(2 * MessageSource.MaxAge)).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The receipt, and the journal of a method that has failed, outlast the attempts in flight.</summary>
+    private async Task ReleaseCallAsync(string type, Once call)
+    {
+        var options = context.Options;
+        // An older owner of the caller does not read its journal, and relies on the receipt.
+        var expiresMs = After(context.Transport.OlderInstances.MayBePresent
+            ? options.IdempotencyRetention
+            : options.CallTimeout + EntityOptions.ReceiptMargin);
+        var lane = TurnIdentity.PrefixOf(type, call.Name);
+        List<StateKey> values = [key with { Name = ValueNames.Of(type, ValueNames.Once, call.Name) }];
+        using (var view = shard.View())
+            values.AddRange(view.From(key with { Name = lane }, lane).Select(one => one.Key));
+        foreach (var value in values)
+            await SetExpiryAsync(value, expiresMs).ConfigureAwait(false);
+        await WriteIfUnchangedAsync(transaction => transaction.Remove(key)).ConfigureAwait(false);
+    }
+
+    private long After(TimeSpan span) => context.NowMs + (long)span.TotalMilliseconds;
+
+    private ValueTask SetExpiryAsync(StateKey value, long expiresMs) => WriteIfUnchangedAsync(transaction =>
+    {
+        if (transaction.Find(value) is { } found)
+            transaction.Store(value, new(found.Bytes, expiresMs));
+    });
+
+    /// <summary>A newer message or call has its own probe.</summary>
+    private ValueTask WriteIfUnchangedAsync(Action<ShardTransaction> write)
+    {
+        var batch = shard.Write(key.Key, transaction =>
+        {
+            if (Resident.AreEqual(transaction.Find(key)?.Bytes, stored.Bytes))
+                write(transaction);
+        });
+        return batch is null ? default : shard.ConfirmAsync(batch, key.Key, default);
+    }
+}

@@ -1,0 +1,154 @@
+using System.Text;
+using Divvy.Client.Storage;
+using Divvy.Entities.Journals;
+using Divvy.Entities.Protocol;
+using Google.Protobuf;
+
+namespace Divvy.Entities;
+
+/// <summary>The calls that a turn makes. Their journal is stored with the calling entity until the turn has succeeded.
+/// Thread-safe.</summary>
+/// <remarks>The callee keeps a receipt under a name that the lane of the turn reuses for its next turn, so a busy
+/// sender or timer costs the callee one value and not one for each call.</remarks>
+internal sealed class TurnCalls : JournaledCalls
+{
+    /// <summary>How many pages the transaction of a failed turn has room for.</summary>
+    private const int MaxPagesWithTurn = 16;
+
+    private readonly EntityTurn turn;
+    private readonly TurnIdentity identity;
+    private readonly StoredJournal stored;
+
+    /// <summary>All pages expire together, so that none is ever missing.</summary>
+    private readonly long expiresMs;
+
+    private string? lane;
+    private bool hasUnsavedReplies;
+
+    private TurnCalls(EntityTurn turn, StoredJournal stored, List<JournalPage> pages, long? storedExpiresMs)
+        : base(new(pages, StoredJournal.PageBytes(turn.Context.Store.MaxValueBytes)), turn.Context.Transport)
+    {
+        this.turn = turn;
+        this.stored = stored;
+        identity = turn.Source.Identity;
+        var window = turn.Source.RerunWindow(turn.Context.Options);
+        expiresMs = storedExpiresMs ?? (window is { } life ? turn.Context.ExpiryAfter(life, turn.Key) : 0);
+    }
+
+    /// <summary>How many pages the journal has.</summary>
+    public int PageCount => Inspect(static journal => journal.Pages.Count);
+
+    protected override string Subject => turn.ToString();
+
+    /// <summary>For a turn that has no journal yet.</summary>
+    public static TurnCalls Begin(EntityTurn turn) => new(turn, JournalOf(turn), [], null);
+
+    /// <summary>Null: no earlier run of the turn has made a call that can change something.</summary>
+    public static TurnCalls? Resume(EntityTurn turn, scoped in ShardView view)
+    {
+        var stored = JournalOf(turn);
+        return view.Ahead(stored.PageAt(0)) is { } first
+            ? new(turn, stored, stored.Read(view, onlyDurable: false), first.ExpiresMs)
+            : null;
+    }
+
+    /// <summary>Adds the journal's changes to those of the turn, whose method has ended.</summary>
+    /// <param name="hasSucceeded">The turn will never run again.</param>
+    public void Close(bool hasSucceeded)
+    {
+        End();
+        if (PageCount == 0)
+            return;
+        if (hasSucceeded || !HasEffects)
+        {
+            turn.Changes.Set(stored.PageAt(0).Name, null);
+            return;
+        }
+
+        // Without these replies the next run asks the callees again, so they can be left out if they are too large.
+        var changed = Inspect(static journal => journal.Pages.TakeChanged());
+        hasUnsavedReplies = changed.Count > MaxPagesWithTurn;
+        foreach (var (index, bytes) in hasUnsavedReplies ? [] : changed)
+            turn.Changes.Set(stored.PageAt(index).Name, new(bytes.ToByteArray(), expiresMs));
+    }
+
+    /// <summary>The turn is parked, and its lane continues without it. If it may have to ask a callee again, later
+    /// turns must not replace that receipt.</summary>
+    public void LeaveLane()
+    {
+        if (hasUnsavedReplies || Inspect(static journal => journal.Steps.Any(step => step.IsOpen)))
+            turn.Changes.Set(identity.EpochName(turn.Type), new(Encoding.UTF8.GetBytes(identity.Id), 0));
+    }
+
+    /// <summary>Call it when the turn's changes are durable.</summary>
+    public void DeleteLaterPages() => stored.DeleteLaterPages(turn.Shard, PageCount);
+
+    protected override Intent Describe(OutgoingCall call)
+    {
+        var options = turn.Context.Options;
+        if (call.Call.Once is { } byKey)
+            return new() { Once = byKey, RecognizedUntilMs = After(call.Transport.Options.IdempotencyRetention) };
+        var once = new Once { Name = NextReceiptName(call, lane ??= ReadLane()), Id = identity.Id };
+        var shortLife = call.Transport.Options.CallTimeout + EntityOptions.ReceiptMargin;
+        once.IsLasting = turn.Source.RerunWindow(options) is not { } window || window > shortLife;
+        if (!once.IsLasting)
+            return new() { Once = once, RecognizedUntilMs = After(shortLife) };
+        // A callee can ask only the entities of its own namespace.
+        if (call.Transport != turn.Context.Transport)
+            return new() { Once = once, RecognizedUntilMs = After(call.Transport.Options.IdempotencyRetention) };
+        once.Caller = new() { Type = turn.Type, Key = turn.Key };
+        once.Journal = stored.Name;
+        return new() { Once = once };
+    }
+
+    protected override ValueTask<EntityReply> SendAsync(
+        OutgoingCall call, Intent intent, bool isResent, CancellationToken cancellation)
+    {
+        if (isResent && intent.RecognizedUntilMs > 0 && turn.Context.NowMs > intent.RecognizedUntilMs)
+            throw Stop($"An earlier run of {Subject} has called {call} too long ago to learn the outcome.");
+        var home = turn.Context.Transport;
+        call.Call.Once = intent.Once.Id is "" ? intent.Once : new(intent.Once)
+        {
+            Cluster = home.Cluster ?? "",
+            Generation = turn.Shard.Shard.Generation.Value,
+            Sequence = home.NextSequence(),
+            IsResent = isResent,
+        };
+        return call.Transport.WriteAsync(call, isResent, cancellation);
+    }
+
+    protected override async Task StoreAsync(List<(int Index, ByteString Bytes)> pages)
+    {
+        foreach (var (index, bytes) in pages)
+        {
+            var batch = turn.Shard.Write(turn.Key, transaction =>
+            {
+                // Checked under the shard's lock, so a turn that has ended cannot overwrite what came after it.
+                turn.ThrowIfTimedOut();
+                if (!turn.IsRunning)
+                    return;
+                transaction.Store(stored.PageAt(index), new(bytes.ToByteArray(), expiresMs));
+                if (turn.Source.MarkOf(turn) is var (name, mark))
+                    transaction.Store(new(turn.Key, name), mark);
+            });
+            if (batch is not null)
+                await turn.Shard.ConfirmAsync(batch, turn.Key, default).ConfigureAwait(false);
+        }
+    }
+
+    private static StoredJournal JournalOf(EntityTurn turn) =>
+        new(turn.Key, turn.Source.Identity.JournalName(turn.Type));
+
+    private long After(TimeSpan span) => turn.Context.NowMs + (long)span.TotalMilliseconds;
+
+    /// <summary>The text from which the names of receipts are derived.</summary>
+    private string ReadLane()
+    {
+        var name = $"{turn.Address}/{identity.Lane}";
+        if (turn.Source.HasLeftLane)
+            return $"{name}/retry/{identity.Id}";
+        using var view = turn.Shard.View();
+        var epoch = view.Ahead(new(turn.Key, identity.EpochName(turn.Type)));
+        return epoch is null ? name : $"{name}/after/{Convert.ToHexString(epoch.Bytes)}";
+    }
+}

@@ -1,0 +1,121 @@
+using Divvy.Entities.Journals;
+using Divvy.Entities.Protocol;
+using Google.Protobuf;
+
+namespace Divvy.Entities.Tests;
+
+public sealed class JournalTests
+{
+    private const int PageBytes = 200;
+
+    [Fact]
+    public void Rerun_IsBoundOnlyByWhatAnEffectMayDependOn()
+    {
+        var journal = new Journal([], PageBytes);
+        journal.AddRead(Hash("read before"), new());
+        journal.AddReply(journal.AddIntent(IntentOf("declined before")), EntityReply.Failed(Outcome.MethodFailed, ""));
+        var paid = journal.AddIntent(IntentOf("paid"));
+        journal.AddReply(journal.AddIntent(IntentOf("declined beside")), EntityReply.Failed(Outcome.Overloaded, ""));
+        journal.AddReply(paid, new());
+        journal.AddRead(Hash("read after"), new());
+
+        var rerun = new Journal(Store([], journal), PageBytes);
+
+        rerun.Steps.Select(step => step.Hash.ToStringUtf8()).ShouldBe(["read before", "declined before", "paid"]);
+    }
+
+    [Fact]
+    public void Reply_BeyondTheLimit_IsMarkedAsLost()
+    {
+        var journal = new Journal([], 32_000);
+        journal.AddRead(Hash("large"), new() { Result = ByteString.CopyFrom(new byte[Journal.MaxBytes]) });
+        journal.AddIntent(IntentOf("paid"));
+
+        new Journal(Store([], journal), 32_000).Match(Hash("large"))!.IsLost.ShouldBeTrue();
+    }
+
+    /// <summary>A crash can come between the writes of two pages.</summary>
+    [Fact]
+    public void Runs_ThatCrashAtRandom_KeepEveryCallThatWasSent_AndEveryReplyBeforeIt()
+    {
+        for (var seed = 0; seed < 500; seed++)
+        {
+            var random = new Random(seed);
+            Dictionary<int, JournalPage> disk = [];
+            Dictionary<string, EntityReply> bound = [];
+            for (var run = 0; run < 4; run++)
+            {
+                var journal = new Journal(Read(disk), PageBytes);
+                foreach (var (name, reply) in bound)
+                    (journal.Match(Hash(name)).ShouldNotBeNull($"seed {seed}").Reply ?? reply).ShouldBe(reply, $"seed {seed}");
+                RunUntilCrash(random, journal, disk, bound, $"run {run}");
+            }
+        }
+    }
+
+    [Fact]
+    public void DamagedPages_AreReadOrRejected()
+    {
+        var rejected = 0;
+        for (var seed = 0; seed < 2000; seed++)
+        {
+            var random = new Random(seed);
+            var journal = new Journal([], int.MaxValue);
+            journal.AddRead(Hash("read"), ReplyOf(random));
+            journal.AddReply(journal.AddIntent(IntentOf("paid")), ReplyOf(random));
+            var bytes = journal.Pages.TakeChanged().Single().Bytes.ToByteArray();
+            bytes[random.Next(40)] = (byte)random.Next(256);
+
+            var failure = Record.Exception(() => new Journal([JournalPage.Parser.ParseFrom(bytes)], PageBytes));
+
+            (failure is null or InvalidDataException or InvalidProtocolBufferException).ShouldBeTrue($"seed {seed}: {failure}");
+            rejected += failure is null ? 0 : 1;
+        }
+
+        rejected.ShouldBePositive();
+    }
+
+    private static void RunUntilCrash(Random random, Journal journal, Dictionary<int, JournalPage> disk, Dictionary<string, EntityReply> bound, string run)
+    {
+        Dictionary<string, EntityReply> seen = [];
+        for (var call = 0; ; call++)
+        {
+            var name = $"{run}, call {call}";
+            seen[name] = ReplyOf(random);
+            if (random.Next(2) == 0)
+            {
+                journal.AddRead(Hash(name), seen[name]);
+                continue;
+            }
+
+            var step = journal.AddIntent(IntentOf(name));
+            foreach (var (index, bytes) in journal.Pages.TakeChanged())
+            {
+                bytes.Length.ShouldBeLessThanOrEqualTo(PageBytes);
+                if (random.Next(12) == 0)
+                    return;
+                disk[index] = JournalPage.Parser.ParseFrom(bytes);
+            }
+
+            foreach (var (sent, reply) in seen)
+                bound[sent] = reply;
+            journal.AddReply(step, seen[name]);
+        }
+    }
+
+    private static List<JournalPage> Store(Dictionary<int, JournalPage> disk, Journal journal)
+    {
+        foreach (var (index, bytes) in journal.Pages.TakeChanged())
+            disk[index] = JournalPage.Parser.ParseFrom(bytes);
+        return Read(disk);
+    }
+
+    private static List<JournalPage> Read(Dictionary<int, JournalPage> disk) =>
+        [.. Enumerable.Range(0, disk.Count).TakeWhile(index => index == 0 ? disk.ContainsKey(0) : disk[index - 1].HasNext).Select(index => disk[index].Clone())];
+
+    private static EntityReply ReplyOf(Random random) => new() { Result = ByteString.CopyFromUtf8(random.GetHexString(random.Next(30, 500))) };
+
+    private static Intent IntentOf(string name) => new() { Hash = Hash(name), Once = new() { Name = name } };
+
+    private static ByteString Hash(string name) => ByteString.CopyFromUtf8(name);
+}

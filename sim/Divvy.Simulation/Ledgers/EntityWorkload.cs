@@ -8,7 +8,7 @@ namespace Divvy.Simulation.Ledgers;
 
 /// <summary>Nodes run <see cref="Ledger"/>s through the faults of the nodes' workload, while an operator moves, splits
 /// and merges shards. In the calm that follows no call may fail. At the end all timers, messages and records must have
-/// taken effect, and a flood on one key must be rejected.</summary>
+/// taken effect, and a flood on one key must be rejected. Some runs end with a backlog of slow messages.</summary>
 internal sealed class EntityWorkload : IWorkload
 {
     private readonly Dictionary<NodeProcess, LedgerProcess> processes = [];
@@ -76,5 +76,21 @@ internal sealed class EntityWorkload : IWorkload
         await ((Task)flood).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (flood.Exception?.InnerException is not EntityException { Failure: EntityFailure.Overloaded })
             run.Report.Violated("bounded", "a flood on one key was not rejected");
+        if (run.Random.Chance(0.1))
+            await WorkOffBacklogAsync(run, book, process);
+    }
+
+    /// <summary>The messages take longer in all than a call may, and must be done at the method's own rate.</summary>
+    private static async Task WorkOffBacklogAsync(NodeRun run, LedgerBook book, LedgerProcess process)
+    {
+        const int Senders = 6;
+        var deadline = run.World.Now + (Senders * LedgerBook.WorkLasts / 0.9);
+        await Task.WhenAll(Enumerable.Range(0, Senders).Select(sender => process.Client.Get<Ledger>($"order-{sender}").OrderAsync("slow")));
+        while (run.World.Now < deadline)
+            await process.DelayAsync(500);
+        var begun = book.WorkBegun;
+        var done = (await process.Client.Get<Ledger>("slow").ReadAsync()).Worked;
+        if (begun != Senders || done != Senders)
+            run.Report.Violated("progress", $"of {Senders} slow messages, {done} are done, and the method was begun {begun} times");
     }
 }

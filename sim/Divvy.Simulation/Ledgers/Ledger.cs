@@ -1,4 +1,5 @@
 using Divvy.Entities;
+using Microsoft.AspNetCore.Mvc;
 
 namespace Divvy.Simulation.Ledgers;
 
@@ -53,14 +54,42 @@ internal sealed class Ledger(LedgerProcess process) : Entity<LedgerState, int>
             throw new InvalidDataException("It fails this time.");
     }
 
-    /// <summary>The call is made again if this turn runs again.</summary>
-    public async Task Ask(string to, int operation)
+    /// <summary>Reads another ledger, and tells it what it has read. The call is made again if this turn runs again.</summary>
+    public async Task Ask(string to, int operation, bool fails)
     {
-        await process.Client.Get<Ledger>(to).NoteAsync(operation);
-        State.Asked.Add(operation);
+        var other = process.Client.Get<Ledger>(to);
+        var note = $"{await other.CountNotesAsync()} {NewId()}";
+        await other.NoteAsync(operation, note);
+        State.Asked[operation] = note;
+        if (fails || (DueAt is not null && process.IsFlaky(0.3)))
+            throw new InvalidDataException("It fails after its call.");
     }
 
-    public void Note(int operation) => State.Noted.Add(operation);
+    public void AskLater(string to, int operation) => Schedule<Ledger>($"ask-{operation}", TimeSpan.Zero).Ask(to, operation, false);
+
+    public void Note(int operation, string note) => State.Noted.Add((operation, note));
+
+    [ReadOnly]
+    public int CountNotes() => State.Noted.Count;
+
+    /// <summary>Checks that the turn sees neither its caller nor another turn's services.</summary>
+    public void Inspect([FromServices] LedgerScope scope)
+    {
+        if (LedgerProcess.Caller.Value is { } caller)
+            State.Faults.Add($"isolation: a turn of {Key} has seen the ambient value '{caller}' of its caller");
+        if (++scope.Turns > 1)
+            State.Faults.Add($"isolation: a turn of {Key} has got the scoped service of another turn");
+    }
+
+    public void Order(string to) => Send<Ledger>(to).Work();
+
+    /// <summary>A slow method that passes on its token.</summary>
+    public async Task Work(CancellationToken cancellationToken)
+    {
+        process.Book.WorkBegun++;
+        await Task.Delay(LedgerBook.WorkLasts, process.Node.Process.Clock, cancellationToken);
+        State.Worked++;
+    }
 
     /// <summary>Calls each key of the path from the one before.</summary>
     public Task Visit(string[] path) => path is [var next, .. var rest] ? process.Client.Get<Ledger>(next).VisitAsync(rest) : Task.CompletedTask;

@@ -13,9 +13,13 @@ internal sealed class LedgerBook(RunReport report)
 
     public static readonly string[] Keys = ["a", "b", "c", "d", "e"];
 
+    public static readonly TimeSpan WorkLasts = TimeSpan.FromSeconds(7);
+
     private readonly Dictionary<string, int> floors = Keys.ToDictionary(key => key, _ => 0);
     private readonly List<(string Checker, string Key, int Place, int Operation)> sightings = [];
     private readonly List<(string Key, int Operation)> rejected = [];
+    private readonly List<(string Checker, int Operation)> denied = [];
+    private readonly Dictionary<int, string> responses = [];
     private int operations;
 
     /// <summary>The key of each record of the stream, and its number among those of that key.</summary>
@@ -31,6 +35,11 @@ internal sealed class LedgerBook(RunReport report)
     public bool IsOver { get; set; }
 
     public int InFlight { get; set; }
+
+    public int WorkBegun { get; set; }
+
+    /// <summary>The HTTP requests that any node may repeat.</summary>
+    public List<LedgerRequest> Requests { get; } = [];
 
     public int NextOperation() => ++operations;
 
@@ -52,6 +61,19 @@ internal sealed class LedgerBook(RunReport report)
     }
 
     public void Rejected(string key, int operation) => rejected.Add((key, operation));
+
+    /// <summary>A caller was told that its operation has made no note.</summary>
+    public void Denied(string checker, int operation) => denied.Add((checker, operation));
+
+    /// <summary>A request has got a response, which is the note that it has made.</summary>
+    public void Responded(LedgerRequest request, string note)
+    {
+        if (!note.StartsWith(request.User, StringComparison.Ordinal))
+            report.Violated("requests", $"{request.User} has got the response '{note}'");
+        if (!responses.TryAdd(request.Operation, note) && responses[request.Operation] != note)
+            report.Violated("requests", $"request {request.Operation} has got '{responses[request.Operation]}', and then '{note}'");
+        report.Count("keyed requests completed");
+    }
 
     /// <summary>What has yet to happen; null: nothing.</summary>
     public (string Checker, string What)? FindPending(Dictionary<string, LedgerState> states)
@@ -75,7 +97,7 @@ internal sealed class LedgerBook(RunReport report)
         {
             foreach (var fault in state.Faults.Take(1))
                 report.Violated(fault.Contains($"of {Stream} ", StringComparison.Ordinal) ? "records" : fault.Split(':')[0], fault);
-            if (state.Applied.Concat(state.Asked).Concat(state.Noted).CountBy(one => one).FirstOrDefault(one => one.Value > 1) is { Value: > 1 } twice)
+            if (state.Applied.Concat(state.Noted.Select(one => one.Operation)).CountBy(one => one).FirstOrDefault(one => one.Value > 1) is { Value: > 1 } twice)
                 report.Violated("once", $"operation {twice.Key} took effect twice in {key}");
             report.Count("turns that added", state.Applied.Count);
             report.Count("messages and records applied", state.Heard.Values.Sum());
@@ -89,5 +111,18 @@ internal sealed class LedgerBook(RunReport report)
 
         foreach (var (key, operation) in rejected.Where(one => states[one.Key].Applied.Contains(one.Operation)))
             report.Violated("atomic", $"operation {operation} on {key} failed, and took effect");
+        JudgeNotes(states.Values);
+    }
+
+    /// <summary>A turn or request ends with what the run that has made its call had read.</summary>
+    private void JudgeNotes(IEnumerable<LedgerState> states)
+    {
+        var notes = states.SelectMany(state => state.Noted).ToLookup(one => one.Operation, one => one.Note);
+        foreach (var (operation, note) in states.SelectMany(state => state.Asked).Where(one => !notes[one.Key].Contains(one.Value)))
+            report.Violated("reruns", $"turn {operation} has ended with '{note}', but has noted '{string.Join(", ", notes[operation])}'");
+        foreach (var (operation, note) in responses.Where(one => !notes[one.Key].Contains(one.Value)))
+            report.Violated("requests", $"request {operation} has got '{note}', but has noted '{string.Join(", ", notes[operation])}'");
+        foreach (var (checker, operation) in denied.Where(one => notes.Contains(one.Operation)))
+            report.Violated(checker, $"operation {operation} was said to have had no effect, and has made a note");
     }
 }

@@ -12,6 +12,7 @@ namespace Divvy.Simulation.Ledgers;
 /// such a worker, as if each had the lease.</summary>
 internal sealed class LedgerCaller(NodeRun run, LedgerProcess process, LedgerBook book)
 {
+    private readonly LedgerEndpoint endpoint = new(run, process, book);
     private int inFlight;
 
     public async Task RunAsync()
@@ -23,8 +24,55 @@ internal sealed class LedgerCaller(NodeRun run, LedgerProcess process, LedgerBoo
         while (true)
         {
             await process.DelayAsync(run.Random.Pick([1, 1, 1, 100, 600]));
-            if (!book.IsOver && inFlight < 4)
-                process.Node.Watch(CallAsync(run.Random.Pick(LedgerBook.Keys)));
+            if (book.IsOver || inFlight >= 4)
+                continue;
+            var key = run.Random.Pick(LedgerBook.Keys);
+            process.Node.Watch(CountAsync(run.Random.Chance(0.25) ? () => RerunAsync(key) : () => CallAsync(key)));
+        }
+    }
+
+    private async Task CountAsync(Func<Task> call)
+    {
+        inFlight++;
+        book.InFlight++;
+        LedgerProcess.Caller.Value = process.Node.Name;
+        await call();
+        if (!process.Node.IsUp)
+            return;
+        inFlight--;
+        book.InFlight--;
+    }
+
+    /// <summary>Starts a request or turn that makes a call, or one that checks its isolation.</summary>
+    private async Task RerunAsync(string key)
+    {
+        var ledger = process.Client.Get<Ledger>(key);
+        // Calls that wait go only to later keys, so two chains never cross.
+        var other = LedgerBook.Keys.SkipWhile(one => one != key).ElementAtOrDefault(1 + run.Random.Below(2));
+        var kind = other is null ? run.Random.Below(3) : run.Random.Below(7);
+        var operation = book.NextOperation();
+        try
+        {
+            await (kind switch
+            {
+                0 => ledger.InspectAsync(),
+                <= 2 => endpoint.RequestAsync(),
+                3 => ledger.AskLaterAsync(other!, operation),
+                _ => ledger.AskAsync(other!, operation, fails: kind == 4),
+            });
+        }
+        catch (InvalidDataException)
+        {
+            run.Report.Count("keyed requests failed");
+        }
+        catch (EntityException failure)
+        {
+            run.Report.Count($"calls failed: {failure.Failure}");
+            if (!failure.MayHaveRun && kind > 3)
+                book.Denied("reruns", operation);
+            // Every run of this code makes the same calls.
+            if (failure.Message.Contains("An earlier run", StringComparison.OrdinalIgnoreCase))
+                run.Report.Violated(kind > 2 ? "reruns" : "requests", failure.Message);
         }
     }
 
@@ -33,9 +81,8 @@ internal sealed class LedgerCaller(NodeRun run, LedgerProcess process, LedgerBoo
         var (ledger, other, random) = (process.Client.Get<Ledger>(key), run.Random.Pick(LedgerBook.Keys), run.Random);
         var (operation, least, isCalm) = (book.NextOperation(), book.FloorOf(key), book.IsCalm);
         // Calls that wait go only to later keys, so two chains never cross.
-        var kind = random.Below(12) is var drawn && drawn >= 10 && string.CompareOrdinal(other, key) <= 0 ? 0 : drawn;
+        var kind = random.Below(11) is var drawn && drawn == 10 && string.CompareOrdinal(other, key) <= 0 ? 0 : drawn;
         var (timer, isKeyed) = ($"timer-{random.Below(2)}", random.Chance(0.2));
-        (inFlight, book.InFlight) = (inFlight + 1, book.InFlight + 1);
         try
         {
             await (kind switch
@@ -45,10 +92,9 @@ internal sealed class LedgerCaller(NodeRun run, LedgerProcess process, LedgerBoo
                 <= 7 => ledger.TellAsync(other, random.Between(1, 3)),
                 8 => ledger.ArmAsync(timer, random.Pick([0, 3, 300, 4000, 25_000])),
                 9 => ledger.DisarmAsync(timer),
-                10 => ledger.AskAsync(other, operation),
                 _ => ledger.VisitAsync([other, key]),
             });
-            if (kind == 11)
+            if (kind == 10)
                 run.Report.Violated("cycles", $"a call from {key} through {other} to {key} succeeded");
         }
         catch (EntityException failure)
@@ -56,14 +102,11 @@ internal sealed class LedgerCaller(NodeRun run, LedgerProcess process, LedgerBoo
             run.Report.Count($"calls failed: {failure.Failure}");
             if (!failure.MayHaveRun && kind <= 3 && (kind == 3 || !isKeyed))
                 book.Rejected(key, operation);
-            var isExpected = kind == 11 ? failure.Failure == EntityFailure.Cycle : kind == 3 && failure.Is<InvalidDataException>();
+            var isExpected = kind == 10 ? failure.Failure == EntityFailure.Cycle : kind == 3 && failure.Is<InvalidDataException>();
             // The short queue can also reject a call that the method makes.
             if (isCalm && !isExpected && !failure.Reason.Contains(nameof(EntityOptions.MaxQueuedTurns), StringComparison.Ordinal))
-                run.Report.Violated(kind == 11 ? "cycles" : "no call fails", failure.Message);
+                run.Report.Violated(kind == 10 ? "cycles" : "no call fails", failure.Message);
         }
-
-        if (process.Node.IsUp)
-            (inFlight, book.InFlight) = (inFlight - 1, book.InFlight - 1);
 
         async Task AddAsync(EntityRef<Ledger> target, bool fails)
         {

@@ -5,11 +5,12 @@ using Divvy.Client.Routing;
 using Divvy.Core.Identity;
 using Divvy.Entities;
 using Divvy.Entities.Hosting;
-using Divvy.Entities.Protocol;
+using Divvy.Entities.Http;
 using Divvy.Simulation.Distribution;
 using Divvy.Simulation.Network;
 using Divvy.Simulation.Nodes;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Simulation.Ledgers;
@@ -20,11 +21,12 @@ internal sealed class LedgerProcess
     public const int MaxQueuedTurns = 12;
 
     private readonly NodeRun run;
-    private readonly LedgerBook book;
 
     public LedgerProcess(NodeRun run, NodeProcess node, LedgerBook book)
     {
-        (this.run, Node, this.book) = (run, node, book);
+        this.run = run;
+        Node = node;
+        Book = book;
         var (process, host) = (node.Process, node.Host);
         Router = new(
             new() { Namespace = NodeRun.Space, Servers = [new($"http://{node.Name}")] }, node.Channels, process.Clock,
@@ -42,7 +44,9 @@ internal sealed class LedgerProcess
         };
         CallEndpoint? door = null;
         var transport = new EntityTransport(new ShardCaller(Router, calls, null) { LateDoor = new(() => door) }, options);
-        var type = new HostedType(EntityType.Of<Ledger>(), typeof(Ledger), _ => new Ledger(this), HasServices: false);
+        var type = new HostedType(EntityType.Of<Ledger>(), typeof(Ledger), _ => new Ledger(this), IsPerTurn: run.Random.Chance(0.3));
+        Services = new ServiceCollection().AddScoped<LedgerScope>().AddLogging()
+            .AddSingleton(new RecordHomes([transport], node.Logs)).BuildServiceProvider();
         var context = new EntityContext
         {
             Options = options,
@@ -50,23 +54,30 @@ internal sealed class LedgerProcess
             Transport = transport,
             Types = new Dictionary<string, HostedType> { [type.Type.Name] = type },
             Jobs = [],
-            Services = NoServices.Instance,
+            Services = Services,
             Dates = process.Clock,
             HasSession = () => host.HasSession,
             Log = node.Logs,
         };
-        door = new(host, calls, [new CallMethod<EntityRequest, EntityReply>(new EntityHost(context, node.Shards))], node.Logs);
+        door = new(host, calls, [new EntityHost(context, node.Shards).ToCallMethod()], node.Logs);
         run.Network.Listen<RequestDelegate>(process, new PeerMiddleware(static _ => Task.CompletedTask, host, [door]).InvokeAsync);
         Client = new(transport);
     }
 
+    /// <summary>Set by callers, as a login would be.</summary>
+    public static AsyncLocal<string?> Caller { get; } = new();
+
     public NodeProcess Node { get; }
+
+    public LedgerBook Book { get; }
+
+    public IServiceProvider Services { get; }
 
     public ShardRouter Router { get; }
 
     public EntityClient Client { get; }
 
-    public bool IsFlaky() => !book.IsCalm && run.Random.Chance(0.03);
+    public bool IsFlaky(double chance = 0.03) => !Book.IsCalm && run.Random.Chance(chance);
 
     public Task DelayAsync(int milliseconds) => Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Node.Process.Clock);
 }

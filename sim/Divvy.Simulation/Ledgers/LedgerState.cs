@@ -5,9 +5,12 @@ internal sealed class LedgerState
 {
     public List<int> Applied { get; set; } = [];
 
-    public List<int> Asked { get; set; } = [];
+    /// <summary>What the ledger has told another one, by operation.</summary>
+    public Dictionary<int, string> Asked { get; set; } = [];
 
-    public List<int> Noted { get; set; } = [];
+    public List<(int Operation, string Note)> Noted { get; set; } = [];
+
+    public int Worked { get; set; }
 
     public Dictionary<string, int> Sent { get; set; } = [];
 

@@ -1,0 +1,167 @@
+#!/usr/bin/env python3
+"""Measures entities in a shop that is built from packages, on three nodes with the embedded store.
+
+usage: bench/entities/run.py build [FEED [RELEASED_FEED]]   packs this checkout and commit 16519ce7, unless their packages are given
+       bench/entities/run.py turns [ROUNDS [SECONDS]]       calls per second without a key, beside the release
+       bench/entities/run.py backlog [SENDERS [MS]]         one slow receiver, whose owner is stopped halfway
+       bench/entities/run.py keyed [RATE [SECONDS [NODES]]] requests with new idempotency keys to one entity
+       bench/entities/run.py crash [ORDERS]                 two tenants repeat their orders while a node is killed
+
+Further settings come from the environment, such as Divvy__Entities__MaxIdempotencyBytes. Run nothing else meanwhile.
+"""
+import concurrent.futures, contextlib, http.client, itertools, json, os, pathlib, shutil, socket, statistics, subprocess, sys
+import tempfile, time, urllib.error, urllib.request
+
+HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parent.parent
+OUT = ROOT / "artifacts" / "bench-entities"
+RELEASE = "16519ce7"
+
+
+def build(feed=None, released_feed=None):
+    shutil.rmtree(OUT, ignore_errors=True)
+    if not feed:
+        subprocess.run([ROOT / "eng/pack.sh", feed := OUT / "feed"], check=True)
+    if not released_feed:
+        (OUT / "source").mkdir(parents=True)
+        subprocess.run(f"git -C '{ROOT}' archive {RELEASE} | tar -x -C '{OUT}/source'", shell=True, check=True)
+        subprocess.run([OUT / "source/eng/pack.sh", released_feed := OUT / "released-feed"], check=True)
+    for name, packages in ("current", feed), ("released", released_feed):
+        source = shutil.copytree(HERE, OUT / f"{name}-source")
+        subprocess.run(
+            ["dotnet", "build", source, "-c", "Release", "-v", "quiet", "--nologo", "-o", OUT / name,
+             f"-p:RestoreAdditionalProjectSources={packages}", f"-p:DefineConstants={name.upper()}"],
+            check=True, env=os.environ | {"NUGET_PACKAGES": str(OUT / f"{name}-packages")})
+
+
+def free_port():
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return probe.getsockname()[1]
+
+
+class Node:
+    def __init__(self, version, directory, node_port):
+        self.url = f"http://127.0.0.1:{free_port()}"
+        self.log = pathlib.Path(directory, f"{self.url.split(':')[-1]}.log")
+        with self.log.open("w") as log:
+            self.process = subprocess.Popen(
+                ["dotnet", OUT / version / "shop.dll", "--urls", self.url, f"--Divvy:Node:Port={node_port}"],
+                cwd=directory, stdout=log, stderr=log)
+
+    def ask(self, path, method="GET", headers={}):
+        with urllib.request.urlopen(urllib.request.Request(self.url + path, method=method, headers=headers), timeout=600) as response:
+            return json.loads(response.read() or "null")
+
+
+def until(what, condition, seconds=120):
+    deadline = time.time() + seconds
+    while time.time() < deadline:
+        with contextlib.suppress(OSError):
+            if condition():
+                return
+        time.sleep(0.5)
+    sys.exit(f"timed out waiting for {what}")
+
+
+@contextlib.contextmanager
+def cluster(version="current", count=3):
+    nodes, node_port = [], free_port()
+    with tempfile.TemporaryDirectory() as directory:
+        try:
+            for _ in range(count):
+                nodes.append(Node(version, directory, node_port))
+                until("a node", lambda: nodes[-1].ask("/owner/x"))
+            until("a balance", lambda: len({nodes[0].ask(f"/owner/{key}") for key in range(40)}) == count)
+            until("the voters", lambda: b'"isVoter":false' not in urllib.request.urlopen(f"http://127.0.0.1:{node_port}/node").read())
+            time.sleep(3)
+            yield nodes
+        finally:
+            for node in nodes:
+                node.process.kill()
+                node.process.wait()
+
+
+def turns(rounds=3, seconds=5):
+    loads = [("writes", 1000), ("writes", 1), ("reads", 1000), ("calls", 1000)]
+    rates = {}
+    for round in range(rounds):
+        for version in ("released", "current")[::1 if round % 2 else -1]:
+            with cluster(version) as nodes:
+                run = lambda kind, keys: nodes[0].ask(f"/turns?kind={kind}&keys={keys}&seconds={seconds}", "POST")
+                rates.setdefault(("writes", 1000, "cold"), {}).setdefault(version, []).append(run(*loads[0]))
+                for load in loads * 2:
+                    run(*load)
+                for load in loads:
+                    rates.setdefault((*load, "warm"), {}).setdefault(version, []).append(run(*load))
+    for (kind, keys, warmth), rate in rates.items():
+        ratio = statistics.median(rate["current"]) / statistics.median(rate["released"])
+        print(f"{kind} on {keys} keys, {warmth}: {ratio:.2f} x {RELEASE}  {rate}")
+
+
+def backlog(senders=10_000, ms=20):
+    with cluster() as nodes:
+        pid = nodes[0].ask("/owner/mail")
+        owner = next(node for node in nodes if node.process.pid == pid)
+        others = [node for node in nodes if node is not owner]
+        others[0].ask(f"/backlog?senders={senders}&ms={ms}", "POST")
+        time.sleep(max(0, senders / 2 - len(owner.ask("/mails"))) * ms / 1000)
+        owner.process.terminate()
+        owner.process.wait()
+        before = json.loads(next(line for line in owner.log.read_text().splitlines() if line.startswith("mails "))[6:])
+        runs = before
+        while len({order for order, _, end in runs if end}) < senders:
+            time.sleep(5)
+            runs = before + [run for node in others for run in node.ask("/mails")]
+        busy = sum(end - begin for _, begin, end in runs if end)
+        elapsed = max(end for _, _, end in runs) - min(begin for _, begin, _ in runs)
+        print(f"{senders} messages in {elapsed / 1000:.0f} s, {len(before)} before the move: {busy / elapsed:.3f} x the method's own rate;"
+              f" begun {len(runs)} times")
+
+
+def keyed(rate=1000, seconds=600, count=3):
+    with cluster(count=count) as nodes:
+        load = lambda lasts: subprocess.run(["dotnet", OUT / "current/shop.dll", "keyed", str(rate), str(lasts), *(node.url for node in nodes)], check=True)
+        heap = lambda: [node.ask("/heap") >> 20 for node in nodes]
+        before = heap()
+        load(seconds)
+        resident = [int(pathlib.Path(f"/proc/{node.process.pid}/statm").read_text().split()[1]) * 4 >> 10 for node in nodes]
+        print(f"the counter is at {nodes[0].ask('/counters/hot', 'POST') - 1}; heaps from {before} to {heap()} MiB; resident {resident} MiB")
+
+
+def crash(orders=600):
+    with cluster() as nodes:
+        tokens, repeats = itertools.count(), []
+
+        def order(number):
+            # Both tenants have the same users and use the same keys.
+            user = f"user{number // 2 % 20}@{'ab'[number % 2]}"
+            responses = []
+            for attempt in itertools.count(number):
+                headers = {"Authorization": f"Bearer {user}:{next(tokens)}", "Idempotency-Key": f"order-{number // 2}"}
+                try:
+                    responses.append(nodes[attempt % 3].ask("/orders?price=50", "POST", headers))
+                except (OSError, http.client.HTTPException) as failure:
+                    repeats.append(getattr(failure, "code", "no response"))
+                    assert attempt < number + 200, failure
+                    time.sleep(0.2)
+                if len(responses) == 2:
+                    assert responses[0] == responses[1] and responses[0]["wallet"] == user, responses
+                    return responses[0]
+
+        with concurrent.futures.ThreadPoolExecutor(32) as pool:
+            pending = [pool.submit(order, number) for number in range(orders)]
+            pending[orders // 4].result()
+            nodes[1].process.kill()
+            results = [one.result() for one in pending]
+        paid = sorted(result["id"] for result in results if result["isPaid"])
+        charged = sorted(order for wallet in {result["wallet"] for result in results} for order in nodes[0].ask(f"/wallets/{wallet}")["orders"])
+        print(f"{orders} orders, {len(paid)} reported as paid, {len(charged)} charged; failed attempts:",
+              {code: repeats.count(code) for code in set(repeats)})
+        sys.exit(0 if paid == charged else "the charges differ from the responses")
+
+
+commands = {command.__name__: command for command in (build, turns, backlog, keyed, crash)}
+if len(sys.argv) < 2 or sys.argv[1] not in commands:
+    sys.exit(__doc__)
+commands[sys.argv[1]](*(int(word) if word.isdigit() else word for word in sys.argv[2:]))

@@ -124,7 +124,7 @@ async def main(rounds=3):
             node.host, node.launcher, node.admin = node.zone.host, node.zone.launcher, f"{node.zone.host}:{free_port()}"
         peers = ",".join(f"{node.host}:{node.raft}" for node in nodes)
         for node in nodes:
-            node.flags = ["--peer-addresses", peers, "--zone", node.zone.name, "--admin", node.admin, "--anonymous", "view"]
+            node.flags = ["--peer-addresses", peers, "--zone", node.zone.name, "--admin", node.admin, "--anonymous", "monitor"]
         watch = Owners(nodes)
         await nodes.start()
         await survives_any_zone(nodes)

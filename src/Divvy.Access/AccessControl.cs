@@ -23,11 +23,14 @@ public sealed partial class AccessControl : IDisposable
     private static readonly IReadOnlyList<Grant> everything = [new Grant(AccessRole.Admin)];
 
     private readonly UserBook? users;
+    private readonly ILogger logger;
 
     /// <exception cref="InvalidOperationException">A setting or the users file is invalid.</exception>
     public AccessControl(AccessOptions options, TimeProvider time, ILogger<AccessControl> logger)
     {
         (Time, Sessions) = (time, new BrowserSessions(time));
+        HasStrictRoles = options.StrictRoles;
+        this.logger = logger;
         if (options.UsersFile is { } path)
             users = new UserBook(path, time, logger, cause => NotReloaded(logger, SafeText.Visible(cause)));
         try
@@ -46,12 +49,25 @@ public sealed partial class AccessControl : IDisposable
     /// <summary>The roles that every caller has.</summary>
     public IReadOnlyList<Grant> Anonymous { get; }
 
+    /// <inheritdoc cref="AccessOptions.StrictRoles"/>
+    internal bool HasStrictRoles { get; }
+
     internal BrowserSessions Sessions { get; }
 
     internal TimeProvider Time { get; }
 
     /// <summary>Stops refreshing the keys of issuers.</summary>
     public void Dispose() => users?.Dispose();
+
+    /// <summary>Names those who can call only because they have this role and roles are not strict.</summary>
+    internal IReadOnlyList<string> FindLegacyCallers(AccessRole role) => FindLegacyCallers(role, users?.Content);
+
+    /// <summary>Logs a warning if the role <c>view</c> is granted, now and whenever the users file changes.</summary>
+    internal void WarnOfViewRole()
+    {
+        WarnOfViewRole(users?.Content);
+        users?.Reloaded = WarnOfViewRole;
+    }
 
     /// <exception cref="AccessDeniedException">It shows a token that is not good.</exception>
     internal async ValueTask<Caller> IdentifyAsync(HttpContext http)
@@ -77,6 +93,7 @@ public sealed partial class AccessControl : IDisposable
         {
             Address = address.ToString(),
             Common = isAtHome ? everything : Anonymous,
+            HasStrictRoles = HasStrictRoles,
             Advice = users is null
                 ? "ask on the server's own machine by loopback, or start it with --users or --anonymous"
                 : "set DIVVY_TOKEN, or run 'divvy login --server' with this address",
@@ -99,6 +116,29 @@ public sealed partial class AccessControl : IDisposable
         .EnumerateRelativeDistinguishedNames()
         .FirstOrDefault(part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonName)
         ?.GetSingleElementValue() ?? "";
+
+    private void WarnOfViewRole(UsersFile? file)
+    {
+        var holders = FindLegacyCallers(AccessRole.View, file);
+        if (holders.Count > 0)
+            ViewIsGranted(logger, string.Join(", ", holders));
+    }
+
+    private List<string> FindLegacyCallers(AccessRole role, UsersFile? file)
+    {
+        if (HasStrictRoles)
+            return [];
+        var holders = from holder in RoleHolder.ListAll(Anonymous, file)
+                      where holder.Grants.Any(grant => grant.Role == role)
+                      select holder.Name;
+        return [.. holders];
+    }
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The role view can call every handler and entity, and is granted to {Holders}. Replace it with monitor for"
+            + " people and call for programs, and then set --strict-roles (Access:StrictRoles)")]
+    private static partial void ViewIsGranted(ILogger logger, string holders);
 
     [LoggerMessage(LogLevel.Error, "Failed to reload the users file; keeping the previous users: {Cause}")]
     private static partial void NotReloaded(ILogger logger, string cause);

@@ -10,11 +10,12 @@ public static class MethodRules
 {
     public static (AccessRole Role, string? Namespace) Of(IMessage first) => first switch
     {
-        WatchRoutingRequest request => (AccessRole.View, request.Namespace),
-        ReadShardsRequest request => (AccessRole.View, request.Namespace),
-        GatewayReport report => (AccessRole.View, report.Namespace),
-        TrafficReport report => (report.Instance.Length == 0 ? AccessRole.View : AccessRole.Host, report.Namespace),
-        // Not View: these reports move shards.
+        // Not Monitor: the stream carries a credential, and one that declines it opens the instances to older peers.
+        WatchRoutingRequest request => (AccessRole.Call, request.Namespace),
+        ReadShardsRequest request => (AccessRole.Monitor, request.Namespace),
+        GatewayReport report => (AccessRole.Call, report.Namespace),
+        TrafficReport report => (report.Instance.Length == 0 ? AccessRole.Call : AccessRole.Host, report.Namespace),
+        // Not Call: these reports move shards.
         ProbeReport report => (AccessRole.Host, report.Namespace),
         InstanceMessage message => (AccessRole.Host, message.Register?.Namespace),
         AddShardsRequest request => (AccessRole.Host, request.Namespace),

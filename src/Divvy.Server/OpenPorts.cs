@@ -17,7 +17,8 @@ internal static class OpenPorts
     {
         var reachable = settings.Ports.Where(port => IsExposed(port.Address) && port.Tls?.AuthorityPath is null)
             .Select(port => port.Address).ToList();
-        if (reachable.Count > 0 && anonymous.Where(grant => grant.Role != AccessRole.View).ToList() is [_, ..] roles)
+        var roles = anonymous.Where(grant => CanMakeChanges(grant.Role, settings.Access.StrictRoles)).ToList();
+        if (reachable.Count > 0 && roles.Count > 0)
             yield return $"gives {List(roles)} to everybody at {List(reachable)} (replace --anonymous with --users)";
         if (settings.Etcd is not null)
             yield break;
@@ -32,6 +33,9 @@ internal static class OpenPorts
         if (settings.Store.Failpoints is { } failpoints && IsExposed(failpoints))
             yield return $"lets everybody set failpoints at {failpoints} (listen on loopback)";
     }
+
+    private static bool CanMakeChanges(AccessRole role, bool isStrict) =>
+        role == AccessRole.View ? !isStrict : role != AccessRole.Monitor;
 
     private static bool IsExposed(ListenAddress address) => !IPAddress.IsLoopback(address.Address);
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Divvy.Access;
 using Divvy.Access.Roles;
+using Divvy.Coordination.Layout;
 using Divvy.Store;
 using Microsoft.Extensions.Logging;
 
@@ -35,6 +36,9 @@ internal sealed class ServerAccess(AccessControl control, ShardServerOptions set
         }
     }
 
+    public static RoleReport ReportRoles(AccessControl control) =>
+        new(control.FindLegacyCallers(AccessRole.View).Count, control.FindLegacyCallers(AccessRole.Operate).Count);
+
     public AccessRule? RuleOf(string path, int port)
     {
         // Whoever writes to the store can do all that an admin can.
@@ -57,6 +61,7 @@ internal sealed class ServerAccess(AccessControl control, ShardServerOptions set
         var reached = exposed.Where(port => port.Tls?.AuthorityPath is null).Select(port => port.Address).ToList();
         if (control.Anonymous.Count > 0)
             logger.OpenToAnybody(string.Join(", ", control.Anonymous));
+        control.WarnOfViewRole();
         if (control.HasUsers)
         {
             foreach (var (address, _) in exposed.Where(port => port.Tls is null))

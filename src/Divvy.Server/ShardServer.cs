@@ -83,6 +83,7 @@ public sealed class ShardServer : IAsyncDisposable
             MemberOf = settings.NodeStore is null ? null : name => ServerConsole.MemberOf(own!.Store, name),
             IsOnlyNode = settings.NodeStore is null ? null : () => own!.Store.Members.All.Count == 1,
             Warnings = () => [.. OpenPorts.Find(settings, control.Anonymous, () => own!.Store.HasAuth)],
+            ReadRoles = () => ServerAccess.ReportRoles(control),
         };
         coordination = new CoordinationServer(options, client, TimeProvider.System, loggers);
         logger = loggers.CreateLogger<ShardServer>();

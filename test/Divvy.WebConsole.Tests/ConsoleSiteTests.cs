@@ -26,7 +26,7 @@ public sealed class ConsoleSiteTests
 
         foreach (var page in ofNamespace)
         {
-            (await cluster.ReadAsync($"{page}?ns=secret", TestCluster.OfCarts)).ShouldContain("needs the role view:secret");
+            (await cluster.ReadAsync($"{page}?ns=secret", TestCluster.OfCarts)).ShouldContain("needs the role monitor:secret");
             (await cluster.ReadAsync($"{page}?ns=carts", TestCluster.OfCarts)).ShouldNotContain("needs the role");
         }
         foreach (var file in files)
@@ -36,7 +36,7 @@ public sealed class ConsoleSiteTests
         }
         foreach (var path in new[] { "", "streams?ns=secret", "audit", "data/audit.csv", "../api/v1/safety" })
             (await cluster.ReadAsync(path, TestCluster.OfCarts)).ShouldNotContain("secret");
-        (await cluster.ReadAsync("store", TestCluster.OfCarts)).ShouldContain("needs the role view,");
+        (await cluster.ReadAsync("store", TestCluster.OfCarts)).ShouldContain("needs the role monitor,");
         (await cluster.ReadAsync("values?ns=carts", TestCluster.Viewer)).ShouldContain("needs the role operate:carts");
         (await cluster.ReadAsync("audit", TestCluster.Viewer)).ShouldContain("needs the role operate");
     }

@@ -1,10 +1,11 @@
 namespace Divvy.Access.Roles;
 
-/// <summary>What somebody may do in a namespace. Every role may view; an admin may do everything.</summary>
+/// <summary>What somebody may do in a namespace. Every role includes <see cref="Monitor"/>, and an admin may do
+/// everything.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum AccessRole
 {
-    /// <summary>Can read state and follow the routing table.</summary>
+    /// <summary>The role of earlier versions for both <see cref="Monitor"/> and <see cref="Call"/>.</summary>
     View,
 
     /// <summary>Moves shards and drains instances.</summary>
@@ -15,4 +16,10 @@ public enum AccessRole
 
     /// <summary>Changes and deletes the namespace.</summary>
     Admin,
+
+    /// <summary>Reads the status of the namespace. It gets no credential for instances.</summary>
+    Monitor,
+
+    /// <summary>Follows the routing table, and gets the credential with which to call handlers and entities.</summary>
+    Call,
 }

@@ -9,9 +9,9 @@ public sealed record AccessRule(AccessRole? Role, string? Verb = null)
 {
     public static AccessRule Anybody { get; } = new(Role: null);
 
-    public static AccessRule View { get; } = new(AccessRole.View);
+    public static AccessRule View { get; } = new(AccessRole.Monitor);
 
-    public static AccessRule ViewAny { get; } = new(AccessRole.View) { IsOfAnyNamespace = true };
+    public static AccessRule ViewAny { get; } = new(AccessRole.Monitor) { IsOfAnyNamespace = true };
 
     /// <summary>Whether the role in any namespace is enough. The handler limits the caller to its own namespaces.
     /// </summary>

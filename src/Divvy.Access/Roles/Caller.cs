@@ -20,23 +20,26 @@ public sealed class Caller(string name, Func<IReadOnlyList<Grant>?> own)
     /// <summary>What to do about being no user.</summary>
     internal string Advice { get; init; } = "log in";
 
+    /// <inheritdoc cref="AccessOptions.StrictRoles"/>
+    internal bool HasStrictRoles { get; init; }
+
     public bool IsUser => own() is not null;
 
     public IEnumerable<Grant> Grants => Common.Concat(own() ?? []);
 
     /// <summary>Whether it has a role in a namespace; with null, in all of them.</summary>
     public bool May(AccessRole role, string? space) =>
-        Grants.Any(grant => grant.Includes(role) && (grant.Namespace is null || grant.Namespace == space));
+        GrantsThatInclude(role).Any(grant => grant.Namespace is null || grant.Namespace == space);
 
     public bool May(AccessRule rule, string? space) => rule.Role is not { } role
-        || (rule.IsOfAnyNamespace ? Grants.Any(grant => grant.Includes(role)) : May(role, space));
+        || (rule.IsOfAnyNamespace ? GrantsThatInclude(role).Any() : May(role, space));
 
     /// <exception cref="AccessDeniedException">The caller lacks the role.</exception>
     public void Demand(AccessRule rule, string? space)
     {
         if (May(rule, space))
             return;
-        var needed = rule is { IsOfAnyNamespace: true, Role: AccessRole.View }
+        var needed = rule is { IsOfAnyNamespace: true, Role: AccessRole.Monitor }
             ? "a role"
             : $"the role {new Grant(rule.Role!.Value, space)}";
         var held = Grants.Any() ? string.Join(", ", Grants.Distinct()) : "none";
@@ -44,4 +47,7 @@ public sealed class Caller(string name, Func<IReadOnlyList<Grant>?> own)
             IsUser ? $"this needs {needed}, and {name} has {held}" : $"this needs a user with {needed}: {Advice}",
             IsUser);
     }
+
+    private IEnumerable<Grant> GrantsThatInclude(AccessRole role) =>
+        Grants.Where(grant => grant.Includes(role, HasStrictRoles));
 }

@@ -14,7 +14,17 @@ public readonly record struct Grant(AccessRole Role, string? Namespace = null)
             .Distinct(),
     ];
 
-    public bool Includes(AccessRole role) => Role == role || Role == AccessRole.Admin || role == AccessRole.View;
+    /// <summary>Whether it includes a role, unless roles are strict (<see cref="AccessOptions.StrictRoles"/>).
+    /// </summary>
+    public bool Includes(AccessRole role) => Includes(role, isStrict: false);
+
+    internal bool Includes(AccessRole role, bool isStrict) => role switch
+    {
+        AccessRole.Monitor or AccessRole.View => true,
+        AccessRole.Call when Role is AccessRole.View or AccessRole.Operate => !isStrict,
+        AccessRole.Call => Role is AccessRole.Call or AccessRole.Host or AccessRole.Admin,
+        _ => Role == role || Role == AccessRole.Admin,
+    };
 
     public override string ToString() =>
         Role.ToString().ToLowerInvariant() + (Namespace is null ? "" : $":{Namespace}");
@@ -27,6 +37,7 @@ public readonly record struct Grant(AccessRole Role, string? Namespace = null)
             && space != "" && (space ?? "").All(one => char.IsAsciiLetterOrDigit(one) || "-_.:".Contains(one))
                 ? new Grant(role, space)
                 : throw new FormatException(
-                    $"'{text}' is not a role: use view, operate, host or admin, for one namespace as in operate:game");
+                    $"'{text}' is not a role: use monitor, call, operate, host or admin, for one namespace as in"
+                        + " operate:game");
     }
 }

@@ -25,6 +25,12 @@ internal sealed class UserBook : IDisposable
         file = new([path], () => Read(path, failed), time) { Failed = failed };
     }
 
+    /// <summary>The content of the file as it is now.</summary>
+    public UsersFile Content => file.Current.Content;
+
+    /// <summary>Called with the new content when the file has changed and is valid.</summary>
+    public Action<UsersFile>? Reloaded { get; set; }
+
     /// <exception cref="AccessDeniedException">It is nobody's.</exception>
     public async ValueTask<Identity> ByTokenAsync(string token)
     {
@@ -75,7 +81,7 @@ internal sealed class UserBook : IDisposable
     {
         var (content, folder) = (UsersFile.Read(path), Path.GetDirectoryName(Path.GetFullPath(path))!);
         var edition = new Edition(
-            [], [], content.Issuers.ToDictionary(one => one.Issuer, one => IssuerOf(one, folder, failed)));
+            content, [], [], content.Issuers.ToDictionary(one => one.Issuer, one => IssuerOf(one, folder, failed)));
         var used = content.Issuers.Where(one => one.Keys is null).Select(one => DiscoveryClient.For(one, folder));
         foreach (var unused in discovered.Keys.Except(used))
         {
@@ -90,6 +96,7 @@ internal sealed class UserBook : IDisposable
             if (entry.Certificate is { Length: > 0 } commonName)
                 edition.ByCommonName[commonName] = user;
         }
+        Reloaded?.Invoke(content);
         return edition;
     }
 
@@ -108,6 +115,7 @@ internal sealed class UserBook : IDisposable
     private sealed record User(string Name, IReadOnlyList<Grant> Grants);
 
     private sealed record Edition(
+        UsersFile Content,
         Dictionary<string, User> ByHash,
         Dictionary<string, User> ByCommonName,
         Dictionary<string, TokenIssuer> Issuers);

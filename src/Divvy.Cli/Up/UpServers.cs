@@ -85,7 +85,11 @@ internal sealed class UpServers : IAsyncDisposable
                 Listen = settings.Listen,
                 Http = settings.Http,
                 Etcd = settings.Etcd,
-                Access = { Anonymous = Environment.GetEnvironmentVariable(AccessFlags.AnonymousVariable) },
+                Access =
+                {
+                    Anonymous = Environment.GetEnvironmentVariable(AccessFlags.AnonymousVariable),
+                    StrictRoles = AccessFlags.ReadStrictRoles(Environment.GetEnvironmentVariable) ?? false,
+                },
                 Store = new ServerStoreOptions
                 {
                     DataDirectory = settings.KeepsState ? Path.Combine(settings.Folder, StoreFolder) : null,

@@ -10,6 +10,10 @@ namespace Divvy.Cli.Users;
 /// <summary><c>divvy users</c>: edits a users file. Servers see the change by themselves.</summary>
 internal static class UsersCommand
 {
+    private const string ViewWarning =
+        "Warning: the role view is deprecated, because it can call every handler and entity. Use monitor for people"
+        + " and call for programs.";
+
     public static Command Create(CommandConsole console) => new("users", "Manage the users file and its roles.")
     {
         List(console), Add(console), Remove(console),
@@ -26,7 +30,8 @@ internal static class UsersCommand
         var name = Name();
         var roles = new Option<string[]>("--role", "--roles")
         {
-            Description = "view, operate, host or admin; for one namespace, operate:game. Replaces existing roles.",
+            Description = "monitor (people), call (programs), operate, host or admin; for one namespace, operate:game."
+                + " Replaces existing roles.",
             HelpName = "ROLE[,ROLE]",
         };
         var certificate = TypedOption.Text(
@@ -49,6 +54,8 @@ internal static class UsersCommand
                 Certificate = parsed.GetValue(certificate) ?? former?.Certificate,
             };
             call.Write(file with { Users = [.. file.Users.Where(other => other != former), user] });
+            if (Grant.ParseAll(user.Roles).Any(grant => grant.Role == AccessRole.View))
+                console.Error.WriteLine(ViewWarning);
             call.Say(new { user.Name, user.Roles, Token = token }, token is null ? [] : [token]);
         });
     }

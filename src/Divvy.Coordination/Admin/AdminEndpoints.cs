@@ -108,7 +108,7 @@ internal sealed class AdminEndpoints(AdminServices services)
     private void MapNamespaces(RouteGroupBuilder group)
     {
         group.MapGet("", (HttpContext context) => Ok<IReadOnlyList<NamespaceView>>(
-                [.. namespaces.List().Where(view => CallerOf(context).May(AccessRole.View, view.Name))],
+                [.. namespaces.List().Where(view => CallerOf(context).May(AccessRole.Monitor, view.Name))],
                 AdminJson.Default.IReadOnlyListNamespaceView))
             .Describe<IReadOnlyList<NamespaceView>>(AccessRule.ViewAny, "namespaces", "Lists visible namespaces.");
         // The endpoint generator discards the result of an async handler whose only parameter is the context.

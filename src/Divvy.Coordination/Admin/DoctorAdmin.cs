@@ -29,7 +29,7 @@ internal sealed class DoctorAdmin(AdminServices services)
             shared = gathering = gathering is { IsCompleted: false } ? gathering : Task.Run(GatherAsync, default);
         var facts = await shared.WaitAsync(cancellationToken).ConfigureAwait(false);
         var snapshot = services.Mirror.Current;
-        var names = snapshot.Names.ToLookup(name => caller.May(AccessRole.View, name));
+        var names = snapshot.Names.ToLookup(name => caller.May(AccessRole.Monitor, name));
         facts = facts with
         {
             Namespaces =
@@ -39,7 +39,8 @@ internal sealed class DoctorAdmin(AdminServices services)
                    select (NamespaceFacts.Of(space, services.Health.At(name), snapshot), space.Config!),
             ],
             WhyNamespacesAreMissing = !services.Mirror.IsSynced ? "This server cannot read them from its store."
-                : names[false].Count() is > 0 and var hidden ? $"{caller.Name} lacks the role view in {hidden} of them."
+                : names[false].Count() is > 0 and var hidden
+                    ? $"{caller.Name} lacks the role monitor in {hidden} of them."
                 : null,
         };
         return new DoctorReport(Diagnosis.Of(facts), facts.Servers, facts.Members);
@@ -57,6 +58,7 @@ internal sealed class DoctorAdmin(AdminServices services)
         services.Options.ReadOwnMember?.Invoke())
     {
         Zone = services.Options.Zone,
+        Roles = services.Options.ReadRoles?.Invoke() ?? new RoleReport(0, 0),
     };
 
     private async Task<DoctorFacts> GatherAsync()

@@ -14,6 +14,7 @@ internal static class EndpointDescriptions
         string summary,
         int status = StatusCodes.Status200OK) =>
         builder.WithMetadata(rule).WithTags(tag).WithSummary(summary)
+            .WithDescription(rule.Role is { } role ? $"Requires the role {new Grant(role)}." : "Requires no role.")
             .Produces<TResponse>(status)
             .ProducesProblem(StatusCodes.Status400BadRequest)
             .ProducesProblem(StatusCodes.Status401Unauthorized)

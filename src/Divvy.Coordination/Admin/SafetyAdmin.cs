@@ -53,7 +53,7 @@ internal sealed class SafetyAdmin(AdminServices services)
     {
         var snapshot = services.Mirror.Current;
         var spaces = name is null
-            ? snapshot.Names.Where(one => caller.May(AccessRole.View, one)).Select(snapshot.Get)
+            ? snapshot.Names.Where(one => caller.May(AccessRole.Monitor, one)).Select(snapshot.Get)
             : [services.Find(name)];
         return [.. spaces.Select(space => NamespaceFacts.Of(space, services.Health.At(space.Name), snapshot))];
     }

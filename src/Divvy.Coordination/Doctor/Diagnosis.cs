@@ -31,6 +31,7 @@ internal static class Diagnosis
     [
         ("store", Store, "The store responds, reaches all its voters and has no alarm."),
         ("open-ports", OpenPorts, "No server reports a port at which everybody can make changes."),
+        ("roles", Roles, "Only the roles call, host and admin can call handlers and entities."),
         ("voters", Voters, "The number of voters is odd."),
         ("zones", Zones, "The loss of one zone would not stop the cluster."),
         ("versions", Versions, "All servers run the same version, and no older peer is connected."),
@@ -74,6 +75,37 @@ internal static class Diagnosis
          from warning in server.Report.Warnings
          select OfClause($"server {server.Report.Server}", $"it {warning}"))
         .Concat(Skip(facts.MissingServers));
+
+    /// <summary>Names no users, because every role can read the results.</summary>
+    private static IEnumerable<CheckResult> Roles(DoctorFacts facts)
+    {
+        foreach (var report in facts.Servers.Select(server => server.Report))
+        {
+            var where = $"server {report.Server}";
+            if (report.Roles is null)
+            {
+                yield return new(CheckResult.Skipped, where, "Its version does not report roles.");
+            }
+            else if (report.Roles.CallersWithView > 0)
+            {
+                yield return Problem(
+                    where,
+                    $"It grants the role view to {Holders(report.Roles.CallersWithView)}, who can call every handler"
+                        + " and entity. Its log names them.",
+                    "Grant monitor to people and call to programs, and then set --strict-roles:"
+                        + " docs/operate/users.md#strict-roles.");
+            }
+            else if (report.Roles.CallersWithOperate > 0)
+            {
+                const string Message = "The role operate can call every handler and entity without --strict-roles.";
+                yield return new(CheckResult.Note, where, Message);
+            }
+        }
+        foreach (var skipped in Skip(facts.MissingServers))
+            yield return skipped;
+
+        static string Holders(int count) => count == 1 ? "1 user or group" : $"{count} users or groups";
+    }
 
     private static IEnumerable<CheckResult> Voters(DoctorFacts facts)
     {

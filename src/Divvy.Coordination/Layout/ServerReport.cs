@@ -11,4 +11,7 @@ internal sealed record ServerReport(
 {
     /// <summary>Null or empty: it has none.</summary>
     public string? Zone { get; init; }
+
+    /// <summary>Null: its version does not report roles.</summary>
+    public RoleReport? Roles { get; init; }
 }

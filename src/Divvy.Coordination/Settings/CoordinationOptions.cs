@@ -114,6 +114,9 @@ public sealed record CoordinationOptions
     /// "lets everybody ...". Every server shows them with its deploy verdict. Default: none.</summary>
     public Func<IReadOnlyList<string>>? Warnings { get; init; }
 
+    /// <summary>Returns what <c>divvy doctor</c> reports about this server's roles; null: it grants none.</summary>
+    internal Func<RoleReport>? ReadRoles { get; init; }
+
     /// <summary>Returns one sentence for each invalid option, or an empty list.</summary>
     public IReadOnlyList<string> Validate()
     {

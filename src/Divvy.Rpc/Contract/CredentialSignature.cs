@@ -10,6 +10,9 @@ namespace Divvy.Rpc;
 internal static class CredentialSignature
 {
     public const string HostRole = "host";
+    public const string CallRole = "call";
+
+    /// <summary>How a credential spells <see cref="CallRole"/>, as in earlier versions.</summary>
     public const string ViewRole = "view";
 
     /// <summary>The header that carries a proof.</summary>

@@ -39,7 +39,7 @@ internal sealed class ClusterBoard : IDisposable
         var snapshot = Services.Mirror.Current;
         foreach (var gone in boards.Keys.Where(name => snapshot.Find(name) is null))
             boards.TryRemove(gone, out _);
-        return [.. snapshot.Names.Where(name => caller.May(AccessRole.View, name))];
+        return [.. snapshot.Names.Where(name => caller.May(AccessRole.Monitor, name))];
     }
 
     /// <exception cref="AccessDeniedException">The caller may not view it.</exception>

@@ -37,6 +37,7 @@ public sealed class DoctorCommandTests
         await cluster.ExpectAsync(
             "problem store member n3: It cannot be reached. Start it",
             "skipped open-ports n3: No report within 5 s",
+            "skipped roles n3",
             "problem zones cluster: Losing zone n1 would stop the store",
             "problem zones cluster: Losing zone n2",
             "skipped zones n3",
@@ -168,7 +169,7 @@ public sealed class DoctorCommandTests
         var (certificate, key, trusted) = authority.Files("server");
         await File.WriteAllTextAsync(home.File("users.json"), new UsersFile
         {
-            Users = [.. new[] { "host", "view", "view:other" }.Select((role, n) => new UserEntry { Name = $"u{n}", Roles = [role], Tokens = [StaticToken.HashOf(role)] })],
+            Users = [.. new[] { "host", "monitor", "monitor:other" }.Select((role, n) => new UserEntry { Name = $"u{n}", Roles = [role], Tokens = [StaticToken.HashOf(role)] })],
         }.ToJson());
         await using var cluster = await DoctorCluster.StartAsync(1, options =>
         {
@@ -181,13 +182,31 @@ public sealed class DoctorCommandTests
 
         cluster.Flags = server;
         (await cluster.RunAsync("doctor")).Code.ShouldBe(ExitCode.Denied);
-        cluster.Flags = [.. server, "--token", "view"];
+        cluster.Flags = [.. server, "--token", "monitor"];
         await cluster.ExpectAsync(
             "problem zones namespace default: Losing zone east would stop all instances",
             "problem shards namespace default: It has 7 shards for 2 instances.*at least 20 shards");
-        cluster.Flags = [.. server, "--token", "view:other"];
+        cluster.Flags = [.. server, "--token", "monitor:other"];
         await cluster.ExpectAsync(
-            "skipped zones namespaces: u2 lacks the role view in 1 of them", "skipped versions namespaces", "skipped shards namespaces");
+            "skipped zones namespaces: u2 lacks the role monitor in 1 of them", "skipped versions namespaces", "skipped shards namespaces");
+    }
+
+    [Theory]
+    [InlineData("view,operate", false, "problem", "It grants the role view to 1 user or group")]
+    [InlineData("monitor,operate", false, "note", "The role operate can call")]
+    [InlineData("view,operate", true, "ok", "Only the roles call, host and admin")]
+    [InlineData("monitor,call", false, "ok", "Only the roles call, host and admin")]
+    public async Task Roles_ThatCallOnlyForCompatibility_AreReported(string roles, bool isStrict, string status, string message)
+    {
+        await using var cluster = await DoctorCluster.StartAsync(1, options =>
+        {
+            options.Access.Anonymous = roles;
+            options.Access.StrictRoles = isStrict;
+        });
+
+        await cluster.ExpectAsync(_ => cluster.Last.Results.Single(result => result.Check == "roles").Status.ShouldBe(status));
+
+        cluster.Last.Results.Single(result => result.Check == "roles").Message.ShouldStartWith(message);
     }
 
     [Fact]

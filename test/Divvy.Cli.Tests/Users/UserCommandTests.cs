@@ -1,3 +1,4 @@
+using Divvy.Cli.Serving;
 using Divvy.Commands.Output;
 using Divvy.Server;
 using Divvy.TestKit;
@@ -17,7 +18,7 @@ public sealed class UserCommandTests : IDisposable
     {
         using var authority = new TestAuthority();
         var (certificate, key, trusted) = authority.Files("server");
-        var (admin, viewer) = (await RunAsync("users add ops --role ADMIN"), await RunAsync("users add guest --role view:default"));
+        var (admin, viewer) = (await RunAsync("users add ops --role ADMIN"), await RunAsync("users add guest --role call:default"));
         var view = $"127.0.0.1:{FreePort.Probe()}";
         var guard = $"--users {home.File("users.json")} --http-cert {certificate} --http-key {key}";
         await using var server = DivvyProcess.Start($"server --listen {FreePort.Probe()} --http {http} -n default {guard}".Split(' '));
@@ -37,7 +38,7 @@ public sealed class UserCommandTests : IDisposable
         await RunAsync($"bench put --total 3 --endpoints https://{http}");
         await RunAsync("ns change default --standbys 1");
         (await RunAsync("audit")).ShouldMatch("ops +127.0.0.1 +default +ns change +done");
-        (await RunAsync($"drain x --token {viewer}", ExitCode.Denied)).ShouldContain("needs the role operate:default, and guest has view:default");
+        (await RunAsync($"drain x --token {viewer}", ExitCode.Denied)).ShouldContain("needs the role operate:default, and guest has call:default");
         await RunAsync($"hot --gateway https://{view},https://{http} --cacert {trusted}", ExitCode.Denied);
         await RunAsync($"hot --gateway https://{view} --cacert {trusted} --token {viewer}");
         await RunAsync($"hot --gateway https://{view} --cacert {trusted} --token {viewer} --cache off", ExitCode.Denied);
@@ -51,15 +52,50 @@ public sealed class UserCommandTests : IDisposable
     {
         (await RunAsync("users add ann", ExitCode.Usage)).ShouldContain("needs --role");
         (await RunAsync("users add ann --role boss", ExitCode.Usage)).ShouldContain("'boss' is not a role");
-        var token = await RunAsync("users add ann --role view,host:game");
+        var token = await RunAsync("users add ann --role monitor,host:game");
         await RunAsync("users add ann");
         (await File.ReadAllTextAsync(home.File("users.json"))).ShouldNotContain(token);
-        (await RunAsync("users")).ShouldMatch("ann +view,host:game +2");
+        (await RunAsync("users")).ShouldMatch("ann +monitor,host:game +2");
         await RunAsync("users add ann --only");
-        (await RunAsync("users")).ShouldMatch("ann +view,host:game +1");
+        (await RunAsync("users")).ShouldMatch("ann +monitor,host:game +1");
         await RunAsync("users remove ann");
         await RunAsync("users remove ann", ExitCode.NotFound);
     }
+
+    [Theory]
+    [InlineData("view:game", true)]
+    [InlineData("monitor,call:game", false)]
+    public async Task Add_WithTheRoleView_WarnsAndStillPrintsOnlyTheToken(string roles, bool warns)
+    {
+        var console = new CapturedConsole();
+
+        (await console.RunAsync("users", "add", "ann", "--role", roles, "--file", home.File("users.json"))).ShouldBe(ExitCode.Ok);
+
+        console.Error.Contains("the role view is deprecated").ShouldBe(warns);
+        console.Output.Trim().ShouldMatch(@"^\S+$");
+    }
+
+    [Theory]
+    [InlineData("", null, false, false)]
+    [InlineData("", null, true, true)]
+    [InlineData("", "True", false, true)]
+    [InlineData("", "0", true, false)]
+    [InlineData("--strict-roles", "false", false, true)]
+    public void StrictRoles_FlagVariableAndSetting_ApplyInThisOrder(string line, string? variable, bool setting, bool expected)
+    {
+        var flags = new AccessFlags();
+        var command = new System.CommandLine.Command("server");
+        flags.All.ToList().ForEach(command.Add);
+
+        var options = flags.Read(
+            command.Parse(line), name => name == AccessFlags.StrictRolesVariable ? variable : null, new() { StrictRoles = setting });
+
+        options.StrictRoles.ShouldBe(expected);
+    }
+
+    [Fact]
+    public void StrictRoles_InvalidVariable_IsRejected() =>
+        Should.Throw<CommandException>(() => AccessFlags.ReadStrictRoles(_ => "yes")).Message.ShouldContain("true or false");
 
     [Theory]
     [InlineData("server", 4, "users.json")]

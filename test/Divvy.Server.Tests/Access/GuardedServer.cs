@@ -7,7 +7,7 @@ namespace Divvy.Server.Tests.Access;
 /// <summary>A real server whose users are named after their roles.</summary>
 internal sealed class GuardedServer : IAsyncDisposable
 {
-    public static readonly string[] Users = ["admin:other", "view:game", "operate:game", "host:game", "admin:game", "view", "admin"];
+    public static readonly string[] Users = ["admin:other", "monitor:game", "call:game", "view:game", "operate:game", "host:game", "admin:game", "view", "admin"];
 
     public TempDirectory Folder { get; } = new();
 

@@ -20,7 +20,10 @@ public sealed class OpenPortTests
     [InlineData("listen etcd-auth", null)]
     [InlineData("listen external", null)]
     [InlineData("http", null)]
-    [InlineData("http view", null)]
+    [InlineData("http monitor", null)]
+    [InlineData("http view strict", null)]
+    [InlineData("http view", "gives view to everybody")]
+    [InlineData("http call strict", "gives call to everybody")]
     [InlineData("admin", null)]
     [InlineData("http users admin", "gives admin to everybody at [::]:8080")]
     [InlineData("http://192.0.2.1:2380", "Raft's port at 192.0.2.1:2380")]
@@ -36,7 +39,7 @@ public sealed class OpenPortTests
         {
             Listen = Address(has.Contains("listen") ? "0.0.0.0:2379" : "2379"),
             Http = Address(has.Contains("http") ? "[::]:8080" : "8080"),
-            Access = { UsersFile = has.Contains("users") ? "users.json" : null },
+            Access = { UsersFile = has.Contains("users") ? "users.json" : null, StrictRoles = has.Contains("strict") },
             Tls = has.Overlaps(["tls", "client-ca"]) ? new() { CertificatePath = "c", KeyPath = "k", AuthorityPath = has.Contains("client-ca") ? "a" : null } : null,
             Etcd = has.Contains("external") && ServerList.TryParse("localhost:1", out var etcd, out _) ? etcd : null,
             OpenNodePort = has.Contains("node") ? "192.0.2.1:7400" : null,
@@ -47,7 +50,7 @@ public sealed class OpenPortTests
             },
         };
 
-        var found = OpenPorts.Find(options, Grant.ParseAll(has.Intersect(["admin", "view"])), () => has.Contains("etcd-auth")).ToList();
+        var found = OpenPorts.Find(options, Grant.ParseAll(has.Intersect(["admin", "monitor", "call", "view"])), () => has.Contains("etcd-auth")).ToList();
 
         if (expected is null)
             found.ShouldBeEmpty();

@@ -95,7 +95,7 @@ public sealed class VisitTests(Chromium chromium) : IAsyncLifetime
         await tab.Button("Confirm").ClickAsync();
         await tab.SeeAsync("Not done: this needs the role operate:game");
         cluster.WriteUsers((TestCluster.Admin, "admin:carts"));
-        await tab.SeeAsync("^Instance a This needs the role view:game");
+        await tab.SeeAsync("^Instance a This needs the role monitor:game");
 
         var other = await tab.Page.Context.NewPageAsync();
         await other.GotoAsync(tab.Root);

@@ -22,6 +22,7 @@ internal sealed class TestCluster() : LocalCluster("")
 {
     public const string Admin = "ops";
     public const string Viewer = "viewer";
+    public const string Router = "router";
     public const string OfCarts = "carts-team";
 
     private readonly TempDirectory folder = new("console");
@@ -46,7 +47,7 @@ internal sealed class TestCluster() : LocalCluster("")
     public static async Task<TestCluster> StartAsync(int members = 1, Action<ShardServerOptions>? configure = null)
     {
         var cluster = new TestCluster();
-        cluster.WriteUsers((Admin, "admin"), (Viewer, "view"), (OfCarts, "operate:carts"));
+        cluster.WriteUsers((Admin, "admin"), (Viewer, "monitor"), (Router, "call"), (OfCarts, "operate:carts"));
         var names = Enumerable.Range(1, members).Select(number => $"n{number}").ToList();
         PeerList.TryParse(string.Join(',', names.Select(name => $"{name}=http://127.0.0.1:{FreePort.Probe()}")), out var peers, out _);
         foreach (var name in names)
@@ -145,7 +146,7 @@ internal sealed class TestCluster() : LocalCluster("")
         services => services.AddShardGateway(
             space,
             gateway => gateway.Deadline = deadline ?? gateway.Deadline,
-            router => (router.Servers, router.Credentials.Token) = ([AddressOf(server)], Viewer)),
+            router => (router.Servers, router.Credentials.Token) = ([AddressOf(server)], Router)),
         app => app.MapShardGateway("/", ShardKey.Query("key")));
 
     public Task<WebApplication> RunAsync(Action<IServiceCollection> add, Action<WebApplication>? map = null)

@@ -117,7 +117,7 @@ public sealed class CountingTests : IAsyncLifetime
     }
 
     private IServiceCollection Route(IServiceCollection services) => services.AddShardRouter(
-        "game", router => (router.Servers, router.Credentials.Token) = ([cluster.AddressOf(0)], TestCluster.Viewer));
+        "game", router => (router.Servers, router.Credentials.Token) = ([cluster.AddressOf(0)], TestCluster.Router));
 
     private async Task<WebApplication> StartOwnerAsync(params int[] servers)
     {

@@ -2,7 +2,6 @@ using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Divvy.Access.Browsers;
 using Divvy.Access.Roles;
-using Divvy.Access.Text;
 using Divvy.Access.Users;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -30,9 +29,9 @@ public sealed partial class AccessControl : IDisposable
     {
         (Time, Sessions) = (time, new BrowserSessions(time));
         HasStrictRoles = options.StrictRoles;
-        this.logger = logger;
+        this.logger = logger.Escaped();
         if (options.UsersFile is { } path)
-            users = new UserBook(path, time, logger, cause => NotReloaded(logger, SafeText.Visible(cause)));
+            users = new UserBook(path, time, this.logger, cause => NotReloaded(this.logger, cause));
         try
         {
             Anonymous = Grant.ParseAll(options.Anonymous);

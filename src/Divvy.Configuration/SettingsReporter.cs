@@ -24,7 +24,7 @@ internal sealed partial class SettingsReporter
         Configuration = services.GetService<IConfiguration>();
         if (Configuration is null || services.GetService<ILoggerFactory>() is not { } loggers)
             return;
-        var logger = loggers.CreateLogger("Divvy.Configuration");
+        var logger = loggers.CreateLogger("Divvy.Configuration").Escaped();
         var sections = services.GetServices<SettingsSection>().ToList();
         var ignored = sections
             .SelectMany(section => section.FindIgnored(

@@ -77,9 +77,9 @@ public sealed class CoordinationServer : IAsyncDisposable
         OptionErrors.ThrowIfAny(options.Validate());
         (this.options, this.time) = (options, time ??= TimeProvider.System);
         loggers ??= NullLoggerFactory.Instance;
-        logger = loggers.CreateLogger<CoordinationServer>();
+        logger = loggers.CreateLogger<CoordinationServer>().Escaped();
         var layout = new StoreLayout(options.Prefix);
-        mirror = new StoreMirror(store, layout, time, loggers.CreateLogger<StoreMirror>());
+        mirror = new StoreMirror(store, layout, time, loggers.CreateLogger<StoreMirror>().Escaped());
         var committer = new StepCommitter(store, layout, time, options)
         {
             Committed = (space, done) => done.ToList().ForEach(step => metrics.Step(space, step.Kind)),
@@ -124,7 +124,7 @@ public sealed class CoordinationServer : IAsyncDisposable
             Redistributions = redistributions,
             Metrics = metrics,
             Time = time,
-            Logger = loggers.CreateLogger<SessionService>(),
+            Logger = loggers.CreateLogger<SessionService>().Escaped(),
         };
         sessions = new SessionService(sessionServices, hub, streams, options);
         controllers = ControllersOf(store, layout, committer, sessionServices.Departures, loggers);
@@ -292,7 +292,7 @@ public sealed class CoordinationServer : IAsyncDisposable
             Health = health,
             Metrics = metrics,
             Time = time,
-            Logger = loggers.CreateLogger<NamespaceController>(),
+            Logger = loggers.CreateLogger<NamespaceController>().Escaped(),
         });
 
     private AdminServices AdminOf(

@@ -21,7 +21,7 @@ public sealed class EtcdClient : IEtcdClient
 
     /// <exception cref="ArgumentException">The options are wrong; the message lists everything.</exception>
     public EtcdClient(EtcdClientOptions options, TimeProvider? timeProvider = null, ILogger? logger = null)
-        : this(options, Open(options), ownsChannels: true, timeProvider, logger)
+        : this(options, Open(options), ownsChannels: true, timeProvider, logger?.Escaped())
     {
     }
 
@@ -51,7 +51,7 @@ public sealed class EtcdClient : IEtcdClient
         var options = new EtcdClientOptions { Endpoints = [new Uri("inproc://store")] };
         options = options with { Timeout = timeout ?? options.Timeout };
         options.Validate();
-        return new EtcdClient(options, [channel], ownsChannels: false, timeProvider, logger);
+        return new EtcdClient(options, [channel], ownsChannels: false, timeProvider, logger?.Escaped());
     }
 
     public async Task<RangeResult> GetAsync(

@@ -69,7 +69,7 @@ public sealed class LeaseKeeper : IAsyncDisposable
         timeProvider ??= TimeProvider.System;
         var sentAt = timeProvider.GetTimestamp();
         var lease = await client.GrantAsync(ttl, 0, cancellationToken).ConfigureAwait(false);
-        return new LeaseKeeper(client, lease, sentAt, timeProvider, logger ?? NullLogger.Instance);
+        return new LeaseKeeper(client, lease, sentAt, timeProvider, logger?.Escaped() ?? NullLogger.Instance);
     }
 
     /// <summary>Stops renewing, cancels <see cref="Lost"/>, then revokes the lease, so that its keys vanish at once and

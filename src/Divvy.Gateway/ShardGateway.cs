@@ -88,7 +88,8 @@ public sealed class ShardGateway : IDisposable
             this.forwarder,
             time);
         cache = new CacheSettings(options.Cache, options.CacheTtl);
-        Heat = new HeatWatch(router, new HotKeyPolicy(), time, logger ?? NullLogger<ShardGateway>.Instance);
+        var log = logger?.Escaped() ?? NullLogger<ShardGateway>.Instance;
+        Heat = new HeatWatch(router, new HotKeyPolicy(), time, log);
         metrics = new GatewayMetrics(this, router.Namespace);
         traffic = new GatewayTraffic(router);
     }

@@ -118,7 +118,7 @@ internal sealed class ClusterNode : INodeRuntime
     /// <summary>Before the node becomes a member: the server reads these files only then.</summary>
     private static NodeSecurity CheckSecurity(ShardNodeOptions options, ILoggerFactory loggers)
     {
-        var logger = loggers.CreateLogger<ShardNode>();
+        var logger = loggers.CreateLogger<ShardNode>().Escaped();
         ServerAccess.Load(options.Access, loggers).Dispose();
         options.AdminTls?.Load(logger);
         return SecuritySettings.Load(options, TimeProvider.System, logger);

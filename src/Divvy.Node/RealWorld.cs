@@ -28,7 +28,7 @@ internal sealed class RealWorld(
 
     public Random Dice => Random.Shared;
 
-    public ILogger Logger { get; } = loggers.CreateLogger<ShardNode>();
+    public ILogger Logger { get; } = loggers.CreateLogger<ShardNode>().Escaped();
 
     public StartupLoggerFactory ServerLoggers { get; } = new(loggers) { IsQuiet = node.HasQuietStart };
 

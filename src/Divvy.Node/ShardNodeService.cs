@@ -12,6 +12,7 @@ internal sealed class ShardNodeService(
     ShardNode node, IServiceProvider services, IHostApplicationLifetime lifetime, ILogger<ShardNode> logger)
     : IHostedLifecycleService
 {
+    private readonly ILogger logger = logger.Escaped();
     private Task watching = Task.CompletedTask;
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -16,7 +16,7 @@ internal sealed class PostgreSqlEngineFactory : IStateEngineFactory
     /// <exception cref="InvalidOperationException">There is no such database.</exception>
     public static PostgreSqlEngine Create(IServiceProvider services, string? connection, string schema)
     {
-        var logger = services.GetService<ILogger<ShardStore>>() ?? (ILogger)NullLogger.Instance;
+        var logger = services.GetService<ILogger<ShardStore>>()?.Escaped() ?? (ILogger)NullLogger.Instance;
         var statements = new Statements(schema);
         connection = connection?.Trim();
         var shared = string.IsNullOrEmpty(connection)

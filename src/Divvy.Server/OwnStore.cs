@@ -50,7 +50,7 @@ internal sealed class OwnStore : IAsyncDisposable
         {
             store.Metrics.Rpc.IsExtensive = settings.HasExtensiveMetrics;
             if (server.NodeStore is null)
-                await CheckPeerNamesAsync(options, loggers.CreateLogger<ShardServer>(), cancellationToken);
+                await CheckPeerNamesAsync(options, loggers.CreateLogger<ShardServer>().Escaped(), cancellationToken);
             return new OwnStore(store, await FailpointsAsync(settings, options.Failpoints, cancellationToken))
             {
                 ValueLimit = ValueQuota.LimitOf(options.QuotaBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes),

@@ -27,7 +27,7 @@ internal sealed class ServerAccess(AccessControl control, ShardServerOptions set
     {
         try
         {
-            return new AccessControl(options, TimeProvider.System, loggers.CreateLogger<AccessControl>());
+            return new AccessControl(options, TimeProvider.System, loggers.CreateLogger<AccessControl>().Escaped());
         }
         catch (InvalidOperationException failure)
         {

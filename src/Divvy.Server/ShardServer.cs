@@ -72,8 +72,8 @@ public sealed class ShardServer : IAsyncDisposable
                     Endpoints = settings.Etcd!.Servers,
                     Http = { Credentials = settings.EtcdCredentials },
                 },
-                logger: loggers.CreateLogger<EtcdClient>())
-            : EtcdClient.InProcess(own.Channel, logger: loggers.CreateLogger<EtcdClient>());
+                logger: loggers.CreateLogger<EtcdClient>().Escaped())
+            : EtcdClient.InProcess(own.Channel, logger: loggers.CreateLogger<EtcdClient>().Escaped());
         var options = ServerConsole.Inform(Options(settings), own?.Store) with
         {
             HasRoomForValues = own is null ? null : new ValueQuota(own.Store, client, own.ValueLimit).HasRoomAsync,
@@ -86,7 +86,7 @@ public sealed class ShardServer : IAsyncDisposable
             ReadRoles = () => ServerAccess.ReportRoles(control),
         };
         coordination = new CoordinationServer(options, client, TimeProvider.System, loggers);
-        logger = loggers.CreateLogger<ShardServer>();
+        logger = loggers.CreateLogger<ShardServer>().Escaped();
         if (application is null)
             return;
         var services = new RpcServices();
@@ -243,7 +243,8 @@ public sealed class ShardServer : IAsyncDisposable
     {
         var access = new ServerAccess(control, settings, own?.Store);
         var audit = new AuditLog(
-            Options(settings).ServerId, coordination.Audit, TimeProvider.System, loggers.CreateLogger<AuditLog>());
+            Options(settings).ServerId, coordination.Audit, TimeProvider.System,
+            loggers.CreateLogger<AuditLog>().Escaped());
         var door = new AccessDoor(control, audit) { RuleOfPath = access.RuleOf };
         web.Use(door.InvokeAsync);
         var (bare, guarded) = (new RpcServices(), new GuardedMethods(services, audit, MethodRules.Of));
@@ -300,7 +301,7 @@ public sealed class ShardServer : IAsyncDisposable
         if (isOfNode)
             builder.WebHost.UseKestrelCore().ConfigureServices(services => services.AddRoutingCore());
         builder.Services.AddSingleton(loggers);
-        var logger = loggers.CreateLogger<ShardServer>();
+        var logger = loggers.CreateLogger<ShardServer>().Escaped();
         foreach (var (address, tls) in settings.Ports)
             builder.WebHost.ListenDual(EndPoint(address), settings.Connections.ApplyTo(tls?.Load(logger) ?? new()));
         builder.Services.Configure<SocketTransportOptions>(static sockets =>

@@ -105,7 +105,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
             ? null
             : new PeerTransport(
                 PeersOf(options, options.Peers, identity, disks, () => watch.Node?.Information()),
-                loggers?.CreateLogger<PeerTransport>(),
+                loggers?.CreateLogger<PeerTransport>().Escaped(),
                 timeProvider,
                 watch);
     }
@@ -249,7 +249,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
     }
 
     private static ILogger LoggerOf(ILoggerFactory? loggers) =>
-        (ILogger?)loggers?.CreateLogger<EmbeddedStore>() ?? NullLogger.Instance;
+        (ILogger?)loggers?.CreateLogger<EmbeddedStore>().Escaped() ?? NullLogger.Instance;
 
     private static PeerTransportOptions PeersOf(
         EmbeddedStoreOptions options,

@@ -17,6 +17,7 @@ public sealed partial class AuditLog(string server, AuditStore? store, TimeProvi
 
     private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(2);
 
+    private readonly ILogger logger = logger.Escaped();
     private readonly Lock gate = new();
     private long countedSince = time.GetTimestamp();
     private long denials;

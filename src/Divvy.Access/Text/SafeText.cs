@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Divvy.Access.Text;
 
 /// <summary>Escapes user input so that it is only interpreted as text.</summary>
@@ -7,9 +5,7 @@ namespace Divvy.Access.Text;
 public static class SafeText
 {
     /// <summary>One line, with control characters and marks of direction written as <c>\u001b</c>.</summary>
-    public static string Visible(string text) => text.Any(IsHidden)
-        ? string.Concat(text.Select(one => IsHidden(one) ? $"\\u{(int)one:x4}" : one.ToString()))
-        : text;
+    public static string Visible(string text) => LogText.Escape(text);
 
     /// <summary>A field of a CSV file that no spreadsheet takes for a formula.</summary>
     public static string CsvField(string text)
@@ -17,9 +13,4 @@ public static class SafeText
         var mark = text.AsSpan().TrimStart() is ['=' or '+' or '-' or '@', ..] ? "'" : "";
         return $"\"{mark}{Visible(text).Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
     }
-
-    // The two joiners are part of words in some scripts, and of emoji.
-    private static bool IsHidden(char character) => character is not ('\u200c' or '\u200d')
-        && char.GetUnicodeCategory(character) is UnicodeCategory.Control or UnicodeCategory.Format
-            or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
 }

@@ -94,7 +94,7 @@ internal sealed class GatewayCommand
         var path = place.Pattern.Replace($"/{KeyPlace.Rest}", "", StringComparison.Ordinal);
         callers.MapFallback(() => Results.Problem(
             $"This gateway serves only paths under {path}.", statusCode: StatusCodes.Status404NotFound));
-        var tls = httpTls.Read(parsed)?.Load(callers.Logger).Certificates;
+        var tls = httpTls.Read(parsed)?.Load(callers.Logger.Escaped()).Certificates;
         await using var operators = OperatorPort.Build(
             Builder(parsed.GetValue(http), parsed.GetValue(logLevel), tls),
             callers.Services,

@@ -28,7 +28,8 @@ internal static class OperatorPort
         var app = builder.Build();
         var router = gateway.GetRequiredService<ShardRouter>();
         var loggers = gateway.GetRequiredService<ILoggerFactory>();
-        var audit = new AuditLog("gateway", store: null, TimeProvider.System, loggers.CreateLogger<AuditLog>());
+        var logger = loggers.CreateLogger<AuditLog>().Escaped();
+        var audit = new AuditLog("gateway", store: null, TimeProvider.System, logger);
         var door = new AccessDoor(ServerAccess.Load(access, loggers), audit)
         {
             Namespace = router.Namespace,

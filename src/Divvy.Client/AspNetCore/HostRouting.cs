@@ -30,7 +30,7 @@ internal sealed class HostRouting : IAsyncDisposable
         };
         Router = own = new ShardRouter(
             settings, services.GetRequiredService<ServerChannelCache>().Get(options.Servers, options.Credentials),
-            logger: services.GetService<ILogger<ShardRouter>>())
+            logger: services.GetService<ILogger<ShardRouter>>()?.Escaped())
         {
             Probe = services.GetService<TestEnvironment>()?.Probe ?? PortProbe.ConnectAsync,
         };

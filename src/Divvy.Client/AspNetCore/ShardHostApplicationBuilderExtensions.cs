@@ -32,7 +32,7 @@ public static class ShardHostApplicationBuilderExtensions
         var options = new ShardMiddlewareOptions();
         configure?.Invoke(options);
         var loggers = app.ApplicationServices.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
-        var warnings = new EndpointWarnings(loggers.CreateLogger<ShardHost>());
+        var warnings = new EndpointWarnings(loggers.CreateLogger<ShardHost>().Escaped());
         var endpoints = PeerMiddleware.EndpointsOf(app.ApplicationServices, host);
         // Again here, for a host that is not in the container and for addresses with a path base.
         return app

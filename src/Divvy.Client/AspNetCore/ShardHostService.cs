@@ -18,7 +18,7 @@ namespace Divvy.Client.AspNetCore;
 internal sealed class ShardHostService(IServiceProvider services) : IHostedLifecycleService
 {
     private readonly ShardHost[] hosts = HostedNamespaces.HostsOf(services);
-    private readonly ILogger logger = services.GetRequiredService<ILogger<ShardHost>>();
+    private readonly ILogger logger = services.GetRequiredService<ILogger<ShardHost>>().Escaped();
     private readonly Dictionary<ShardHost, WarmStart> warming = [];
 
     private ICollection<string> Listening =>

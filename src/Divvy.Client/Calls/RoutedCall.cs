@@ -142,7 +142,7 @@ internal sealed class RoutedCall(
 
     private ShardCallException Failure(ShardCallFailure failure, string reason, byte storeCode = 0)
     {
-        var about = shard is { } named ? $"shard {named}" : $"key '{key}'";
+        var about = shard is { } named ? $"shard {named}" : LogText.Escape($"key '{key}'");
         var ran = failure is ShardCallFailure.HandlerFailed
             or ShardCallFailure.InvalidReply
             or ShardCallFailure.ReplyTooLarge;

@@ -135,7 +135,7 @@ public static class ShardCallServiceCollectionExtensions
             HostedNamespaces.HostOf(provider, space)!,
             provider.GetRequiredService<IOptionsMonitor<ShardCallOptions>>().Get(space),
             methods,
-            provider.GetRequiredService<ILogger<ShardCaller>>())
+            provider.GetRequiredService<ILogger<ShardCaller>>().Escaped())
         {
             Authorizer = new CallAuthorizer(methods, provider, TimeProvider.System),
         };

@@ -62,7 +62,7 @@ public sealed class ShardHost : IAsyncDisposable
         OptionErrors.ThrowIfAny(ShardHostOptionsValidator.ErrorsButServers(options));
         this.options = options;
         this.servers = servers;
-        this.logger = logger ?? NullLogger<ShardHost>.Instance;
+        this.logger = logger?.Escaped() ?? NullLogger<ShardHost>.Instance;
         this.dice = dice ?? Random.Shared;
         Ended = stopping.Token;
         clock = new HostClock(time ?? BootTimeProvider.Instance);

@@ -60,7 +60,7 @@ public static class ShardHostServiceCollectionExtensions
                 HandlerOf(provider, space, isFirst: space == namespaces.Names[0]),
                 ServersOf(provider, options),
                 BootTimeProvider.Instance,
-                provider.GetRequiredService<ILogger<ShardHost>>());
+                provider.GetRequiredService<ILogger<ShardHost>>().Escaped());
         });
         namespaces.AddDefault<ShardHost>(services, space);
         return services;

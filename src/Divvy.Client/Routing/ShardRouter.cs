@@ -55,7 +55,7 @@ public sealed class ShardRouter : IAsyncDisposable
         this.servers = servers;
         this.time = time ?? TimeProvider.System;
         this.dice = dice ?? Random.Shared;
-        this.logger = logger ?? NullLogger<ShardRouter>.Instance;
+        this.logger = logger?.Escaped() ?? NullLogger<ShardRouter>.Instance;
         probes = new ProbeLoop(this, this.logger);
         reporter = new TrafficReporter(options.Namespace, "", servers, this.time);
     }

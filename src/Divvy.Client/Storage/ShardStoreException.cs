@@ -11,7 +11,7 @@ public sealed class ShardStoreException : Exception, IStoreFailure
     }
 
     public ShardStoreException(ShardStoreFailure failure, string message, Exception? innerException)
-        : base(message, innerException) => Failure = failure;
+        : base(LogText.Escape(message), innerException) => Failure = failure;
 
     public ShardStoreFailure Failure { get; }
 

@@ -54,8 +54,8 @@ public static class ShardStoreServiceCollectionExtensions
             host.ReceiveStoreNote = (shard, note) => Shards(provider).Receive(shard, note);
             host.DatabaseProblem = () => Shards(provider).Client is { IsDatabase: true } client ? client.Problem : null;
         });
-        services.AddSingleton<IHostedService>(provider =>
-            new EngineStartService(() => Shards(provider).Client.Engine, provider.GetService<ILogger<ShardStore>>()));
+        services.AddSingleton<IHostedService>(provider => new EngineStartService(
+            () => Shards(provider).Client.Engine, provider.GetService<ILogger<ShardStore>>()?.Escaped()));
         HostedNamespaces.Of(services).AddDefault<ShardStore>(services, space);
         OperatorEndpoint.AddTo(services, space);
         services.AddKeyedSingleton<HandlerDecorator>(space, (provider, _) => inner => new StoringHandler(
@@ -84,6 +84,6 @@ public static class ShardStoreServiceCollectionExtensions
         var engine = options.Engine?.Invoke(provider) ?? (string.IsNullOrWhiteSpace(options.ConnectionString)
             ? null
             : IStateEngineFactory.Find().Create(provider, options));
-        return new OpenShards(servers, options, clock, provider.GetService<ILogger<ShardStore>>(), engine);
+        return new OpenShards(servers, options, clock, provider.GetService<ILogger<ShardStore>>()?.Escaped(), engine);
     }
 }

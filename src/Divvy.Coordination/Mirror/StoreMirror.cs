@@ -39,8 +39,8 @@ public sealed class StoreMirror
     {
         this.store = store;
         this.time = time;
-        this.logger = logger;
-        editor = new SnapshotEditor(layout, logger.UnreadableValue);
+        this.logger = logger.Escaped();
+        editor = new SnapshotEditor(layout, this.logger.UnreadableValue);
         rangeEnd = layout.RangeEnd;
         range = EtcdRange.Between(layout.RangeStart, rangeEnd);
     }

@@ -42,7 +42,7 @@ public static class ShardGatewayServiceCollectionExtensions
             provider.GetRequiredKeyedService<ShardRouter>(space),
             provider.GetRequiredService<IOptionsMonitor<ShardGatewayOptions>>().Get(space),
             provider.GetRequiredService<IHttpForwarder>(),
-            logger: provider.GetService<ILogger<ShardGateway>>()));
+            logger: provider.GetService<ILogger<ShardGateway>>()?.Escaped()));
         services.TryAddSingleton(provider => provider.GetRequiredKeyedService<ShardGateway>(space));
         services.AddSingleton<IHostedService>(
             provider => new GatewayReporter(provider.GetRequiredKeyedService<ShardGateway>(space)));

@@ -45,7 +45,7 @@ public sealed class StreamWorker : ILeaseHolder, IAsyncDisposable
         ArgumentNullException.ThrowIfNull(options);
         OptionErrors.ThrowIfAny(StreamConsumerOptionsValidator.Errors(options));
         (this.options, this.leases, this.kinesis) = (options, leases, kinesis);
-        (this.processors, this.time, this.logger) = (processors, time, logger);
+        (this.processors, this.time, this.logger) = (processors, time, logger.Escaped());
         gate = new(options.MaxBufferedBytes, options.GetRecordsLimit, options.MaxReadsAtOnce);
         if (options.FanOutConsumer is { } name)
             fanOut = new(name, kinesis, time, ReportMissing);

@@ -31,7 +31,8 @@ public static class LeaseStores
                     {
                         var streams = await IdentifyAsync(options, kinesis, token).ConfigureAwait(false);
                         return new TableLeaseStore(
-                            Table(options, streams, kinesis, dynamo, time), loggers.CreateLogger<TableLeaseStore>());
+                            Table(options, streams, kinesis, dynamo, time),
+                            loggers.CreateLogger<TableLeaseStore>().Escaped());
                     },
                     dynamo);
             case LeaseStoreKind.Distributor:

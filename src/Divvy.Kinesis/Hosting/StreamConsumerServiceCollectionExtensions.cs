@@ -78,7 +78,7 @@ public static class StreamConsumerServiceCollectionExtensions
                 kinesis,
                 () => new ScopedProcessor<TProcessor>(scopes),
                 time,
-                loggers.CreateLogger<StreamWorker>());
+                loggers.CreateLogger<StreamWorker>().Escaped());
         }
     }
 }

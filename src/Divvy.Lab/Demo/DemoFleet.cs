@@ -26,7 +26,7 @@ internal sealed class DemoFleet : IAsyncDisposable
             .AddLogging(logging => LogSetup.Configure(logging, settings.LogLevel))
             .BuildServiceProvider();
         var loggers = services.GetRequiredService<ILoggerFactory>();
-        Logger = loggers.CreateLogger<DemoFleet>();
+        Logger = loggers.CreateLogger<DemoFleet>().Escaped();
         ownership = new OwnershipLog(Logger, TimeProvider.System);
         servers = ServerChannels.Connect(settings.Servers, new() { Credentials = settings.Credentials });
         var handler = new DemoHandler(settings.PrepareDelay, settings.YieldDelay);

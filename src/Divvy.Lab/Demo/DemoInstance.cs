@@ -49,7 +49,7 @@ internal sealed class DemoInstance : IAsyncDisposable
             },
             handler,
             servers,
-            logger: loggers.CreateLogger<ShardHost>());
+            logger: loggers.CreateLogger<ShardHost>().Escaped());
         web = port is null ? null : Build(Host, port.Value, loggers);
     }
 

@@ -21,7 +21,7 @@ internal sealed class DualListenerFactory(IOptions<SocketTransportOptions> optio
         if (endpoint is not DualEndPoint dual)
         {
             var listener = await sockets.BindAsync(endpoint, cancellationToken).ConfigureAwait(false);
-            return new SheddingListener(listener, loggers.CreateLogger<SheddingListener>());
+            return new SheddingListener(listener, loggers.CreateLogger<SheddingListener>().Escaped());
         }
 
         await dual.Socket.BindAsync(this, cancellationToken).ConfigureAwait(false);

@@ -49,7 +49,7 @@ public sealed class PeerTransport : IPeerTransport
     {
         OptionErrors.ThrowIfAny(options.Validate());
         this.options = options;
-        this.logger = logger ?? NullLogger<PeerTransport>.Instance;
+        this.logger = logger?.Escaped() ?? NullLogger<PeerTransport>.Instance;
         this.time = time ?? TimeProvider.System;
         this.observer = observer;
         tls = options.Tls is { } files

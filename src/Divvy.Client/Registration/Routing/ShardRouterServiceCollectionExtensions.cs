@@ -35,7 +35,7 @@ public static class ShardRouterServiceCollectionExtensions
             return new ShardRouter(
                 options,
                 provider.GetRequiredService<ServerChannelCache>().Get(options.Servers, options.Credentials),
-                logger: provider.GetRequiredService<ILogger<ShardRouter>>())
+                logger: provider.GetRequiredService<ILogger<ShardRouter>>().Escaped())
             {
                 Probe = provider.GetService<TestEnvironment>()?.Probe ?? PortProbe.ConnectAsync,
             };

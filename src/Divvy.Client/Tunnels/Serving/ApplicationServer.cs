@@ -27,7 +27,7 @@ internal sealed partial class ApplicationServer(IServer kestrel, KestrelServerOp
         services[services.IndexOf(server)] = ServiceDescriptor.Singleton<IServer>(provider => new ApplicationServer(
             (IServer)provider.GetRequiredService(type),
             provider.GetRequiredService<IOptions<KestrelServerOptions>>().Value,
-            provider.GetRequiredService<ILogger<ApplicationServer>>()));
+            provider.GetRequiredService<ILogger<ApplicationServer>>().Escaped()));
         services.AddSingleton(type);
     }
 

@@ -35,7 +35,7 @@ public sealed class TableLeaseStore : ILeaseStore
     /// <param name="logger">The logger.</param>
     /// <exception cref="ArgumentException">The options are invalid. The message lists the errors.</exception>
     public TableLeaseStore(TableLeaseStoreOptions options, ILogger<TableLeaseStore>? logger = null)
-        : this(options, new DynamoLeaseTable(options), Guid.NewGuid().ToString("N"), logger)
+        : this(options, new DynamoLeaseTable(options), Guid.NewGuid().ToString("N"), logger?.Escaped())
     {
     }
 
@@ -43,7 +43,7 @@ public sealed class TableLeaseStore : ILeaseStore
         TableLeaseStoreOptions options, ILeaseTable table, string incarnation, ILogger<TableLeaseStore>? logger)
     {
         options.Validate();
-        var log = logger ?? NullLogger<TableLeaseStore>.Instance;
+        var log = logger?.Escaped() ?? NullLogger<TableLeaseStore>.Instance;
         this.options = options;
         this.table = table;
         this.incarnation = incarnation;

@@ -85,7 +85,7 @@ internal sealed class ConsumeCommand
             .AddLogging(logging => LogSetup.Configure(logging, parsed.GetValue(logLevel)))
             .BuildServiceProvider();
         var loggers = services.GetRequiredService<ILoggerFactory>();
-        var logger = loggers.CreateLogger<ConsumeCommand>();
+        var logger = loggers.CreateLogger<ConsumeCommand>().Escaped();
         try
         {
             await using var running = new StreamWorker(
@@ -94,7 +94,7 @@ internal sealed class ConsumeCommand
                 call.Client,
                 () => new ConsumeProcessor(tally, each, work, TimeProvider.System),
                 TimeProvider.System,
-                loggers.CreateLogger<StreamWorker>());
+                loggers.CreateLogger<StreamWorker>().Escaped());
             await running.StartAsync(stop);
             logger.Consuming(
                 options.WorkerId, call.Stream, options.ApplicationName, options.LeaseStore.ToString());

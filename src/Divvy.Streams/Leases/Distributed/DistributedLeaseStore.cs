@@ -69,7 +69,7 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
         options.Validate();
         this.options = options;
         this.loggers = loggers ?? NullLoggerFactory.Instance;
-        logger = this.loggers.CreateLogger<DistributedLeaseStore>();
+        logger = this.loggers.CreateLogger<DistributedLeaseStore>().Escaped();
         time = options.TimeProvider ?? TimeProvider.System;
         ownsServers = servers is null;
         this.servers = servers
@@ -91,7 +91,8 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
             granter = new LeaseGranter(options, client, keeper, holder, logger) { Session = SessionOf };
             keeper.Compared = granter.RenewFormerAsync;
             host = started = new ShardHost(
-                options.ToHostOptions(), granter, servers, options.TimeProvider, loggers.CreateLogger<ShardHost>());
+                options.ToHostOptions(), granter, servers, options.TimeProvider,
+                loggers.CreateLogger<ShardHost>().Escaped());
             if (holder is StreamWorker worker)
                 host.Reporter.Leases = new LeaseReporter(worker, granter, time).Take;
         }

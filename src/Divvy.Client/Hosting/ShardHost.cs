@@ -172,6 +172,9 @@ public sealed class ShardHost : IAsyncDisposable
     /// <inheritdoc cref="RoleDirectory.Cluster"/>
     internal string? Cluster => directory.Cluster;
 
+    /// <inheritdoc cref="RoleDirectory.EventFloor"/>
+    internal long EventFloor => directory.EventFloor;
+
     /// <summary>Whether the namespace lists its shards by name instead of by key. Known after registration.</summary>
     public bool IsListed => directory.IsListed;
 

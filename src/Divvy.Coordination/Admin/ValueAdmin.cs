@@ -77,6 +77,8 @@ internal sealed class ValueAdmin(AdminServices services)
     public async Task ImportAsync(string space, IReadOnlyList<ValueView> values, CancellationToken cancellationToken)
     {
         var pending = MessagesOf(values).Reverse().DistinctBy(value => (value.Key, value.Name)).ToList();
+        foreach (var value in pending)
+            ImportedEventCounter.Raise(value, services.Time.GetUtcNow());
         using var call = new OwnerCall(services, space, cancellationToken);
         await call.RetryAsync(async () =>
         {

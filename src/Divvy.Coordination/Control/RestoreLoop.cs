@@ -47,7 +47,10 @@ internal sealed class RestoreLoop(
         var (marked, above) = state.Cluster.Restore!.Value;
         var floor = state.Cluster.Floor.Next(time.GetUtcNow(), state.Revision, above);
         var txn = EtcdTxn.If(EtcdCompare.ModRevision(layout.Restored).Equal(marked.Value))
-            .Then(EtcdOp.Put(layout.GenerationFloor, floor.ToString()), EtcdOp.Delete(layout.Restored));
+            .Then(
+                EtcdOp.Put(layout.GenerationFloor, floor.ToString()),
+                EtcdOp.Put(layout.EventFloor, floor.ToString()),
+                EtcdOp.Delete(layout.Restored));
         try
         {
             if ((await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false)).Succeeded)

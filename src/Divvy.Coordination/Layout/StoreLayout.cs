@@ -43,6 +43,10 @@ public sealed class StoreLayout
     /// <summary>What generations were last raised to.</summary>
     internal string GenerationFloor => Prefix + "/shard-distributor/generation-floor";
 
+    /// <summary>The same number, above which entities number their events. Earlier versions do not write it, so an
+    /// upgrade renumbers no events in a cluster that they have restored.</summary>
+    internal string EventFloor => Prefix + "/shard-distributor/event-floor";
+
     /// <summary>Tells this cluster from others with the same namespaces; written with the first session.</summary>
     internal string ClusterId => Prefix + "/shard-distributor/cluster";
 

@@ -14,6 +14,9 @@ internal sealed record ClusterFacts(string Id, RaisedFloor Floor, (Revision Mark
 {
     public static readonly ClusterFacts None = new("", default, null);
 
+    /// <summary>Exceeds the sequence numbers of all events from before the last restore; 0: there was none.</summary>
+    public long EventFloor { get; init; }
+
     /// <summary>Null: there is none, or it cannot be read.</summary>
     public PeerKeyRing? PeerKeys { get; init; }
 
@@ -35,6 +38,8 @@ internal sealed record ClusterFacts(string Id, RaisedFloor Floor, (Revision Mark
             return this with { Id = StoreLayout.IsName(value?.Text) ? value!.Text : "" };
         if (key == layout.GenerationFloor)
             return this with { Floor = value is null ? default : new(new(NumberIn(value)), new(value.ModRevision)) };
+        if (key == layout.EventFloor)
+            return this with { EventFloor = value is null ? 0 : NumberIn(value) };
         if (key == layout.PeerKeys)
         {
             return this with

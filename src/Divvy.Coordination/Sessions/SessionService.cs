@@ -116,6 +116,7 @@ internal sealed class SessionService(
             TakesReports = options.TakesReports,
             KeepsHistory = options.TakesReports,
             Cluster = services.Mirror.Current.Cluster.Id,
+            EventFloor = services.Mirror.Current.Cluster.EventFloor,
         };
         if (registration.Resumed)
         {

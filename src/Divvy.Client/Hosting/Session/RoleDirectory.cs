@@ -38,6 +38,10 @@ internal sealed class RoleDirectory
     /// yet.</summary>
     public string? Cluster { get; set; }
 
+    /// <summary>Exceeds the sequence numbers of all events from before the store's last restore; 0: there was none. A
+    /// restore ends all sessions, so it changes only while no shard is owned.</summary>
+    public long EventFloor { get; set; }
+
     public void Apply(bool isFullSet, IReadOnlyList<RoleAssignment> changes)
     {
         lock (gate)

@@ -138,6 +138,7 @@ internal sealed class SessionStream(
         if (registered.KeepsHistory)
             Reporter.HistoryOffered?.Invoke();
         directory.Cluster = registered.Cluster;
+        directory.EventFloor = registered.EventFloor;
         Verifier.Apply(registered.PeerAccess);
         LimitActivation(registered.ActivationTimeoutMs);
         if (!shell.Drive((machine, now) => machine.SessionGranted(session, registered.TtlMs, now)))

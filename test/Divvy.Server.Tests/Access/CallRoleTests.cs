@@ -63,7 +63,7 @@ public sealed class CallRoleTests
             Roles = new Dictionary<string, string[]> { ["staff"] = ["VIEW"], ["robots"] = ["call"] },
         };
 
-        control.WarnOfViewRole();
+        new ServerAccess(control, new ShardServerOptions(), store: null).Describe(bench.Log);
         bench.Write(new UsersFile { Users = [GuardedServer.User("view"), GuardedServer.User("operate")], Issuers = [issuer] }.ToJson());
 
         ServerAccess.ReportRoles(control).ShouldBe(new RoleReport(CallersWithView: 3, CallersWithOperate: 1));

@@ -94,8 +94,8 @@ internal sealed class RoutedRequest : RetryState
     public ShardDeadlineException Late(string how, TimeSpan deadline)
     {
         var about = shard is { } named ? $"shard {named}"
-            : router.Find(key) is { } entry ? $"key '{LogText.Escape(key)}' (shard {entry.Shard})"
-            : $"key '{LogText.Escape(key)}' (no shard covers it in a table of {router.Table.Count} shards)";
+            : router.Find(key) is { } entry ? $"key '{LogText.Escape(key!)}' (shard {entry.Shard})"
+            : $"key '{LogText.Escape(key!)}' (no shard covers it in a table of {router.Table.Count} shards)";
         return new ShardDeadlineException(
             $"{Request.Method} for {about} of {router.Namespace} {how} within {deadline.TotalSeconds:0.###} s"
                 + $" and {Attempts} attempts; {LastReason}",
@@ -111,6 +111,6 @@ internal sealed class RoutedRequest : RetryState
     }
 
     private HttpRequestException NoKeys() => new(
-        $"{Request.Method} for key '{LogText.Escape(key)}' of {router.Namespace}: the namespace lists its shards by"
+        $"{Request.Method} for key '{LogText.Escape(key!)}' of {router.Namespace}: the namespace lists its shards by"
             + $" name, so keys do not map to shards; use request.SetShard(...) or the header {ShardHeaders.Shard}");
 }

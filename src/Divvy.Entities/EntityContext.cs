@@ -28,6 +28,9 @@ internal sealed class EntityContext
 
     public required Func<bool> HasSession { get; init; }
 
+    /// <summary>Returns the number above which events are numbered since the last restore; 0: there was none.</summary>
+    public Func<long> EventFloor { get; init; } = static () => 0;
+
     public required ILogger Log { get; init; }
 
     public Pacer Timers => LazyInitializer.EnsureInitialized(ref field, () => new(Transport.Time));

@@ -20,7 +20,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
 
     private readonly ShardCaller caller = calls.ForEntities(options.CallTimeout);
     private readonly CallSlots slots = new(calls.Router.Dice.NextInt64());
-    private readonly ConcurrentDictionary<(string Type, string Key, long After), Lazy<Task<EntityReply>>> polls = [];
+    private readonly ConcurrentDictionary<(string, string, long, long), Lazy<Task<EntityReply>>> polls = [];
     private volatile bool isDisposed;
 
     public string Namespace => calls.Router.Namespace;
@@ -99,11 +99,11 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     }
 
     /// <summary>Waits for events. The subscribers of an entity that have seen the same events share one call.</summary>
-    public Task<EntityReply> PollAsync(string type, string key, long after)
+    public Task<EntityReply> PollAsync(string type, string key, long after, long stamp)
     {
         ObjectDisposedException.ThrowIf(isDisposed, this);
         // A subscriber that starts now must not get a sequence number from before.
-        return after < 0 ? StartAsync() : polls.GetOrAdd((type, key, after), _ => new(StartAsync)).Value;
+        return after < 0 ? StartAsync() : polls.GetOrAdd((type, key, after, stamp), _ => new(StartAsync)).Value;
 
         Task<EntityReply> StartAsync()
         {
@@ -116,11 +116,12 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         {
             try
             {
-                return await SendAsync(key, new() { Type = type, EventsAfter = after }, default).ConfigureAwait(false);
+                var request = new EntityRequest { Type = type, EventsAfter = after, EventStamp = stamp };
+                return await SendAsync(key, request, default).ConfigureAwait(false);
             }
             finally
             {
-                polls.TryRemove((type, key, after), out _);
+                polls.TryRemove((type, key, after, stamp), out _);
             }
         }
     }

@@ -6,6 +6,7 @@ using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
 using Divvy.Configuration;
 using Divvy.Entities;
+using Divvy.Entities.Events;
 using Divvy.Entities.Hosting;
 using Divvy.Entities.Protocol;
 using Microsoft.Extensions.Logging;
@@ -94,6 +95,7 @@ public static class EntityServiceCollectionExtensions
             space, (provider, _) => new EntityClient(provider.GetRequiredKeyedService<EntityTransport>(space)));
         HostedNamespaces.Of(services).AddDefault<EntityClient>(services, space);
         StoreFailureFilter.AddTo(services);
+        WebSocketRoutePolicy.AddTo(services);
         return services;
     }
 
@@ -138,6 +140,7 @@ public static class EntityServiceCollectionExtensions
             Services = provider,
             Dates = shards.Time is ExpiryClock ? provider.GetRequiredService<TimeProvider>() : shards.Time,
             HasSession = () => host.HasSession,
+            EventFloor = () => host.EventFloor,
             Log = provider.GetRequiredService<ILogger<Entity>>(),
         };
         // A mistake in a job stops the application.

@@ -16,14 +16,15 @@ public static class EntityEvents
         {
             var sequence = page.After;
             if (page.IsGap)
-                throw new EventGapException($"{entity} has kept only the events after {sequence}.", sequence);
+                throw new EventGapException($"{entity} can continue only after the event {sequence}.", sequence);
             foreach (var value in page.Events)
                 yield return new(++sequence, entity.Transport.Serializer.Read<TEvent>(value.Span));
         }
     }
 
     public static IResult ToStream<T>(EntityRef<T> entity)
-        where T : Entity => new EventStreamResult(FeedOf(entity));
+        where T : Entity => new EventStreamResult(
+            FeedOf(entity).ReadAsync, entity.Transport.Serializer, entity.Transport.Time);
 
     private static EventFeed FeedOf<T>(EntityRef<T> entity)
         where T : Entity => new(entity.Transport, EntityType.Of<T>().Name, entity.Key);

@@ -13,12 +13,17 @@ internal sealed record EventFeed(EntityTransport Transport, string Type, string 
     public async IAsyncEnumerable<Page> ReadAsync(
         long? after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        for (var failures = 0; ;)
+        var failures = 0;
+        var stamp = 0L;
+        while (true)
         {
-            var reply = await Transport.PollAsync(Type, Key, after ?? -1).WaitAsync(cancellationToken)
+            var reply = await Transport.PollAsync(Type, Key, after ?? -1, stamp).WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
             if (reply.IsFault)
-                throw new EntityException($"The events of {Type}/{Key}: {reply.Error}", reply, mayHaveRun: false);
+            {
+                var message = LogText.Escape($"The events of {Type}/{Key}: {reply.Error}");
+                throw new EntityException(message, reply, mayHaveRun: false);
+            }
             if (!reply.IsDone)
             {
                 await Transport.PauseAsync(++failures, cancellationToken).ConfigureAwait(false);
@@ -26,8 +31,11 @@ internal sealed record EventFeed(EntityTransport Transport, string Type, string 
             }
 
             var before = reply.Sequence - reply.Events.Count;
-            yield return new(before, after is not null && before != after, reply.Events);
-            (after, failures) = (reply.Sequence, 0);
+            var expected = after == 0 ? reply.EventOrigin : after ?? before;
+            yield return new(before, before != expected || reply.IsEventReplaced, reply.Events);
+            after = reply.Sequence;
+            stamp = reply.EventStamp;
+            failures = 0;
             await Task.Delay(TimeSpan.FromMilliseconds(reply.PauseMs), Transport.Time, cancellationToken)
                 .ConfigureAwait(false);
         }

@@ -12,8 +12,17 @@ namespace Divvy.Entities.Events;
 
 /// <summary>Sends an entity's events over a WebSocket if the request asks for one, and otherwise as server-sent events.
 /// It ends when the client leaves or this instance stops.</summary>
-internal sealed class EventStreamResult(EventFeed feed) : IResult
+/// <param name="read">Follows the events, as <see cref="EventFeed.ReadAsync"/> does.</param>
+/// <param name="serializer">The serializer that has written them.</param>
+/// <param name="time">The clock of keepalives.</param>
+internal sealed class EventStreamResult(
+    Func<long?, CancellationToken, IAsyncEnumerable<EventFeed.Page>> read,
+    IShardCallSerializer serializer,
+    TimeProvider time) : IResult
 {
+    /// <summary>Well below the minute after which nginx and most load balancers close a silent connection.</summary>
+    public static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
+
     public async Task ExecuteAsync(HttpContext httpContext)
     {
         var request = httpContext.Request;
@@ -26,14 +35,15 @@ internal sealed class EventStreamResult(EventFeed feed) : IResult
         }
 
         var (after, isSocket) = (resume == "" ? default(long?) : number, httpContext.WebSockets.IsWebSocketRequest);
-        if (!isSocket && string.Equals(request.Headers.Upgrade, "websocket", StringComparison.OrdinalIgnoreCase))
+        var isUpgrade = string.Equals(request.Headers.Upgrade, "websocket", StringComparison.OrdinalIgnoreCase);
+        if (!isSocket && (isUpgrade || WebSocketRoutePolicy.IsHandshake(httpContext)))
             throw new InvalidOperationException("To send events over a WebSocket, call app.UseWebSockets().");
         using var end = CancellationTokenSource.CreateLinkedTokenSource(
             httpContext.RequestAborted,
             httpContext.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
         try
         {
-            await (isSocket ? RunSocketAsync(httpContext, after, end) : RunStreamAsync(httpContext, after, end.Token))
+            await (isSocket ? RunSocketAsync(httpContext, after, end) : RunStreamAsync(httpContext, after, end))
                 .ConfigureAwait(false);
         }
         catch (Exception left)
@@ -59,34 +69,84 @@ internal sealed class EventStreamResult(EventFeed feed) : IResult
         }
     }
 
-    private async Task RunStreamAsync(HttpContext context, long? after, CancellationToken end)
+    private static async Task WriteAsync(HttpResponse response, string text, CancellationToken end)
+    {
+        await response.WriteAsync(text, end).ConfigureAwait(false);
+        await response.Body.FlushAsync(end).ConfigureAwait(false);
+    }
+
+    private async Task RunStreamAsync(HttpContext context, long? after, CancellationTokenSource end)
     {
         var response = context.Response;
-        (response.ContentType, response.Headers.CacheControl) = ("text/event-stream", "no-cache,no-store");
+        response.ContentType = "text/event-stream";
+        response.Headers.CacheControl = "no-cache,no-store";
         response.Headers.ContentEncoding = "identity";
+        response.Headers["X-Accel-Buffering"] = "no";
         context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
         // A new subscriber's headers wait for its position, so that it gets every event that follows them.
-        if (after is not null)
-            await response.Body.FlushAsync(end).ConfigureAwait(false);
-        await foreach (var page in feed.ReadAsync(after, end).ConfigureAwait(false))
+        var hasPosition = after is not null;
+        if (hasPosition)
+            await response.Body.FlushAsync(end.Token).ConfigureAwait(false);
+        var pages = read(after, end.Token).GetAsyncEnumerator();
+        var next = pages.MoveNextAsync().AsTask();
+        try
         {
-            var (text, sequence) = (new StringBuilder(), page.After);
-            if (page.IsGap || page.Events.Count == 0)
-                text.Append($"{(page.IsGap ? "event: gap\ndata: null\n" : "")}id: {sequence}\n\n");
-            foreach (var value in page.Events)
-                text.Append($"id: {++sequence}\ndata: {JsonOf(value).ReplaceLineEndings("\ndata: ")}\n\n");
-            await response.WriteAsync(text.ToString(), end).ConfigureAwait(false);
-            await response.Body.FlushAsync(end).ConfigureAwait(false);
+            while (true)
+            {
+                var hasSentKeepAlive = await KeepAliveUntilAsync(next, response, end.Token).ConfigureAwait(false);
+                if (!await next.ConfigureAwait(false))
+                    return;
+                // If a keepalive has sent the headers early, events may have been published since.
+                var isGap = pages.Current.IsGap || (hasSentKeepAlive && !hasPosition);
+                await WriteAsync(response, TextOf(pages.Current, isGap), end.Token).ConfigureAwait(false);
+                hasPosition = true;
+                next = pages.MoveNextAsync().AsTask();
+            }
         }
+        finally
+        {
+            // An enumerator cannot be disposed of while it runs.
+            await end.CancelAsync().ConfigureAwait(false);
+            await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await pages.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Sends comments, which clients ignore, until a task completes. Returns whether it sent any.</summary>
+    private async Task<bool> KeepAliveUntilAsync(Task task, HttpResponse response, CancellationToken end)
+    {
+        var hasSent = false;
+        while (true)
+        {
+            await task.WaitAsync(KeepAliveInterval, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (task.IsCompleted)
+                return hasSent;
+            await WriteAsync(response, ": keepalive\n\n", end).ConfigureAwait(false);
+            hasSent = true;
+        }
+    }
+
+    private string TextOf(EventFeed.Page page, bool isGap)
+    {
+        var text = new StringBuilder();
+        var sequence = page.After;
+        if (isGap)
+            text.Append("event: gap\ndata: null\n");
+        if (isGap || page.Events.Count == 0)
+            text.Append($"id: {sequence}\n\n");
+        foreach (var value in page.Events)
+            text.Append($"id: {++sequence}\ndata: {JsonOf(value).ReplaceLineEndings("\ndata: ")}\n\n");
+        return text.ToString();
     }
 
     private async Task RunSocketAsync(HttpContext context, long? after, CancellationTokenSource end)
     {
-        using var socket = await context.WebSockets.AcceptWebSocketAsync().ConfigureAwait(false);
+        var settings = new WebSocketAcceptContext { KeepAliveInterval = KeepAliveInterval };
+        using var socket = await context.WebSockets.AcceptWebSocketAsync(settings).ConfigureAwait(false);
         var closed = AwaitCloseAsync(socket, end);
         try
         {
-            await foreach (var page in feed.ReadAsync(after, end.Token).ConfigureAwait(false))
+            await foreach (var page in read(after, end.Token).ConfigureAwait(false))
             {
                 var sequence = page.After;
                 if (page.IsGap || after is null)
@@ -98,8 +158,11 @@ internal sealed class EventStreamResult(EventFeed feed) : IResult
         }
         finally
         {
+            var status = end.IsCancellationRequested
+                ? WebSocketCloseStatus.EndpointUnavailable
+                : WebSocketCloseStatus.InternalServerError;
             using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-            await socket.CloseOutputAsync(WebSocketCloseStatus.EndpointUnavailable, null, patience.Token)
+            await socket.CloseOutputAsync(status, null, patience.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await closed.WaitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -109,5 +172,5 @@ internal sealed class EventStreamResult(EventFeed feed) : IResult
     }
 
     private string JsonOf(ByteString value) =>
-        feed.Transport.Serializer is JsonCallSerializer ? value.ToStringUtf8() : $"\"{value.ToBase64()}\"";
+        serializer is JsonCallSerializer ? value.ToStringUtf8() : $"\"{value.ToBase64()}\"";
 }

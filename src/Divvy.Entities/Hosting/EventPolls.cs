@@ -23,7 +23,8 @@ internal sealed class EventPolls(EntityContext context)
     public async Task<EntityReply> ReadAsync(
         OpenShard open, Shard shard, EntityRequest request, CancellationToken cancellationToken)
     {
-        var last = new StateKey(shard.Key!, ValueNames.Of(request.Type, ValueNames.Last, ValueNames.Event));
+        var entity = new Address { Type = request.Type, Key = shard.Key! };
+        var last = EventLog.CounterKeyOf(entity);
         var hold = open.Loader?.Take([last.Key]);
         var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Action wake = () => changed.TrySetResult();
@@ -32,15 +33,15 @@ internal sealed class EventPolls(EntityContext context)
         try
         {
             await (hold?.Loaded ?? Task.CompletedTask).WaitAsync(cancellationToken).ConfigureAwait(false);
-            var reply = Read(open, last, request);
-            if (reply.Sequence != request.EventsAfter)
+            var reply = Read(open, entity, request);
+            if (reply.Sequence != request.EventsAfter || reply.IsEventReplaced)
                 return reply;
             if (!mayWait)
                 return new(reply) { PauseMs = BusyPauseMs };
             using var leaving = shard.Leaving.Register(wake);
             await changed.Task.WaitAsync(longest, open.Time, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            reply = Read(open, last, request);
+            reply = Read(open, entity, request);
             reply.PauseMs = shard.Leaving.IsCancellationRequested ? MovePauseMs : 0;
             return reply;
         }
@@ -53,15 +54,34 @@ internal sealed class EventPolls(EntityContext context)
         }
     }
 
-    private EntityReply Read(OpenShard open, StateKey last, EntityRequest request)
+    /// <summary>The stamp of the event with a number; 0: it is not known.</summary>
+    private static long StampOf(long sequence, Address entity, Counter counter, in ShardView view)
+    {
+        // The counter outlasts the event.
+        if (sequence == counter.Value && counter.EventStamp != 0)
+            return counter.EventStamp;
+        return view.Stored(new(entity.Key, EventLog.NameOf(entity, sequence)))?.ExpiresMs ?? 0;
+    }
+
+    private EntityReply Read(OpenShard open, Address entity, EntityRequest request)
     {
         using var view = open.View();
-        var reply = new EntityReply { Sequence = TurnChanges.CountOf(view.Stored(last)) };
-        var after = request.EventsAfter;
-        if (after < 0 || after >= reply.Sequence)
-            return reply;
-        var prefix = ValueNames.Of(request.Type, ValueNames.Event);
-        var kept = view.From(last with { Name = prefix + ValueNames.Position(after + 1) }, prefix);
+        var counter = EventLog.ReadCounter(context, view.Stored(EventLog.CounterKeyOf(entity)));
+        var reply = new EntityReply { Sequence = counter.Value, EventOrigin = counter.EventOrigin };
+        var after = request.EventsAfter == 0 ? counter.EventOrigin : request.EventsAfter;
+        var stamp = request.EventStamp == 0 ? 0 : StampOf(after, entity, counter, view);
+        reply.IsEventReplaced = stamp != 0 && stamp != request.EventStamp;
+        if (after >= 0 && after < counter.Value && !reply.IsEventReplaced)
+            AddEvents(reply, after, entity, view);
+        reply.EventStamp = StampOf(reply.Sequence, entity, counter, view);
+        return reply;
+    }
+
+    /// <summary>Adds the first run of consecutive events that is kept after a number.</summary>
+    private void AddEvents(EntityReply reply, long after, Address entity, in ShardView view)
+    {
+        var prefix = ValueNames.Of(entity.Type, ValueNames.Event);
+        var kept = view.From(new(entity.Key, EventLog.NameOf(entity, after + 1)), prefix);
         foreach (var (key, value) in context.Transport.TakeBatch(kept, one => one.Value.Bytes.Length))
         {
             var sequence = Convert.ToInt64(key.Name[prefix.Length..], 16);
@@ -70,7 +90,5 @@ internal sealed class EventPolls(EntityContext context)
             reply.Events.Add(UnsafeByteOperations.UnsafeWrap(value.Bytes));
             reply.Sequence = sequence;
         }
-
-        return reply;
     }
 }

@@ -14,14 +14,15 @@ internal sealed class JobSource(EntityJob job, Invocation invocation) : ITurnSou
     {
         var stored = view.Ahead(turn.KeyOf(ValueNames.Timer, EntityJob.TimerName));
         var timer = stored is null ? null : StoredTimer.Parser.ParseFrom(stored.Bytes);
-        var isOnSchedule = job.Schedule.Equals(timer?.Schedule);
+        var schedule = CronSchedule.OfJob(job.Schedule, timer?.Schedule);
+        var isOnSchedule = schedule.Equals(timer?.Schedule);
         if (isOnSchedule && invocation.Equals(timer!.Message.Invocation))
             return new();
         turn.Changes.StartTimer(EntityJob.TimerName, new()
         {
             Message = new() { Invocation = invocation },
             DueTicks = isOnSchedule ? timer!.DueTicks : TimerPolicy.First(job.Schedule, turn.Context.Now).UtcTicks,
-            Schedule = job.Schedule,
+            Schedule = schedule,
             IsJob = true,
         });
         return new();

@@ -1,4 +1,3 @@
-using Cronos;
 using Divvy.Entities.Protocol;
 
 namespace Divvy.Entities;
@@ -22,7 +21,9 @@ public sealed class Recurrence
 
     /// <summary>Fires at the times of a cron expression. A time that a clock change skips fires at the change. One that
     /// is repeated fires once, unless the expression has an interval in its hours, minutes or seconds.</summary>
-    /// <param name="expression">Five fields, such as <c>0 3 * * *</c>, or six that begin with the seconds.</param>
+    /// <param name="expression">Five fields, such as <c>0 3 * * *</c>, or six that begin with the seconds. As in
+    /// crontab, <c>0 0 13 * FRI</c> fires on the 13th and on every Friday. To require both, as for Friday the 13th,
+    /// write <c>0 0 13 * +FRI</c>.</param>
     /// <param name="timeZone">A time zone such as <c>Europe/Berlin</c>.</param>
     /// <param name="missed">What to do about occurrences that have passed.</param>
     /// <exception cref="ArgumentException">The expression is invalid or never occurs, or the zone is unknown.
@@ -31,16 +32,6 @@ public sealed class Recurrence
         string expression, string timeZone = "UTC", MissedOccurrences missed = MissedOccurrences.FireOnce)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(expression);
-        var schedule = new Schedule { Cron = expression.Trim(), TimeZone = timeZone, Missed = (int)missed };
-        try
-        {
-            TimerPolicy.First(schedule, DateTimeOffset.UnixEpoch);
-        }
-        catch (Exception invalid) when (invalid is CronFormatException or TimeZoneNotFoundException)
-        {
-            throw new ArgumentException($"'{expression}' in {timeZone} is not a schedule. {invalid.Message}", invalid);
-        }
-
-        return new(schedule);
+        return new(CronSchedule.Parse(expression, timeZone, missed));
     }
 }

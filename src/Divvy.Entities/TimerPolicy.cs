@@ -1,4 +1,3 @@
-using Cronos;
 using Divvy.Entities.Protocol;
 
 namespace Divvy.Entities;
@@ -20,10 +19,7 @@ internal static class TimerPolicy
     {
         if (schedule.IntervalTicks > 0)
             return after.AddTicks(schedule.IntervalTicks);
-        var fields = schedule.Cron.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Length;
-        return CronExpression.Parse(schedule.Cron, fields > 5 ? CronFormat.IncludeSeconds : CronFormat.Standard)
-            .GetNextOccurrence(after, TimeZoneInfo.FindSystemTimeZoneById(schedule.TimeZone))
-            ?? throw new ArgumentException($"'{schedule.Cron}' never occurs.");
+        return CronSchedule.Next(schedule, after);
     }
 
     /// <summary>An occurrence that is being retried was not missed.</summary>

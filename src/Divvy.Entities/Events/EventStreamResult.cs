@@ -118,7 +118,9 @@ internal sealed class EventStreamResult(
         var hasSent = false;
         while (true)
         {
-            await task.WaitAsync(KeepAliveInterval, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // The task itself ends with the token.
+            await task.WaitAsync(KeepAliveInterval, time, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (task.IsCompleted)
                 return hasSent;
             await WriteAsync(response, ": keepalive\n\n", end).ConfigureAwait(false);

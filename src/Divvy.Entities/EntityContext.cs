@@ -29,6 +29,9 @@ internal sealed class EntityContext
 
     public required Func<bool> HasSession { get; init; }
 
+    /// <summary>Returns the number above which events are numbered since the last restore; 0: there was none.</summary>
+    public Func<long> EventFloor { get; init; } = static () => 0;
+
     public required ILogger Log { get; init; }
 
     /// <summary>The space for the namespace's request records.</summary>

@@ -8,7 +8,7 @@ namespace Divvy.Entities;
 public sealed class EntityException : Exception, IHttpFailure
 {
     internal EntityException(string message, EntityReply reply, bool mayHaveRun, Exception? cause = null)
-        : base(message, cause)
+        : base(LogText.Escape(message), cause)
     {
         Reply = reply;
         MayHaveRun = mayHaveRun;

@@ -1,6 +1,7 @@
 using System.Net;
 using Divvy.Access;
 using Divvy.Access.Roles;
+using Divvy.Coordination.Layout;
 using Divvy.Store;
 using Microsoft.Extensions.Logging;
 
@@ -26,7 +27,7 @@ internal sealed class ServerAccess(AccessControl control, ShardServerOptions set
     {
         try
         {
-            return new AccessControl(options, TimeProvider.System, loggers.CreateLogger<AccessControl>());
+            return new AccessControl(options, TimeProvider.System, loggers.CreateLogger<AccessControl>().Escaped());
         }
         catch (InvalidOperationException failure)
         {
@@ -34,6 +35,9 @@ internal sealed class ServerAccess(AccessControl control, ShardServerOptions set
             throw new ShardServerException(problem, failure.Message, failure, nameof(ShardServerOptions.Access));
         }
     }
+
+    public static RoleReport ReportRoles(AccessControl control) =>
+        new(control.FindLegacyCallers(AccessRole.View).Count, control.FindLegacyCallers(AccessRole.Operate).Count);
 
     public AccessRule? RuleOf(string path, int port)
     {
@@ -57,6 +61,7 @@ internal sealed class ServerAccess(AccessControl control, ShardServerOptions set
         var reached = exposed.Where(port => port.Tls?.AuthorityPath is null).Select(port => port.Address).ToList();
         if (control.Anonymous.Count > 0)
             logger.OpenToAnybody(string.Join(", ", control.Anonymous));
+        control.WarnOfViewRole();
         if (control.HasUsers)
         {
             foreach (var (address, _) in exposed.Where(port => port.Tls is null))

@@ -62,7 +62,7 @@ public sealed class ShardHost : IAsyncDisposable
         OptionErrors.ThrowIfAny(ShardHostOptionsValidator.ErrorsButServers(options));
         this.options = options;
         this.servers = servers;
-        this.logger = logger ?? NullLogger<ShardHost>.Instance;
+        this.logger = logger?.Escaped() ?? NullLogger<ShardHost>.Instance;
         this.dice = dice ?? Random.Shared;
         Ended = stopping.Token;
         clock = new HostClock(time ?? BootTimeProvider.Instance);
@@ -171,6 +171,9 @@ public sealed class ShardHost : IAsyncDisposable
 
     /// <inheritdoc cref="RoleDirectory.Cluster"/>
     internal string? Cluster => directory.Cluster;
+
+    /// <inheritdoc cref="RoleDirectory.EventFloor"/>
+    internal long EventFloor => directory.EventFloor;
 
     /// <summary>Whether the namespace lists its shards by name instead of by key. Known after registration.</summary>
     public bool IsListed => directory.IsListed;

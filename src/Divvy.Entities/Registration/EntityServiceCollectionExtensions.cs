@@ -7,6 +7,7 @@ using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
 using Divvy.Configuration;
 using Divvy.Entities;
+using Divvy.Entities.Events;
 using Divvy.Entities.Hosting;
 using Divvy.Entities.Http;
 using Divvy.Entities.Requests;
@@ -99,6 +100,7 @@ public static class EntityServiceCollectionExtensions
         services.TryAddSingleton(CreateRecordHomes);
         HostedNamespaces.Of(services).AddDefault<EntityClient>(services, space);
         StoreFailureFilter.AddTo(services);
+        WebSocketRoutePolicy.AddTo(services);
         return services;
     }
 
@@ -129,7 +131,8 @@ public static class EntityServiceCollectionExtensions
         services.AddDoor();
     }
 
-    private static ILogger LoggerOf(IServiceProvider provider) => provider.GetRequiredService<ILogger<Entity>>();
+    private static ILogger LoggerOf(IServiceProvider provider) =>
+        provider.GetRequiredService<ILogger<Entity>>().Escaped();
 
     private static RecordHomes CreateRecordHomes(IServiceProvider provider)
     {
@@ -157,6 +160,7 @@ public static class EntityServiceCollectionExtensions
             Services = provider,
             Dates = shards.Time is ExpiryClock ? provider.GetRequiredService<TimeProvider>() : shards.Time,
             HasSession = () => host.HasSession,
+            EventFloor = () => host.EventFloor,
             Log = LoggerOf(provider),
             MaxRecordBytes = RecordBudget.LimitOf(options, shards.Options, shards.Client.IsDatabase, heapBytes),
         };

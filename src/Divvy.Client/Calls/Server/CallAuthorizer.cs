@@ -75,11 +75,16 @@ internal sealed class CallAuthorizer(IEnumerable<CallMethod> methods, IServicePr
 
     private static DateTimeOffset Max(DateTimeOffset one, DateTimeOffset other) => one > other ? one : other;
 
-    private static ClaimsIdentity IdentityOf(PeerIdentity? peer) => peer is null ? new() : new(
-    [
-        new Claim(UserClaim, peer.User),
-        new Claim(RoleClaim, peer.IsHost ? CredentialSignature.HostRole : CredentialSignature.ViewRole),
-    ]);
+    /// <summary>A caller that is no host also has the name that its role had in earlier versions.</summary>
+    private static ClaimsIdentity IdentityOf(PeerIdentity? peer)
+    {
+        if (peer is null)
+            return new();
+        string[] roles = peer.IsHost
+            ? [CredentialSignature.HostRole]
+            : [CredentialSignature.ViewRole, CredentialSignature.CallRole];
+        return new([new Claim(UserClaim, peer.User), .. roles.Select(role => new Claim(RoleClaim, role))]);
+    }
 
     private async Task<AuthorizationPolicy> PolicyOfAsync(CallGuard method)
     {

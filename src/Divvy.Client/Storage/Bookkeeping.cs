@@ -5,19 +5,31 @@ namespace Divvy.Client.Storage;
 /// finds it through its index of expiries, an export carries it, and no version ever takes it for expired.</remarks>
 internal static class Bookkeeping
 {
-    /// <summary>Begins their names, which have at least two more slashes. A <see cref="ShardStore"/> neither lists nor
-    /// changes them.</summary>
+    /// <summary>Begins their names, which are <c>~divvy/TYPE/KIND/REST</c>. A <see cref="ShardStore"/> neither lists
+    /// nor changes them.</summary>
     public const string Prefix = "~divvy/";
 
     /// <summary>In the year 8307.</summary>
     public const long DueBaseMs = 200_000_000_000_000;
 
-    public static bool Includes(StateKey key) =>
-        key.Name.StartsWith(Prefix, StringComparison.Ordinal) && key.Name.AsSpan(Prefix.Length).Count('/') >= 2;
+    /// <summary>Whether a name is reserved. Only the kinds that entities use are, because an application can have
+    /// stored other names with the prefix before entities existed.</summary>
+    public static bool Includes(StateKey key)
+    {
+        if (!key.Name.StartsWith(Prefix, StringComparison.Ordinal))
+            return false;
+        var path = key.Name.AsSpan(Prefix.Length);
+        Span<Range> parts = stackalloc Range[3];
+        return path.Split(parts, '/') == parts.Length && IsKind(path[parts[1]]);
+    }
 
     public static long ExpiryOf(long dueMs) => DueBaseMs + Math.Max(1, dueMs);
 
     /// <summary>Null: the value is never due.</summary>
     public static long? DueOf(StateKey key, long expiresMs) =>
         expiresMs > DueBaseMs && Includes(key) ? expiresMs - DueBaseMs : null;
+
+    private static bool IsKind(ReadOnlySpan<char> kind) => kind
+        is "slot" or "reply" or "once" or "timer" or "out" or "from" or "parked" or "retry" or "event" or "last"
+        or "request" or "step" or "body" or "run";
 }

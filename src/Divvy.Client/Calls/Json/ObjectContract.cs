@@ -158,7 +158,7 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
         var isBound = !bypassesConstructor && property.AssociatedParameter is not null;
         if (!fields.TryGetValue(property, out var field))
         {
-            if (property is { Get: not null, Set: null, CustomConverter: null } && !isBound)
+            if (property is { Get: not null, Set: null, IsExtensionData: false } && !isBound)
                 WriteAsComputed(property);
             return;
         }
@@ -183,13 +183,19 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
     private void WriteAsComputed(JsonPropertyInfo property)
     {
         var declared = property.PropertyType;
-        if (TypeLayout.IsScalar(declared))
-            return;
-        var computed = Replace(property, typeof(object));
-        computed.CustomConverter = new ComputedConverter(declared, plain);
-        // A property such as Vector.Normalized would recurse without end.
-        if (declared == type)
-            computed.Get = null;
+        if (!TypeLayout.IsScalar(declared) && property.CustomConverter is null)
+        {
+            property = Replace(property, typeof(object));
+            ComputedProperty.SerializeInGetter(property, declared, plain);
+            // A property such as Vector.Normalized would recurse without end.
+            if (declared == type)
+            {
+                property.Get = null;
+                return;
+            }
+        }
+
+        ComputedProperty.OmitOnFailure(property);
     }
 
     private JsonPropertyInfo Replace(JsonPropertyInfo property, Type propertyType)

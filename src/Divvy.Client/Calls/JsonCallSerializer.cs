@@ -65,8 +65,47 @@ public sealed class JsonCallSerializer : IShardCallSerializer
         JsonSerializer.Deserialize(input, (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)))!;
 
     /// <inheritdoc cref="SchemaCheck.FindMismatch"/>
-    internal string? FindMismatch<T>(ReadOnlySpan<byte> input) =>
-        IsChecked ? SchemaCheck.FindMismatch(input, options.GetTypeInfo(typeof(T))) : null;
+    internal string? FindMismatch<T>(ReadOnlySpan<byte> json, out bool hasUnknownMembers)
+    {
+        hasUnknownMembers = false;
+        return IsChecked ? SchemaCheck.FindMismatch(json, options.GetTypeInfo(typeof(T)), out hasUnknownMembers) : null;
+    }
+
+    /// <summary>Finds a member, at any depth, that <typeparamref name="T"/> would silently ignore although it is set.
+    /// Members with a default or empty value, and removed members, do not count.</summary>
+    /// <returns>The member's path, such as <c>lines.0.currency</c>. Null if there is none, and always if the serializer
+    /// is unchecked.</returns>
+    internal string? FindUnknownMember<T>(ReadOnlySpan<byte> json) =>
+        IsChecked ? SchemaCheck.FindUnknownMember(json, options.GetTypeInfo(typeof(T))) : null;
+
+    /// <summary>Whether the unknown members of stored values of this type are kept.</summary>
+    internal bool KeepsMembersOf<T>() =>
+        IsChecked && !typeof(T).IsPrimitive && SchemaCheck.HasMembers(options.GetTypeInfo(typeof(T)));
+
+    /// <summary>Serializes a value, and relates each of its objects to its JSON.</summary>
+    internal WrittenPart Describe<T>(T value)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        Write(output, value);
+        var json = MemberMerge.Parse(output.WrittenSpan);
+        return new WrittenPart("", value, json, JsonShape.Of(json, typeof(T), options));
+    }
+
+    /// <summary>Records what the objects of a value were read from, so that its unknown members can follow them.
+    /// </summary>
+    internal void NoteRead<T>(T value, ReadOnlySpan<byte> json)
+    {
+        var stored = MemberMerge.Parse(json);
+        try
+        {
+            var root = new StoredPart("", stored, JsonShape.Of(stored, typeof(T), options)!);
+            ObjectOrigins.NoteRead(Describe(value), root);
+        }
+        catch (NotSupportedException)
+        {
+            // A type that cannot be written can still be read.
+        }
+    }
 
     /// <inheritdoc cref="ImmutableShape.Of"/>
     internal ImmutableShape? FindImmutableShape<T>()

@@ -69,7 +69,9 @@ public sealed class ShardStore
     public IAsyncEnumerable<StateKey> ListOwnedAsync(CancellationToken cancellationToken = default) =>
         ListPagesAsync(Owned(), cancellationToken);
 
-    /// <summary>Stores a value. It expires after <paramref name="expiresIn"/>, or never if that is null.</summary>
+    /// <summary>Stores a value. It expires after <paramref name="expiresIn"/>, or never if that is null. Stored
+    /// members that <typeparamref name="T"/> does not know are kept, as in <see cref="ShardTransaction.Set"/>.
+    /// </summary>
     public Task SetAsync<T>(
         StateKey key, T value, TimeSpan? expiresIn = null, CancellationToken cancellationToken = default) =>
         TransactAsync(key.Key, transaction => Set(transaction, key, value, expiresIn), cancellationToken);

@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Text.Unicode;
+using Divvy.Client.Calls;
+using Divvy.Client.Calls.Json;
 using Divvy.Client.Hosting;
 using Divvy.Core.Keys;
 
@@ -20,31 +22,46 @@ public sealed class ShardTransaction
     private readonly ShardStoreOptions options;
     private readonly long nowMs;
 
+    /// <summary>The values that were read with members that their type does not know; null: there are none.</summary>
+    private HashSet<StateKey>? readWithUnknownMembers;
+
     internal ShardTransaction(
         ShardContext shard, string? onlyKey, ShardValues values, ShardStoreOptions options, long nowMs) =>
         (this.shard, this.onlyKey, this.values, this.options, this.nowMs) = (shard, onlyKey, values, options, nowMs);
 
     internal Dictionary<StateKey, StoredValue?> Changes { get; } = [];
 
+    /// <summary>The keys whose values the transaction has seen; null: none.</summary>
+    internal List<string>? ReadKeys { get; private set; }
+
     internal bool IsOver { get; set; }
 
     /// <summary>Gets the value, or the type's default if there is none.</summary>
-    public T? Get<T>(StateKey key) => ValueReader.Read<T>(key, Find(key), options);
+    public T? Get<T>(StateKey key)
+    {
+        var value = ValueReader.Read<T>(key, Find(key), options, out var hasUnknownMembers);
+        if (hasUnknownMembers)
+            (readWithUnknownMembers ??= []).Add(key.Resolve());
+        return value;
+    }
 
     /// <summary>Whether there is a value.</summary>
     public bool Contains(StateKey key) => Find(key) is not null;
 
-    /// <summary>Sets a value. It expires after <paramref name="expiresIn"/>, or never if that is null.</summary>
+    /// <summary>Sets a value. It expires after <paramref name="expiresIn"/>, or never if that is null. Stored
+    /// members that <typeparamref name="T"/> does not know are kept, unless the value is deleted first.</summary>
     public void Set<T>(StateKey key, T value, TimeSpan? expiresIn = null)
     {
         Check(key = RejectReserved(key).Resolve());
         if (expiresIn <= TimeSpan.Zero)
             throw new ArgumentOutOfRangeException(nameof(expiresIn), expiresIn, "The expiration must be positive.");
-        var output = new ArrayBufferWriter<byte>();
-        options.Serializer.Write(output, value);
-        CheckSize(key, output.WrittenCount);
+        var merged = MergeUnknownMembers(key, value);
+        var bytes = merged is null ? Serialize(value) : merged;
+        CheckSize(key, bytes.Length);
         var expires = expiresIn is { } life ? nowMs + (long)Math.Ceiling(life.TotalMilliseconds) : 0;
-        (Changes[key] = StoredValue.CopyOf(output.WrittenSpan, expires)).Fits = typeof(T);
+        var stored = StoredValue.CopyOf(bytes, expires);
+        stored.Fits = merged is null ? typeof(T) : null;
+        Changes[key] = stored;
     }
 
     /// <summary>Deletes a value. Returns false if it did not exist.</summary>
@@ -68,6 +85,33 @@ public sealed class ShardTransaction
         Changes[key] = value;
     }
 
+    private ReadOnlySpan<byte> Serialize<T>(T value)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        options.Serializer.Write(output, value);
+        return output.WrittenSpan;
+    }
+
+    /// <summary>Serializes a value together with the members that its type does not know. Returns null in the usual
+    /// case that there are none to keep.</summary>
+    private byte[]? MergeUnknownMembers<T>(StateKey key, T value)
+    {
+        if (options.Serializer is not JsonCallSerializer serializer || value is null || !serializer.KeepsMembersOf<T>())
+            return null;
+        if (!Changes.TryGetValue(key, out var former))
+            former = values.ReadAhead(key);
+        else if (former is null)
+            return null;
+        var replacesUnknownMembers = former is not null && former.Fits != typeof(T) && former.IsLive(nowMs)
+            && ValueReader.TryRead<T>(former, serializer, out _, out var hasUnknownMembers, out _) && hasUnknownMembers;
+        // The value can also contain objects that were read from another key.
+        if (!replacesUnknownMembers && readWithUnknownMembers is null && !ObjectOrigins.WasRead(value))
+            return null;
+        var merge = new MemberMerge(replacesUnknownMembers ? former!.Memory.Span : default);
+        var isUpdate = readWithUnknownMembers?.Contains(key) == true;
+        return KeptMembers.Apply(merge, serializer.Describe(value), isUpdate);
+    }
+
     /// <summary>A name can come from a request, which must not forge an entity's message or delete its timer.</summary>
     private static StateKey RejectReserved(StateKey key) => key.Name is not null && Bookkeeping.Includes(key)
         ? throw new ArgumentException($"The name '{key.Name}' is reserved for entities.", nameof(key))
@@ -86,6 +130,8 @@ public sealed class ShardTransaction
     internal StoredValue? Find(StateKey key)
     {
         Check(key = key.Resolve());
+        if (ReadKeys is null || ReadKeys[^1] != key.Key)
+            (ReadKeys ??= new(capacity: 1)).Add(key.Key);
         var value = Changes.TryGetValue(key, out var own) ? own : values.ReadAhead(key);
         return value?.IsLive(nowMs) == true ? value : null;
     }

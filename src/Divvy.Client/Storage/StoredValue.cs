@@ -27,7 +27,8 @@ internal sealed record StoredValue
     /// <summary>For entities, which keep the array. From then on the value is not shared with the store.</summary>
     public byte[] Bytes => bytes as byte[] ?? (byte[])(bytes = Memory.ToArray());
 
-    /// <summary>A type that the bytes are known to fit, which saves the check on later reads.</summary>
+    /// <summary>A type that the bytes are known to fit without unknown members, which saves the check on later reads
+    /// and writes.</summary>
     public Type? Fits { get; set; }
 
     public static StoredValue CopyOf(ReadOnlySpan<byte> value, long expiresMs) =>

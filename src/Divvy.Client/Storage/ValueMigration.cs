@@ -7,7 +7,7 @@ internal sealed class ValueMigration<TOld, TNew>(Func<TOld, TNew> convert) : IVa
 {
     public bool TryMigrate(StoredValue stored, IShardCallSerializer serializer, out TNew? value)
     {
-        var fits = ValueReader.TryRead<TOld>(stored, serializer, out var old, out _);
+        var fits = ValueReader.TryRead<TOld>(stored, serializer, out var old, out _, out _);
         value = fits ? convert(old!) : default;
         return fits;
     }

@@ -20,6 +20,10 @@ internal abstract class ReadOnlyContracts
         return ((ReadOnlyContracts)contracts!).Create(type, options);
     }
 
+    /// <summary>The type of the elements if the contract is one of these, and otherwise null.</summary>
+    public static Type? ElementTypeOf(JsonTypeInfo info) =>
+        info.Converter.GetType().DeclaringType == typeof(Of<>) ? info.Type.GetGenericArguments()[0] : null;
+
     protected abstract JsonTypeInfo Create(Type type, JsonSerializerOptions options);
 
     private sealed class Of<T> : ReadOnlyContracts

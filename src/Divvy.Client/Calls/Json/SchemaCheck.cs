@@ -11,14 +11,38 @@ namespace Divvy.Client.Calls.Json;
 internal static class SchemaCheck
 {
     /// <summary>Null if the JSON fits.</summary>
-    public static string? FindMismatch(ReadOnlySpan<byte> json, JsonTypeInfo info)
+    /// <param name="json">JSON that can be read as the type.</param>
+    /// <param name="info">The contract of the type.</param>
+    /// <param name="hasUnknownMembers">The JSON fits, but has members that the type lacks.</param>
+    public static string? FindMismatch(ReadOnlySpan<byte> json, JsonTypeInfo info, out bool hasUnknownMembers)
     {
-        if (info.Kind == JsonTypeInfoKind.None)
+        hasUnknownMembers = false;
+        if (!HasMembers(info))
             return null;
         var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = info.Options.MaxDepth });
         using var document = JsonDocument.ParseValue(ref reader);
-        return Find(document.RootElement, info.Type, info.Options);
+        var root = document.RootElement;
+        if (Find(root, info.Type, info.Options) is { } mismatch)
+            return mismatch;
+        hasUnknownMembers = JsonShape.Of(root, info.Type, info.Options)?.FindUnknownMember(root) is not null;
+        return null;
     }
+
+    /// <summary>The path of a member that the type lacks and that has no default value; null if there is none.
+    /// </summary>
+    public static string? FindUnknownMember(ReadOnlySpan<byte> json, JsonTypeInfo info)
+    {
+        if (!HasMembers(info))
+            return null;
+        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = info.Options.MaxDepth });
+        using var document = JsonDocument.ParseValue(ref reader);
+        var root = document.RootElement;
+        return JsonShape.Of(root, info.Type, info.Options)?.FindUnknownMember(root, skipsDefaults: true);
+    }
+
+    /// <summary>False for scalars, and for whatever a converter of the application writes.</summary>
+    public static bool HasMembers(JsonTypeInfo info) =>
+        info.Kind != JsonTypeInfoKind.None || ReadOnlyContracts.ElementTypeOf(info) is not null;
 
     private static string? Find(JsonElement json, Type type, JsonSerializerOptions options)
     {
@@ -35,7 +59,8 @@ internal static class SchemaCheck
         return elements.Select(one => Find(one, info.ElementType!, options)).FirstOrDefault(found => found is not null);
     }
 
-    private static JsonTypeInfo DerivedOf(JsonElement json, JsonTypeInfo info) =>
+    /// <summary>The contract of the derived type that an object names, or else the one that is given.</summary>
+    public static JsonTypeInfo DerivedOf(JsonElement json, JsonTypeInfo info) =>
         info.PolymorphismOptions is { } types && json.TryGetProperty(types.TypeDiscriminatorPropertyName, out var name)
         && types.DerivedTypes.FirstOrDefault(one => $"{one.TypeDiscriminator}" == name.ToString()).DerivedType
             is { } derived
@@ -52,7 +77,8 @@ internal static class SchemaCheck
             var property = missing.Find(one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
             if (property is null)
             {
-                unknown ??= name.StartsWith('$') || IsEmpty(member.Value) ? null : name;
+                if (!name.StartsWith('$') && !IsEmpty(member.Value) && !KnownMembers.Of(info).IsRemoved(name))
+                    unknown ??= name;
                 continue;
             }
 

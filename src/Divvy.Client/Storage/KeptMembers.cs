@@ -1,0 +1,73 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
+using Divvy.Client.Calls;
+using Divvy.Client.Calls.Json;
+
+namespace Divvy.Client.Storage;
+
+/// <summary>Reads and writes a value that stays in memory, such as an entity's state, and keeps the members that its
+/// type does not know. See "Changing a type" in docs/guides/state.md. The calls for one holder must not overlap, except
+/// for writes of a value that does not change.</summary>
+internal static class KeptMembers
+{
+    /// <summary>Only holders whose value has unknown members are listed.</summary>
+    private static readonly ConditionalWeakTable<object, MemberMerge> merges = [];
+
+    /// <summary>Saves the lookup in a process that has never seen an unknown member.</summary>
+    private static volatile bool isUsed;
+
+    /// <summary>Reads the value that <paramref name="holder"/> keeps from now on.</summary>
+    /// <exception cref="ShardStoreException">The value does not fit the type.</exception>
+    public static T? Read<T>(object holder, StateKey key, StoredValue stored, ShardStoreOptions options)
+    {
+        Forget(holder);
+        var value = ValueReader.Read<T>(key, stored, options, out var hasUnknownMembers);
+        if (hasUnknownMembers)
+        {
+            isUsed = true;
+            merges.AddOrUpdate(holder, new MemberMerge(stored.Memory.Span));
+        }
+
+        return value;
+    }
+
+    /// <summary>Serializes the holder's value, together with the unknown members of what it last read or wrote.
+    /// </summary>
+    /// <exception cref="ShardStoreException">It is unclear which element the members belong to.</exception>
+    public static void Write<T>(object holder, IBufferWriter<byte> output, T value, ShardStoreOptions options)
+    {
+        if (!isUsed || !merges.TryGetValue(holder, out var merge))
+        {
+            options.Serializer.Write(output, value);
+            return;
+        }
+
+        var written = ((JsonCallSerializer)options.Serializer).Describe(value);
+        var merged = Apply(merge, written, isUpdate: false);
+        output.Write(merged);
+        if (MemberMerge.Following(written, merged) is { } next)
+            merges.AddOrUpdate(holder, next);
+        else
+            merges.Remove(holder);
+    }
+
+    /// <summary>Drops the unknown members, because the holder's value is deleted.</summary>
+    public static void Forget(object holder)
+    {
+        if (isUsed)
+            merges.Remove(holder);
+    }
+
+    /// <summary>Runs a merge, and reports its failure as one of the store.</summary>
+    public static byte[] Apply(MemberMerge merge, WrittenPart written, bool isUpdate)
+    {
+        try
+        {
+            return merge.Apply(written, isUpdate);
+        }
+        catch (InvalidDataException ambiguity)
+        {
+            throw new ShardStoreException(ShardStoreFailure.Unreadable, ambiguity.Message, ambiguity);
+        }
+    }
+}

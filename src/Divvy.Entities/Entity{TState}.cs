@@ -34,15 +34,19 @@ public abstract class Entity<TState> : Entity
     protected void ClearState()
     {
         State = new();
+        KeptMembers.Forget(this);
         Turn.Changes.ClearedState = Turn.Context.Save(this);
     }
 
-    internal override void Load(StateKey key, StoredValue? stored, ShardStoreOptions options) =>
-        state = stored is null ? new() : ValueReader.Read<TState>(key, stored, options)!;
+    internal override void Load(StateKey key, StoredValue? stored, ShardStoreOptions options)
+    {
+        KeptMembers.Forget(this);
+        state = stored is null ? new() : KeptMembers.Read<TState>(this, key, stored, options)!;
+    }
 
     internal override bool Save(IBufferWriter<byte> output, ShardStoreOptions options)
     {
-        options.Serializer.Write(output, state);
+        KeptMembers.Write(this, output, state, options);
         return true;
     }
 

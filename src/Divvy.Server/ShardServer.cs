@@ -74,9 +74,11 @@ public sealed class ShardServer : IAsyncDisposable
                 },
                 logger: loggers.CreateLogger<EtcdClient>())
             : EtcdClient.InProcess(own.Channel, logger: loggers.CreateLogger<EtcdClient>());
+        var quota = own is null ? null : new ValueQuota(own.Store, client, own.ValueLimit);
         var options = ServerConsole.Inform(Options(settings), own?.Store) with
         {
-            HasRoomForValues = own is null ? null : new ValueQuota(own.Store, client, own.ValueLimit).HasRoomAsync,
+            HasRoomForValues = quota is null ? null : quota.HasRoomAsync,
+            HasReserveForValues = quota is null ? null : quota.HasReserve,
             WriteDirectly = own?.Store.CreateWriter(),
             ReadOwnMember = own is null ? null : () => MemberReadings.Of(own, settings),
             ReadEtcdMetrics = (url, cancel) => MemberReadings.FetchMetricsAsync(url, settings.EtcdCredentials, cancel),

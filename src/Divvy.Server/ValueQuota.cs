@@ -17,9 +17,15 @@ internal sealed class ValueQuota(EmbeddedStore store, IEtcdClient client, long l
 
     private const long MinBytes = 8 << 20;
 
+    /// <summary>The reserve is this fraction of the limit, so it ends well below the quota.</summary>
+    private const int ReserveDivisor = 8;
+
     /// <summary>The size of the store above which values are rejected.</summary>
     public static long LimitOf(long quotaBytes, long memoryBytes) =>
         Math.Min(quotaBytes / 4 * 3, Math.Max(MinBytes, (memoryBytes - ReservedBytes) / Copies));
+
+    /// <summary>Whether there is room above the limit for the receipts of deletions, which expire.</summary>
+    public bool HasReserve() => store.EstimatedBytes <= limit + (limit / ReserveDivisor);
 
     public async ValueTask<bool> HasRoomAsync()
     {

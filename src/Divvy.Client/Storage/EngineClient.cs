@@ -102,9 +102,12 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
     /// in doubt, a rejection of the next settles nothing, because the first can still arrive.</summary>
     /// <exception cref="ShardStoreException">They are rejected or fenced.</exception>
     public async Task<long> CommitAsync(
-        ShardClaim claim, long previous, IReadOnlyList<StateEntry> changes, CancellationToken cancellationToken)
+        ShardClaim claim, long previous, WriteBatch writes, CancellationToken cancellationToken)
     {
-        var batch = new StateBatch(previous, Interlocked.Increment(ref sequence), changes);
+        var batch = new StateBatch(previous, Interlocked.Increment(ref sequence), writes.ToEntries())
+        {
+            Demand = writes.Demand,
+        };
         var (start, isInDoubt) = (time.GetTimestamp(), false);
         for (var tries = 1; ; tries++)
         {

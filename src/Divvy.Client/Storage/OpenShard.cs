@@ -232,7 +232,7 @@ internal sealed class OpenShard
         lock (gate)
         {
             foreach (var batch in values.Abandon())
-                batch.Outcome.TrySetResult(batch.IsSent ? verdict ?? Left(wasSent: true) : Left(wasSent: false));
+                batch.Complete(batch.IsSent ? verdict ?? Left(wasSent: true) : Left(wasSent: false));
             Loader?.Close(Left(wasSent: false));
             foreach (var wake in watchers.Values)
                 wake!();
@@ -261,9 +261,11 @@ internal sealed class OpenShard
                 var result = body(transaction);
                 if (result is Task)
                     throw new InvalidOperationException("The function of a transaction must not be async.");
-                if (transaction.Changes.Count > 0)
-                    values.Add(transaction.Changes);
-                (outcome, ready) = ((result, values.Newest), values.TakeReady());
+                var awaited = transaction.Changes.Count > 0
+                    ? values.Add(transaction.Changes, transaction.ReadKeys)
+                    : values.Newest;
+                outcome = (result, awaited);
+                ready = values.TakeReady();
             }
             finally
             {
@@ -297,7 +299,7 @@ internal sealed class OpenShard
             try
             {
                 Volatile.Write(ref sentAt, keeper.Client.IsDatabase ? keeper.Time.GetTimestamp() + 1 : 0);
-                var stored = await keeper.Client.CommitAsync(claim, sequence, batch.ToEntries(), closed.Token)
+                var stored = await keeper.Client.CommitAsync(claim, sequence, batch, closed.Token)
                     .ConfigureAwait(false);
                 batch = Commit(batch, stored);
                 keeper.Trim();
@@ -308,10 +310,9 @@ internal sealed class OpenShard
                 lock (gate)
                 {
                     sentAt = 0;
-                    values.Abandon().ForEach(one => one.Outcome.TrySetResult(refusal));
+                    values.Reject(refusal, NowMs);
+                    batch = values.TakeReady();
                 }
-
-                return;
             }
             catch (Exception end)
             {
@@ -326,7 +327,7 @@ internal sealed class OpenShard
     {
         lock (gate)
         {
-            batch.Outcome.TrySetResult(null);
+            batch.Complete(null);
             if (closed.IsCancellationRequested)
                 return null;
             values.Commit();

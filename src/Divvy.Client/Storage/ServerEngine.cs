@@ -27,6 +27,8 @@ internal sealed class ServerEngine(ServerChannels servers) : IStateEngine
     public async ValueTask<bool> CommitAsync(ShardClaim claim, StateBatch batch, CancellationToken cancellationToken)
     {
         var request = WriteOf(claim, batch.Sequence);
+        request.FreesSpace = batch.Demand == SpaceDemand.FreesSpace;
+        request.UsesReserve = batch.Demand == SpaceDemand.UsesReserve;
         foreach (var (key, value, expiresMs) in batch.Changes)
         {
             var change = new KeyedValue { Key = key.Key, Name = key.Name };

@@ -4,7 +4,7 @@ namespace Divvy.Client.Storage;
 
 /// <summary>The values of one shard: what is stored, and the batches that are to be. Readers see the first alone.
 /// Writers see both, so that many updates of one key share one write; in return a batch that fails takes all later ones
-/// with it. Reads no clock, sends nothing, not thread-safe.</summary>
+/// with it, except for transactions that free space in a full store. Reads no clock, sends nothing, not thread-safe.</summary>
 /// <param name="shard">Its name, for messages.</param>
 /// <param name="maxBytes">How much it may hold.</param>
 /// <param name="cache">The keys that are loaded, which alone may be used; null: all are.</param>
@@ -17,6 +17,7 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
 
     private readonly SortedSet<(long AtMs, StateKey Key)> expiries = [];
     private readonly List<WriteBatch> batches = [];
+    private readonly FullStoreBackoff backoff = new();
     private long storedBytes;
 
     /// <summary>By how much the batches will change <see cref="storedBytes"/>.</summary>
@@ -40,10 +41,11 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
         {
             foreach (var (_, key) in expiries.TakeWhile(expiry => expiry.AtMs <= lastNowMs).ToList())
                 Store(key, Of(key.Key).Find(key.Name)! with { ExpiresMs = 1 });
-            foreach (var batch in batches)
+            var queued = batches.SelectMany(batch => batch.Writes.Select(one => one.Changes).Append(batch.Changes));
+            foreach (var changes in queued)
             {
-                foreach (var (key, value) in batch.Changes.Where(one => one.Value?.IsLive(lastNowMs) == false).ToList())
-                    batch.Changes[key] = value! with { ExpiresMs = 1 };
+                foreach (var (key, value) in changes.Where(one => one.Value?.IsLive(lastNowMs) == false).ToList())
+                    changes[key] = value! with { ExpiresMs = 1 };
             }
         }
 
@@ -84,26 +86,41 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     public IEnumerable<(long AtMs, StateKey Key)> Expiring((long AtMs, StateKey Key) after, long untilMs) =>
         expiries.GetViewBetween(after, (untilMs + 1, "")).Where(one => one != after && one.AtMs <= untilMs);
 
-    /// <summary>Queues the changes of a transaction.</summary>
+    /// <summary>Queues the changes of a transaction, and returns the batch that reports their outcome.</summary>
+    /// <param name="changes">The changes, which must not be modified afterwards.</param>
+    /// <param name="readKeys">The keys that the transaction has read.</param>
     /// <exception cref="ShardStoreException">A limit is reached; nothing has changed.</exception>
-    public void Add(Dictionary<StateKey, StoredValue?> changes)
+    public WriteBatch Add(Dictionary<StateKey, StoredValue?> changes, List<string>? readKeys = null)
     {
-        var (bytes, growth) = (0L, 0L);
+        var space = default(SpaceUse);
         foreach (var (key, value) in changes)
+            space.Add(key, ReadAhead(key), value);
+        CheckLimits(changes, space);
+        var needsRoom = space.Demand == SpaceDemand.NeedsRoom;
+        if (needsRoom)
+            backoff.ThrowIfDelaying(lastNowMs);
+        var write = new QueuedWrite(changes, readKeys, space, needsRoom ? null : new WriteBatch());
+        if (batches.Count >= MaxBatches && FindOpenBatch(write) is null)
         {
-            bytes += StoredValue.SizeOf(key, value);
-            growth += RoomOf(key, value) - RoomOf(key, ReadAhead(key));
+            throw new ShardStoreException(
+                ShardStoreFailure.Overloaded, $"{MaxBatches} batches of shard {shard} are queued; retry later.");
         }
 
-        if (!Fits(changes.Count, bytes))
+        var batch = Enqueue(write);
+        return write.Own ?? batch;
+    }
+
+    private void CheckLimits(Dictionary<StateKey, StoredValue?> changes, SpaceUse space)
+    {
+        if (!Fits(changes.Count, space.Bytes))
         {
             throw new ShardStoreException(
                 ShardStoreFailure.TooLarge,
-                $"The transaction changes {changes.Count} values of {bytes} bytes; the limits are"
+                $"The transaction changes {changes.Count} values of {space.Bytes} bytes; the limits are"
                 + $" {ValueMethods.MaxChanges} and {ValueMethods.MaxBytes}.");
         }
 
-        if (growth > 0 && storedBytes + comingBytes + growth > maxBytes)
+        if (space.Exceeds(maxBytes, storedBytes + comingBytes))
         {
             throw new ShardStoreException(
                 ShardStoreFailure.Full,
@@ -111,24 +128,14 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
                 + " values, raise the limit, or set Divvy:Store:Loading to OnDemand.");
         }
 
-        if (growth > 0 && cache?.Find(changes.First().Key.Key) is { } loaded
-            && loaded.Bytes + growth > KeyCache.MaxKeyBytes)
+        if (space.Growth > 0 && cache?.Find(changes.First().Key.Key) is { } loaded
+            && space.Exceeds(KeyCache.MaxKeyBytes, loaded.Bytes))
         {
             throw new ShardStoreException(
                 ShardStoreFailure.Full,
                 $"The values of '{loaded.Key}' would have more than {KeyCache.MaxKeyBytes} bytes. They are loaded"
                 + " together, so spread them over several keys.");
         }
-
-        var batch = BatchFor(changes.Count, bytes);
-        foreach (var (key, value) in changes)
-        {
-            batch.Changes[key] = value;
-            cache?.Find(key.Key)!.Written = batch.Outcome.Task;
-        }
-
-        batch.Bytes += bytes;
-        comingBytes += growth;
     }
 
     /// <summary>Queues the deletion of what has expired, and leaves most of the queue to writers.</summary>
@@ -159,7 +166,51 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
         foreach (var (key, value) in batches[0].Changes)
             Store(key, value);
         comingBytes -= storedBytes - before;
+        backoff.NoteStored(batches[0].Demand);
         batches.RemoveAt(0);
+    }
+
+    /// <summary>The store has rejected the batch that was on its way. This fails all queued transactions, except for
+    /// those that a full store might still accept and that have not seen a failed one. They are queued again.</summary>
+    public void Reject(ShardStoreException rejection, long nowMs)
+    {
+        var rejected = Abandon();
+        if (rejection.Failure == ShardStoreFailure.Full && rejected.Count > 0)
+        {
+            backoff.NoteRejected(rejection, nowMs);
+            Requeue(rejected, below: rejected[0].Demand);
+        }
+
+        foreach (var batch in rejected)
+            batch.Complete(rejection);
+    }
+
+    /// <summary>Takes the transactions with a lower demand out of the batches.</summary>
+    private void Requeue(List<WriteBatch> rejected, SpaceDemand below)
+    {
+        HashSet<string> failedKeys = [];
+        foreach (var batch in rejected)
+        {
+            foreach (var write in batch.Writes)
+            {
+                var mightFit = write.Space.Demand < below;
+                if (mightFit && !write.Uses(failedKeys))
+                {
+                    Enqueue(write);
+                    continue;
+                }
+
+                failedKeys.UnionWith(write.ChangedKeys);
+                if (mightFit)
+                {
+                    write.Own!.Complete(new ShardStoreException(
+                        ShardStoreFailure.Unavailable,
+                        "The write depends on an earlier one that the full store has rejected; retry it."));
+                }
+            }
+
+            batch.Writes.RemoveAll(write => write.Space.Demand < below);
+        }
     }
 
     /// <summary>Forgets all batches, and returns them.</summary>
@@ -189,7 +240,7 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     {
         var former = cache is null ? resident.Set(key, value) : cache.Find(key.Key)!.Values.Set(key.Name, value);
         Count += (value is null ? 0 : 1) - (former is null ? 0 : 1);
-        var growth = RoomOf(key, value) - RoomOf(key, former);
+        var growth = SpaceUse.RoomOf(key, value) - SpaceUse.RoomOf(key, former);
         storedBytes += growth;
         cache?.Resize(key.Key, growth);
         if (former?.ExpiresMs == value?.ExpiresMs)
@@ -200,22 +251,34 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
             expiries.Add((value.ExpiresMs, key));
     }
 
-    private static int RoomOf(StateKey key, StoredValue? value) => value is null ? 0 : StoredValue.SizeOf(key, value);
-
     private static bool Fits(int count, long bytes) =>
         count <= ValueMethods.MaxChanges && bytes <= ValueMethods.MaxBytes;
 
-    private WriteBatch BatchFor(int count, long bytes)
+    private WriteBatch? FindOpenBatch(in QueuedWrite write) =>
+        Newest is { IsSent: false } open
+        && Fits(open.Changes.Count + write.Changes.Count, open.Bytes + write.Space.Bytes)
+            ? open
+            : null;
+
+    private WriteBatch Enqueue(in QueuedWrite write)
     {
-        if (Newest is { IsSent: false } open && Fits(open.Changes.Count + count, open.Bytes + bytes))
-            return open;
-        if (batches.Count == MaxBatches)
+        if (FindOpenBatch(write) is not { } batch)
         {
-            throw new ShardStoreException(
-                ShardStoreFailure.Overloaded, $"{MaxBatches} batches of shard {shard} are queued; retry later.");
+            batch = new WriteBatch();
+            batches.Add(batch);
         }
 
-        batches.Add(new WriteBatch());
-        return batches[^1];
+        foreach (var (key, value) in write.Changes)
+        {
+            batch.Changes[key] = value;
+            cache?.Find(key.Key)!.Written = batch.Outcome.Task;
+        }
+
+        batch.Writes.Add(write);
+        batch.Bytes += write.Space.Bytes;
+        if (write.Space.Demand > batch.Demand)
+            batch.Demand = write.Space.Demand;
+        comingBytes += write.Space.Growth;
+        return batch;
     }
 }

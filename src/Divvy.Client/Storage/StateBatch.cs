@@ -4,4 +4,8 @@ namespace Divvy.Client.Storage;
 /// <param name="Previous">The sequence number of the owner's last successful claim or batch.</param>
 /// <param name="Sequence">The higher sequence number of this batch.</param>
 /// <param name="Changes">At most 100 changes of distinct values, with at most 1 MiB.</param>
-public sealed record StateBatch(long Previous, long Sequence, IReadOnlyList<StateEntry> Changes);
+public sealed record StateBatch(long Previous, long Sequence, IReadOnlyList<StateEntry> Changes)
+{
+    /// <summary>Lets the servers accept the batch although their store is full.</summary>
+    internal SpaceDemand Demand { get; init; } = SpaceDemand.NeedsRoom;
+}

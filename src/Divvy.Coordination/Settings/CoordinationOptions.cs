@@ -72,9 +72,13 @@ public sealed record CoordinationOptions
     /// null (never), because a shared store is compacted by its operator.</summary>
     public long? CompactAfterBytes { get; init; }
 
-    /// <summary>A callback that checks for free space before values are set. False rejects the write. Default: no
-    /// limit.</summary>
+    /// <summary>A callback that checks for free space before values are set. False rejects the write, unless
+    /// it frees space. Default: no limit.</summary>
     public Func<ValueTask<bool>>? HasRoomForValues { get; init; }
+
+    /// <summary>Whether a store without room still accepts writes that delete values and add a little more. Null: it
+    /// has no such reserve.</summary>
+    internal Func<bool>? HasReserveForValues { get; init; }
 
     /// <summary>Where the keys of peer credentials come from. The simulator replaces it.</summary>
     internal Func<int, byte[]> RandomBytes { get; init; } = RandomNumberGenerator.GetBytes;

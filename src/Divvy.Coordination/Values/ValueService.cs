@@ -31,7 +31,7 @@ internal sealed class ValueService(
         Require(request.Changes.Count <= ValueMethods.MaxChanges, $"at most {ValueMethods.MaxChanges} changes");
         Require(request.Changes.All(change => change.ExpiresMs >= 0), "times of expiry from 0 on");
         if (options.HasRoomForValues is { } hasRoom && request.Changes.Any(change => change.HasValue)
-            && !await hasRoom().ConfigureAwait(false))
+            && !await hasRoom().ConfigureAwait(false) && !FitsFullStore(request))
         {
             throw new RpcException(
                 RpcStatusCode.ResourceExhausted,
@@ -200,6 +200,11 @@ internal sealed class ValueService(
             return new() { Previous = before?.First is { } former ? ValueCodec.ReadStamp(former.Value.Span) : null };
         }
     }
+
+    /// <summary>Only the owner knows the sizes of the values that it replaces. An earlier version sets neither flag.
+    /// </summary>
+    private bool FitsFullStore(WriteValuesRequest request) =>
+        request.FreesSpace || (request.UsesReserve && options.HasReserveForValues?.Invoke() == true);
 
     private static bool IsOwner(WriteValuesRequest request, ShardRecord? record) =>
         record?.Generation.Value == request.Generation;

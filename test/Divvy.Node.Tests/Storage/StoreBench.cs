@@ -29,7 +29,8 @@ internal sealed class StoreBench : IAsyncDisposable
         store.MapInternalTo(services);
         Server = new InProcessChannel(services, never);
         Etcd = EtcdClient.InProcess(Server, timeProvider: never);
-        server = new CoordinationServer(new() { ServerId = "s", CompactAfterBytes = 100_000 }, Etcd, never);
+        server = new CoordinationServer(
+            new() { ServerId = "s", CompactAfterBytes = 100_000, HasRoomForValues = () => new(!IsFull) }, Etcd, never);
         server.MapTo(services);
     }
 
@@ -40,6 +41,9 @@ internal sealed class StoreBench : IAsyncDisposable
     public IRpcChannel Server { get; }
 
     public long CompactedRevision => store.Snapshot().CompactedRevision;
+
+    /// <summary>The server has neither room nor a reserve.</summary>
+    public bool IsFull { get; set; }
 
     /// <summary>Runs before a write reaches the server.</summary>
     public Func<WriteValuesRequest, Task>? BeforeWrite { get; set; }

@@ -60,6 +60,8 @@ internal sealed class ShardHostService(IServiceProvider services) : IHostedLifec
         {
             // The application may not wait any longer: what is left is given up below.
         }
+        foreach (var host in hosts.Where(host => host.HasNoSuccessor))
+            services.GetKeyedService<HostRouting>(host.Namespace)?.Router.ExpectNoOwners();
         await Task.WhenAll(hosts.Select(host => host.StopAsync(cancellationToken))).ConfigureAwait(false);
     }
 

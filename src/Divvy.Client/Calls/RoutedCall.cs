@@ -86,14 +86,15 @@ internal sealed class RoutedCall(
     private async Task InTimeAsync(Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
     {
         using var late = new CancellationTokenSource(Left, router.Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(
+            late.Token, router.OwnersGone, cancellationToken);
         try
         {
             await wait(both.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw Late();
+            throw router.OwnersGone.IsCancellationRequested ? Stopping() : Late();
         }
     }
 
@@ -124,6 +125,10 @@ internal sealed class RoutedCall(
     private ShardCallException Late() => Failure(
         ShardCallFailure.DeadlineExceeded,
         $"no response within {options.Deadline.TotalSeconds:0.###} s and {Attempts} attempts; {LastReason}");
+
+    private ShardCallException Stopping() => Failure(
+        ShardCallFailure.DeadlineExceeded,
+        $"this instance is stopping, and no other one takes its shards; {LastReason}");
 
     private ShardCallException HandlerFailure(CallRefusal refusal)
     {

@@ -143,6 +143,9 @@ public sealed class ShardHost : IAsyncDisposable
     /// <summary>Whether the shards are on their way to other instances for good.</summary>
     internal bool IsDraining => session?.IsDraining == true;
 
+    /// <summary>Whether a drain has ended early because no other instance could take the shards.</summary>
+    internal bool HasNoSuccessor { get; private set; }
+
     /// <summary>Shards that the handler fails to load.</summary>
     internal ShardFailures Failures { get; }
 
@@ -243,6 +246,7 @@ public sealed class ShardHost : IAsyncDisposable
             {
                 if (!await IsEmptyInTimeAsync(began, cancellationToken).ConfigureAwait(false))
                 {
+                    HasNoSuccessor = true;
                     logger.NobodyTakes(options.InstanceId, Shards.Count(shard => shard.Held != HeldState.Nothing));
                     return false;
                 }

@@ -20,12 +20,19 @@ public sealed class ShardRouter : IAsyncDisposable
 {
     private const int MaxLanes = 4_096;
 
+    /// <summary>How long requests still wait after <see cref="ExpectNoOwners"/>: an instance may be starting.</summary>
+    private static readonly TimeSpan lastWait = TimeSpan.FromSeconds(1);
+
     private readonly ShardRouterOptions options;
     private readonly ServerChannels servers;
     private readonly TimeProvider time;
     private readonly Random dice;
     private readonly ILogger logger;
     private readonly CancellationTokenSource stopping = new();
+
+    // Not disposed: it has no timer, and a request may still hold its token.
+    private readonly CancellationTokenSource ownersGone = new();
+
     private readonly TaskCompletionSource<RoutingTable> first = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock gate = new();
     private readonly ConcurrentDictionary<string, InstanceLanes> lanes = new(StringComparer.Ordinal);
@@ -86,6 +93,9 @@ public sealed class ShardRouter : IAsyncDisposable
     /// <summary>The instance in this process, if any. That it reaches itself says nothing about the network.</summary>
     internal InstanceId LocalInstance { get; set; }
 
+    /// <summary>Cancelled when requests should no longer wait for an owner. See <see cref="ExpectNoOwners"/>.</summary>
+    internal CancellationToken OwnersGone => ownersGone.Token;
+
     /// <summary>Checks whether an address accepts connections.</summary>
     internal Func<string, CancellationToken, Task<bool>> Probe { get; init; } = PortProbe.ConnectAsync;
 
@@ -124,6 +134,16 @@ public sealed class ShardRouter : IAsyncDisposable
     {
         lock (gate)
             return ReferenceEquals(table, seen) ? changed.Task : Task.CompletedTask;
+    }
+
+    /// <summary>Reports that this process is stopping and that no other instance takes its shards. Requests that wait
+    /// for an owner then fail soon, because they would only delay the stop until their deadlines.</summary>
+    internal void ExpectNoOwners() => _ = EndWaitsAsync();
+
+    private async Task EndWaitsAsync()
+    {
+        await Task.Delay(lastWait, time, CancellationToken.None).ConfigureAwait(false);
+        await ownersGone.CancelAsync().ConfigureAwait(false);
     }
 
     /// <summary>Applies the route from a 421 response if it is newer than the known route.</summary>

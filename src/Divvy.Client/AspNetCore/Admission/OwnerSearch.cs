@@ -23,7 +23,8 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionM
     public async Task<ShardAdmission?> FindAsync(HttpContext context, ShardRequestHeaders headers, string key)
     {
         using var late = new CancellationTokenSource(host.Options.ForwardTimeout, host.Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, context.RequestAborted);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(
+            late.Token, router.OwnersGone, context.RequestAborted);
         var search = new Search(context, headers, key);
         try
         {
@@ -36,6 +37,12 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionM
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
+            return null;
+        }
+        catch (OperationCanceledException) when (router.OwnersGone.IsCancellationRequested)
+        {
+            await UnavailableAsync(search, $"This instance is stopping, and no other one takes key '{key}'.")
+                .ConfigureAwait(false);
             return null;
         }
         catch (OperationCanceledException) when (late.IsCancellationRequested)

@@ -4,7 +4,8 @@ namespace Divvy.Client.Storage;
 
 /// <summary>The values of one shard: what is stored, and the batches that are to be. Readers see the first alone.
 /// Writers see both, so that many updates of one key share one write; in return a batch that fails takes all later ones
-/// with it, except for transactions that free space in a full store. Reads no clock, sends nothing, not thread-safe.</summary>
+/// with it, except for transactions that free space in a full store. Reads no clock, sends nothing, not
+/// thread-safe.</summary>
 /// <param name="shard">Its name, for messages.</param>
 /// <param name="maxBytes">How much it may hold.</param>
 /// <param name="cache">The keys that are loaded, which alone may be used; null: all are.</param>

@@ -75,15 +75,15 @@ public sealed partial class UnknownMemberTests : IAsyncLifetime
         await store.SetAsync("k", new Item { Count = 2 });
         StoredShouldBe("{'count':2}");
 
-        await StoreAsync("{'count':1,'x':'A'}");
+        await StoreAsync("{'sku':'a','count':1,'x':'A'}");
         await store.TransactAsync("k", transaction =>
         {
-            var old = transaction.Get<Tally>("k")!;
+            var old = transaction.Get<Line>("k")!;
             transaction.Delete("k");
             transaction.Set("k", old with { Count = 3 });
             return true;
         });
-        StoredShouldBe("{'count':3}");
+        StoredShouldBe("{'sku':'a','count':3}");
 
         await StoreAsync("{'count':1,'x':'A'}");
         await store.DeleteAsync("k");

@@ -83,6 +83,13 @@ internal sealed record JsonShape(JsonTypeInfo Info, KnownMembers? Members, Type?
         return text.Append(')').ToString();
     }
 
+    /// <summary>The signature of each of <see cref="KnownMembers.Data"/>; null where the object lacks it.</summary>
+    public string?[] MemberSignaturesOf(JsonElement json) =>
+    [
+        .. Members!.Data.Select(property =>
+            Members.ValueOf(json, property) is { } value ? SignatureOf(value, ShapeOf(property.Name, value)) : null),
+    ];
+
     private IEnumerable<(string Name, JsonElement Value)> DataOf(JsonElement json)
     {
         if (Members is null)

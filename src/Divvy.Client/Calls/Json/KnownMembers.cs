@@ -81,6 +81,8 @@ internal sealed class KnownMembers
     /// if they are not set.</summary>
     public string? IdentifierOf(JsonElement json)
     {
+        if (identifiers.Length == 0)
+            return null;
         var values = identifiers.Select(property => ValueOf(json, property)).OfType<JsonElement>().ToList();
         var isUnset = values.TrueForAll(value => value.ValueKind == JsonValueKind.Null);
         return isUnset ? null : string.Join(',', values.Select(value => value.GetRawText()));

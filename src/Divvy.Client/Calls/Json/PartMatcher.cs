@@ -208,10 +208,13 @@ internal sealed class PartMatcher
 
         if (!members.IsChangedByCopying && element.Value is not null)
             return element.Signature == stored.Signature;
-        var common = element.Parts.Count(part =>
-            members.Find(part.Name) is { } property && members.Data.Contains(property)
-            && members.ValueOf(stored.Json, property) is { } former
-            && part.Signature == JsonShape.SignatureOf(former, stored.Shape.ShapeOf(part.Name, former)));
+        var common = 0;
+        for (var index = 0; index < members.Data.Count; index++)
+        {
+            if (element.MemberSignatures[index] == stored.MemberSignatures[index])
+                common++;
+        }
+
         return 2 * common >= members.Data.Count;
     }
 

@@ -15,7 +15,9 @@ internal sealed record StoredPart(string Path, JsonElement Json, JsonShape Shape
 
     public string Signature => field ??= JsonShape.SignatureOf(Json, Shape);
 
-    public string? Identifier => Shape.Members?.IdentifierOf(Json);
+    public string?[] MemberSignatures => field ??= Shape.MemberSignaturesOf(Json);
+
+    public string? Identifier { get; } = Shape.Members?.IdentifierOf(Json);
 
     /// <summary>The members or elements that are objects or collections themselves, in order.</summary>
     public IEnumerable<(string Name, StoredPart Part)> Parts

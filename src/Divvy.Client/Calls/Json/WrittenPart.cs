@@ -17,6 +17,7 @@ internal sealed class WrittenPart
         Name = name;
         Json = json;
         Shape = shape;
+        Identifier = shape?.Members?.IdentifierOf(json);
         // A derived type that is not listed with [JsonDerivedType] can be written as another type.
         Value = shape?.Members is null || shape.Info.Type.IsInstanceOfType(value) ? value : null;
         Parts = shape is null ? [] : Split(shape);
@@ -35,7 +36,9 @@ internal sealed class WrittenPart
 
     public string Signature => field ??= JsonShape.SignatureOf(Json, Shape);
 
-    public string? Identifier => Shape?.Members?.IdentifierOf(Json);
+    public string?[] MemberSignatures => field ??= Shape!.MemberSignaturesOf(Json);
+
+    public string? Identifier { get; }
 
     /// <summary>The object, if it has an identity. Constants and empty collections are often shared.</summary>
     public object? Instance => Value switch

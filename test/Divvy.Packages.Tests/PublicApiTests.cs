@@ -1,5 +1,7 @@
 using System.ComponentModel;
 using System.Reflection;
+using Divvy.Packages.Tests.Upgrades;
+using Divvy.TestKit;
 
 namespace Divvy.Packages.Tests;
 
@@ -12,6 +14,22 @@ public sealed class PublicApiTests
             .Where(project => !File.Exists(Path.Combine(project, "PublicAPI.Shipped.txt")))
             .Select(Path.GetFileName)
             .ShouldBe(["Divvy.Cli", "Divvy.Commands", "Divvy.Entities.Generator", "Divvy.Lab", "Divvy.Sdk"], ignoreOrder: true);
+
+    /// <summary>The build checks that the files match the code, but lets a member of PublicAPI.Unshipped.txt disappear.</summary>
+    [ReleasedFact(ClubProgram.Release)]
+    public async Task Members_OfTheReleaseWithEntities_AreAllThere()
+    {
+        var released = await MembersAsync(ClubProgram.Release);
+
+        released.Count.ShouldBeGreaterThan(1000);
+        released.Except(await MembersAsync()).ShouldBeEmpty();
+
+        static async Task<List<string>> MembersAsync(params string[] commit) =>
+        [
+            .. (await ChildProcess.RunAsync(
+                "git", ["-C", PackageFeed.Repository("."), "grep", "-h", "^[^#]", .. commit, "--", "src/*/PublicAPI.*.txt"])).Split('\n'),
+        ];
+    }
 
     /// <summary>Other types of these libraries are public only for Divvy's own packages.</summary>
     [Theory]

@@ -6,11 +6,13 @@ namespace Divvy.Cli.Tests.Compatibility;
 /// <summary>Whatever could be typed is still understood.</summary>
 public sealed class CommandTests
 {
-    [Fact]
-    public void Commands_OfTheRelease_AreAllThere()
+    [Theory]
+    [InlineData("5592ba6")]
+    [InlineData("16519ce7")]
+    public void Commands_OfTheRelease_AreAllThere(string commit)
     {
         var root = CommandLine.Build(new CommandConsole(TextWriter.Null, TextWriter.Null, false, _ => null));
-        Released.Lines("cli.txt").Where(line => !IsKnown(root, line.Split(' ')[1..])).ShouldBeEmpty();
+        Released.Lines("cli.txt", commit).Where(line => !IsKnown(root, line.Split(' ')[1..])).ShouldBeEmpty();
     }
 
     private static bool IsKnown(Command command, IEnumerable<string> words)

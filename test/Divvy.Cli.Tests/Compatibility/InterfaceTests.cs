@@ -10,8 +10,10 @@ namespace Divvy.Cli.Tests.Compatibility;
 /// <summary>Programs that were written against the release's routes, fields and messages find them.</summary>
 public sealed partial class InterfaceTests
 {
-    [Fact]
-    public async Task AdminApi_OfTheRelease_IsPartOfTodays()
+    [Theory]
+    [InlineData("5592ba6")]
+    [InlineData("16519ce7")]
+    public async Task AdminApi_OfTheRelease_IsPartOfTodays(string commit)
     {
         var http = ListenAddress.Loopback(FreePort.Probe());
         await using var server = await ShardServer.StartAsync(
@@ -20,16 +22,22 @@ public sealed partial class InterfaceTests
             CancellationToken.None);
         using var client = new HttpClient();
         using var today = JsonDocument.Parse(await client.GetStringAsync($"http://{http}/openapi/v1.json"));
-        using var released = JsonDocument.Parse(await File.ReadAllTextAsync(Released.File("openapi.json")));
+        using var released = JsonDocument.Parse(await File.ReadAllTextAsync(Released.File("openapi.json", commit)));
 
         Lines(released.RootElement).Except(Lines(today.RootElement)).ShouldBeEmpty();
     }
 
-    [Fact]
-    public void Messages_OfTheRelease_ArePartOfTodays()
+    [Theory]
+    [InlineData("5592ba6", "sharding.proto")]
+    [InlineData("16519ce7", "entities.proto")]
+    [InlineData("16519ce7", "history.proto")]
+    [InlineData("16519ce7", "operator_values.proto")]
+    [InlineData("16519ce7", "sharding.proto")]
+    [InlineData("16519ce7", "values.proto")]
+    public void Messages_OfTheRelease_ArePartOfTodays(string commit, string file)
     {
-        var today = Fields(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Compatibility", "sharding.proto")));
-        Fields(File.ReadAllText(Released.File("sharding.proto"))).Except(today).ShouldBeEmpty();
+        var today = Fields(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Compatibility", file)));
+        Fields(File.ReadAllText(Released.File(file, commit))).Except(today).ShouldBeEmpty();
     }
 
     /// <summary>Each operation with its answers and parameters, and each field of a message with its type.</summary>

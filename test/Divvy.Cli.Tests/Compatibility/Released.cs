@@ -5,7 +5,7 @@ using System.Text.Json;
 
 namespace Divvy.Cli.Tests.Compatibility;
 
-/// <summary>What the released commit 5592ba6 wrote, and what could be asked of it.</summary>
+/// <summary>What the released commit 5592ba6 wrote, and what could be asked of it and of 16519ce7.</summary>
 internal static class Released
 {
     private static readonly JsonSerializerOptions json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
@@ -14,10 +14,10 @@ internal static class Released
     public static IReadOnlyList<StoredKey> Keys { get; } =
         [.. Lines("one.keys.jsonl").Select(line => JsonSerializer.Deserialize<StoredKey>(line, json)!)];
 
-    public static string File(string name) =>
-        Path.Combine(AppContext.BaseDirectory, "Compatibility", "5592ba6", name);
+    public static string File(string name, string commit = "5592ba6") =>
+        Path.Combine(AppContext.BaseDirectory, "Compatibility", commit, name);
 
-    public static string[] Lines(string name) => System.IO.File.ReadAllLines(File(name));
+    public static string[] Lines(string name, string commit = "5592ba6") => System.IO.File.ReadAllLines(File(name, commit));
 
     /// <summary>A copy of its data folder, <c>one</c>.</summary>
     public static async Task UnpackAsync(string directory)

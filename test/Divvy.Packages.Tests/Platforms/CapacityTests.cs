@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Divvy.Packages.Tests.Programs;
+using Divvy.Packages.Tests.Upgrades;
 
 namespace Divvy.Packages.Tests.Platforms;
 
@@ -22,6 +23,51 @@ public sealed class CapacityTests
         await nodes[0].KillAsync();
         await nodes.StartAllAsync(program);
         await FreeAsync(stage, nodes.Urls[0], stored);
+    }
+
+    [Fact]
+    public async Task Entities_InAFullStore_AreClearedByCallsMessagesAndTimers()
+    {
+        await using var stage = new Stage();
+        var program = await TestProgram.BuildWithEntitiesAsync(stage.Folder, "Carts");
+        var admin = Stage.FreeAddress();
+        // This heap leaves the store 8 MiB.
+        var nodes = new NodeSet(stage, 1) { Environment = new() { ["DOTNET_GCHeapHardLimit"] = $"{224 << 20:x}" } };
+        await nodes.StartAllAsync(program, _ => ["--Divvy:Entities:IsPaused=true"]);
+        string[] tiny = ["fill/call?size=1", "fill/message?size=1", "fill/timer?size=1", "tell/message", "expire/timer"];
+        foreach (var path in tiny)
+            (await PostAsync(path)).ShouldBe(HttpStatusCode.OK);
+        for (var count = 0; await PostAsync($"fill/{count}?size=200000") != HttpStatusCode.InsufficientStorage; count++)
+            count.ShouldBeLessThan(100);
+        nodes[0].Terminate();
+        await nodes[0].WaitForExitAsync();
+
+        await nodes.StartAllAsync(program, _ => [$"--Divvy:Node:Admin={admin}"]);
+        var rejected = new SteadyLoad<HttpStatusCode>(200, number => PostAsync($"fill/{(number % 2 == 0 ? "call" : "new")}?size=100000"));
+        await using (rejected)
+        {
+            await stage.UntilAsync("rejections", () => Task.FromResult(rejected.Answers.Count > 100));
+            (await PostAsync("clear/call")).ShouldBe(HttpStatusCode.OK);
+            foreach (var id in (string[])["call", "message", "timer"])
+                await stage.UntilAsync(id, async () => await stage.Http.GetStringAsync($"{nodes.Urls[0]}/count/{id}") == "0");
+        }
+
+        rejected.Answers.ShouldNotContain(HttpStatusCode.OK);
+        await stage.UntilAsync("an empty outbox", async () =>
+        {
+            var show = stage.Start(Stage.Divvy, ["entities", "show", "Cart", "sender", "-n", "carts", "--server", admin]);
+            await show.WaitForExitAsync();
+            return show.Tail().Contains("has no state, timers or messages");
+        });
+        foreach (var id in Enumerable.Range(0, 5))
+            (await PostAsync($"clear/{id}")).ShouldBe(HttpStatusCode.OK);
+        (await PostAsync("fill/new?size=1")).ShouldBe(HttpStatusCode.OK);
+
+        async Task<HttpStatusCode> PostAsync(string path)
+        {
+            using var response = await stage.Http.PostAsync($"{nodes.Urls[0]}/{path}", null);
+            return response.StatusCode;
+        }
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Divvy.Entities.Generator;
 using Divvy.TestKit;
 
 namespace Divvy.Packages.Tests.Programs;
@@ -9,6 +10,11 @@ internal static class TestProgram
 
     /// <summary>Builds a program of this directory and returns its executable.</summary>
     public static Task<string> BuildAsync(TempDirectory folder, string name) => BuildAsync(folder, name, SourceOf(name));
+
+    /// <summary>Builds it as the package Divvy.Sdk does: with its global usings and its source generator.</summary>
+    public static Task<string> BuildWithEntitiesAsync(TempDirectory folder, string name) => BuildAsync(
+        folder, name, SourceOf(name), $"-p:DivvySdk={PackageFeed.Repository("src/Divvy.Sdk/buildTransitive/Divvy.Sdk.props")}",
+        $"-p:Generator={typeof(EntityGenerator).Assembly.Location}");
 
     public static string SourceOf(string name) => $"{Here}/{name}.txt";
 

@@ -1,0 +1,135 @@
+using System.IO.Compression;
+using Divvy.TestKit;
+using Divvy.TestKit.Databases;
+
+namespace Divvy.Packages.Tests.Upgrades;
+
+/// <summary>The club finds all that it stored with 16519ce7. That cluster was paused with two undelivered messages and
+/// a due timer at each of 66 entities, and three parked messages. Its third node was killed.</summary>
+/// <remarks>The stored idempotency keys and events expire on 2027-01-28, so all processes run with their clock set to a
+/// day before that.</remarks>
+[Trait("Category", "Slow")]
+[Collection(nameof(ClubProgram))]
+public sealed class ClubDataTests(ClubProgram program) : IAsyncLifetime
+{
+    private static readonly DateTimeOffset today = new(2027, 1, 10, 0, 0, 0, TimeSpan.Zero);
+
+    private static readonly string[] members =
+        [.. Enumerable.Range(0, 60).Select(number => $"m{number}"), "Ann", "ann", "a/b", "a b", "ключ-鍵", "007"];
+
+    private readonly Stage stage = new();
+    private readonly Dictionary<string, string?> clock = [];
+    private readonly string[] admins = [Stage.FreeAddress(), Stage.FreeAddress(), Stage.FreeAddress()];
+
+    public async Task InitializeAsync()
+    {
+        var library = stage.Folder.File("shifted-clock.so");
+        var source = PackageFeed.Repository("test/Divvy.Packages.Tests/Upgrades/shifted-clock.c");
+        await ChildProcess.RunAsync("gcc", ["-shared", "-fPIC", "-o", library, source, "-ldl"]);
+        clock["LD_PRELOAD"] = library;
+        clock["CLOCK_SHIFT_SECONDS"] = $"{(long)(today - DateTimeOffset.UtcNow).TotalSeconds}";
+    }
+
+    public Task DisposeAsync() => stage.DisposeAsync().AsTask();
+
+    [InstalledFact("gcc")]
+    public async Task DataDirectories_OfTheRelease_OpenWholeAndKeepTheirMetrics()
+    {
+        var nodes = await UnpackAsync("embedded-nodes.tgz");
+
+        await HoldsAllAsync(nodes);
+
+        // Only the node that leads has those of the controller.
+        var pages = await Task.WhenAll(admins.Select(admin => stage.Http.GetStringAsync($"http://{admin}/metrics")));
+        var metrics = pages.SelectMany(page => page.Split('\n'));
+        File.ReadLines(ClubProgram.Released("metrics.txt")).Select(metric => $"# TYPE {metric}").Except(metrics).ShouldBeEmpty();
+    }
+
+    [InstalledFact("gcc", "initdb", "psql")]
+    public async Task Database_OfTheRelease_OpensWhole()
+    {
+        await using var database = new Postgres();
+        await database.InitializeAsync();
+        await ChildProcess.RunAsync(
+            InstalledFactAttribute.Find("psql")!,
+            ["-h", "127.0.0.1", "-p", $"{database.Port}", "-U", "postgres", "-Xq", "-v", "ON_ERROR_STOP=1", "-f", await UnzipAsync("postgres.sql")]);
+
+        await HoldsAllAsync(await UnpackAsync("postgres-nodes.tgz"), $"--database={database.Connection}");
+    }
+
+    [InstalledFact("gcc")]
+    public async Task Backup_OfTheRelease_IsRestoredWhole()
+    {
+        var nodes = new NodeSet(stage, 1) { Environment = clock };
+        await DivvyAsync(
+            "store", "restore", await UnzipAsync("backup.db"), "--name", "one", "--peers", $"one=http://127.0.0.1:{nodes.Ports[0]}",
+            "--data-dir", nodes.Directory(0));
+
+        await HoldsAllAsync(nodes, "--Divvy:Node:Name=one");
+    }
+
+    [InstalledFact("gcc")]
+    public async Task Export_OfTheRelease_IsImportedWhole()
+    {
+        var nodes = new NodeSet(stage, 1) { Environment = clock };
+        await new ClubClient(stage, nodes).StartAllAsync(program.Current, _ => [$"--Divvy:Node:Admin={admins[0]}", "--Divvy:Entities:IsPaused=true"]);
+        await DivvyAsync("values", "import", await UnzipAsync("export.jsonl"), "-n", "club", "--server", admins[0]);
+        nodes[0].Terminate();
+        await nodes[0].WaitForExitAsync();
+
+        await HoldsAllAsync(nodes);
+    }
+
+    private async Task HoldsAllAsync(NodeSet nodes, params string[] arguments)
+    {
+        var club = new ClubClient(stage, nodes);
+        await club.StartAllAsync(program.Current, node => [.. arguments, $"--Divvy:Node:Admin={admins[node]}"]);
+        using (var response = await stage.Http.GetAsync($"{nodes.Urls[0]}/ready"))
+            response.Headers.Date!.Value.Date.ShouldBe(today.Date, "the clock is not shifted");
+        foreach (var (number, member) in members.Index())
+        {
+            await stage.UntilAsync(
+                $"the messages and the timer of {member}",
+                async () => await club.ShowAsync(number, member) is { Reminded: > 0, Gifts.Length: >= 2 });
+        }
+
+        foreach (var (number, member) in members.Index())
+        {
+            var amount = number + 5;
+            var giver = members[(number + members.Length - 1) % members.Length];
+            (await club.PayAsync(number + 1, member, amount, $"pay-{number}")).ShouldBe(amount, $"the repeated payment of {member}");
+            (await club.EventsAsync(number, member, 2)).ShouldBe([new(1, $"joined {number}"), new(2, $"paid {amount}")]);
+            var card = await club.ShowAsync(number, member);
+            (card.Number, card.Paid, card.Reminded).ShouldBe((number, amount, 1), member);
+            card.Gifts.ShouldBe([$"first of {giver}", $"second of {giver}"]);
+            (await club.NoteAsync(number, member)).ShouldBe(2, member);
+        }
+
+        (await club.ListAsync(0)).ShouldBe(members, ignoreOrder: true);
+        var parked = await DivvyAsync("entities", "parked", "-n", "club", "--server", admins[0]);
+        parked.Count(line => line.Contains("This message is parked.")).ShouldBe(3, string.Join('\n', parked));
+    }
+
+    private async Task<IReadOnlyList<string>> DivvyAsync(params string[] arguments)
+    {
+        var command = stage.Start(Stage.Divvy, arguments, clock);
+        (await command.WaitForExitAsync(Stage.Patience)).ShouldBe(0, command.Tail());
+        return command.Lines;
+    }
+
+    /// <summary>The nodes have the ports that the directories were written with.</summary>
+    private async Task<NodeSet> UnpackAsync(string archive)
+    {
+        var data = Directory.CreateDirectory(stage.Folder.File("data")).FullName;
+        await ChildProcess.RunAsync("tar", ["xzf", ClubProgram.Released(archive), "-C", data, "--strip-components=2"]);
+        return new NodeSet(stage, 3) { Ports = [7400, 7401, 7402], Environment = clock };
+    }
+
+    private async Task<string> UnzipAsync(string name)
+    {
+        await using var unzipped = new GZipStream(File.OpenRead(ClubProgram.Released($"{name}.gz")), CompressionMode.Decompress);
+        await using var file = File.Create(stage.Folder.File(name));
+        await unzipped.CopyToAsync(file);
+        return file.Name;
+    }
+}

@@ -1,4 +1,5 @@
 using System.Text;
+using Divvy.Client.Calls;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Google.Protobuf;
@@ -102,9 +103,13 @@ public sealed class EntityTurn
     {
         try
         {
-            return index < Source.Invocation.Arguments.Count
-                ? Context.Serializer.Read<T>(Source.Invocation.Arguments[index].Span)
-                : throw new InvalidDataException("It is missing. Give a parameter that you add a default value.");
+            if (index >= Source.Invocation.Arguments.Count)
+                throw new InvalidDataException("It is missing. Give a parameter that you add a default value.");
+            var bytes = Source.Invocation.Arguments[index].Span;
+            var value = Context.Serializer.Read<T>(bytes);
+            return (Context.Serializer as JsonCallSerializer)?.FindUnknownMember<T>(bytes) is { } member
+                ? throw new InvalidDataException($"The owner's version does not know its member '{member}'.")
+                : value;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

@@ -61,7 +61,11 @@ public abstract class Entity<TState> : Entity
 
     internal override Entity NewStateHolder() => new StateHolder();
 
-    internal override void TakeStateOf(Entity other) => state = ((Entity<TState>)other).state;
+    internal override void TakeStateOf(Entity other)
+    {
+        state = ((Entity<TState>)other).state;
+        KeptMembers.Continue(this, other);
+    }
 
     private sealed class StateHolder : Entity<TState>;
 }

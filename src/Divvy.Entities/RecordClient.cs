@@ -18,6 +18,10 @@ internal sealed class RecordClient(EntityTransport transport, string key)
     public ByteString ProposedId => field ??= ByteString.CopyFrom(ValueNames.Digest(Encoding.UTF8.GetBytes(
         $"{key}/{Attempt}/{transport.Dice.NextInt64()}")));
 
+    /// <summary>The record has missed an update, because its shard has moved to an instance of an older version.
+    /// </summary>
+    public bool IsOutdated { get; private set; }
+
     /// <summary>The size limit of a page or part. Known after <see cref="BeginAsync"/>.</summary>
     public int MaxPartBytes { get; private set; } = ushort.MaxValue;
 
@@ -48,10 +52,10 @@ internal sealed class RecordClient(EntityTransport transport, string key)
     }
 
     /// <exception cref="EntityException">It failed, or another attempt has the record.</exception>
-    public Task UpdateAsync(RecordUpdate update)
+    public async Task UpdateAsync(RecordUpdate update)
     {
         update.Number = ++updates;
-        return SendAsync(key, new() { Update = update });
+        IsOutdated |= await SendAsync(key, new() { Update = update }).ConfigureAwait(false) is null;
     }
 
     /// <summary>Prepares a response for the record. A large one is stored in parts with keys of their own, so that it

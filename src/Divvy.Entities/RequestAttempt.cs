@@ -178,6 +178,8 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
     /// <param name="kept">The numbers of the calls that are in flight, or that a later attempt may send again.</param>
     private void ReturnSlots(HashSet<long> kept)
     {
+        if (record!.IsOutdated)
+            return;
         lock (slots)
         {
             foreach (var held in slots.Where(held => !kept.Contains(held.Intent.Number)))

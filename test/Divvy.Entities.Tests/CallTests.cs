@@ -172,6 +172,8 @@ public sealed class CallTests
     [InlineData("The owner's version of Probe.Cancel takes 2 arguments", "Cancel", "\"name\"", "\"step\"", "\"the caller has added one\"")]
     [InlineData("The argument 'item' cannot be read. It is missing", "Append")]
     [InlineData("The argument 'item' cannot be read", "Append", "7")]
+    [InlineData("The argument 'state' cannot be read. The owner's version does not know its member 'currency'", "Replace", """{"items":[],"currency":"JPY"}""")]
+    [InlineData("Done", "Replace", """{"items":[],"currency":null}""")]
     [InlineData("The owner's version of Probe has no method Gone", "Gone")]
     public async Task Call_OfAnotherVersion_RunsOrNamesTheDifference(string expected, string method, params string[] arguments)
     {

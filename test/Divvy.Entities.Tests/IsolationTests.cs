@@ -66,6 +66,22 @@ public sealed class IsolationTests
     }
 
     [Fact]
+    public async Task State_OfAClassWithAnObjectForEachTurn_KeepsItsUnknownMembersUntilItIsCleared()
+    {
+        await using var world = await World.StartAsync(1);
+        await world.WriteAsync("k", nameof(Probe), new("""{"items":[],"tier":"gold"}"""u8.ToArray(), 0));
+
+        await world["k"].AppendAsync("a");
+        await world["k"].AppendAsync("b");
+        Stored().ShouldBe("""{"items":["a","b"],"tier":"gold"}""");
+        await world["k"].RestartAsync("c");
+
+        Stored().ShouldBe("""{"items":["c"]}""");
+
+        string Stored() => System.Text.Encoding.UTF8.GetString(world.ShardsOf("k").Require(Core.Keys.KeyHash.Of("k")).Read(new("k", nameof(Probe)))!.Bytes);
+    }
+
+    [Fact]
     public async Task Object_WithOnlySingletons_IsKeptBetweenTurns()
     {
         await using var world = await World.StartAsync(1, more: services => services.AddEntity<Kept>());

@@ -31,5 +31,5 @@ internal static class Bookkeeping
 
     private static bool IsKind(ReadOnlySpan<char> kind) => kind
         is "slot" or "reply" or "once" or "timer" or "out" or "from" or "parked" or "retry" or "event" or "last"
-        or "request" or "step" or "body" or "run";
+        or "request" or "step" or "body" or "run" or "draft";
 }

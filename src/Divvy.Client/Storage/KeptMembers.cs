@@ -51,6 +51,15 @@ internal static class KeptMembers
             merges.Remove(holder);
     }
 
+    /// <summary>Lets a holder continue with the value of another one.</summary>
+    public static void Continue(object holder, object former)
+    {
+        if (isUsed && merges.TryGetValue(former, out var merge))
+            merges.AddOrUpdate(holder, merge);
+        else
+            Forget(holder);
+    }
+
     /// <summary>Drops the unknown members, because the holder's value is deleted.</summary>
     public static void Forget(object holder)
     {

@@ -31,6 +31,14 @@ public sealed class Probe(Script script, EntityClient entities, Scoped scoped) :
 
     public void Pay(int amount, string currency = "EUR") => State.Items.Add($"{amount} {currency}");
 
+    public void Replace(ProbeState state) => State = state;
+
+    public void Restart(string item)
+    {
+        ClearState();
+        State.Items.Add(item);
+    }
+
     public async Task Flush(string change)
     {
         if (change == "state")

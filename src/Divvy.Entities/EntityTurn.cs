@@ -65,6 +65,9 @@ public sealed class EntityTurn
 
     internal bool HasTimedOut { get; set; }
 
+    /// <summary>It only reads, but has to store the draft of a new state.</summary>
+    internal bool HasDraft { get; set; }
+
     /// <summary>Nobody wants its result any more, so its failure is not the method's.</summary>
     internal bool IsCalledOff => Caller.HasLostShard || (Source.IsCall && Caller.HasCancelled);
 

@@ -72,6 +72,25 @@ public sealed class TurnTests
     }
 
     [Fact]
+    public async Task Read_BehindAWriteThatAFullStoreRejects_Succeeds()
+    {
+        await using var world = await World.StartAsync(1);
+        await world["k"].AppendAsync("kept");
+
+        for (var round = 0; round < 20; round++)
+        {
+            world.Cluster.FailNextWrite(ShardStoreFailure.Full);
+            var held = world.Script.Hold("lost");
+            var write = world["k"].AppendAsync("lost");
+            var read = world["k"].ItemsAsync();
+            held.SetResult();
+
+            (await read).ShouldBe(["kept"]);
+            await Should.ThrowAsync<EntityException>(write);
+        }
+    }
+
+    [Fact]
     public async Task Repair_DuringATurn_IsNotOverwritten()
     {
         await using var world = await World.StartAsync();

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Security.Claims;
 using System.Text;
-using Divvy.Entities;
 using Divvy.Entities.Http;
 using Divvy.Simulation.Nodes;
 using Microsoft.AspNetCore.Http;

@@ -43,6 +43,7 @@ internal static class StateDraft
         var key = turn.KeyOf(ValueNames.Draft);
         var expiresMs = turn.Context.ExpiryAfter(lastsAfterRead, turn.Key);
         StoredValue? draft = null;
+        turn.HasDraft = true;
         var batch = turn.Shard.Write(turn.Key, transaction =>
         {
             var found = transaction.Find(key);

@@ -27,9 +27,18 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
     public async ValueTask<EntityReply> RunAsync(EntityTurn turn, CancellationToken cancellationToken)
     {
         var reply = await StartAsync(turn, cancellationToken).ConfigureAwait(false);
-        if (turn.Dependency is { } batch)
-            await shard.ConfirmAsync(batch, turn.Key, cancellationToken).ConfigureAwait(false);
-        return reply;
+        try
+        {
+            if (turn.Dependency is { } batch)
+                await shard.ConfirmAsync(batch, turn.Key, cancellationToken).ConfigureAwait(false);
+            return reply;
+        }
+        catch (ShardStoreException full)
+            when (full.Failure == ShardStoreFailure.Full && turn is { IsReadOnly: true, HasDraft: false })
+        {
+            // The read needs no space. It may have seen a write that was rejected, so it runs again.
+            return EntityReply.Failed(Outcome.Retry, full.Message);
+        }
     }
 
     /// <summary>Runs a turn. Its reply counts only once <see cref="EntityTurn.Dependency"/> is stored.</summary>

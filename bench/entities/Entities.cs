@@ -22,7 +22,15 @@ public sealed class Order(EntityClient entities) : Entity<bool>
 {
     public void Confirm(int ms) => Send<Mailer>("mail").Mail(Key, ms);
 
-    public Task<long> Count() => entities.Get<Counter>($"of {Key}").AddAsync();
+    /// <summary>Changes only another entity.</summary>
+    public Task<long> Relay() => entities.Get<Counter>($"of {Key}").AddAsync();
+
+    /// <summary>Changes this entity and another one.</summary>
+    public Task<long> Transfer()
+    {
+        State = !State;
+        return Relay();
+    }
 
     public async Task<bool> Place(string wallet, int price)
     {

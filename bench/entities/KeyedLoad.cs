@@ -7,7 +7,7 @@ namespace Shop;
 /// to other entities.</summary>
 internal static class KeyedLoad
 {
-    private const int MaxInFlight = 256;
+    private const int MaxInFlight = 768;
 
     public static async Task RunAsync(int rate, int seconds, string[] urls)
     {
@@ -19,6 +19,8 @@ internal static class KeyedLoad
         {
             while (watch.Elapsed.TotalSeconds * rate < sent)
                 await Task.Delay(5);
+            if (sent > 0 && sent % (rate * 60) == 0)
+                Console.WriteLine($"{sent} sent after {watch.Elapsed.TotalSeconds:0} s");
             await inFlight.WaitAsync();
             _ = SendAsync("keyed", "hot", sent);
             if (sent % 50 != 0)

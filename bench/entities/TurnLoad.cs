@@ -17,7 +17,8 @@ internal static class TurnLoad
         {
             "writes" => key => entities.Get<Counter>(key).AddAsync(),
             "reads" => key => entities.Get<Cart>(key).CountAsync(),
-            _ => key => entities.Get<Order>(key).CountAsync(),
+            "transfers" => key => entities.Get<Order>(key).TransferAsync(),
+            _ => key => entities.Get<Order>(key).RelayAsync(),
         };
         var watch = Stopwatch.StartNew();
         var counts = await Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => Task.Run(async () =>

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 """Measures entities in a shop that is built from packages, on three nodes with the embedded store.
 
-usage: bench/entities/run.py build [FEED [RELEASED_FEED]]   packs this checkout and commit 16519ce7, unless their packages are given
-       bench/entities/run.py turns [ROUNDS [SECONDS]]       calls per second without a key, beside the release
-       bench/entities/run.py backlog [SENDERS [MS]]         one slow receiver, whose owner is stopped halfway
-       bench/entities/run.py keyed [RATE [SECONDS [NODES]]] requests with new idempotency keys to one entity
-       bench/entities/run.py crash [ORDERS]                 two tenants repeat their orders while a node is killed
+usage: bench/entities/run.py build [FEED [RELEASED_FEED]]     packs this checkout and commit 16519ce7, unless their packages are given
+       bench/entities/run.py turns [ROUNDS [SECONDS [NODES]]] calls per second without a key, beside the release
+       bench/entities/run.py backlog [SENDERS [MS]]           one slow receiver, whose owner is stopped halfway
+       bench/entities/run.py keyed [RATE [SECONDS [NODES]]]   requests with new idempotency keys to one entity
+       bench/entities/run.py crash [ORDERS]                   two tenants repeat their orders while a node is killed
 
 Further settings come from the environment, such as Divvy__Entities__MaxIdempotencyBytes. Run nothing else meanwhile.
 """
@@ -82,21 +82,24 @@ def cluster(version="current", count=3):
                 node.process.wait()
 
 
-def turns(rounds=3, seconds=5):
-    loads = [("writes", 1000), ("writes", 1), ("reads", 1000), ("calls", 1000)]
-    rates = {}
-    for round in range(rounds):
-        for version in ("released", "current")[::1 if round % 2 else -1]:
-            with cluster(version) as nodes:
-                run = lambda kind, keys: nodes[0].ask(f"/turns?kind={kind}&keys={keys}&seconds={seconds}", "POST")
-                rates.setdefault(("writes", 1000, "cold"), {}).setdefault(version, []).append(run(*loads[0]))
-                for load in loads * 2:
-                    run(*load)
-                for load in loads:
-                    rates.setdefault((*load, "warm"), {}).setdefault(version, []).append(run(*load))
-    for (kind, keys, warmth), rate in rates.items():
-        ratio = statistics.median(rate["current"]) / statistics.median(rate["released"])
-        print(f"{kind} on {keys} keys, {warmth}: {ratio:.2f} x {RELEASE}  {rate}")
+def turns(rounds=9, seconds=2, count=3):
+    """Both versions stay up, and take turns under each load. So a slow minute of the machine affects them alike."""
+    with cluster("released", count) as released, cluster("current", count) as current:
+        def compare(kind, keys, warmth, rounds, seconds):
+            pairs = []
+            for round in range(rounds):
+                order = 1 if round % 2 else -1
+                rates = [nodes[0].ask(f"/turns?kind={kind}&keys={keys}&seconds={seconds}", "POST") for nodes in (released, current)[::order]]
+                pairs.append(rates[::order])
+            ratios = sorted(new / old for old, new in pairs)
+            old, new = map(statistics.median, zip(*pairs))
+            print(f"{kind} on {keys} keys, {warmth}: {new:.0f} against {old:.0f} per second; ratio {statistics.median(ratios):.2f}"
+                  f" ({ratios[0]:.2f} to {ratios[-1]:.2f})", flush=True)
+
+        compare("writes", 1000, "cold", 1, 10)
+        for kind, keys in ("writes", 1000), ("writes", 1), ("reads", 1000), ("transfers", 1000), ("relays", 1000):
+            compare(kind, keys, "warming up", 1, 15 if (kind, keys) == ("writes", 1000) else 5)
+            compare(kind, keys, "warm", rounds, seconds)
 
 
 def backlog(senders=10_000, ms=20):

@@ -38,6 +38,9 @@ internal sealed class ClusterServer : IAsyncDisposable
     /// <summary>Replaces the database of an application that has one.</summary>
     public InMemoryEngine Database { get; }
 
+    /// <summary>Writes to the embedded store wait for this task.</summary>
+    public Task WritesMayContinue { get; set; } = Task.CompletedTask;
+
     public StoreSnapshot State => server.Coordination.Mirror.Current;
 
     public IRpcChannel Connect() => new InProcessChannel(services);
@@ -123,10 +126,13 @@ internal sealed class ClusterServer : IAsyncDisposable
         }
     }
 
-    // A write without changes is part of loading a shard.
-    private async ValueTask<WriteValuesResponse> WriteAsync(WriteValuesRequest request, RpcServerContext context) =>
-        request.Changes.Count > 0 && writeFailures.TryDequeue(out var failure)
-            ? throw failure
-            : await direct.UnaryAsync(ValueMethods.Write, request, null, context.CancellationToken)
-                .ConfigureAwait(false);
+    private async ValueTask<WriteValuesResponse> WriteAsync(WriteValuesRequest request, RpcServerContext context)
+    {
+        await WritesMayContinue.ConfigureAwait(false);
+        // A write without changes is part of loading a shard.
+        if (request.Changes.Count > 0 && writeFailures.TryDequeue(out var failure))
+            throw failure;
+        return await direct.UnaryAsync(ValueMethods.Write, request, null, context.CancellationToken)
+            .ConfigureAwait(false);
+    }
 }

@@ -76,18 +76,21 @@ public sealed class TurnTests
     {
         await using var world = await World.StartAsync(1);
         await world["k"].AppendAsync("kept");
+        await world.Cluster.WaitForEntitiesAsync();
+        var writes = new TaskCompletionSource();
+        world.Cluster.Server.WritesMayContinue = writes.Task;
+        world.Cluster.FailNextWrite(ShardStoreFailure.Full);
+        var write = world["k"].AppendAsync("lost");
+        await world.EnteredAsync("lost");
 
-        for (var round = 0; round < 20; round++)
-        {
-            world.Cluster.FailNextWrite(ShardStoreFailure.Full);
-            var held = world.Script.Hold("lost");
-            var write = world["k"].AppendAsync("lost");
-            var read = world["k"].ItemsAsync();
-            held.SetResult();
+        var read = world["k"].LookAsync("look");
+        await world.EnteredAsync("look");
+        writes.SetResult();
 
-            (await read).ShouldBe(["kept"]);
-            await Should.ThrowAsync<EntityException>(write);
-        }
+        await read;
+        world.Script.RunsOf("look").ShouldBe(2);
+        (await Should.ThrowAsync<EntityException>(write)).Failure.ShouldBe(EntityFailure.Full);
+        (await world["k"].ItemsAsync()).ShouldBe(["kept"]);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Text.Json.Nodes;
 using Divvy.TestKit;
 using Divvy.TestKit.Databases;
 
@@ -39,10 +40,10 @@ public sealed class ClubDataTests(ClubProgram program) : IAsyncLifetime
 
         await HoldsAllAsync(nodes);
 
-        // Only the node that leads has those of the controller.
-        var pages = await Task.WhenAll(admins.Select(admin => stage.Http.GetStringAsync($"http://{admin}/metrics")));
-        var metrics = pages.SelectMany(page => page.Split('\n'));
-        File.ReadLines(ClubProgram.Released("metrics.txt")).Select(metric => $"# TYPE {metric}").Except(metrics).ShouldBeEmpty();
+        // The metrics of moves exist only after the first one.
+        await DrainAnOwnerAsync();
+        await stage.UntilAsync("the end of a move", async () => (await MetricsAsync()).Contains("# TYPE divvy_move_duration_seconds histogram"));
+        File.ReadLines(ClubProgram.Released("metrics.txt")).Select(metric => $"# TYPE {metric}").Except(await MetricsAsync()).ShouldBeEmpty();
     }
 
     [InstalledFact("gcc", "initdb", "psql")]
@@ -78,6 +79,22 @@ public sealed class ClubDataTests(ClubProgram program) : IAsyncLifetime
         await nodes[0].WaitForExitAsync();
 
         await HoldsAllAsync(nodes);
+    }
+
+    private async Task DrainAnOwnerAsync()
+    {
+        var url = $"http://{admins[0]}/api/v1/namespaces/club/instances";
+        var instances = JsonNode.Parse(await stage.Http.GetStringAsync(url))!.AsArray();
+        var owner = instances.Where(instance => (bool)instance!["live"]!).MaxBy(instance => (int)instance!["shards"]!)!;
+        using var response = await stage.Http.PostAsync($"{url}/{owner["id"]}/drain", null);
+        response.EnsureSuccessStatusCode();
+    }
+
+    /// <summary>Only the node that leads has those of the controller.</summary>
+    private async Task<string[]> MetricsAsync()
+    {
+        var pages = await Task.WhenAll(admins.Select(admin => stage.Http.GetStringAsync($"http://{admin}/metrics")));
+        return [.. pages.SelectMany(page => page.Split('\n'))];
     }
 
     private async Task HoldsAllAsync(NodeSet nodes, params string[] arguments)

@@ -45,7 +45,9 @@ public sealed class StreamWorker : ILeaseHolder, IAsyncDisposable
         ArgumentNullException.ThrowIfNull(options);
         OptionErrors.ThrowIfAny(StreamConsumerOptionsValidator.Errors(options));
         (this.options, this.leases, this.kinesis) = (options, leases, kinesis);
-        (this.processors, this.time, this.logger) = (processors, time, logger.Escaped());
+        this.processors = processors;
+        this.time = time;
+        this.logger = logger.Escaped();
         gate = new(options.MaxBufferedBytes, options.GetRecordsLimit, options.MaxReadsAtOnce);
         if (options.FanOutConsumer is { } name)
             fanOut = new(name, kinesis, time, ReportMissing);

@@ -13,8 +13,10 @@ public sealed class LeaderLossTests
     private static readonly RpcCallOptions needsLeader =
         new() { Metadata = RpcMetadata.Empty.With("hasleader", "true"), Timeout = TimeSpan.FromSeconds(30) };
 
+    /// <summary>Under the test runner's synchronization context, a handler would continue on another thread, and could
+    /// read the clock after the test has advanced it.</summary>
     [Fact]
-    public async Task WithoutLeader_PatientCalls_FailAfterSevenSecondsAsEtcds()
+    public Task WithoutLeader_PatientCalls_FailAfterSevenSecondsAsEtcds() => Task.Run(async () =>
     {
         await using var store = new ClockedStore(new());
         var api = store.Client;
@@ -31,7 +33,7 @@ public sealed class LeaderLossTests
         await put.ShouldBeRefusedAsync(RpcStatusCode.DeadlineExceeded, "context deadline exceeded");
         await taken.ShouldBeRefusedAsync(RpcStatusCode.Unavailable, "etcdserver: request timed out");
         await range.ShouldBeRefusedAsync(RpcStatusCode.Unavailable, "etcdserver: request timed out");
-    }
+    });
 
     [Fact]
     public async Task LeaderStops_WatchesThatNeedALeader_SurviveOrResume()

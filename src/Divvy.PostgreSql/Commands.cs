@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Divvy.PostgreSql;
 
-/// <summary>Runs one statement as its own transaction.</summary>
+/// <summary>Runs statements, with one transaction for each call.</summary>
 internal static class Commands
 {
     private const int TimeoutSeconds = 10;
@@ -27,6 +27,15 @@ internal static class Commands
             await reader.NextResultAsync().ConfigureAwait(false);
             return rows;
         }
+    }
+
+    /// <summary>Sends the statements as one batch.</summary>
+    public static async Task RunTransactionAsync(this NpgsqlConnection connection, IEnumerable<string> statements)
+    {
+        using var batch = connection.CreateBatch();
+        foreach (var statement in statements)
+            batch.BatchCommands.Add(new NpgsqlBatchCommand(statement));
+        await batch.ExecuteNonQueryAsync().ConfigureAwait(false);
     }
 
     /// <summary>Calls a function that writes, and returns its array.</summary>

@@ -37,28 +37,20 @@ internal sealed partial class SchemaInstaller(Statements sql, ILogger logger)
         foreach (var table in PostgreSqlSchema.WrittenTables)
         {
             var name = $"{sql.Schema}.{table}";
-            await RunAsync(
-                connection,
-                [
-                    $"INSERT INTO {name} SELECT * FROM {name} WHERE false",
-                    $"UPDATE {name} SET namespace = namespace WHERE false",
-                    $"DELETE FROM {name} WHERE false",
-                ]).ConfigureAwait(false);
+            await connection.RunTransactionAsync(
+            [
+                $"INSERT INTO {name} SELECT * FROM {name} WHERE false",
+                $"UPDATE {name} SET namespace = namespace WHERE false",
+                $"DELETE FROM {name} WHERE false",
+            ]).ConfigureAwait(false);
         }
+
+        await new PrimaryKeyReplacement(sql, logger).RunAsync(connection).ConfigureAwait(false);
     }
 
     private static bool IsDuplicate(PostgresException failure) => failure.SqlState
         is PostgresErrorCodes.UniqueViolation or PostgresErrorCodes.DuplicateSchema or PostgresErrorCodes.DuplicateTable
         or PostgresErrorCodes.DuplicateObject or PostgresErrorCodes.SerializationFailure;
-
-    /// <summary>A batch is one transaction.</summary>
-    private static async Task RunAsync(NpgsqlConnection connection, IEnumerable<string> statements)
-    {
-        using var batch = connection.CreateBatch();
-        foreach (var statement in statements)
-            batch.BatchCommands.Add(new NpgsqlBatchCommand(statement));
-        await batch.ExecuteNonQueryAsync().ConfigureAwait(false);
-    }
 
     private static ShardStoreException WrongEncoding(string? encoding) => new(
         ShardStoreFailure.Refused,
@@ -112,7 +104,7 @@ internal sealed partial class SchemaInstaller(Statements sql, ILogger logger)
         {
             try
             {
-                await RunAsync(connection, [.. first, .. PostgreSqlSchema.Migration((int)next, sql.Schema)])
+                await connection.RunTransactionAsync([.. first, .. PostgreSqlSchema.Migration((int)next, sql.Schema)])
                     .ConfigureAwait(false);
             }
             catch (PostgresException denied)

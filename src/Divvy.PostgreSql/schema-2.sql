@@ -89,7 +89,7 @@ $$;
 -- While a snapshot is open, PostgreSQL keeps every version of a row, and a lookup visits them from the oldest to the
 -- newest. So the next two functions read the indexes backwards, which deduplication would undo. A unique index also
 -- visits all versions before it accepts another one. Rows are unique without it, because a writer holds the lock of its
--- fence. A schema that is in use keeps its primary keys, because replacing them here would block its writes.
+-- fence. A schema that is in use keeps its primary keys for now, because its running commits need them.
 DO $$
 BEGIN
     IF EXISTS (SELECT FROM {schema}.namespaces) THEN

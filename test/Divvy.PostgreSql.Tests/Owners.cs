@@ -6,6 +6,7 @@ using Divvy.Rpc;
 using Divvy.Rpc.InProcess;
 using Divvy.TestKit;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace Divvy.PostgreSql.Tests;
 
@@ -13,6 +14,8 @@ namespace Divvy.PostgreSql.Tests;
 internal sealed class Owners : DisposableGroup
 {
     public CollectedLog Log { get; } = new();
+
+    public CollectedLog EngineLog { get; } = new();
 
     /// <summary>What loads have reported last.</summary>
     public string? Progress { get; private set; }
@@ -27,8 +30,11 @@ internal sealed class Owners : DisposableGroup
         return failure;
     }
 
-    public PostgreSqlEngine Connect(string connection, string schema) =>
-        Own(PostgreSqlEngineFactory.Create(new ServiceCollection().BuildServiceProvider(), connection, schema));
+    public PostgreSqlEngine Connect(string connection, string schema)
+    {
+        var services = new ServiceCollection().AddLogging(logging => logging.AddProvider(EngineLog));
+        return Own(PostgreSqlEngineFactory.Create(services.BuildServiceProvider(), connection, schema));
+    }
 
     public OpenShards Instance(IStateEngine engine, ShardStoreOptions? options = null, TimeProvider? time = null) => Own(new OpenShards(
         new ServerChannels([new InProcessChannel(new RpcServices())]), options ?? new(), time ?? TimeProvider.System, Log, engine));

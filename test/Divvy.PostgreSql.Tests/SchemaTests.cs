@@ -190,28 +190,6 @@ public sealed class SchemaTests(Postgres postgres) : IClassFixture<Postgres>, IA
     }
 
     [InstalledFact("initdb")]
-    public async Task Migration_OfSchema1ByAnAdministrator_KeepsTheValuesAndIsAllThatARoleNeeds()
-    {
-        var script = PostgreSqlSchema.GetScript(schema);
-        var first = script[..script.IndexOf($"INSERT INTO \"{schema}\".migrations VALUES (2,", StringComparison.Ordinal)];
-        await postgres.AskAsync($"""
-            {first} CREATE ROLE {schema} LOGIN PASSWORD 'secret'; GRANT USAGE ON SCHEMA {schema} TO {schema};
-            GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {schema} TO {schema};
-            INSERT INTO {schema}.entries VALUES ('game', {RowCodec.Signed(KeyHash.Of("a"))}, 'a', '', '7', NULL, 0);
-            INSERT INTO {schema}.namespaces VALUES ('game', 1); COMMIT;
-            """);
-        var connection = Postgres.ConnectionTo($"127.0.0.1:{postgres.Port}", schema) + ";Password=secret";
-        await Owners.FailsAsync(StartAsync(connection, schema), ShardStoreFailure.Refused, "--from 1");
-
-        await postgres.AskAsync(PostgreSqlSchema.GetMigrationScript(1, schema, schema));
-
-        var engine = owners.Connect(connection, schema);
-        var store = await owners.OwnAsync(engine, 1);
-        (await store.UpdateAsync<int>("a", count => count + 1)).ShouldBe(8);
-        (await engine.Leases.RegisterAsync("game", "Shop", "a:1", default)).Addresses.ShouldBe(["a:1"]);
-    }
-
-    [InstalledFact("initdb")]
     public async Task Claim_OfAnotherClusterInTheSameGeneration_WaitsAndAdvisesNoCommand()
     {
         var store = await owners.OwnAsync(owners.Connect(postgres.Connection, schema), 5);

@@ -108,6 +108,40 @@ public sealed class CallTests
     }
 
     [Fact]
+    public async Task CallOfATurn_ArrivingAgainOrLate_IsStoppedByItsNamedReceiptAlone()
+    {
+        await using var world = await World.StartAsync();
+        await world["k"].AskAsync("other", "x");
+        var first = Receipt.Parser.ParseFrom((await world.ValuesAsync("other", ValueNames.Once)).Values.Single().Bytes);
+        var call = new Call { Invocation = InvocationOf("Append", "\"x\""), Page = "page", Number = 1, Once = first.Once };
+        Task<EntityReply> RepeatAsync() =>
+            world.ClientFor("other").Transport.SendAsync("other", new() { Type = nameof(Probe), Call = call }, default).AsTask();
+
+        (await RepeatAsync()).Result.ShouldBe(first.Reply.Result);
+        await world["k"].AskAsync("other", "y");
+        (await RepeatAsync()).Error.ShouldContain("A later call");
+
+        (await world["other"].ItemsAsync()).ShouldBe(["x", "y"]);
+        (await world.ValuesAsync("other", ValueNames.Slot)).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(0, EntityRequest.CurrentProtocol)]
+    [InlineData(1, 0)]
+    public async Task CallOfATurn_WithoutASequenceOrBesideAnOlderInstance_KeepsTheReceiptOfItsSlot(long sequence, int protocolSeen)
+    {
+        await using var world = await World.StartAsync();
+        var transport = world.Cluster.OwnerOf("k").Services.GetRequiredService<EntityClient>().Transport;
+        transport.OlderInstances.Observe(protocolSeen);
+        var once = new Once { Name = "lane", Id = "turn", Sequence = sequence };
+        var call = new Call { Invocation = InvocationOf("Append", "\"x\""), Page = "page", Number = 1, Once = once };
+
+        await transport.SendAsync("k", new() { Type = nameof(Probe), Call = call }, default);
+
+        (await world.ValuesAsync("k", ValueNames.Slot)).ShouldHaveSingleItem();
+    }
+
+    [Fact]
     public async Task ShardStore_GivenTheNameOfAnEntitysValue_RejectsIt()
     {
         await using var world = await World.StartAsync();
@@ -211,10 +245,12 @@ public sealed class CallTests
         (await world.ValuesAsync("k", ValueNames.Slot)).Count.ShouldBe(1);
     }
 
+    private static Invocation InvocationOf(string method, params string[] arguments) =>
+        new() { Method = method, Arguments = { arguments.Select(one => ByteString.CopyFrom(one, Encoding.UTF8)) } };
+
     private static async Task<EntityReply> SendAsync(World world, int number, bool isRetry, string method, params string[] arguments)
     {
-        var invocation = new Invocation { Method = method, Arguments = { arguments.Select(one => ByteString.CopyFrom(one, Encoding.UTF8)) } };
-        var call = new Call { Invocation = invocation, Page = "page", Number = number };
+        var call = new Call { Invocation = InvocationOf(method, arguments), Page = "page", Number = number };
         return await world.ClientFor("k").Transport.SendAsync("k", new() { Type = nameof(Probe), IsRetry = isRetry, Call = call }, default);
     }
 }

@@ -8,7 +8,7 @@ namespace Divvy.Entities.Turns;
 /// <remarks><para>A call that changes something stores its reply as the receipt of its slot. One that changes nothing
 /// needs a receipt only if it is a retry: its first attempt could still arrive, and take effect after its caller was
 /// told otherwise.</para>
-/// <para>A call that another process can make again has a name (<see cref="Once"/>), and a second receipt under that
+/// <para>A call that another process can make again has a name (<see cref="Once"/>), and a receipt under that
 /// name. If a turn that can run again at any time has made it, that receipt has no expiry. A <see cref="Mark"/> then
 /// has the owner ask the caller whether it is still needed.</para></remarks>
 internal sealed class CallSource(EntityRequest request) : ITurnSource
@@ -17,7 +17,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     private StateKey pageKey;
     private byte[] page = [];
 
-    /// <summary>The name of the second receipt; null: the call has no name.</summary>
+    /// <summary>The name of its receipt; null: the call has no name.</summary>
     private string? receiptName;
 
     public Invocation Invocation => call.Invocation;
@@ -77,6 +77,8 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     {
         if (call.Once is { } once)
             AddReceipt(turn, once, reply);
+        if (reply.IsDone && IsOrderedByItsLane(turn))
+            return;
         // A caller that has stopped waiting may be sending a retry, which would run the method again.
         var isRetried = request.IsRetry || (turn.Calls is not null && turn.Caller.Token.IsCancellationRequested);
         if (turn.Staged is null && !isRetried)
@@ -127,6 +129,12 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         receiptName = ownName;
         return own;
     }
+
+    /// <summary>Whether the named receipt alone stops every other attempt: it lasts as long as that of a slot, and only
+    /// a later call of its lane replaces it. An older owner does not compare sequences, and needs the slot.</summary>
+    private bool IsOrderedByItsLane(EntityTurn turn) =>
+        call.Once is { Sequence: > 0, IsLasting: false, IsOptional: false }
+        && !turn.Context.Transport.OlderInstances.MayBePresent;
 
     /// <summary>Null: the receipt is kept until its caller no longer needs it.</summary>
     private TimeSpan? ReceiptLife(EntityOptions options) => call.Once switch

@@ -87,13 +87,24 @@ def cluster(version="current", count=3, arguments=()):
                 node.process.wait()
 
 
-def compare(released, current, kind, keys, warmth, rounds, seconds):
-    """Both versions stay up, and take turns under each load. So a slow minute of the machine affects them alike."""
-    pairs = []
-    for round in range(rounds):
-        order = 1 if round % 2 else -1
-        rates = [nodes[0].ask(f"/turns?kind={kind}&keys={keys}&seconds={seconds}", "POST") for nodes in (released, current)[::order]]
-        pairs.append(rates[::order])
+def rate(nodes, kind, keys, seconds):
+    return nodes[0].ask(f"/turns?kind={kind}&keys={keys}&seconds={seconds}", "POST")
+
+
+def wait_until_idle(nodes):
+    """The JIT keeps compiling after a load has ended, which would slow down the other version."""
+    def ticks():
+        return sum(int(field) for node in nodes for field in pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().split()[13:15])
+
+    def is_idle():
+        before = ticks()
+        time.sleep(1)
+        return ticks() - before < 15
+
+    until("idle nodes", is_idle)
+
+
+def report(kind, keys, warmth, pairs):
     ratios = sorted(new / old for old, new in pairs)
     old, new = map(statistics.median, zip(*pairs))
     print(f"{kind} on {keys} keys, {warmth}: {new:.0f} against {old:.0f} per second; ratio {statistics.median(ratios):.2f}"
@@ -101,14 +112,26 @@ def compare(released, current, kind, keys, warmth, rounds, seconds):
 
 
 def compare_all(loads, rounds, seconds, count, arguments=lambda version: ()):
-    with cluster("released", count, arguments("released")) as released, cluster("current", count, arguments("current")) as current:
-        compare(released, current, *loads[0], "cold", 1, 10)
+    """Both versions stay up, and take turns under each load. So a slow minute of the machine affects them alike."""
+    with contextlib.ExitStack() as stack:
+        clusters, cold, warming = [], [], []
+        for version in "released", "current":
+            nodes = stack.enter_context(cluster(version, count, arguments(version)))
+            clusters.append(nodes)
+            cold.append(rate(nodes, *loads[0], 10))
+            warming.append(rate(nodes, *loads[0], 15))
+            wait_until_idle(nodes)
+        report(*loads[0], "cold", [cold])
+        report(*loads[0], "warming up", [warming])
         for load in loads:
-            compare(released, current, *load, "warming up", 1, 15 if load == loads[0] else 5)
-            compare(released, current, *load, "warm", rounds, seconds)
+            for nodes in clusters:
+                rate(nodes, *load, 8)
+                wait_until_idle(nodes)
+            orders = [1 if round % 2 else -1 for round in range(rounds)]
+            report(*load, "warm", [[rate(nodes, *load, seconds) for nodes in clusters[::order]][::order] for order in orders])
 
 
-def turns(rounds=9, seconds=2, count=3):
+def turns(rounds=31, seconds=1, count=3):
     compare_all([("writes", 1000), ("writes", 1), ("reads", 1000), ("transfers", 1000), ("relays", 1000)], rounds, seconds, count)
 
 
@@ -119,23 +142,23 @@ def in_database(version):
     return arguments + ["--Divvy:Node:Diskless=false"] if version == "current" else arguments
 
 
-def database(rounds=15, seconds=2):
+def database(rounds=31, seconds=1):
     compare_all([("writes", 1000)], rounds, seconds, 3, in_database)
 
 
 def snapshot(seconds=300):
     with cluster("current", 3, in_database("current")) as nodes:
-        def rate(seconds):
-            return nodes[0].ask(f"/turns?kind=writes&keys=1000&seconds={seconds}", "POST")
+        def write(seconds):
+            return rate(nodes, "writes", 1000, seconds)
 
-        rate(45)
-        before = rate(15)
-        with subprocess.Popen(["psql", "-Xq", os.environ["CONNECTION"]], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True) as report:
-            print("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1;", file=report.stdin, flush=True)
-            rate(seconds)
-            during = rate(15)
-        rate(10)
-        after = rate(15)
+        write(45)
+        before = write(15)
+        with subprocess.Popen(["psql", "-Xq", os.environ["CONNECTION"]], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True) as session:
+            print("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1;", file=session.stdin, flush=True)
+            write(seconds)
+            during = write(15)
+        write(10)
+        after = write(15)
         print(f"{before:.0f} writes per second before, {during:.0f} after {seconds} s of the snapshot, {after:.0f} afterwards:"
               f" {during / max(before, after):.2f} x the higher rate")
 
@@ -160,9 +183,9 @@ def backlog(senders=10_000, ms=20):
               f" begun {len(runs)} times")
 
 
-def keyed(rate=1000, seconds=600, count=3):
+def keyed(per_second=1000, seconds=600, count=3):
     with cluster(count=count) as nodes:
-        load = lambda lasts: subprocess.run(["dotnet", OUT / "current/shop.dll", "keyed", str(rate), str(lasts), *(node.url for node in nodes)], check=True)
+        load = lambda lasts: subprocess.run(["dotnet", OUT / "current/shop.dll", "keyed", str(per_second), str(lasts), *(node.url for node in nodes)], check=True)
         heap = lambda: [node.ask("/heap") >> 20 for node in nodes]
         before = heap()
         load(seconds)

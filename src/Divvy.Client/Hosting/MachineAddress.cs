@@ -7,22 +7,26 @@ namespace Divvy.Client.Hosting;
 /// <summary>The address under which other machines reach this one.</summary>
 internal static class MachineAddress
 {
-    /// <summary>IPv4 before IPv6, an interface with a gateway before one without; null: there is only loopback. A
-    /// link-local address comes last, because every task on AWS Fargate has the same one on its first interface.
-    /// </summary>
-    public static IPAddress? Find()
+    /// <summary>Null: there is only loopback.</summary>
+    public static IPAddress? Find() => Choose(
+        from network in NetworkInterface.GetAllNetworkInterfaces()
+        where network.OperationalStatus == OperationalStatus.Up
+            && network.NetworkInterfaceType != NetworkInterfaceType.Loopback
+        let properties = network.GetIPProperties()
+        from unicast in properties.UnicastAddresses
+        select (unicast.Address, properties.GatewayAddresses.Count > 0));
+
+    /// <summary>IPv4 before IPv6, an interface with a gateway before one without. A link-local address comes last,
+    /// because every task on AWS Fargate has the same one on its first interface.</summary>
+    public static IPAddress? Choose(IEnumerable<(IPAddress Address, bool HasGateway)> candidates)
     {
-        var candidates =
-            from network in NetworkInterface.GetAllNetworkInterfaces()
-            where network.OperationalStatus == OperationalStatus.Up
-                && network.NetworkInterfaceType != NetworkInterfaceType.Loopback
-            let properties = network.GetIPProperties()
-            from unicast in properties.UnicastAddresses
-            let address = unicast.Address
+        var ranked =
+            from candidate in candidates
+            let address = candidate.Address
             where !IPAddress.IsLoopback(address) && !address.IsIPv6LinkLocal
             orderby address.GetAddressBytes() is [169, 254, _, _], address.AddressFamily != AddressFamily.InterNetwork,
-                properties.GatewayAddresses.Count == 0
+                !candidate.HasGateway
             select address;
-        return candidates.FirstOrDefault();
+        return ranked.FirstOrDefault();
     }
 }

@@ -62,6 +62,20 @@ public sealed class ConsoleSiteTests
     }
 
     [Fact]
+    public async Task Overview_OfAPausedNamespace_WarnsUntilItIsResumed()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.SendAsync("namespaces", new { name = "game", shards = 3 });
+        await cluster.AddInstanceAsync("game", "a");
+
+        await cluster.SendAsync("namespaces/game/pause", new { writes = true });
+        await cluster.SeeAsync("", "the writes, timers and messages of game are paused");
+
+        await cluster.SendAsync("namespaces/game/pause", method: "DELETE");
+        await Eventually.HoldsAsync(async () => (await cluster.ReadAsync("")).ShouldNotContain("are paused"));
+    }
+
+    [Fact]
     public async Task Reports_AtAnotherServer_AreStoredUnderTheViewersLease()
     {
         await using var cluster = await TestCluster.StartAsync();

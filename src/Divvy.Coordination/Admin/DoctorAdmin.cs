@@ -36,7 +36,8 @@ internal sealed class DoctorAdmin(AdminServices services)
             [
                 .. from name in names[true]
                    let space = snapshot.Get(name)
-                   select (NamespaceFacts.Of(space, services.Health.At(name), snapshot), space.Config!),
+                   let own = NamespaceFacts.Of(space, services.Health.At(name), snapshot, services.Time.GetUtcNow())
+                   select (own, space.Config!),
             ],
             WhyNamespacesAreMissing = !services.Mirror.IsSynced ? "This server cannot read them from its store."
                 : names[false].Count() is > 0 and var hidden

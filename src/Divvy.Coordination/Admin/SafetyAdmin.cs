@@ -55,12 +55,7 @@ internal sealed class SafetyAdmin(AdminServices services)
         var spaces = name is null
             ? snapshot.Names.Where(one => caller.May(AccessRole.Monitor, one)).Select(snapshot.Get)
             : [services.Find(name)];
-        return
-        [
-            .. spaces.Select(space => NamespaceFacts.Of(space, services.Health.At(space.Name), snapshot) with
-            {
-                Pauses = space.Config!.PausesAt(services.Time.GetUtcNow()),
-            }),
-        ];
+        var now = services.Time.GetUtcNow();
+        return [.. spaces.Select(space => NamespaceFacts.Of(space, services.Health.At(space.Name), snapshot, now))];
     }
 }

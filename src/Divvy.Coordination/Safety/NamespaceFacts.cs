@@ -61,9 +61,14 @@ internal sealed record NamespaceFacts(string Name)
     /// <summary>The servers, instances and routers that use no peer credentials.</summary>
     public IReadOnlyList<string> OlderPeers { get; init; } = [];
 
-    /// <summary>The same, with what the namespace's own keys do not show.</summary>
-    public static NamespaceFacts Of(NamespaceSnapshot space, FleetHealth health, StoreSnapshot store) =>
-        Of(space, health) with { OlderPeers = [.. store.OlderPeersOf(space.Name)] };
+    /// <summary>The same, with what depends on other keys of the store or on the time.</summary>
+    public static NamespaceFacts Of(
+        NamespaceSnapshot space, FleetHealth health, StoreSnapshot store, DateTimeOffset now) =>
+        Of(space, health) with
+        {
+            OlderPeers = [.. store.OlderPeersOf(space.Name)],
+            Pauses = space.Config!.PausesAt(now),
+        };
 
     /// <summary>Costs what the instances and the shards that are not at rest cost. With a load target, it
     /// visits every shard.</summary>

@@ -27,8 +27,8 @@ internal sealed class NamespaceBoard
         History = new(time, static () => TimeSpan.FromSeconds(ShortestLifeSeconds), _ =>
             Task.FromResult(Reader.Read(Space)));
         var load = Paced<FleetLoad>(10_000, _ => Task.FromResult(FleetLoad.Of(Space)));
-        Facts = Paced<NamespaceFacts>(100_000, _ =>
-            Task.FromResult(NamespaceFacts.Of(Space, services.Health.At(name), services.Mirror.Current)));
+        Facts = Paced<NamespaceFacts>(100_000, _ => Task.FromResult(
+            NamespaceFacts.Of(Space, services.Health.At(name), services.Mirror.Current, time.GetUtcNow())));
         Shards = Paced<ShardDigest>(35_000, async before =>
             new(Space, await load.GetAsync(), services.Health.At(name), before, Colours));
         // A large plan takes a second, and the pool may have no second thread for requests.

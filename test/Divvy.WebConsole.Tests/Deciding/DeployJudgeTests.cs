@@ -39,7 +39,7 @@ public sealed class DeployJudgeTests
         var space = calm with { Candidates = calm.Candidates.Clear().Add("1", new("old", new(1))) };
         var store = StoreSnapshot.Empty with { Namespaces = StoreSnapshot.Empty.Namespaces.Add(space.Name, space) };
 
-        var verdict = DeployJudge.Judge(StoreOf(3), [NamespaceFacts.Of(space, FleetHealth.AllWell, store)]);
+        var verdict = DeployJudge.Judge(StoreOf(3), [NamespaceFacts.Of(space, FleetHealth.AllWell, store, DateTimeOffset.UnixEpoch)]);
 
         (verdict.Answer, verdict.Reasons.ShouldHaveSingleItem().Answer).ShouldBe(("yes", DeployReason.Warning));
         verdict.Reasons[0].Text.ShouldContain("(server old;");

@@ -102,12 +102,15 @@ BEGIN
 END
 $$;
 
+-- Both turn off "jit". In tables that a snapshot has bloated, estimates can pass its threshold, and PostgreSQL would then
+-- compile their statements again at each call.
 CREATE OR REPLACE FUNCTION {schema}.read_keys(p_namespace text, p_hashes bigint[], p_firsts bigint[])
 RETURNS TABLE (
     hash bigint, key text, name text, json_text text, raw bytea, expires_ms bigint, generation bigint, sequence bigint)
 LANGUAGE plpgsql AS $$
 DECLARE
-    v_setting text := set_config('enable_seqscan', 'off', true) || set_config('enable_bitmapscan', 'off', true);
+    v_setting text := set_config('enable_seqscan', 'off', true) || set_config('enable_bitmapscan', 'off', true)
+        || set_config('jit', 'off', true);
 BEGIN
     -- OFFSET keeps a subquery from becoming a join. Hiding the arrays' lengths lets the plan be reused.
     RETURN QUERY
@@ -131,7 +134,7 @@ CREATE OR REPLACE FUNCTION {schema}.commit_batches(
 RETURNS bigint[] LANGUAGE plpgsql AS $$
 DECLARE
     v_setting  text := set_config('enable_seqscan', 'off', true) || set_config('enable_bitmapscan', 'off', true)
-        || set_config('plan_cache_mode', 'force_generic_plan', true);
+        || set_config('plan_cache_mode', 'force_generic_plan', true) || set_config('jit', 'off', true);
     v_accepted bigint[];
     v_updated  bigint;
     v_inserted bigint;
@@ -139,13 +142,13 @@ BEGIN
     -- "+ 0" keeps the planner from using the index for the outer condition.
     WITH renewed AS (
         UPDATE {schema}.fences AS f SET sequence = p_sequences[i]
-        FROM generate_subscripts(p_firsts, 1) AS i, LATERAL (
-            SELECT ctid FROM {schema}.fences WHERE namespace = p_namespace AND first_hash <= p_firsts[i]
+        FROM unnest(p_firsts) WITH ORDINALITY AS b (first, i), LATERAL (
+            SELECT ctid FROM {schema}.fences WHERE namespace = p_namespace AND first_hash <= b.first
             ORDER BY first_hash DESC LIMIT 1) AS newest
-        WHERE f.ctid = newest.ctid AND f.first_hash + 0 = p_firsts[i] AND f.last_hash = p_lasts[i]
+        WHERE f.ctid = newest.ctid AND f.first_hash + 0 = b.first AND f.last_hash = p_lasts[i]
             AND f.generation = p_generations[i] AND f.writer = p_writer
             AND f.sequence BETWEEN p_previous[i] AND p_sequences[i]
-        RETURNING i::bigint)
+        RETURNING i)
     SELECT ARRAY(SELECT * FROM renewed) INTO v_accepted;
     -- The others are fenced, or another attempt of their batch has just replaced that version of the row.
     FOR i IN 1 .. cardinality(p_firsts) LOOP

@@ -150,6 +150,33 @@ public sealed class SchemaTests(Postgres postgres) : IClassFixture<Postgres>, IA
         (await postgres.AskAsync($"SELECT count(*) FROM {schema}.entries")).ShouldBe("1");
     }
 
+    /// <summary>A low threshold stands for the high estimates of tables that a snapshot has bloated.</summary>
+    [InstalledFact("initdb")]
+    public async Task CommitAndRead_WithAHighEstimatedCost_AreNotCompiledAtEachCall()
+    {
+        await StartAsync(postgres.Connection, schema);
+        await using var source = NpgsqlDataSource.Create(postgres.Connection);
+        await using var connection = await source.OpenConnectionAsync();
+        List<string> plans = [];
+        connection.Notice += (_, notice) => plans.Add(notice.Notice.MessageText);
+        string[] statements =
+        [
+            "LOAD 'auto_explain'; SET auto_explain.log_min_duration = 0; SET auto_explain.log_nested_statements = on;"
+                + " SET auto_explain.log_level = notice; SET jit_above_cost = 20",
+            $"SELECT {schema}.commit_batches('game', NULL, '{{0}}', '{{0}}', '{{1}}', '{{0}}', '{{0}}', '{{1}}', '{{0}}', '{{k}}', '{{n}}', '{{1}}', '{{t}}', '{{0}}', false)",
+            $"SELECT count(*) FROM {schema}.read_keys('game', '{{1}}', '{{0}}')",
+        ];
+
+        foreach (var statement in statements)
+        {
+            await using var command = new NpgsqlCommand(statement, connection);
+            await command.ExecuteNonQueryAsync();
+        }
+
+        plans.ShouldContain(plan => plan.Contains("Update on entries"));
+        plans.ShouldNotContain(plan => plan.Contains("JIT:"));
+    }
+
     [InstalledFact("initdb")]
     public async Task Commit_SentTwiceAtOnce_InsertsEachRowOnce()
     {

@@ -19,7 +19,9 @@ internal sealed partial class PrimaryKeyReplacement(Statements sql, ILogger logg
 
     public async Task RunAsync(NpgsqlConnection connection)
     {
-        if (await InspectAsync(connection).ConfigureAwait(false) is [true])
+        if (await InspectAsync(connection).ConfigureAwait(false) is not [var mayReplace])
+            return;
+        if (mayReplace)
             await TryReplaceAsync(connection).ConfigureAwait(false);
         if (await InspectAsync(connection).ConfigureAwait(false) is not [])
             LogPrimaryKeysRemain(logger, sql.Name);

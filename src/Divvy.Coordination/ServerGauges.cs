@@ -1,10 +1,7 @@
 using System.Diagnostics.Metrics;
-using Divvy.Coordination.Control;
-using Divvy.Coordination.Health;
+using Divvy.Coordination.Admin;
 using Divvy.Coordination.Mirror;
-using Divvy.Coordination.Routing;
 using Divvy.Coordination.Safety;
-using Divvy.Coordination.Sessions;
 using Divvy.Coordination.Telemetry;
 using Divvy.Core.Assignment;
 
@@ -13,33 +10,27 @@ namespace Divvy.Coordination;
 /// <summary>The gauges of a server: read off its state when metrics are collected.</summary>
 internal static class ServerGauges
 {
-    public static void AddTo(
-        CoordinationMetrics metrics,
-        StoreMirror mirror,
-        SessionHub sessions,
-        RoutingPublisher routers,
-        ControllerHost controllers,
-        HealthWatch health,
-        CoordinationOptions options)
+    public static void AddTo(CoordinationMetrics metrics, AdminServices server)
     {
+        var mirror = server.Mirror;
         metrics.Gauge("divvy.sessions", "Live instances, by namespace.", () =>
             PerNamespace(mirror, space => space.Instances.Count));
         metrics.Gauge("divvy.streams.sessions", "Session streams this server carries.", () =>
-            [CoordinationMetrics.Measure(sessions.Count)]);
+            [CoordinationMetrics.Measure(server.Sessions.Count)]);
         metrics.Gauge("divvy.streams.routers", "Routing streams this server carries.", () =>
-            [CoordinationMetrics.Measure(routers.Count)]);
+            [CoordinationMetrics.Measure(server.Routers.Count)]);
         metrics.Gauge("divvy.store.revision", "Revision of the store up to which this server has read.", () =>
             [CoordinationMetrics.Measure(mirror.Current.Revision.Value)]);
         metrics.Gauge("divvy.shards.unowned", "Shards without a live owner, by namespace.", () =>
             PerNamespace(mirror, space => space.CountUnowned()));
         metrics.Gauge("divvy.instances.suspended", "Instances that get no shards because they fail.", () =>
-            PerNamespace(mirror, space => health.Suspended(space)));
+            PerNamespace(mirror, space => server.Health.Suspended(space)));
         metrics.Gauge("divvy.instances.needed", "Instances that carry the load after a failure, by namespace.", () =>
-            InstancesNeeded(mirror.Current, options));
+            InstancesNeeded(mirror.Current, server.Options));
         metrics.Gauge("divvy.shards", "Shards, by namespace and phase.", () => ShardsByPhase(mirror));
         metrics.Gauge("divvy.controller.leads", "1: this server leads the namespace.", () =>
         {
-            var led = controllers.Led.ToHashSet(StringComparer.Ordinal);
+            var led = server.Controllers.Led.ToHashSet(StringComparer.Ordinal);
             return PerNamespace(mirror, space => led.Contains(space.Name) ? 1 : 0);
         });
     }

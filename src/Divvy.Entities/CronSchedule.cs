@@ -1,6 +1,6 @@
 using System.Security;
 using Cronos;
-using Divvy.Entities.Protocol;
+using Divvy.Records;
 
 namespace Divvy.Entities;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
 using Divvy.Client.Storage;
-using Divvy.Entities.Protocol;
+using Divvy.Records;
 
 namespace Divvy.Entities;
 

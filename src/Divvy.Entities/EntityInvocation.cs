@@ -1,5 +1,6 @@
 using Divvy.Client.Calls;
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 
 namespace Divvy.Entities;
 

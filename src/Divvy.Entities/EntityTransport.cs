@@ -22,7 +22,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     private static readonly TimeSpan greetFor = TimeSpan.FromSeconds(1);
 
     private readonly ShardCaller caller = calls.ForEntities(options.CallTimeout);
-    private readonly CallSlots slots = new(calls.Router.Dice.NextInt64(), calls.Router.Time);
+    private readonly CallSlots slots = new(calls.Router.Random.NextInt64(), calls.Router.Time);
     private readonly ConcurrentDictionary<(string, string, long, long), Lazy<Task<EntityReply>>> polls = [];
     private volatile bool isDisposed;
     private long sequence;
@@ -40,13 +40,13 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     public OlderInstances OlderInstances { get; } = new(calls.Router.Time, options.IdempotencyRetention);
 
     /// <summary>The slots of the calls of HTTP requests, whose receipts last as long as an idempotency key.</summary>
-    public CallSlots RequestSlots => LazyInitializer.EnsureInitialized(ref field, () => new(Dice.NextInt64(), Time));
+    public CallSlots RequestSlots => LazyInitializer.EnsureInitialized(ref field, () => new(Random.NextInt64(), Time));
 
     public IShardCallSerializer Serializer => calls.Options.Serializer;
 
     public TimeProvider Time => calls.Router.Time;
 
-    public Random Dice => calls.Router.Dice;
+    public Random Random => calls.Router.Random;
 
     public int MaxMessageBytes => calls.Options.MaxMessageBytes;
 
@@ -92,7 +92,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         if (call.Call.Page is "")
         {
             slot = slots.Take(call.Key, call.Call);
-            call.Call.PatienceMs = (long)options.CallTimeout.TotalMilliseconds;
+            call.Call.RetryWindowMs = (long)options.CallTimeout.TotalMilliseconds;
             request.KeepsJournal = call.Call.Once is null;
         }
 

@@ -2,6 +2,7 @@ using System.Text;
 using Divvy.Client.Calls;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 

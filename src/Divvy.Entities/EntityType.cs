@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using System.Runtime.CompilerServices;
 using Divvy.Client.Storage;
-using Divvy.Entities.Protocol;
+using Divvy.Records;
 
 namespace Divvy.Entities;
 

@@ -1,5 +1,6 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 using Google.Protobuf;
 
 namespace Divvy.Entities;

@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Divvy.Entities.Journals;
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 using Google.Protobuf;
 
 namespace Divvy.Entities;

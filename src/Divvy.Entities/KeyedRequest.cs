@@ -1,4 +1,5 @@
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 
 namespace Divvy.Entities;
 

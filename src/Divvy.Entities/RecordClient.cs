@@ -1,5 +1,6 @@
 using System.Text;
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 using Google.Protobuf;
 
 namespace Divvy.Entities;
@@ -12,11 +13,11 @@ internal sealed class RecordClient(EntityTransport transport, string key)
 {
     private int updates;
 
-    public long Attempt { get; } = transport.Dice.NextInt64(1, long.MaxValue);
+    public long Attempt { get; } = transport.Random.NextInt64(1, long.MaxValue);
 
     /// <summary>The request's identifier, if this attempt creates the record.</summary>
     public ByteString ProposedId => field ??= ByteString.CopyFrom(ValueNames.Digest(Encoding.UTF8.GetBytes(
-        $"{key}/{Attempt}/{transport.Dice.NextInt64()}")));
+        $"{key}/{Attempt}/{transport.Random.NextInt64()}")));
 
     /// <summary>The record has missed an update, because its shard has moved to an instance of an older version.
     /// </summary>

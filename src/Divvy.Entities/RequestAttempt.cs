@@ -140,7 +140,7 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
         call.Call.Page = intent.Page;
         call.Call.Slot = intent.Slot;
         call.Call.Number = intent.Number;
-        call.Call.PatienceMs = (long)Life.TotalMilliseconds;
+        call.Call.RetryWindowMs = (long)Life.TotalMilliseconds;
         return call.Transport.WriteAsync(call, isResent, cancellation);
     }
 

@@ -2,6 +2,7 @@ using System.Text;
 using Divvy.Client.Storage;
 using Divvy.Entities.Journals;
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 using Google.Protobuf;
 
 namespace Divvy.Entities;

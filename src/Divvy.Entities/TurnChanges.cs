@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Divvy.Client.Storage;
 using Divvy.Entities.Journals;
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 using Google.Protobuf;
 
 namespace Divvy.Entities;
@@ -82,7 +83,7 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
 
     public void StartTimer(string name, StoredTimer timer)
     {
-        timer.Message.Position = ValueNames.Position(context.Transport.Dice.NextInt64());
+        timer.Message.Position = ValueNames.Position(context.Transport.Random.NextInt64());
         CancelTimer(name);
         SetTimer(name, timer, TimerPolicy.DueOf(timer));
     }

@@ -39,7 +39,7 @@ internal sealed class GatewayTraffic
         {
             if (context.Response.HasStarted || !context.RequestAborted.IsCancellationRequested)
                 Count(context.Response, key, startedAt, responding.IsFaulted);
-            else if (Stopwatch.GetElapsedTime(startedAt).TotalMilliseconds >= TrafficMeter.PatienceMs)
+            else if (Stopwatch.GetElapsedTime(startedAt).TotalMilliseconds >= TrafficMeter.TimeoutMs)
                 router.CountUnanswered(null, key);
         }
     }

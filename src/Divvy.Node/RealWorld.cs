@@ -26,7 +26,7 @@ internal sealed class RealWorld(
 
     public TimeProvider Time => TimeProvider.System;
 
-    public Random Dice => Random.Shared;
+    public Random Random => System.Random.Shared;
 
     public ILogger Logger { get; } = loggers.CreateLogger<ShardNode>().Escaped();
 

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
-using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls;
 using Divvy.Client.Hosting;
+using Divvy.Client.Registration;
 using Divvy.Client.Routing;
 using Divvy.Client.Servers;
 using Divvy.Client.Storage;

@@ -1,4 +1,4 @@
-using Divvy.Client.AspNetCore;
+using Divvy.Client.Registration;
 using Divvy.Node.Life;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

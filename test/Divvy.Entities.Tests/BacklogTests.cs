@@ -3,6 +3,7 @@ using Divvy.Entities.Hosting;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.Entities.Turns;
+using Divvy.Records;
 using Divvy.TestKit;
 
 namespace Divvy.Entities.Tests;
@@ -120,5 +121,5 @@ public sealed class BacklogTests
     }
 
     private static int WaitingAt(World world, string key) =>
-        ((EntityShard)world.ShardsOf(key).Require(KeyHash.Of(key)).Companion!).Turns.Activations.WaitingCount;
+        ((EntityShard)world.ShardsOf(key).Require(KeyHash.Of(key)).Worker!).Turns.Activations.WaitingCount;
 }

@@ -7,6 +7,7 @@ using Divvy.Core.Keys;
 using Divvy.Entities.Hosting;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
+using Divvy.Records;
 using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -126,7 +127,7 @@ public sealed class CallerJournalTests
             Invocation = new() { Method = nameof(Scripted.Run), Arguments = { world.ClientFor("k").Transport.Serializer.ToBytes("pay") } },
             Page = "test",
             Number = 1,
-            PatienceMs = 30_000,
+            RetryWindowMs = 30_000,
         },
     };
 }

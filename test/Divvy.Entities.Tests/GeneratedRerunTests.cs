@@ -15,7 +15,7 @@ namespace Divvy.Entities.Tests;
 public sealed class GeneratedRerunTests
 {
     public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("DIVVY_RERUN_SEEDS") ?? "8", CultureInfo.InvariantCulture))];
+        [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("DIVVY_RERUN_SEEDS") ?? RunLength.Pick("3", "8"), CultureInfo.InvariantCulture))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

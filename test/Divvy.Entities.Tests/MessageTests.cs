@@ -3,6 +3,7 @@ using Divvy.Client.Calls;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
+using Divvy.Records;
 using Divvy.TestKit;
 using Google.Protobuf;
 

@@ -4,6 +4,7 @@ using Divvy.Client.AspNetCore;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
+using Divvy.Records;
 using Divvy.TestKit;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
@@ -230,7 +231,7 @@ public sealed class RequestTests
         var record = RequestName.Of(Http.CallerScope.Of(new DefaultHttpContext()), "key-0", "").Record;
         await world.Cluster.OwnerOf(record).CrashAsync();
         await Web.PostAsync(world.Cluster.Instances[0], "/append/k?item=x", "key-0");
-        var shard = (Hosting.EntityShard)world.ShardsOf(record).Require(Core.Keys.KeyHash.Of(record)).Companion!;
+        var shard = (Hosting.EntityShard)world.ShardsOf(record).Require(Core.Keys.KeyHash.Of(record)).Worker!;
         await Eventually.Until(() => !shard.Records.HasRoom, "the count of the stored records");
         await world.AdvanceAsync(TimeSpan.FromMinutes(61));
         shard.Records.HasRoom.ShouldBeTrue();

@@ -1,6 +1,6 @@
 using Divvy.Client.Storage;
-using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
+using Divvy.Records;
 using Divvy.TestKit;
 using Divvy.TestKit.Databases;
 using Microsoft.Extensions.DependencyInjection;
@@ -41,7 +41,7 @@ public sealed class TimerTests
         await world.EnteredAsync("slow");
 
         world.Clock.Advance(Hour);
-        var shard = (Hosting.EntityShard)world.ShardsOf("k").Require(Core.Keys.KeyHash.Of("k")).Companion!;
+        var shard = (Hosting.EntityShard)world.ShardsOf("k").Require(Core.Keys.KeyHash.Of("k")).Worker!;
         await Eventually.Until(() => shard.Turns.Activations.WaitingCount == 3, "two firings in the queue");
         held.SetResult();
         await Task.WhenAll(calls);

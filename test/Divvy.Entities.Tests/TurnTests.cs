@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Divvy.Client.Storage;
-using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
+using Divvy.Records;
 using Divvy.TestKit;
 using Microsoft.Extensions.DependencyInjection;
 

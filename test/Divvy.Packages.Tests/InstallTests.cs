@@ -56,17 +56,16 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : 
         File.ReadAllText(feed.Place("Games/obj/project.assets.json")).ShouldNotMatch("FluentUI|App.Internal.Assets");
     }
 
+    [Fact]
+    public Task EntitiesTemplate_Test_Passes() => TestTemplateAsync("divvy-entities", "TestedEntities");
+
+    /// <summary>Other tests build and run these templates' applications.</summary>
     [Theory]
     [InlineData("divvy-node", "TestedNode")]
-    [InlineData("divvy-entities", "TestedEntities")]
     [InlineData("divvy-service", "TestedService")]
     [InlineData("divvy-streams", "TestedWorker")]
-    public async Task Template_Test_Passes(string template, string name)
-    {
-        await feed.RunAsync("dotnet", "new", template, "-o", feed.Place(name));
-
-        (await feed.RunAsync("dotnet", "test", feed.Place($"{name}/Tests"))).ShouldMatch(@"Passed: +1\b");
-    }
+    [Trait("Category", "Long")]
+    public Task Template_Test_Passes(string template, string name) => TestTemplateAsync(template, name);
 
     [EmulatorFact]
     public async Task StreamsTemplate_Run_ReadsRecords()
@@ -105,6 +104,7 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : 
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task ProjectReference_FromAClone_Builds()
     {
         var clone = feed.Place("clone");
@@ -134,6 +134,13 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : 
         using var client = new HttpClient { BaseAddress = new Uri($"http://{address}") };
         (await client.GetStringAsync("/")).ShouldContain($">{space}</option>");
         (await client.GetStringAsync("/console/assets/blazor.js")).ShouldContain("Blazor");
+    }
+
+    private async Task TestTemplateAsync(string template, string name)
+    {
+        await feed.RunAsync("dotnet", "new", template, "-o", feed.Place(name));
+
+        (await feed.RunAsync("dotnet", "test", feed.Place($"{name}/Tests"))).ShouldMatch(@"Passed: +1\b");
     }
 
     private ChildProcess Run(string application, Dictionary<string, string?> settings, params string[] arguments)

@@ -13,13 +13,16 @@ public sealed class PackageFeed : IAsyncLifetime
     /// <summary>The folder with the packages.</summary>
     public string Folder => directory.File("feed");
 
-    /// <summary>What every process here is started with: nothing is taken from, or left in, the user's folders, where a
-    /// package of the same version may be that was built before.</summary>
+    /// <summary>What every process here is started with: no package of Divvy is taken from, or left in, the user's
+    /// folders, which may hold an earlier build of the same version.</summary>
     public Dictionary<string, string?> Environment { get; } = [];
 
     public async Task InitializeAsync()
     {
+        // Precompiling takes most of the time of packing, so the short form does it for one library.
+        Environment["PrecompileOnly"] = RunLength.Pick("Divvy.Client", "");
         await RunAsync(Repository("eng/pack.sh"), [Folder]);
+        Environment["NUGET_FALLBACK_PACKAGES"] = LinkOtherPackages();
         Environment["NUGET_PACKAGES"] = directory.File("cache");
         Environment["DOTNET_CLI_HOME"] = directory.Path;
         Environment["AWS_EC2_METADATA_DISABLED"] = "true";
@@ -45,6 +48,20 @@ public sealed class PackageFeed : IAsyncLifetime
         var code = await child.WaitForExitAsync(longest);
         code.ShouldBe(0, $"{program} {string.Join(' ', arguments)}\n{child.Tail(40)}");
         return string.Join('\n', child.Lines);
+    }
+
+    /// <summary>Returns a directory with links to the user's cached packages, except Divvy's, so that none is downloaded again.</summary>
+    private string LinkOtherPackages()
+    {
+        var links = Directory.CreateDirectory(directory.File("others")).FullName;
+        var home = System.Environment.GetFolderPath(System.Environment.SpecialFolder.UserProfile);
+        var cache = new DirectoryInfo(System.Environment.GetEnvironmentVariable("NUGET_PACKAGES") ?? Path.Combine(home, ".nuget", "packages"));
+        foreach (var package in cache.Exists ? cache.GetDirectories() : [])
+        {
+            if (!package.Name.StartsWith("divvy", StringComparison.Ordinal))
+                Directory.CreateSymbolicLink(Path.Combine(links, package.Name), package.FullName);
+        }
+        return links;
     }
 
     public static string Repository(string path) => Path.Combine(Checkout.Root, path);

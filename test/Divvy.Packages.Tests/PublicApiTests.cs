@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Reflection;
+using System.Text.RegularExpressions;
 using Divvy.Packages.Tests.Upgrades;
 using Divvy.TestKit;
 
@@ -20,9 +21,14 @@ public sealed class PublicApiTests
     public async Task Members_OfTheReleaseWithEntities_AreAllThere()
     {
         var released = await MembersAsync(ClubProgram.Release);
+        var today = await MembersAsync();
 
         released.Count.ShouldBeGreaterThan(1000);
-        released.Except(await MembersAsync()).ShouldBeEmpty();
+        released.Except(today).Where(member => !IsInherited(member)).ShouldBeEmpty();
+
+        // Three records now share a base. The compiler and the runtime find a member there too.
+        bool IsInherited(string member) => today.Contains($"override {member}") || today.Contains(Regex.Replace(
+            member, @"^Divvy\.Coordination\.\w+\.Namespace(Config|Create|Change)\.", "Divvy.Coordination.Layout.NamespaceTuning."));
 
         static async Task<List<string>> MembersAsync(params string[] commit) =>
         [
@@ -35,7 +41,8 @@ public sealed class PublicApiTests
     [Theory]
     [InlineData("Divvy.Access", "AccessOptions")]
     [InlineData("Divvy.Consensus")]
-    [InlineData("Divvy.Coordination", "NamespaceConfig")]
+    [InlineData("Divvy.Coordination")]
+    [InlineData("Divvy.Ownership", "NamespaceConfig")]
     [InlineData("Divvy.Store", "PeerTlsOptions")]
     [InlineData("Divvy.WebConsole", "_Imports")]
     public void InternalLibrary_ShowsOnlyItsSettings(string library, params string[] settings) =>

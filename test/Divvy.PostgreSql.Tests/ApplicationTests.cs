@@ -2,6 +2,7 @@ using System.Net;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
+using Divvy.Core.Keys;
 using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
 using Divvy.TestKit.Databases;
@@ -56,14 +57,20 @@ public sealed class ApplicationTests(Postgres postgres) : IClassFixture<Postgres
     {
         var former = await StartAsync(OnDemand);
         await LocalCluster.SettledAsync([former], 2);
-        foreach (var key in Enumerable.Range(0, 16))
-            await AddAsync(former, $"{key}");
+        string[] keys = [.. Enumerable.Range(0, 16).Select(number => $"{number}")];
+        foreach (var key in keys)
+            await AddAsync(former, key);
 
         // One of the two shards moves. The former owner stays, so that its note cannot be cut off.
         var next = await StartAsync(OnDemand);
 
         var shards = next.Services.GetRequiredKeyedService<OpenShards>("game");
-        await Eventually.Until(() => shards.All.Any(shard => shard.Loader!.Warmest(1).Count > 0), "a warm key");
+        await Eventually.Until(() => shards.All.Any(), "the shard");
+        var moved = shards.All.Single();
+        var expected = keys.Where(key => moved.Shard.Range.Contains(KeyHash.Of(key))).Order().ToList();
+        expected.ShouldNotBeEmpty();
+        await Eventually.Until(
+            () => moved.Loader!.Warmest(keys.Length).Order().SequenceEqual(expected), $"the warm keys {string.Join(", ", expected)}");
 
         void OnDemand(WebApplicationBuilder builder)
         {

@@ -54,7 +54,7 @@ internal sealed class Owners : DisposableGroup
 
     public async Task<ShardStore> OwnAsync(OpenShards instance, long generation, HashRange range = default)
     {
-        await instance.OpenAsync(Shard(generation, range), default).Within("the shard's values");
+        await instance.Lifecycle.OpenAsync(Shard(generation, range), default).Within("the shard's values");
         return new ShardStore(instance, () => true);
     }
 

@@ -222,7 +222,7 @@ public sealed class SchemaTests(Postgres postgres) : IClassFixture<Postgres>, IA
         var store = await owners.OwnAsync(owners.Connect(postgres.Connection, schema), 5);
         using var stop = new CancellationTokenSource();
 
-        var claim = owners.Instance(owners.Connect(postgres.Connection, schema)).OpenAsync(owners.Shard(5), stop.Token);
+        var claim = owners.Instance(owners.Connect(postgres.Connection, schema)).Lifecycle.OpenAsync(owners.Shard(5), stop.Token);
 
         await Eventually.Until(() => owners.Progress?.Contains("another cluster") == true, "the cause");
         owners.Progress!.ShouldNotContain("raise-generations");

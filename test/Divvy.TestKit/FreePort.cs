@@ -3,19 +3,22 @@ using System.Net.Sockets;
 
 namespace Divvy.TestKit;
 
-/// <summary>Finds loopback ports that nothing listens on. They are taken below the kernel's ephemeral range, so that
-/// a server that is killed and restarted on the same port does not find it lent out as some client's source port,
-/// and no port is given twice by one process. Thread-safe.</summary>
+/// <summary>Finds loopback ports that nothing listens on. Thread-safe.</summary>
+/// <remarks>The ports are below the kernel's ephemeral range, so a server that restarts does not find its port in use as
+/// a client's source port. Test processes run side by side, so each one reserves blocks of ports until it exits, by
+/// holding the first port of a block. No port is given twice.</remarks>
 public static class FreePort
 {
     /// <summary>Above 10080, which browsers refuse.</summary>
     private const int First = 10_100;
 
-    private const int Last = 32_000;
+    private const int BlockSize = 100;
+    private const int Blocks = 219;
     private const int MaxAttempts = 1_000;
 
-    private static readonly HashSet<int> given = [];
     private static readonly Lock gate = new();
+    private static readonly List<Socket> reservations = [];
+    private static readonly Queue<int> reserved = [];
 
     public static int Probe()
     {
@@ -23,28 +26,43 @@ public static class FreePort
         {
             for (var attempt = 0; attempt < MaxAttempts; attempt++)
             {
-                var port = Random.Shared.Next(First, Last);
-                if (!given.Contains(port) && CanListen(port))
+                if (!reserved.TryDequeue(out var port))
                 {
-                    given.Add(port);
-                    return port;
+                    TryReserveBlock();
+                    continue;
                 }
+
+                using var listener = TryListen(port);
+                if (listener is not null)
+                    return port;
             }
         }
-        throw new InvalidOperationException($"no free port between {First} and {Last} after {MaxAttempts} attempts");
+        throw new InvalidOperationException($"no free port from {First} on after {MaxAttempts} attempts");
     }
 
-    private static bool CanListen(int port)
+    private static void TryReserveBlock()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, port);
+        var first = First + (BlockSize * Random.Shared.Next(Blocks));
+        if (TryListen(first) is not { } reservation)
+            return;
+        reservations.Add(reservation);
+        for (var port = first + 1; port < first + BlockSize; port++)
+            reserved.Enqueue(port);
+    }
+
+    private static Socket? TryListen(int port)
+    {
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            listener.Start();
-            return true;
+            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            socket.Listen();
+            return socket;
         }
         catch (SocketException)
         {
-            return false;
+            socket.Dispose();
+            return null;
         }
     }
 }

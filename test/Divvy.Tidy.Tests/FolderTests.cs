@@ -14,12 +14,6 @@ public sealed class FolderTests
         // ShardHost runs the session and the state transfers, which take ShardHostOptions and HandOver.
         ("Divvy.Client.Hosting", "Divvy.Client.Hosting.Session"),
         ("Divvy.Client.Hosting", "Divvy.Client.Hosting.StateTransfer"),
-        // RequireShard and UseShardHost add middleware that uses Shard, ShardKey and SharedResponseAttribute.
-        ("Divvy.Client.AspNetCore", "Divvy.Client.AspNetCore.Admission"),
-        ("Divvy.Client.AspNetCore", "Divvy.Client.AspNetCore.CacheLeases"),
-        // AddShardHost and AddShardRouter compose the other namespaces, which use ShardHost and ShardRouter.
-        ("Divvy.Client.Hosting", "Divvy.Client.AspNetCore"),
-        ("Divvy.Client.Routing", "Divvy.Client.Hosting"),
         // AddShardCallHandler registers the server, which calls IShardCallHandler.
         ("Divvy.Client.Calls", "Divvy.Client.Calls.Server"),
         // MvccStore.BeginExport returns MvccExport; MvccImport takes MvccOptions and returns MvccStore.
@@ -33,15 +27,19 @@ public sealed class FolderTests
     ];
 
     /// <summary>
-    /// It shares its namespace with CoordinationServer, which composes all folders, and the public constructor of
+    /// It shares its namespace with OwnershipServer, which composes all folders, and the public constructor of
     /// StepCommitter takes it. It has a folder of its own, Settings, which <see cref="Folders_SideBySide_FormNoCircles"/> checks.
     /// </summary>
     private const string OptionsBesideTheServer = " names CoordinationOptions";
+
+    /// <summary>Its public extension methods have the namespaces of the layers that they compose.</summary>
+    private const string ClientRegistration = "src/Divvy.Client/Registration/";
 
     private static readonly Lazy<FolderUse[]> NamespaceUses = new(() =>
     [
         .. Repository.Projects.Where(project => project.IsShipped).SelectMany(NamespaceMap.Uses)
             .Where(use => !use.Example.EndsWith(OptionsBesideTheServer, StringComparison.Ordinal))
+            .Where(use => !use.Example.StartsWith(ClientRegistration, StringComparison.Ordinal))
             .DistinctBy(use => (use.From, use.To)),
     ]);
 

@@ -27,7 +27,7 @@ internal static class NamespaceMap
             select new FolderUse(own, home, $"{file.Path} names {name.Identifier.ValueText}");
     }
 
-    private static bool IsMember(SimpleNameSyntax name) =>
+    public static bool IsMember(SimpleNameSyntax name) =>
         name.Parent is MemberBindingExpressionSyntax || (name.Parent as MemberAccessExpressionSyntax)?.Name == name;
 
     private static IEnumerable<string> Extensions(SourceFile file) =>

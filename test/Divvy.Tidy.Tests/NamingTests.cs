@@ -7,12 +7,14 @@ public sealed class NamingTests
 {
     private static readonly string[] BannedFolders = ["Helpers", "Helper", "Common", "Utils", "Util", "Managers", "Misc"];
 
-    /// <summary>Folders whose types users know by another name.</summary>
+    /// <summary>Folders and files whose public types users know by another name.</summary>
     private static readonly Dictionary<string, string> KeptNamespaces = new()
     {
         ["src/Divvy.Rpc/Contract"] = "Divvy.Rpc",
-        ["src/Divvy.Coordination/Settings"] = "Divvy.Coordination",
-        ["src/Divvy.Client/Registration"] = "Divvy.Client.Hosting",
+        ["src/Divvy.Ownership/Settings"] = "Divvy.Coordination",
+        ["src/Divvy.Client/Requests/Shard.cs"] = "Divvy.Client.AspNetCore",
+        ["src/Divvy.Client/Registration/AspNetCore"] = "Divvy.Client.AspNetCore",
+        ["src/Divvy.Client/Registration/Hosting"] = "Divvy.Client.Hosting",
         ["src/Divvy.Client/Registration/Routing"] = "Divvy.Client.Routing",
         ["src/Divvy.Gateway/Registration"] = "Divvy.Gateway",
         ["src/Divvy.Entities/Registration"] = "Microsoft.Extensions.DependencyInjection",
@@ -98,7 +100,7 @@ public sealed class NamingTests
     private static string ExpectedNamespace(string path)
     {
         var folder = Path.GetDirectoryName(path)!.Replace('\\', '/');
-        if (KeptNamespaces.TryGetValue(folder, out var kept))
+        if (KeptNamespaces.TryGetValue(path, out var kept) || KeptNamespaces.TryGetValue(folder, out kept))
             return kept;
         var parts = folder.Split('/');
         return string.Join('.', parts.Skip(2).Prepend(Repository.Projects.Single(one => one.Name == parts[1]).RootNamespace));

@@ -13,16 +13,18 @@ public sealed class ReferenceTests
         ["Divvy.Configuration"] = [],
         ["Divvy.Etcd"] = ["Divvy.Rpc"],
         ["Divvy.Store"] = ["Divvy.Consensus", "Divvy.Rpc"],
-        ["Divvy.Client"] = ["Divvy.Configuration", "Divvy.Core", "Divvy.Etcd", "Divvy.Rpc"],
+        ["Divvy.Records"] = [],
+        ["Divvy.Client"] = ["Divvy.Configuration", "Divvy.Core", "Divvy.Etcd", "Divvy.Records", "Divvy.Rpc"],
         ["Divvy.Access"] = ["Divvy.Etcd"],
-        ["Divvy.Coordination"] = ["Divvy.Access", "Divvy.Core", "Divvy.Etcd", "Divvy.Rpc"],
+        ["Divvy.Ownership"] = ["Divvy.Access", "Divvy.Core", "Divvy.Etcd"],
+        ["Divvy.Coordination"] = ["Divvy.Access", "Divvy.Core", "Divvy.Etcd", "Divvy.Ownership", "Divvy.Rpc"],
         ["Divvy.Gateway"] = ["Divvy.Client", "Divvy.Core"],
         ["Divvy.PostgreSql"] = ["Divvy.Client"],
         ["Divvy.Entities.Generator"] = [],
-        ["Divvy.Entities"] = ["Divvy.Client", "Divvy.Entities.Generator"],
+        ["Divvy.Entities"] = ["Divvy.Client", "Divvy.Entities.Generator", "Divvy.Records"],
         ["Divvy.Kinesis"] = ["Divvy.Configuration", "Divvy.Streams.Core"],
         ["Divvy.Streams"] = ["Divvy.Client", "Divvy.Entities", "Divvy.Kinesis"],
-        ["Divvy.WebConsole"] = ["Divvy.Coordination", "Divvy.Entities"],
+        ["Divvy.WebConsole"] = ["Divvy.Coordination", "Divvy.Entities", "Divvy.Records"],
         ["Divvy.Server"] = ["Divvy.Configuration", "Divvy.Coordination", "Divvy.Store", "Divvy.WebConsole"],
         ["Divvy.Node"] = ["Divvy.Client", "Divvy.Server"],
         ["Divvy.Sdk"] = ["Divvy.Entities", "Divvy.Node"],
@@ -43,6 +45,9 @@ public sealed class ReferenceTests
 
     /// <summary>Used without being named in the code: see <c>ILeaseStoreMaker</c>. The generator is only packed.</summary>
     private static readonly string[] FoundByName = ["Divvy.Streams", "Divvy.Entities.Generator"];
+
+    /// <summary>The compiler does not see this reference: eng/WithoutClient.targets.</summary>
+    private static readonly (string, string) OnlyForThePackage = ("Divvy.WebConsole", "Divvy.Entities");
 
     /// <summary>Divvy.Sdk, samples that need no using for a package, and the tests that compile the manual.</summary>
     private static readonly string[] UseByImplicitUsings =
@@ -66,6 +71,7 @@ public sealed class ReferenceTests
          where !UseByImplicitUsings.Contains(project.Name)
          let used = project.Sources.SelectMany(source => source.Namespaces).ToHashSet(StringComparer.Ordinal)
          from reference in Repository.Projects.Where(other => project.References.Contains(other.Name))
+         where (project.Name, reference.Name) != OnlyForThePackage
          where !reference.IsProgram && !FoundByName.Contains(reference.Name) && !used.Overlaps(NamespacesOf(reference))
          select $"{project.Path} does not use {reference.Name}").ShouldBeEmpty();
 

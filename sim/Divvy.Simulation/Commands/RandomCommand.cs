@@ -36,7 +36,7 @@ internal static class RandomCommand
         foreach (var share in Enumerable.Range(0, count).GroupBy(offset => workloads[offset * workloads.Length / count]))
         {
             var name = share.Key.ToString().ToLowerInvariant();
-            ulong[] seeds = [.. share.Select(offset => start + (ulong)offset)];
+            SeedEntry[] seeds = [.. share.Select(offset => new SeedEntry(start + (ulong)offset))];
             Console.WriteLine($"divvy-sim seeds {seeds[0]}..{seeds[^1]} --workload {name}");
             var batch = new SeedBatch(["--workload", name], jobs, keepGoing: true);
             exitCode = Math.Max(exitCode, await batch.RunAsync(seeds, cancellationToken).ConfigureAwait(false));

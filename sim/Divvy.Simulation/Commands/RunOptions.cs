@@ -61,9 +61,9 @@ internal sealed class RunOptions
     }
 
     /// <summary>What a seed's run is like with these options.</summary>
-    public SimulationOptions For(ulong seed, ParseResult parsed)
+    public SimulationOptions For(ulong seed, ParseResult parsed, WorkloadKind? kind = null)
     {
-        var drawn = SimulationOptions.Draw(seed, parsed.GetValue(workload));
+        var drawn = SimulationOptions.Draw(seed, kind ?? parsed.GetValue(workload));
         return drawn with
         {
             Faulty = parsed.GetValue(seconds) is { } given ? TimeSpan.FromSeconds(given) : drawn.Faulty,

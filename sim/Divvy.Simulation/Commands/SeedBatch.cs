@@ -14,7 +14,7 @@ internal sealed class SeedBatch(IReadOnlyList<string> options, int jobs, bool ke
     private int done;
     private Effort effort;
 
-    public async Task<int> RunAsync(IReadOnlyList<ulong> seeds, CancellationToken cancellationToken)
+    public async Task<int> RunAsync(IReadOnlyList<SeedEntry> seeds, CancellationToken cancellationToken)
     {
         var began = Stopwatch.GetTimestamp();
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -7,9 +7,9 @@ internal static class SeedList
 {
     private const ulong MaxSeeds = 10_000_000;
 
-    /// <summary>Reads <c>1..300</c>, a single seed, or a file that begins each line with a seed (what follows a space
-    /// is a remark, as is a line that begins with #).</summary>
-    public static IReadOnlyList<ulong>? Parse(string text, out string error)
+    /// <summary>Reads <c>1..300</c>, a single seed, or a file with a <see cref="SeedEntry"/> in each line. A line that
+    /// begins with # is a remark.</summary>
+    public static IReadOnlyList<SeedEntry>? Parse(string text, out string error)
     {
         error = "";
         if (File.Exists(text))
@@ -21,26 +21,26 @@ internal static class SeedList
             && first <= last
             && last - first < MaxSeeds)
         {
-            return [.. Enumerable.Range(0, (int)(last - first) + 1).Select(offset => first + (ulong)offset)];
+            return [.. Enumerable.Range(0, (int)(last - first) + 1).Select(offset => new SeedEntry(first + (ulong)offset))];
         }
 
         error = $"{text}: must be seeds as FIRST..LAST (1..300), at most {MaxSeeds} of them, or a file that exists";
         return null;
     }
 
-    private static List<ulong>? ParseFile(string path, out string error)
+    private static List<SeedEntry>? ParseFile(string path, out string error)
     {
         error = "";
-        var seeds = new List<ulong>();
+        var seeds = new List<SeedEntry>();
         var number = 0;
         foreach (var line in File.ReadLines(path))
         {
             number++;
             if (line.Trim() is not { Length: > 0 } text || text[0] == '#')
                 continue;
-            if (!TryParse(text.Split(' ', 2)[0], out var seed))
+            if (SeedEntry.Parse(text) is not { } seed)
             {
-                error = $"{path}, line {number}: does not begin with a seed: {line}";
+                error = $"{path}, line {number}: does not begin with SEED or SEED --workload NAME: {line}";
                 return null;
             }
 

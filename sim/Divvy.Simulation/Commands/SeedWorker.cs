@@ -18,7 +18,7 @@ internal sealed class SeedWorker(IReadOnlyList<string> options, string? program 
 
     /// <summary>Runs a seed.
     /// <exception cref="OperationCanceledException">It was called off.</exception></summary>
-    public async Task<SeedOutcome> RunAsync(ulong seed, CancellationToken cancellationToken)
+    public async Task<SeedOutcome> RunAsync(SeedEntry seed, CancellationToken cancellationToken)
     {
         process ??= Start();
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -26,14 +26,13 @@ internal sealed class SeedWorker(IReadOnlyList<string> options, string? program 
         var output = new StringBuilder();
         try
         {
-            await process.StandardInput.WriteLineAsync(
-                seed.ToString(CultureInfo.InvariantCulture).AsMemory(), over.Token).ConfigureAwait(false);
+            await process.StandardInput.WriteLineAsync(seed.ToString().AsMemory(), over.Token).ConfigureAwait(false);
             await process.StandardInput.FlushAsync(over.Token).ConfigureAwait(false);
             while (await process.StandardOutput.ReadLineAsync(over.Token).ConfigureAwait(false) is { } line)
             {
                 if (WorkCommand.ReadEnd(line) is var (exitCode, effort))
                 {
-                    return new SeedOutcome(seed, exitCode, output.ToString())
+                    return new SeedOutcome(seed.Seed, exitCode, output.ToString())
                     {
                         Effort = effort,
                     };
@@ -54,7 +53,7 @@ internal sealed class SeedWorker(IReadOnlyList<string> options, string? program 
         }
 
         Dispose();
-        return new SeedOutcome(seed, SimulatorCommand.Violated, output.ToString());
+        return new SeedOutcome(seed.Seed, SimulatorCommand.Violated, output.ToString());
     }
 
     public void Dispose()

@@ -26,9 +26,9 @@ internal static class WorkCommand
             var before = TimeSpan.Zero;
             while (Console.In.ReadLine() is { } line)
             {
-                var seed = ulong.Parse(line, CultureInfo.InvariantCulture);
+                var entry = SeedEntry.Parse(line) ?? throw new FormatException($"{line} is no seed");
                 var output = new RunOutput(Twice: parsed.GetValue(twice));
-                var (exitCode, simulated) = RunCommand.Run(options.For(seed, parsed), output);
+                var (exitCode, simulated) = RunCommand.Run(options.For(entry.Seed, parsed, entry.Workload), output);
                 var processor = Environment.CpuUsage.TotalTime;
                 Console.WriteLine(EndOf(exitCode, new Effort(simulated, processor - before)));
                 before = processor;

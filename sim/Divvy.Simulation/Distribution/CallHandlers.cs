@@ -1,4 +1,5 @@
 using Divvy.Client.AspNetCore;
+using Divvy.Client.AspNetCore.PeerRoutes;
 using Divvy.Client.Calls;
 using Divvy.Client.Calls.Server;
 using Divvy.Client.Hosting;

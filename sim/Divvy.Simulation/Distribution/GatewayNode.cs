@@ -43,11 +43,11 @@ internal sealed class GatewayNode : RoutingNode
     {
         (this.settings, this.requests, this.values) = (settings, requests, values);
         var fence = new WriteFence();
-        cache = new ReadCache<string, string>(fence, 100, 10_000, process.Clock, Dice.Of(process));
+        cache = new ReadCache<string, string>(fence, 100, 10_000, process.Clock, ProcessRandom.Of(process));
         copies = new CopyAgent(
             Router,
             new HttpMessageInvoker(new SimHttpHandler(network, process, TimeSpan.FromSeconds(2))),
-            fence.Pass, process.Clock, Dice.Of(process));
+            fence.Pass, process.Clock, ProcessRandom.Of(process));
         writes = new WriteGuard(fence, new ShardRoutingOptions().Deadline, process.Clock);
     }
 

@@ -98,12 +98,12 @@ internal sealed class InstanceNode : Node, IShardOwner
                 channels,
                 process.Clock,
                 new Logger<ShardRouter>(new ProcessLogs(process, report)),
-                Dice.Of(process))
+                ProcessRandom.Of(process))
             {
                 Probe = new SimPortProbe(network, process).ConnectAsync,
                 LocalInstance = new InstanceId(id),
             };
-            http = new HttpMessageInvoker(new ShardRoutingHandler(router, null, process.Clock, Dice.Of(process))
+            http = new HttpMessageInvoker(new ShardRoutingHandler(router, null, process.Clock, ProcessRandom.Of(process))
             {
                 InnerHandler = new SimHttpHandler(network, process, connectWithin),
             });
@@ -117,7 +117,7 @@ internal sealed class InstanceNode : Node, IShardOwner
             channels,
             process.Clock,
             new Logger<ShardHost>(new ProcessLogs(process, report)),
-            Dice.Of(process));
+            ProcessRandom.Of(process));
         host.OwnershipChanged += OnOwnershipChanged;
         process.Crashed += () => book.Gone(this);
         network.Listen(process, new SimHttpServer(Pipeline()));

@@ -1,3 +1,4 @@
+using Divvy.Coordination.Control;
 using Divvy.Core.Assignment;
 using System.Globalization;
 using Divvy.Client.Etcd;
@@ -288,7 +289,7 @@ internal sealed class Operators(SimWorld world, DistributionCluster cluster, Run
         cluster.Weather.End(isGrave: true);
     }
 
-    private Task CreateAsync(AdminServices admin, CancellationToken stop) => new NamespaceAdmin(admin).EnsureAsync(
+    private Task CreateAsync(AdminServices admin, CancellationToken stop) => new NamespaceCreator(admin.Store, admin.Layout, admin.Mirror).EnsureAsync(
         DistributionSettings.Space, cluster.Settings.Namespace, stop);
 
     private static Task DeleteAsync(AdminServices admin, CancellationToken stop) =>

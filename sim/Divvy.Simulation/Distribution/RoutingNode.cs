@@ -27,11 +27,11 @@ internal abstract class RoutingNode : Node
             new ServerChannels([.. servers.Select(name => new SimChannel(network, process, name))]),
             process.Clock,
             new Logger<ShardRouter>(new ProcessLogs(process, report)),
-            Dice.Of(process))
+            ProcessRandom.Of(process))
         {
             Probe = new SimPortProbe(network, process).ConnectAsync,
         };
-        Http = new HttpMessageInvoker(new ShardRoutingHandler(Router, null, process.Clock, Dice.Of(process))
+        Http = new HttpMessageInvoker(new ShardRoutingHandler(Router, null, process.Clock, ProcessRandom.Of(process))
         {
             InnerHandler = new CallerTransport(
                 process.Name, requests, new SimHttpHandler(network, process, TimeSpan.FromSeconds(2))),

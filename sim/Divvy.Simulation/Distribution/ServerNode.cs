@@ -39,7 +39,7 @@ internal sealed class ServerNode : Node
                 Timeout = settings.StoreTimeout,
                 Endpoints = [.. stores.Select(name => new Uri($"http://{name}"))],
                 Channels = endpoint => new SimChannel(network, process, endpoint.Host),
-                Dice = Dice.Of(process),
+                Dice = ProcessRandom.Of(process),
             },
             process.Clock,
             logs);
@@ -49,7 +49,7 @@ internal sealed class ServerNode : Node
             ServerId = process.Name,
             SessionTtl = settings.SessionTtl,
             ControllerTtl = settings.ControllerTtl,
-            RandomBytes = Dice.KeysOf(process),
+            RandomBytes = ProcessRandom.KeysOf(process),
         };
         server = new CoordinationServer(options, store, process.Clock, logs);
         var services = new RpcServices

@@ -25,7 +25,7 @@ internal sealed class SpectatorNode : Node
             {
                 Endpoints = [.. stores.Select(name => new Uri($"http://{name}"))],
                 Channels = endpoint => new SimChannel(network, process, endpoint.Host),
-                Dice = Dice.Of(process),
+                Dice = ProcessRandom.Of(process),
             },
             process.Clock);
     }

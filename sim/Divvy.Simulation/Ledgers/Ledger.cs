@@ -92,5 +92,18 @@ internal sealed class Ledger(LedgerProcess process) : Entity<LedgerState, int>
     }
 
     /// <summary>Calls each key of the path from the one before.</summary>
-    public Task Visit(string[] path) => path is [var next, .. var rest] ? process.Client.Get<Ledger>(next).VisitAsync(rest) : Task.CompletedTask;
+    /// <exception cref="FullQueueException">The next entity's queue has rejected the call.</exception>
+    public async Task Visit(string[] path)
+    {
+        if (path is not [var next, .. var rest])
+            return;
+        try
+        {
+            await process.Client.Get<Ledger>(next).VisitAsync(rest);
+        }
+        catch (EntityException rejection) when (rejection.Failure == EntityFailure.Overloaded || rejection.Is<FullQueueException>())
+        {
+            throw new FullQueueException(rejection);
+        }
+    }
 }

@@ -103,8 +103,8 @@ internal sealed class LedgerCaller(NodeRun run, LedgerProcess process, LedgerBoo
             if (!failure.MayHaveRun && kind <= 3 && (kind == 3 || !isKeyed))
                 book.Rejected(key, operation);
             var isExpected = kind == 10 ? failure.Failure == EntityFailure.Cycle : kind == 3 && failure.Is<InvalidDataException>();
-            // The short queue can also reject a call that the method makes.
-            if (isCalm && !isExpected && !failure.Reason.Contains(nameof(EntityOptions.MaxQueuedTurns), StringComparison.Ordinal))
+            var isQueueFull = failure.Failure == EntityFailure.Overloaded || failure.Is<FullQueueException>();
+            if (isCalm && !isExpected && !isQueueFull)
                 run.Report.Violated(kind == 10 ? "cycles" : "no call fails", failure.Message);
         }
 

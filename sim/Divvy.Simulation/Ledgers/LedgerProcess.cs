@@ -1,4 +1,4 @@
-using Divvy.Client.AspNetCore;
+using Divvy.Client.AspNetCore.PeerRoutes;
 using Divvy.Client.Calls;
 using Divvy.Client.Calls.Server;
 using Divvy.Client.Routing;
@@ -30,7 +30,7 @@ internal sealed class LedgerProcess
         var (process, host) = (node.Process, node.Host);
         Router = new(
             new() { Namespace = NodeRun.Space, Servers = [new($"http://{node.Name}")] }, node.Channels, process.Clock,
-            new Logger<ShardRouter>(new ProcessLogs(process, run.Report)), Dice.Of(process))
+            new Logger<ShardRouter>(new ProcessLogs(process, run.Report)), ProcessRandom.Of(process))
         {
             Probe = new SimPortProbe(run.Network, process).ConnectAsync,
             LocalInstance = new InstanceId(node.Name),

@@ -24,7 +24,7 @@ internal sealed partial class MutantHunt(int? seeds, int jobs)
             for (var number = 1; number <= most || running.Count > 0;)
             {
                 for (; number <= most && running.Count < jobs; number++)
-                    running.Enqueue((number, workers[number % jobs].RunAsync((ulong)number, enough.Token)));
+                    running.Enqueue((number, workers[number % jobs].RunAsync(new SeedEntry((ulong)number), enough.Token)));
                 var (tried, run) = running.Dequeue();
                 var outcome = await run.ConfigureAwait(false);
                 if (outcome.ExitCode == SimulatorCommand.BadArguments)

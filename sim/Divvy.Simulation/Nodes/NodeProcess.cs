@@ -42,7 +42,7 @@ internal sealed class NodeProcess : Distribution.Node
             PeerHandler = new SimHttpHandler(run.Network, process, TimeSpan.FromSeconds(2)),
         };
         var handler = new FenceProbe(new StoringHandler(new NoHandler(), shards, () => false), run, process);
-        host = new ShardHost(options, handler, channels, process.Clock, new Logger<ShardHost>(world.Logs), world.Dice);
+        host = new ShardHost(options, handler, channels, process.Clock, new Logger<ShardHost>(world.Logs), world.Random);
         store = new ShardStore(shards, () => host.HasSession);
         run.Network.Listen(process, Loop);
         var diskFailures = machine.MemberDisk.Faults.Failures;
@@ -85,7 +85,7 @@ internal sealed class NodeProcess : Distribution.Node
         });
     }
 
-    public void ReceiveNote(Core.Identity.ShardId shard, byte[] note) => Process.Deliver(() => shards.Receive(shard, note));
+    public void ReceiveNote(Core.Identity.ShardId shard, byte[] note) => Process.Deliver(() => shards.Lifecycle.Receive(shard, note));
 
     /// <summary>Reports a task that fails.</summary>
     public void Watch(Task task) => _ = WatchAsync(task);

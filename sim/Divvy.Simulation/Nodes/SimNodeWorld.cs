@@ -26,7 +26,7 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
 
     public TimeProvider Time => process.Clock;
 
-    public Random Dice { get; } = Distribution.Dice.Of(process);
+    public Random Random { get; } = Distribution.ProcessRandom.Of(process);
 
     public ILogger Logger => Logs;
 
@@ -57,7 +57,7 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
         {
             Endpoints = [new Uri("http://store")],
             Channels = _ => new InProcessChannel(services, Time),
-            Dice = Dice,
+            Dice = Random,
         };
         var client = new EtcdClient(reach, Time, Logs);
         var options = new CoordinationOptions
@@ -67,7 +67,7 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
             ControllerTtl = TimeSpan.FromSeconds(2),
             CompactAfterBytes = 16 << 10,
             WriteDirectly = member.CreateWriter(),
-            RandomBytes = Distribution.Dice.KeysOf(process),
+            RandomBytes = Distribution.ProcessRandom.KeysOf(process),
         };
         var server = new CoordinationServer(options, client, Time, Logs);
         return Task.FromResult(new NodeServer(member, server, async () =>

@@ -16,7 +16,7 @@ namespace Divvy.Simulation.Stores;
 internal sealed class LeaseHolder(
     StoreRun run, EtcdClient client, SimProcess process, SimRandom random, StoreCalls calls)
 {
-    private enum Farewell
+    private enum Ending
     {
         None,
         Revoke,
@@ -41,12 +41,12 @@ internal sealed class LeaseHolder(
                 await PutAsync(shared, random.Pick([0, grant.Id])).ConfigureAwait(false);
         }
 
-        switch (random.Pick([Farewell.None, Farewell.Revoke, Farewell.LateRenewal]))
+        switch (random.Pick([Ending.None, Ending.Revoke, Ending.LateRenewal]))
         {
-            case Farewell.Revoke:
+            case Ending.Revoke:
                 await RevokeAsync(grant.Id).ConfigureAwait(false);
                 break;
-            case Farewell.LateRenewal:
+            case Ending.LateRenewal:
                 await RenewLateAsync(grant).ConfigureAwait(false);
                 break;
         }

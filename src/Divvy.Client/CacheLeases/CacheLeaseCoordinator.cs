@@ -84,7 +84,7 @@ internal sealed class CacheLeaseCoordinator(
         var heard = nowMs();
         var session = readSession().Id;
         CacheLeaseHolder? holder;
-        Task news;
+        Task recalled;
         lock (gate)
         {
             holder = ledger.Hear(id, token, seen, session, heard, () => dice.NextInt64(1, long.MaxValue));
@@ -92,9 +92,9 @@ internal sealed class CacheLeaseCoordinator(
                 return null;
             hasHolders = true;
             holder.Progress.Raise();
-            news = holder.Token != token || holder.HasNews ? Task.CompletedTask : holder.News.Next;
+            recalled = holder.Token != token || holder.HasRecalls ? Task.CompletedTask : holder.Recalled.Next;
         }
-        await news.WaitAsync(Patience, time, cancellationToken)
+        await recalled.WaitAsync(Patience, time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         var (current, believedMs) = readSession();

@@ -24,12 +24,12 @@ internal sealed class CacheLeaseHolder(string id, long token, SessionId session)
     public long Said { get; private set; }
 
     /// <summary>Raised when there is something to tell it.</summary>
-    public Signal News { get; } = new();
+    public Signal Recalled { get; } = new();
 
     /// <summary>Raised when it has said what it has seen.</summary>
     public Signal Progress { get; } = new();
 
-    public bool HasNews => recalls.Count > 0;
+    public bool HasRecalls => recalls.Count > 0;
 
     /// <summary>What it has to forget, in its own words.</summary>
     public IEnumerable<ulong> Recalls => recalls.Select(recall => recall.Told);

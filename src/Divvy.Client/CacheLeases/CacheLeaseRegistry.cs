@@ -89,7 +89,7 @@ internal sealed class CacheLeaseRegistry(int limit, long leaseMs)
         return
         [
             .. from holder in holders.Values
-                where holder.HasNews
+                where holder.HasRecalls
                 select new PendingInvalidation(holder, holder.Said, holder.LeaseEndMs),
         ];
     }
@@ -122,7 +122,7 @@ internal sealed class CacheLeaseRegistry(int limit, long leaseMs)
             if (nowMs >= copy.EndMs || nowMs >= copy.Holder.LeaseEndMs)
                 continue;
             copy.Holder.Recall(key, copy.Told);
-            copy.Holder.News.Raise();
+            copy.Holder.Recalled.Raise();
         }
         if (left is not null)
             copies[key] = left;

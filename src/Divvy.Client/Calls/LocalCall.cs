@@ -1,11 +1,10 @@
-using Divvy.Client.AspNetCore;
-using Divvy.Client.AspNetCore.Admission;
 using Divvy.Client.Calls.Connections;
 using Divvy.Client.Calls.Server;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
 using Divvy.Client.Overload;
+using Divvy.Client.Requests;
 using Divvy.Core.Hosting;
 using Divvy.Core.Routing;
 

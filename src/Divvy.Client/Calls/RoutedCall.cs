@@ -74,7 +74,7 @@ internal sealed class RoutedCall(
             throw outcome == AttemptOutcome.Unanswered ? Late() : Failure(ShardCallFailure.Interrupted, LastReason);
         if (refusal is var (_, revision, generation, owner, address))
             router.TryLearn(RetryPolicy.NewerRoute(entry, revision, generation, owner, address));
-        var delay = new RetryDelay(router, options.RetryMin, options.RetryMax, router.Time, router.Dice);
+        var delay = new RetryDelay(router, options.RetryMin, options.RetryMax, router.Time, router.Random);
         var lane = options.LaneOf(router, entry.Address!);
         await InTimeAsync(token => delay.WaitAsync(this, table, entry.Shard, lane, token), cancellationToken)
             .ConfigureAwait(false);

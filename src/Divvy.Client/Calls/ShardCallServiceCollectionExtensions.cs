@@ -3,6 +3,7 @@ using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls.Server;
 using Divvy.Client.Hosting;
 using Divvy.Client.Hosting.WarmUp;
+using Divvy.Client.Requests;
 using Divvy.Client.Routing;
 using Divvy.Configuration;
 using Microsoft.Extensions.DependencyInjection;

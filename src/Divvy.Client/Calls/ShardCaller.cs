@@ -242,7 +242,7 @@ public sealed class ShardCaller : IDisposable
     {
         ShardCallException call => call.Failure
             is ShardCallFailure.DeadlineExceeded or ShardCallFailure.Interrupted or ShardCallFailure.Overloaded,
-        _ => failure is OperationCanceledException && waitedMs >= TrafficMeter.PatienceMs,
+        _ => failure is OperationCanceledException && waitedMs >= TrafficMeter.TimeoutMs,
     };
 
     private RoutedCall Begin<TRequest>(ShardId? shard, string? key, long dueMs) =>

@@ -43,7 +43,7 @@ internal sealed class FrameWriter(Stream stream, TimeProvider? clock = null) : I
         uint number,
         ReadOnlySpan<byte> head,
         ReadOnlySpan<byte> payload,
-        IShardStay? stay = null,
+        IAdmittedRequest? stay = null,
         bool isHeld = false)
     {
         var mustStart = false;
@@ -178,7 +178,7 @@ internal sealed class FrameWriter(Stream stream, TimeProvider? clock = null) : I
     }
 
     private void Put(
-        FrameKind kind, uint number, ReadOnlySpan<byte> head, ReadOnlySpan<byte> payload, IShardStay? stay)
+        FrameKind kind, uint number, ReadOnlySpan<byte> head, ReadOnlySpan<byte> payload, IAdmittedRequest? stay)
     {
         var length = Frame.HeadBytes + head.Length + payload.Length;
         if (filled + length > filling.Length)
@@ -193,9 +193,9 @@ internal sealed class FrameWriter(Stream stream, TimeProvider? clock = null) : I
     }
 
     /// <summary>A stay in a shard that ends with an answer, and where the answer's status is.</summary>
-    private readonly record struct Stay(IShardStay Admission, int StatusAt);
+    private readonly record struct Stay(IAdmittedRequest Admission, int StatusAt);
 
-    private sealed class LargeMessage(FrameKind kind, uint number, byte[] head, byte[] payload, IShardStay? stay)
+    private sealed class LargeMessage(FrameKind kind, uint number, byte[] head, byte[] payload, IAdmittedRequest? stay)
     {
         public FrameKind Kind => kind;
 
@@ -205,7 +205,7 @@ internal sealed class FrameWriter(Stream stream, TimeProvider? clock = null) : I
 
         public byte[] Payload => payload;
 
-        public IShardStay? Stay => stay;
+        public IAdmittedRequest? Stay => stay;
 
         public int Sent { get; set; }
     }

@@ -7,7 +7,7 @@ namespace Divvy.Client.Hosting;
 
 /// <summary>The result of admitting a request. A served request holds its shard until this object is disposed, so
 /// dispose it after the response is sent. Thread-safe.</summary>
-public sealed class ShardAdmission : IDisposable, IShardStay
+public sealed class ShardAdmission : IDisposable, IAdmittedRequest
 {
     private readonly HostShell? shell;
     private readonly AdmitResult result;

@@ -105,7 +105,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         finally
         {
             if (!isAnswered && CountsFailures && (!cancellationToken.IsCancellationRequested
-                || time.NowMs() - (dueMs - deadlineMs) >= TrafficMeter.PatienceMs))
+                || time.NowMs() - (dueMs - deadlineMs) >= TrafficMeter.TimeoutMs))
                 routed.CountUnanswered();
         }
     }

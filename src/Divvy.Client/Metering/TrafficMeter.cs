@@ -14,7 +14,7 @@ internal sealed class TrafficMeter
 
     /// <summary>A caller that cancels after waiting this long has timed out. An earlier cancellation, as in hedging,
     /// is no failure.</summary>
-    public const int PatienceMs = 1_000;
+    public const int TimeoutMs = 1_000;
 
     /// <summary>How long a shard is still reported after its last request, and ranked first after a failure. Its rate
     /// and its share of failures then include the quiet seconds.</summary>

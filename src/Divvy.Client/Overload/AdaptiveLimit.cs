@@ -29,9 +29,9 @@ internal sealed class AdaptiveLimit
     /// <param name="sentMs">When it was sent.</param>
     /// <param name="underWay">How many were under way then, itself included.</param>
     /// <param name="isAnswered">False: it failed, was refused or was given up.</param>
-    /// <param name="patienceMs">How long its caller does not mind standing in a queue.</param>
+    /// <param name="toleranceMs">How long its caller does not mind standing in a queue.</param>
     /// <param name="nowMs">The time.</param>
-    public void Note(long sentMs, int underWay, bool isAnswered, long patienceMs, long nowMs)
+    public void Note(long sentMs, int underWay, bool isAnswered, long toleranceMs, long nowMs)
     {
         if (isAnswered)
             answersInRound++;
@@ -40,7 +40,7 @@ internal sealed class AdaptiveLimit
         var tookMs = nowMs - sentMs;
         if (isAnswered)
             Learn(underWay, tookMs);
-        var inTimeMs = (usualMs ?? 0) + patienceMs;
+        var inTimeMs = (usualMs ?? 0) + toleranceMs;
         if (tookMs > inTimeMs && underWay > Least)
         {
             // One that was given up would have taken longer still: only answers say what the instance can do.
@@ -53,7 +53,7 @@ internal sealed class AdaptiveLimit
         else if (isAnswered)
         {
             // Quick answers lift even a limit that is not reached, until there is none.
-            var room = 2 * tookMs <= patienceMs ? long.MaxValue : (underWay * inTimeMs / tookMs) + 1;
+            var room = 2 * tookMs <= toleranceMs ? long.MaxValue : (underWay * inTimeMs / tookMs) + 1;
             Value = (int)Math.Clamp(room, Value, Math.Min(3L * Value / 2, int.MaxValue));
             beforeCut = null;
         }

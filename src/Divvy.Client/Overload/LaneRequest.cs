@@ -10,6 +10,6 @@ namespace Divvy.Client.Overload;
 internal readonly record struct LaneRequest(
     int Most, long DeadlineMs, long LeftMs, bool Adapts = true, bool IsRetry = false)
 {
-    /// <summary>How long it may stand in a queue without that meaning anything.</summary>
-    public long PatienceMs => DeadlineMs / 10;
+    /// <summary>How long it can wait in a queue before that counts as a sign of overload.</summary>
+    public long QueueToleranceMs => DeadlineMs / 10;
 }

@@ -61,7 +61,7 @@ internal sealed class RequestLane(TimeProvider time)
             var nowMs = time.NowMs();
             // Of those that go together any may be sent first, so each counts as the first.
             var withFirst = underWay--;
-            limit.Note(turn.AtMs, turn.UnderWay, isAnswered, turn.Request.PatienceMs / 2, nowMs);
+            limit.Note(turn.AtMs, turn.UnderWay, isAnswered, turn.Request.QueueToleranceMs / 2, nowMs);
             if (isAnswered)
                 Earn(turn.Request.IsRetry);
             RefuseHopeless(nowMs);
@@ -194,6 +194,6 @@ internal sealed class RequestLane(TimeProvider time)
 
         public long DueMs => sinceMs + request.LeftMs;
 
-        public bool IsPatient(long nowMs) => nowMs - sinceMs < request.PatienceMs;
+        public bool IsPatient(long nowMs) => nowMs - sinceMs < request.QueueToleranceMs;
     }
 }

@@ -1,11 +1,12 @@
 using Divvy.Client.Etcd;
+using Divvy.Client.Hosting;
 using Divvy.Client.Routing;
 using Divvy.Configuration;
 using Divvy.Rpc.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
-namespace Divvy.Client.Hosting;
+namespace Divvy.Client.Registration;
 
 /// <summary>The keys directly under <c>Divvy</c>, which hosts and routers share.</summary>
 internal static class RootSettings

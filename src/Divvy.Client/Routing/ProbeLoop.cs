@@ -76,7 +76,7 @@ internal sealed class ProbeLoop(ShardRouter router, ILogger logger)
         if (results.Count == 0 && !hasReported)
             return;
         hasReported = results.Count > 0;
-        caller ??= router.Dice.NextInt64().ToString("x16", CultureInfo.InvariantCulture);
+        caller ??= router.Random.NextInt64().ToString("x16", CultureInfo.InvariantCulture);
         var report = new ProbeReport { Namespace = router.Namespace, Caller = caller, Results = { results } };
         await server.UnaryAsync(
             ShardingMethods.ReportProbes, report, new RpcCallOptions { Timeout = Interval }, cancellationToken)

@@ -79,7 +79,7 @@ public sealed class ShardRouter : IAsyncDisposable
 
     internal ServerChannels Servers => servers;
 
-    internal Random Dice => dice;
+    internal Random Random => dice;
 
     /// <summary>Counts the requests that reach no owner, and those of a gateway.</summary>
     internal TrafficMeter Traffic => reporter.Meter;

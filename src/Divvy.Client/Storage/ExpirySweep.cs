@@ -38,7 +38,8 @@ internal sealed class ExpirySweep(OpenShard shard, KeyLoader loader, TimeProvide
     private async Task<bool> DeletePageAsync()
     {
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        var page = await shard.ReadAsync((engine, claim, token) => engine.FindDueAsync(claim, 0, nowMs, from, token))
+        var page = await shard.Reader
+            .ReadAsync((engine, claim, token) => engine.FindDueAsync(claim, 0, nowMs, from, token))
             .ConfigureAwait(false);
         if (page.Entries.Count > 0)
         {

@@ -1,7 +1,6 @@
-using Divvy.Client.AspNetCore;
-using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.Hosting;
 using Divvy.Client.Peers;
+using Divvy.Client.Requests;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 using Google.Protobuf;

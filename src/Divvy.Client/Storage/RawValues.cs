@@ -1,4 +1,5 @@
 using Divvy.Core.Keys;
+using Divvy.Records;
 
 namespace Divvy.Client.Storage;
 
@@ -27,8 +28,8 @@ internal sealed class RawValues(OpenShards shards)
     public void Check(StateKey key, StoredValue value)
     {
         ShardTransaction.CheckSize(key, value.Memory.Length, shards.Options);
-        if (value.Memory.Length > 0 && Bookkeeping.DueOf(key, value.ExpiresMs) is not null
-            && shards.Require(KeyHash.Of(key.Key)).Companion?.IsActive == true)
+        if (value.Memory.Length > 0 && Bookkeeping.DueOf(key.Name, value.ExpiresMs) is not null
+            && shards.Require(KeyHash.Of(key.Key)).Worker?.IsActive == true)
         {
             throw new ArgumentException(
                 "to import the timers and messages of entities, run 'divvy ns pause' first, or set"

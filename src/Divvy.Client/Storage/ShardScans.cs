@@ -1,4 +1,5 @@
 using System.Globalization;
+using Divvy.Records;
 
 namespace Divvy.Client.Storage;
 
@@ -25,7 +26,8 @@ internal static class ShardScans
         if (hash > range.Last)
             return new([], "", null);
         from = hash < range.Start ? "" : from;
-        var page = await shard.ReadAsync((engine, claim, token) => engine.ScanAsync(claim, from, token)).AsTask()
+        var page = await shard.Reader
+            .ReadAsync((engine, claim, token) => engine.ScanAsync(claim, from, token)).AsTask()
             .WaitAsync(cancellationToken).ConfigureAwait(false);
         var nowMs = shard.Time.GetUtcNow().ToUnixTimeMilliseconds();
         return page with { Entries = [.. page.Entries.Where(one => one.ExpiresMs == 0 || nowMs < one.ExpiresMs)] };
@@ -48,7 +50,7 @@ internal static class ShardScans
             }
             else
             {
-                var page = await shard.ReadAsync(
+                var page = await shard.Reader.ReadAsync(
                     (engine, claim, token) => engine.FindDueAsync(claim, Bookkeeping.DueBaseMs, until, from, token))
                     .ConfigureAwait(false);
                 found = [.. page.Entries.Select(entry => (entry.ExpiresMs, entry.Key))];
@@ -57,7 +59,7 @@ internal static class ShardScans
 
             yield return
             [
-                .. found.Where(one => Bookkeeping.Includes(one.Key))
+                .. found.Where(one => Bookkeeping.Includes(one.Key.Name))
                     .Select(one => (one.Key, one.AtMs - Bookkeeping.DueBaseMs)),
             ];
         }

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Divvy.Client.Hosting;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
+using Divvy.Records;
 
 namespace Divvy.Client.Storage;
 
@@ -145,7 +146,7 @@ public sealed class ShardStore
                 var page = shard.Loader is null
                     ? null
                     : await shard.ScanAsync(from, cancellationToken).ConfigureAwait(false);
-                var keys = page?.Entries.Select(entry => entry.Key).Where(key => !Bookkeeping.Includes(key));
+                var keys = page?.Entries.Select(entry => entry.Key).Where(key => !Bookkeeping.Includes(key.Name));
                 foreach (var key in keys ?? shard.List(null))
                     yield return key;
                 from = page?.Next ?? "";

@@ -4,6 +4,7 @@ using Divvy.Client.Calls;
 using Divvy.Client.Calls.Json;
 using Divvy.Client.Hosting;
 using Divvy.Core.Keys;
+using Divvy.Records;
 
 namespace Divvy.Client.Storage;
 
@@ -116,7 +117,7 @@ public sealed class ShardTransaction
     }
 
     /// <summary>A name can come from a request, which must not forge an entity's message or delete its timer.</summary>
-    private static StateKey RejectReserved(StateKey key) => key.Name is not null && Bookkeeping.Includes(key)
+    private static StateKey RejectReserved(StateKey key) => key.Name is not null && Bookkeeping.Includes(key.Name)
         ? throw new ArgumentException($"The name '{key.Name}' is reserved for entities.", nameof(key))
         : key;
 

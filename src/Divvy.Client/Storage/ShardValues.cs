@@ -1,3 +1,4 @@
+using Divvy.Records;
 using Divvy.Rpc;
 
 namespace Divvy.Client.Storage;
@@ -74,7 +75,7 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
         .. from one in key is null ? resident.Keys.Order(StringComparer.Ordinal).AsEnumerable() : [key]
            from value in Of(one).All
            let found = new StateKey(one, value.Name)
-           where value.Value.IsLive(nowMs) && !Bookkeeping.Includes(found)
+           where value.Value.IsLive(nowMs) && !Bookkeeping.Includes(found.Name)
            select found,
     ];
 

@@ -1,3 +1,5 @@
+using Divvy.Records;
+
 namespace Divvy.Client.Storage;
 
 /// <summary>How much free space a write needs, in ascending order. A store that rejects one demand as full also rejects

@@ -1,3 +1,5 @@
+using Divvy.Records;
+
 namespace Divvy.Client.Storage;
 
 /// <summary>Adds up how the changes of one transaction affect the size of a shard. Mutable.</summary>
@@ -43,7 +45,7 @@ internal struct SpaceUse
     /// <summary>Counts one change. Null stands for no value.</summary>
     public void Add(StateKey key, StoredValue? before, StoredValue? after)
     {
-        var isApplicationValue = !Bookkeeping.Includes(key);
+        var isApplicationValue = !Bookkeeping.Includes(key.Name);
         var growth = RoomOf(key, after) - RoomOf(key, before);
         Bytes += StoredValue.SizeOf(key, after);
         Growth += growth;

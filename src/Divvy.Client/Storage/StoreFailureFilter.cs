@@ -1,4 +1,4 @@
-using Divvy.Client.AspNetCore;
+using Divvy.Client.Requests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Hosting;

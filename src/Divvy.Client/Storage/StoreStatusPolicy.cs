@@ -1,5 +1,5 @@
-using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls;
+using Divvy.Client.Requests;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Filters;

@@ -16,32 +16,32 @@ internal sealed class StoringHandler(IShardHandler inner, OpenShards shards, Fun
 
         await inner.PrepareAddAsync(shard, cancellationToken).ConfigureAwait(false);
         // Last, so that the fewest values change before the switch.
-        await shards.PrepareAsync(shard, cancellationToken).ConfigureAwait(false);
+        await shards.Lifecycle.PrepareAsync(shard, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask AddAsync(ShardContext shard, HandOver? state, CancellationToken cancellationToken)
     {
-        await shards.OpenAsync(shard, cancellationToken).ConfigureAwait(false);
+        await shards.Lifecycle.OpenAsync(shard, cancellationToken).ConfigureAwait(false);
         await inner.AddAsync(shard, state, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask InheritAsync(
         ShardContext shard, IReadOnlyList<FormerShard> former, CancellationToken cancellationToken)
     {
-        await shards.OpenAsync(shard, cancellationToken).ConfigureAwait(false);
+        await shards.Lifecycle.OpenAsync(shard, cancellationToken).ConfigureAwait(false);
         await inner.InheritAsync(shard, former, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask<HandOver?> PrepareDropAsync(ShardContext shard, CancellationToken cancellationToken)
     {
         var state = await inner.PrepareDropAsync(shard, cancellationToken).ConfigureAwait(false);
-        await shards.HandOffAsync(shard, cancellationToken).ConfigureAwait(false);
+        await shards.Lifecycle.HandOffAsync(shard, cancellationToken).ConfigureAwait(false);
         return state;
     }
 
     public ValueTask DropAsync(ShardContext shard, CancellationToken cancellationToken)
     {
-        shards.Drop(shard);
+        shards.Lifecycle.Drop(shard);
         return inner.DropAsync(shard, cancellationToken);
     }
 }

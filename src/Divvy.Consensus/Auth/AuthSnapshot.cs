@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using System.Text;
+using Divvy.Consensus.Packing;
 
 namespace Divvy.Consensus.Auth;
 
@@ -20,72 +22,95 @@ internal sealed record AuthSnapshot(
         IReadOnlyCollection<AuthUser> users,
         IReadOnlyCollection<AuthRole> roles)
     {
-        var writer = new AuthSnapshotWriter(output);
+        var writer = new PackedWriter();
         writer.Byte(FormatVersion);
-        writer.Byte(isEnabled ? (byte)1 : (byte)0);
-        writer.Number(revision);
-        writer.Number(users.Count);
+        writer.Flag(isEnabled);
+        writer.FixedSigned(revision);
+        writer.FixedSigned(users.Count);
         foreach (var user in users)
         {
-            writer.Text(user.Name);
-            writer.Byte(user.PasswordHash is null ? (byte)0 : (byte)1);
+            WriteText(writer, user.Name);
+            writer.Flag(user.PasswordHash is not null);
             if (user.PasswordHash is not null)
-                writer.Text(user.PasswordHash);
-            writer.Number(user.Roles.Length);
+                WriteText(writer, user.PasswordHash);
+            writer.FixedSigned(user.Roles.Length);
             foreach (var role in user.Roles)
-                writer.Text(role);
+                WriteText(writer, role);
         }
-        writer.Number(roles.Count);
+        writer.FixedSigned(roles.Count);
         foreach (var role in roles)
         {
-            writer.Text(role.Name);
-            writer.Number(role.Permissions.Length);
+            WriteText(writer, role.Name);
+            writer.FixedSigned(role.Permissions.Length);
             foreach (var permission in role.Permissions)
             {
-                writer.Number((long)permission.Kind);
-                writer.Bytes(permission.Key.Span);
-                writer.Bytes(permission.RangeEnd.Span);
+                writer.FixedSigned((long)permission.Kind);
+                WriteBytes(writer, permission.Key.Span);
+                WriteBytes(writer, permission.RangeEnd.Span);
             }
         }
+        output.Write(writer.Written.Span);
     }
 
     public static AuthSnapshot Read(ReadOnlySpan<byte> input)
     {
-        var reader = new AuthSnapshotReader(input);
+        var reader = new PackedReader(input, "users and roles are damaged");
         var version = reader.Byte();
         if (version != FormatVersion)
             throw new InvalidDataException($"users and roles are of format {version}; {FormatVersion} can be read");
         var isEnabled = reader.Byte() != 0;
-        var revision = reader.Number();
+        var revision = reader.FixedSigned();
         var users = new SortedDictionary<string, AuthUser>(StringComparer.Ordinal);
-        for (var left = reader.Number(); left > 0; left--)
+        for (var left = reader.FixedSigned(); left > 0; left--)
         {
-            var user = new AuthUser(reader.Text(), reader.Byte() == 0 ? null : reader.Text(), ReadRoles(ref reader));
-            users[user.Name] = user;
+            var name = ReadText(ref reader);
+            var passwordHash = reader.Byte() == 0 ? null : ReadText(ref reader);
+            users[name] = new AuthUser(name, passwordHash, ReadRoles(ref reader));
         }
         var roles = new SortedDictionary<string, AuthRole>(StringComparer.Ordinal);
-        for (var left = reader.Number(); left > 0; left--)
+        for (var left = reader.FixedSigned(); left > 0; left--)
         {
-            var role = new AuthRole(reader.Text(), ReadPermissions(ref reader));
+            var role = new AuthRole(ReadText(ref reader), ReadPermissions(ref reader));
             roles[role.Name] = role;
         }
         reader.End();
         return new AuthSnapshot(isEnabled, revision, users, roles);
     }
 
-    private static ImmutableArray<string> ReadRoles(ref AuthSnapshotReader reader)
+    private static ImmutableArray<string> ReadRoles(ref PackedReader reader)
     {
         var roles = ImmutableArray.CreateBuilder<string>();
-        for (var left = reader.Number(); left > 0; left--)
-            roles.Add(reader.Text());
+        for (var left = reader.FixedSigned(); left > 0; left--)
+            roles.Add(ReadText(ref reader));
         return roles.ToImmutable();
     }
 
-    private static ImmutableArray<KeyPermission> ReadPermissions(ref AuthSnapshotReader reader)
+    private static ImmutableArray<KeyPermission> ReadPermissions(ref PackedReader reader)
     {
         var permissions = ImmutableArray.CreateBuilder<KeyPermission>();
-        for (var left = reader.Number(); left > 0; left--)
-            permissions.Add(new KeyPermission((PermissionKind)reader.Number(), reader.Bytes(), reader.Bytes()));
+        for (var left = reader.FixedSigned(); left > 0; left--)
+        {
+            var kind = (PermissionKind)reader.FixedSigned();
+            permissions.Add(new KeyPermission(kind, ReadBytes(ref reader), ReadBytes(ref reader)));
+        }
         return permissions.ToImmutable();
     }
+
+    /// <summary>In this format a length has eight bytes.</summary>
+    private static void WriteBytes(PackedWriter writer, ReadOnlySpan<byte> value)
+    {
+        writer.FixedSigned(value.Length);
+        writer.Raw(value);
+    }
+
+    private static void WriteText(PackedWriter writer, string value) =>
+        WriteBytes(writer, Encoding.UTF8.GetBytes(value));
+
+    private static byte[] ReadBytes(ref PackedReader reader)
+    {
+        var length = reader.FixedSigned();
+        return reader.Take(length).ToArray();
+    }
+
+    private static string ReadText(ref PackedReader reader) => Encoding.UTF8.GetString(ReadBytes(ref reader));
 }

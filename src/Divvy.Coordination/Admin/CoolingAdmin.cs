@@ -14,10 +14,11 @@ internal sealed class CoolingAdmin(AdminServices services)
         if (change.Cache is not (null or "auto" or "on" or "off" or "own"))
             throw AdminException.BadRequest($"cache '{change.Cache}' is none of auto, on, off, own");
         if (change is not ({ Key: null, Cool: null, Cache: not null }
-            or { Key.Length: > 0 and <= ReportBook.MaxKeyLength, Cool: not null }))
+            or { Key.Length: > 0 and <= ReportRegistry.MaxKeyLength, Cool: not null }))
         {
             throw AdminException.BadRequest(
-                $"the body must have \"cache\", or \"key\" (1 to {ReportBook.MaxKeyLength} characters) with \"cool\"");
+                $"the body must have \"cache\", or \"key\" (1 to {ReportRegistry.MaxKeyLength} characters)"
+                    + " with \"cool\"");
         }
         return new NamespaceAdmin(services).UpdateAsync(name, config => Apply(config, change), cancellationToken);
     }

@@ -34,21 +34,6 @@ internal sealed class NamespaceAdmin(AdminServices services)
         return Get(request.Name!);
     }
 
-    /// <summary>Creates it unless it exists: for the namespace a server is started with. An existing one stays as it
-    /// is.
-    /// </summary>
-    public async Task EnsureAsync(string name, NamespaceConfig config, CancellationToken cancellationToken)
-    {
-        if (!StoreLayout.IsName(name))
-            throw new ArgumentException($"'{name}' cannot be the name of a namespace", nameof(name));
-        var key = services.Layout.Namespace(name);
-        var txn = EtcdTxn.If(EtcdCompare.Missing(key)).Then(EtcdOp.Put(key, StoreCodec.Encode(config)))
-            .Else(EtcdOp.Get(EtcdRange.Key(key), new GetOptions { KeysOnly = true }));
-        var result = await services.Store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
-        var revision = result.Succeeded ? result.Revision : result.Range(0).First!.ModRevision;
-        await services.SeeAsync(revision, cancellationToken).ConfigureAwait(false);
-    }
-
     /// <exception cref="AdminException">400: bad settings; 404: it does not exist; 409: it is being
     /// deleted.</exception>
     public Task<NamespaceView> ChangeAsync(string name, NamespaceChange change, CancellationToken cancellationToken) =>

@@ -12,9 +12,8 @@ internal static partial class NamespaceSettings
 
     /// <summary>The numeric settings that can be changed. Validation, the admin API's responses, the command line's
     /// options and output, and the console's form all come from this table.</summary>
-    /// <remarks>A new setting needs a row here, and a property in <see cref="NamespaceConfig"/> and in the public
-    /// bodies <see cref="NamespaceCreate"/>, <see cref="NamespaceChange"/> and <see cref="NamespaceView"/>. A test
-    /// checks that they agree.</remarks>
+    /// <remarks>A new setting needs a row here, a property in <see cref="NamespaceTuning"/>, and one for the value in
+    /// effect in <see cref="NamespaceView"/>. A test checks that they agree.</remarks>
     public static IReadOnlyList<NamespaceSetting> Numbers { get; } =
     [
         new("standbys", 0, PlannerPolicy.MaxStandbys, "Standbys")

@@ -4,7 +4,7 @@ using Divvy.Coordination.Safety;
 
 namespace Divvy.Coordination.Admin;
 
-/// <summary>Gathers what <see cref="DeployJudge"/> needs.</summary>
+/// <summary>Gathers what <see cref="DeployCheck"/> needs.</summary>
 internal sealed class SafetyAdmin(AdminServices services)
 {
     public async Task<StoreFacts> ProbeAsync(CancellationToken cancellationToken)
@@ -25,7 +25,7 @@ internal sealed class SafetyAdmin(AdminServices services)
         var failures = from space in spaces
                        from failing in history.FindFailing(services.Mirror.Current.Get(space.Name))
                        select (space.Name, failing);
-        return FailureVerdict.Add(DeployJudge.Judge(store, spaces), failures);
+        return FailureVerdict.Add(DeployCheck.Judge(store, spaces), failures);
     }
 
     /// <summary>The same for stopping the instances, servers or members in a comma-separated list.</summary>
@@ -38,7 +38,7 @@ internal sealed class SafetyAdmin(AdminServices services)
         if (names.Count == 0)
             throw AdminException.BadRequest("names is missing: list instances, servers or members, as in names=a,b");
         var store = await ProbeAsync(cancellationToken).ConfigureAwait(false);
-        var judge = new StopJudge(store, SpacesOf(caller, name), names);
+        var judge = new StopCheck(store, SpacesOf(caller, name), names);
         // While the store fails, the answer is no, and the list of names may be incomplete.
         if (store.Failure is null && names.Except(judge.Known).ToList() is { Count: > 0 } unknown)
         {

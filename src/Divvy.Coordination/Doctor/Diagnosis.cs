@@ -136,7 +136,7 @@ internal static class Diagnosis
             new ServerZone(one.Report.Server, facts.Find(one.Report.Member?.Id)?.Id ?? 0, one.Report.Zone ?? ""));
         var store = facts.Store with { Zones = [.. reported, .. facts.Store.Zones] };
         var spaces = facts.Namespaces.Select(one => one.Facts).ToList();
-        var found = ZoneJudge.Judge(store, spaces)
+        var found = ZoneCheck.Judge(store, spaces)
             .Select(one => OfClause(one.Namespace is null ? "cluster" : $"namespace {one.Namespace}", one.Text));
         if (store.Zones.All(one => one.Zone.Length == 0))
         {

@@ -5,7 +5,7 @@ using Divvy.Rpc.Sharding;
 namespace Divvy.Coordination.Reports;
 
 /// <summary>Takes a gateway's report, and answers with what operators want of it.</summary>
-internal sealed class GatewayService(ReportBook book, StoreMirror mirror)
+internal sealed class GatewayService(ReportRegistry book, StoreMirror mirror)
 {
     public ValueTask<GatewaySwitches> ReportAsync(GatewayReport report, RpcServerContext context)
     {

@@ -16,7 +16,7 @@ namespace Divvy.Coordination.Reports;
 /// that it renews with each look. The others see it in their mirrors and write what they have under the same lease, so
 /// everything goes when the looking ends.</remarks>
 internal sealed class ReportExchange(
-    IEtcdClient store, StoreLayout layout, StoreMirror mirror, ReportBook book, string server, TimeProvider time)
+    IEtcdClient store, StoreLayout layout, StoreMirror mirror, ReportRegistry book, string server, TimeProvider time)
 {
     /// <summary>What a server writes for one namespace, on average: much is written seldom.</summary>
     private const int BytesPerSecond = 4 << 10;

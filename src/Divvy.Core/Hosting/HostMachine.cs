@@ -118,7 +118,7 @@ public sealed class HostMachine
     public void Leave() => driver.IsLeaving = true;
 
     /// <summary>What the namespace allows a new owner until it serves.</summary>
-    public void LimitActivation(long timeoutMs) => driver.Deadlines.ActivationTimeoutMs = timeoutMs;
+    public void LimitActivation(long timeoutMs) => driver.Calls.Deadlines.ActivationTimeoutMs = timeoutMs;
 
     /// <summary>A registration goes out. The first one under a nonce is what a grant counts from (R18).</summary>
     public void RegistrationSent(long nowMs) => clock.RegistrationSent(nowMs);
@@ -226,7 +226,7 @@ public sealed class HostMachine
     }
 
     /// <summary>A call to load or to add has made progress, so its timeout starts again (R30).</summary>
-    public void HandlerProgressed(long operation, long nowMs) => driver.FindCall(operation)?.ProgressAtMs = nowMs;
+    public void HandlerProgressed(long operation, long nowMs) => driver.Calls.Find(operation)?.ProgressAtMs = nowMs;
 
     /// <summary>Decides a request that <see cref="ShardGate.TryEnter"/> did not let in.</summary>
     public AdmitResult Admit(in RequestInfo request, long nowMs)
@@ -380,7 +380,7 @@ public sealed class HostMachine
     private void Settle(long nowMs)
     {
         driver.WakeChildren(nowMs);
-        driver.StartCalls(nowMs);
+        driver.Calls.StartQueued(nowMs);
         foreach (var shard in driver.TakeChanged())
         {
             desk.Reevaluate(shard, nowMs);

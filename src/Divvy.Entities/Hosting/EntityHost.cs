@@ -6,6 +6,7 @@ using Divvy.Client.Storage;
 using Divvy.Core.Keys;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Turns;
+using Divvy.Records;
 
 namespace Divvy.Entities.Hosting;
 
@@ -25,10 +26,10 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         this.context = context;
         this.shards = shards;
         polls = new(context);
-        shards.Accompany = shard => new EntityShard(context, shard);
+        shards.CreateWorker = shard => new EntityShard(context, shard);
     }
 
-    public IEnumerable<EntityShard> Shards => shards.All.Select(shard => (EntityShard)shard.Companion!);
+    public IEnumerable<EntityShard> Shards => shards.All.Select(shard => (EntityShard)shard.Worker!);
 
     /// <summary>The handler of the calls, with the authorization of the hosted classes.</summary>
     public CallMethod ToCallMethod() =>
@@ -69,7 +70,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         return reply;
     }
 
-    private static EntityShard EntitiesOf(OpenShard shard) => (EntityShard)shard.Companion!;
+    private static EntityShard EntitiesOf(OpenShard shard) => (EntityShard)shard.Worker!;
 
     private static ValueTask<EntityReply> CallAsync(TurnRunner turns, EntityTurn turn, Call call)
     {

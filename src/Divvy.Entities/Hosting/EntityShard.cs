@@ -6,7 +6,7 @@ using Divvy.Entities.Turns;
 namespace Divvy.Entities.Hosting;
 
 /// <summary>The entities of one shard, for one stay of its values in this instance. Thread-safe.</summary>
-internal sealed class EntityShard : IShardCompanion
+internal sealed class EntityShard : IShardWorker
 {
     public EntityShard(EntityContext context, OpenShard shard)
     {

@@ -1,6 +1,7 @@
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 using Google.Protobuf;
 
 namespace Divvy.Entities.Hosting;

@@ -1,6 +1,7 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Journals;
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 
 namespace Divvy.Entities.Hosting;
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Divvy.Entities.Protocol;
+using Divvy.Records;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;

@@ -1,5 +1,5 @@
 using Divvy.Client.Storage;
-using Divvy.Entities.Protocol;
+using Divvy.Records;
 
 namespace Divvy.Entities.Requests;
 

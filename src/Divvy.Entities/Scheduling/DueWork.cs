@@ -2,6 +2,7 @@ using Divvy.Client.Storage;
 using Divvy.Core.Keys;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Turns;
+using Divvy.Records;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 
@@ -27,7 +28,7 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
             var own = new Address { Type = type, Key = value.Key };
             if (kind == ValueNames.Outbox)
                 return await DeliverAsync(own, value).ConfigureAwait(false);
-            if (Read(value) is not { } stored || Bookkeeping.DueOf(value, stored.ExpiresMs) is not { } dueMs)
+            if (Read(value) is not { } stored || Bookkeeping.DueOf(value.Name, stored.ExpiresMs) is not { } dueMs)
                 return null;
             if (dueMs > context.NowMs)
                 return dueMs;
@@ -106,7 +107,7 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
         // The session is checked after the clock was read: at that time no later owner had deleted the messages.
         if (queued.Count == 0 || !context.HasSession())
             return null;
-        if (Bookkeeping.DueOf(queued[0].Key, queued[0].Value.ExpiresMs) is { } dueMs && dueMs > context.NowMs)
+        if (Bookkeeping.DueOf(queued[0].Key.Name, queued[0].Value.ExpiresMs) is { } dueMs && dueMs > context.NowMs)
             return dueMs;
         var envelopes = queued.ConvertAll(one => Envelope.Parser.ParseFrom(one.Value.Bytes));
         delivery.Messages.AddRange(envelopes.Select(envelope => envelope.Message));

@@ -1,6 +1,7 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Turns;
+using Divvy.Records;
 
 namespace Divvy.Entities.Scheduling;
 

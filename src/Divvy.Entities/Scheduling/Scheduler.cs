@@ -1,5 +1,5 @@
 using Divvy.Client.Storage;
-using Divvy.Entities.Protocol;
+using Divvy.Records;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Entities.Scheduling;

@@ -1,5 +1,6 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 using Google.Protobuf;
 
 namespace Divvy.Entities.Turns;
@@ -34,7 +35,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
 
     private string SlotName => $"{call.Page}/{call.Slot}";
 
-    private TimeSpan SlotLife => TimeSpan.FromMilliseconds(call.PatienceMs) + EntityOptions.ReceiptMargin;
+    private TimeSpan SlotLife => TimeSpan.FromMilliseconds(call.RetryWindowMs) + EntityOptions.ReceiptMargin;
 
     private ByteString Hash => field ??= call.Invocation.ToReceiptHash();
 

@@ -1,5 +1,6 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 
 namespace Divvy.Entities.Turns;
 

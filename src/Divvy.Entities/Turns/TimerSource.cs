@@ -1,5 +1,6 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 
 namespace Divvy.Entities.Turns;
 
@@ -23,7 +24,7 @@ internal sealed class TimerSource(string name) : ITurnSource
     {
         var (context, key) = (turn.Context, turn.KeyOf(ValueNames.Timer, name));
         var now = context.Now;
-        if (view.Ahead(key) is not { } stored || Bookkeeping.DueOf(key, stored.ExpiresMs) > context.NowMs)
+        if (view.Ahead(key) is not { } stored || Bookkeeping.DueOf(key.Name, stored.ExpiresMs) > context.NowMs)
             return new();
         timer = StoredTimer.Parser.ParseFrom(stored.Bytes);
         if (now < TimerPolicy.DueOf(timer))
@@ -72,7 +73,7 @@ internal sealed class TimerSource(string name) : ITurnSource
         following.Message.Error = "";
         // After the clock was set back, due times can repeat, but the identities of occurrences must not.
         if (timer.ShiftedTicks > 0)
-            following.Message.Position = ValueNames.Position(turn.Context.Transport.Dice.NextInt64());
+            following.Message.Position = ValueNames.Position(turn.Context.Transport.Random.NextInt64());
         turn.Changes.SetTimer(name, following, next);
     }
 }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 
 namespace Divvy.Entities.Turns;
 

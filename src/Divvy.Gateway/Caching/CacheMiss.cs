@@ -1,5 +1,5 @@
 using System.Net;
-using Divvy.Client.AspNetCore.Forwarding;
+using Divvy.Client.Requests;
 using Divvy.Gateway.Forwarding;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;

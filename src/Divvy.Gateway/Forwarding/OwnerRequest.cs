@@ -1,5 +1,6 @@
 using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.Http;
+using Divvy.Client.Requests;
 using Divvy.Gateway.Headers;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;

@@ -11,7 +11,7 @@ internal interface INodeWorld
 {
     TimeProvider Time { get; }
 
-    Random Dice { get; }
+    Random Random { get; }
 
     ILogger Logger { get; }
 

@@ -94,7 +94,7 @@ internal sealed class LeaseLoop(
         await database.Table.ReleaseAsync(cluster, late.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private static string NewId(INodeWorld world) => $"{world.Dice.NextInt64(1, long.MaxValue):x16}";
+    private static string NewId(INodeWorld world) => $"{world.Random.NextInt64(1, long.MaxValue):x16}";
 
     private async Task RunRoundAsync(CancellationToken cancellationToken)
     {

@@ -42,7 +42,7 @@ internal sealed class MemberLink(NodeConfig config, NodeIdentity identity, OwnCh
         addresses = [.. members.Distinct()];
         if (stopping is not null)
             return;
-        (stopping, turn) = (new CancellationTokenSource(), world.Dice.Next(PeerBook.MaxAddresses));
+        (stopping, turn) = (new CancellationTokenSource(), world.Random.Next(PeerBook.MaxAddresses));
         running = [FollowAsync(stopping.Token), EnsureNamespacesAsync(stopping.Token)];
     }
 

@@ -70,7 +70,7 @@ internal sealed class NodeIdentity
     public void Renew(string lease, bool bootstraps) =>
         Keep(new(Record.Service, DrawDisk()) { Lease = lease, Founds = bootstraps });
 
-    private ulong DrawDisk() => (ulong)world.Dice.NextInt64(1, long.MaxValue);
+    private ulong DrawDisk() => (ulong)world.Random.NextInt64(1, long.MaxValue);
 
     private static NodeRecord? Load(IDisk disk)
     {

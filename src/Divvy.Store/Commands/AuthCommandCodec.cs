@@ -1,5 +1,5 @@
 using Divvy.Consensus.Auth;
-using Divvy.Store.Packing;
+using Divvy.Consensus.Packing;
 
 namespace Divvy.Store.Commands;
 
@@ -70,10 +70,11 @@ internal static class AuthCommandCodec
         CommandKind.RoleAdd => new RoleAddCommand(reader.Text()),
         CommandKind.RoleDelete => new RoleDeleteCommand(reader.Text()),
         CommandKind.RoleGrantPermission => new RoleGrantPermissionCommand(
-            reader.Text(), new KeyPermission((PermissionKind)reader.Byte(), reader.Bytes(), reader.Bytes())),
+            reader.Text(), new KeyPermission((PermissionKind)reader.Byte(), reader.Memory(), reader.Memory())),
         CommandKind.RoleRevokePermission =>
-            new RoleRevokePermissionCommand(reader.Text(), reader.Bytes(), reader.Bytes()),
-        _ => throw new FormatException($"a command of kind {(byte)kind} was written by a newer release, or is damaged"),
+            new RoleRevokePermissionCommand(reader.Text(), reader.Memory(), reader.Memory()),
+        _ => throw new InvalidDataException(
+            $"a command of kind {(byte)kind} was written by a newer release, or is damaged"),
     };
 
     private static CommandKind KindOf(AuthCommand command) => command switch

@@ -1,9 +1,9 @@
 using Divvy.Consensus;
 using Divvy.Consensus.Auth;
 using Divvy.Consensus.Mvcc;
+using Divvy.Consensus.Packing;
 using Divvy.Consensus.Raft;
 using Divvy.Consensus.State;
-using Divvy.Store.Packing;
 
 namespace Divvy.Store.Commands;
 
@@ -42,20 +42,20 @@ internal static class CommandCodec
     }
 
     /// <summary>Reads a command; its keys and values are slices of the input.
-    /// <exception cref="FormatException">The bytes are no command that this version knows.</exception></summary>
+    /// <exception cref="InvalidDataException">The bytes are no command that this version knows.</exception></summary>
     public static LogCommand Decode(ReadOnlyMemory<byte> data)
     {
-        var reader = new PackedReader(data);
+        var reader = PackedReader.Over(data);
         var version = reader.Byte();
         if (version != Version)
-            throw new FormatException($"a command of version {version} was written by a newer release");
+            throw new InvalidDataException($"a command of version {version} was written by a newer release");
         var request = reader.Fixed();
         var proposer = new NodeId(reader.Fixed());
         var caller = ReadCaller(ref reader);
         var command = Read(ref reader);
         return reader.IsAtEnd
             ? new LogCommand(request, proposer, caller, command)
-            : throw new FormatException($"a {command.GetType().Name} is followed by more");
+            : throw new InvalidDataException($"a {command.GetType().Name} is followed by more");
     }
 
     private static void WriteCaller(PackedWriter writer, Caller? caller)
@@ -72,7 +72,7 @@ internal static class CommandCodec
         CallerKind.None => null,
         CallerKind.Member => Caller.Internal,
         CallerKind.User => new Caller(reader.Text(), reader.Signed()),
-        var other => throw new FormatException($"{(byte)other} is no kind of caller"),
+        var other => throw new InvalidDataException($"{(byte)other} is no kind of caller"),
     };
 
     private static void Write(PackedWriter writer, StoreCommand command)
@@ -192,7 +192,8 @@ internal static class CommandCodec
         CommandKind.DeleteRange => OperationCodec.ReadDelete(ref reader),
         CommandKind.Range => OperationCodec.ReadRange(ref reader),
         CommandKind.Txn when depth < MaxDepth => ReadTxn(ref reader, depth),
-        _ => throw new FormatException($"a command of kind {(byte)kind} was written by a newer release, or is damaged"),
+        _ => throw new InvalidDataException(
+            $"a command of kind {(byte)kind} was written by a newer release, or is damaged"),
     };
 
     private static TxnOperation ReadTxn(ref PackedReader reader, int depth)

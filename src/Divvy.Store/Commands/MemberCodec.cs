@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Divvy.Consensus.Packing;
 using Divvy.Consensus.Raft;
 using Divvy.Consensus.State;
-using Divvy.Store.Packing;
 
 namespace Divvy.Store.Commands;
 

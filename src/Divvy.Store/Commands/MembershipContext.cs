@@ -1,6 +1,6 @@
+using Divvy.Consensus.Packing;
 using Divvy.Consensus.Raft;
 using Divvy.Consensus.State;
-using Divvy.Store.Packing;
 
 namespace Divvy.Store.Commands;
 
@@ -24,7 +24,7 @@ internal sealed record MembershipContext(ulong Request, NodeId Proposer, MemberR
     {
         if (data.IsEmpty)
             return null;
-        var reader = new PackedReader(data);
+        var reader = PackedReader.Over(data);
         var request = reader.Fixed();
         var proposer = new NodeId(reader.Fixed());
         return new MembershipContext(request, proposer, reader.Flag() ? MemberCodec.Read(ref reader) : null);

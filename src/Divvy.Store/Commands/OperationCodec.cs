@@ -1,5 +1,5 @@
 using Divvy.Consensus.Mvcc;
-using Divvy.Store.Packing;
+using Divvy.Consensus.Packing;
 
 namespace Divvy.Store.Commands;
 
@@ -34,8 +34,8 @@ internal static class OperationCodec
     public static PutOperation ReadPut(ref PackedReader reader)
     {
         var flags = (PutFlags)reader.Byte();
-        var key = reader.Bytes();
-        var value = reader.Bytes();
+        var key = reader.Memory();
+        var value = reader.Memory();
         return new PutOperation(key, value)
         {
             Lease = flags.HasFlag(PutFlags.HasLease) ? reader.Signed() : 0,
@@ -98,7 +98,7 @@ internal static class OperationCodec
         new(ReadKeys(ref reader), (CompareTarget)reader.Byte(), (CompareRelation)reader.Byte())
         {
             Number = reader.Signed(),
-            Value = reader.Bytes(),
+            Value = reader.Memory(),
         };
 
     private static void Write(PackedWriter writer, KeyRange keys)
@@ -112,13 +112,13 @@ internal static class OperationCodec
     private static KeyRange ReadKeys(ref PackedReader reader)
     {
         var kind = (KeyRangeKind)reader.Byte();
-        var start = reader.Bytes();
+        var start = reader.Memory();
         return kind switch
         {
             KeyRangeKind.Single => KeyRange.Single(start),
-            KeyRangeKind.Interval => KeyRange.Interval(start, reader.Bytes()),
+            KeyRangeKind.Interval => KeyRange.Interval(start, reader.Memory()),
             KeyRangeKind.From => KeyRange.From(start),
-            _ => throw new FormatException($"{(byte)kind} is no kind of key range"),
+            _ => throw new InvalidDataException($"{(byte)kind} is no kind of key range"),
         };
     }
 }

@@ -1,3 +1,4 @@
+using Divvy.Consensus.Packing;
 using Divvy.Consensus.Raft;
 using Divvy.Store.Replication;
 
@@ -29,18 +30,18 @@ public sealed record ClusterInformation(ulong ClusterId, NodeId AnsweredBy, IRea
 
     internal static TimeSpan DefaultTimeout => TimeSpan.FromSeconds(5);
 
-    internal int SizeBound() => (3 * WireWriter.MaxVarint) + Members.Sum(member =>
-        (4 * WireWriter.MaxVarint) + WireWriter.TextSize(member.Name)
-        + member.PeerUrls.Concat(member.ClientUrls).Sum(url => WireWriter.TextSize(url.OriginalString)));
+    internal int SizeBound() => (3 * SpanWriter.MaxVarint) + Members.Sum(member =>
+        (4 * SpanWriter.MaxVarint) + SpanWriter.TextSize(member.Name)
+        + member.PeerUrls.Concat(member.ClientUrls).Sum(url => SpanWriter.TextSize(url.OriginalString)));
 
-    internal void Write(ref WireWriter writer)
+    internal void Write(ref SpanWriter writer)
     {
-        writer.Varint(ClusterId);
-        writer.Varint(AnsweredBy.Value);
-        writer.Varint((ulong)Members.Count);
+        writer.Unsigned(ClusterId);
+        writer.Unsigned(AnsweredBy.Value);
+        writer.Unsigned((ulong)Members.Count);
         foreach (var member in Members)
         {
-            writer.Varint(member.Id.Value);
+            writer.Unsigned(member.Id.Value);
             writer.Text(member.Name);
             Peers.PeerUrls.Write(ref writer, member.PeerUrls);
             Peers.PeerUrls.Write(ref writer, member.ClientUrls);
@@ -48,15 +49,15 @@ public sealed record ClusterInformation(ulong ClusterId, NodeId AnsweredBy, IRea
         }
     }
 
-    internal static ClusterInformation Read(ref WireReader reader)
+    internal static ClusterInformation Read(ref PackedReader reader)
     {
-        var cluster = reader.Varint();
-        var answeredBy = new NodeId(reader.Varint());
+        var cluster = reader.Unsigned();
+        var answeredBy = new NodeId(reader.Unsigned());
         var members = new MemberInformation[reader.Count("members", SmallestMember, MessageCodec.MaxMembers)];
         foreach (ref var member in members.AsSpan())
         {
             member = new MemberInformation(
-                new NodeId(reader.Varint()),
+                new NodeId(reader.Unsigned()),
                 reader.Text(Hello.MaxText),
                 Peers.PeerUrls.Read(ref reader),
                 Peers.PeerUrls.Read(ref reader),

@@ -1,3 +1,5 @@
+using Divvy.Consensus.Packing;
+
 namespace Divvy.Store.Peers;
 
 /// <summary>The payload of every frame but Raft messages: two numbers, whose meaning <see cref="FrameKind"/> says, and
@@ -12,7 +14,7 @@ internal readonly ref struct Envelope
 
     public static Envelope Read(ReadOnlySpan<byte> payload)
     {
-        var reader = new WireReader(payload);
-        return new Envelope { Number = reader.Varint(), Extra = reader.Varint(), Body = reader.Rest() };
+        var reader = new PackedReader(payload);
+        return new Envelope { Number = reader.Unsigned(), Extra = reader.Unsigned(), Body = reader.Rest() };
     }
 }

@@ -1,3 +1,4 @@
+using Divvy.Consensus.Packing;
 using Divvy.Consensus.Raft;
 using Divvy.Store.Replication;
 
@@ -41,16 +42,16 @@ internal sealed record Hello
 
     public byte[] Encode()
     {
-        var size = 16 + (6 * WireWriter.MaxVarint) + WireWriter.TextSize(Name)
-            + Urls.Sum(url => WireWriter.TextSize(url.OriginalString));
+        var size = 16 + (6 * SpanWriter.MaxVarint) + SpanWriter.TextSize(Name)
+            + Urls.Sum(url => SpanWriter.TextSize(url.OriginalString));
         var buffer = new byte[size];
-        var writer = new WireWriter(buffer);
-        writer.Fixed64(Magic);
-        writer.Varint(ProtocolVersion);
+        var writer = new SpanWriter(buffer);
+        writer.Fixed(Magic);
+        writer.Unsigned(ProtocolVersion);
         writer.Byte(AsksForInformation ? (byte)1 : (byte)0);
-        writer.Varint(ClusterId);
-        writer.Varint(From.Value);
-        writer.Varint(To.Value);
+        writer.Unsigned(ClusterId);
+        writer.Unsigned(From.Value);
+        writer.Unsigned(To.Value);
         writer.Text(Name);
         PeerUrls.Write(ref writer, Urls);
         return buffer[..writer.Written];
@@ -60,16 +61,16 @@ internal sealed record Hello
     /// <exception cref="InvalidDataException">It is none.</exception></summary>
     public static Hello Decode(ReadOnlySpan<byte> source)
     {
-        var reader = new WireReader(source);
+        var reader = new PackedReader(source);
         var version = ReadVersion(ref reader);
         if (version != Version)
             return new Hello { ProtocolVersion = version };
         var hello = new Hello
         {
             AsksForInformation = reader.Byte() != 0,
-            ClusterId = reader.Varint(),
-            From = new NodeId(reader.Varint()),
-            To = new NodeId(reader.Varint()),
+            ClusterId = reader.Unsigned(),
+            From = new NodeId(reader.Unsigned()),
+            To = new NodeId(reader.Unsigned()),
             Name = reader.Text(MaxText),
             Urls = PeerUrls.Read(ref reader),
         };
@@ -77,7 +78,7 @@ internal sealed record Hello
         return hello;
     }
 
-    public static ulong ReadVersion(ref WireReader reader) => reader.Fixed64() == Magic
-        ? reader.Varint()
+    public static ulong ReadVersion(ref PackedReader reader) => reader.Fixed() == Magic
+        ? reader.Unsigned()
         : throw new InvalidDataException("it does not speak the protocol of store members");
 }

@@ -1,3 +1,4 @@
+using Divvy.Consensus.Packing;
 using Divvy.Consensus.Raft;
 
 namespace Divvy.Store.Peers;
@@ -22,15 +23,15 @@ internal sealed record HelloAnswer
 
     public byte[] Encode()
     {
-        var size = 16 + (8 * WireWriter.MaxVarint) + WireWriter.TextSize(Reason)
+        var size = 16 + (8 * SpanWriter.MaxVarint) + SpanWriter.TextSize(Reason)
             + (Information?.SizeBound() ?? 0);
         var buffer = new byte[size];
-        var writer = new WireWriter(buffer);
-        writer.Fixed64(Hello.Magic);
-        writer.Varint(ProtocolVersion);
+        var writer = new SpanWriter(buffer);
+        writer.Fixed(Hello.Magic);
+        writer.Unsigned(ProtocolVersion);
         writer.Byte((byte)Status);
-        writer.Varint(ClusterId);
-        writer.Varint(Member.Value);
+        writer.Unsigned(ClusterId);
+        writer.Unsigned(Member.Value);
         writer.Text(Reason);
         writer.Byte(Information is null ? (byte)0 : (byte)1);
         Information?.Write(ref writer);
@@ -41,7 +42,7 @@ internal sealed record HelloAnswer
     /// <exception cref="InvalidDataException">It is none.</exception></summary>
     public static HelloAnswer Decode(ReadOnlySpan<byte> source)
     {
-        var reader = new WireReader(source);
+        var reader = new PackedReader(source);
         var version = Hello.ReadVersion(ref reader);
         if (version != Hello.Version)
         {
@@ -57,8 +58,8 @@ internal sealed record HelloAnswer
         var answer = new HelloAnswer
         {
             Status = (HelloStatus)reader.Byte(),
-            ClusterId = reader.Varint(),
-            Member = new NodeId(reader.Varint()),
+            ClusterId = reader.Unsigned(),
+            Member = new NodeId(reader.Unsigned()),
             Reason = reader.Text(Hello.MaxText),
             Information = reader.Byte() != 0 ? ClusterInformation.Read(ref reader) : null,
         };

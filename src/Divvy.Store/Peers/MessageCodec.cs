@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using Divvy.Consensus.Packing;
 using Divvy.Consensus.Raft;
 using Divvy.Consensus.Raft.Membership;
 
@@ -31,8 +32,8 @@ internal static class MessageCodec
     private const byte HasEntryId = 128;
 
     private const int SmallestEntry = 2;
-    private const int LargestHead = 2 + (7 * WireWriter.MaxVarint);
-    private const int LargestEntryHead = 1 + (3 * WireWriter.MaxVarint);
+    private const int LargestHead = 2 + (7 * SpanWriter.MaxVarint);
+    private const int LargestEntryHead = 1 + (3 * SpanWriter.MaxVarint);
 
     /// <summary>No fewer bytes than <see cref="Write(Span{byte}, Message)"/> takes.</summary>
     public static long SizeBound(Message message)
@@ -42,7 +43,7 @@ internal static class MessageCodec
             size += LargestEntryHead + entry.Data.Length;
         if (message.Snapshot is { Membership: var members })
         {
-            size += (6 * WireWriter.MaxVarint) + 1;
+            size += (6 * SpanWriter.MaxVarint) + 1;
             size += (long)sizeof(ulong) * (members.Voters.Count + members.Outgoing.Count
                 + members.Learners.Count + members.LearnersNext.Count);
         }
@@ -54,18 +55,18 @@ internal static class MessageCodec
     /// took.</summary>
     public static int Write(Span<byte> target, Message message)
     {
-        var writer = new WireWriter(target);
+        var writer = new SpanWriter(target);
         writer.Byte((byte)message.Kind);
         writer.Byte(Flags(message));
-        writer.Varint(message.Term.Value);
+        writer.Unsigned(message.Term.Value);
         if (message.Log != EntryId.Zero)
             Write(ref writer, message.Log);
         if (message.Commit != LogIndex.Zero)
-            writer.Varint(message.Commit.Value);
+            writer.Unsigned(message.Commit.Value);
         if (message.Hint != EntryId.Zero)
             Write(ref writer, message.Hint);
         if (message.Context != 0)
-            writer.Fixed64(message.Context);
+            writer.Fixed(message.Context);
         if (!message.Entries.IsEmpty)
             Write(ref writer, message.Entries.AsSpan());
         if (message.Snapshot is { } snapshot)
@@ -77,7 +78,7 @@ internal static class MessageCodec
     /// <exception cref="InvalidDataException">The bytes are no message; says why.</exception></summary>
     public static Message Read(ReadOnlySpan<byte> source, NodeId from, NodeId to)
     {
-        var reader = new WireReader(source);
+        var reader = new PackedReader(source);
         var kind = (MessageKind)reader.Byte();
         if (kind > MessageKind.ProposeResponse)
             throw new InvalidDataException($"unknown message kind {(byte)kind}");
@@ -89,11 +90,11 @@ internal static class MessageCodec
             To = to,
             Reject = (flags & HasReject) != 0,
             Transfer = (flags & HasTransfer) != 0,
-            Term = new Term(reader.Varint()),
+            Term = new Term(reader.Unsigned()),
             Log = (flags & HasLog) != 0 ? ReadId(ref reader) : EntryId.Zero,
-            Commit = (flags & HasCommit) != 0 ? new LogIndex(reader.Varint()) : LogIndex.Zero,
+            Commit = (flags & HasCommit) != 0 ? new LogIndex(reader.Unsigned()) : LogIndex.Zero,
             Hint = (flags & HasHint) != 0 ? ReadId(ref reader) : EntryId.Zero,
-            Context = (flags & HasContext) != 0 ? reader.Fixed64() : 0,
+            Context = (flags & HasContext) != 0 ? reader.Fixed() : 0,
             Entries = (flags & HasEntries) != 0 ? ReadEntries(ref reader) : [],
             Snapshot = (flags & HasSnapshot) != 0 ? ReadSnapshot(ref reader) : null,
         };
@@ -111,18 +112,18 @@ internal static class MessageCodec
         | (!message.Entries.IsEmpty ? HasEntries : 0)
         | (message.Snapshot is not null ? HasSnapshot : 0));
 
-    private static void Write(ref WireWriter writer, EntryId id)
+    private static void Write(ref SpanWriter writer, EntryId id)
     {
-        writer.Varint(id.Term.Value);
-        writer.Varint(id.Index.Value);
+        writer.Unsigned(id.Term.Value);
+        writer.Unsigned(id.Index.Value);
     }
 
-    private static EntryId ReadId(ref WireReader reader) =>
-        new(new Term(reader.Varint()), new LogIndex(reader.Varint()));
+    private static EntryId ReadId(ref PackedReader reader) =>
+        new(new Term(reader.Unsigned()), new LogIndex(reader.Unsigned()));
 
-    private static void Write(ref WireWriter writer, ReadOnlySpan<Entry> entries)
+    private static void Write(ref SpanWriter writer, ReadOnlySpan<Entry> entries)
     {
-        writer.Varint((ulong)entries.Length);
+        writer.Unsigned((ulong)entries.Length);
         var expected = EntryId.Zero;
         foreach (ref readonly var entry in entries)
         {
@@ -130,13 +131,13 @@ internal static class MessageCodec
             writer.Byte((byte)((byte)entry.Kind | (id != expected ? HasEntryId : 0)));
             if (id != expected)
                 Write(ref writer, id);
-            writer.Varint((ulong)entry.Data.Length);
-            writer.Bytes(entry.Data.Span);
+            writer.Unsigned((ulong)entry.Data.Length);
+            writer.Raw(entry.Data.Span);
             expected = id with { Index = id.Index.Next };
         }
     }
 
-    private static ImmutableArray<Entry> ReadEntries(ref WireReader reader)
+    private static ImmutableArray<Entry> ReadEntries(ref PackedReader reader)
     {
         var entries = new Entry[reader.Count("entries", SmallestEntry, MaxEntries)];
         var id = EntryId.Zero;
@@ -156,7 +157,7 @@ internal static class MessageCodec
         return ImmutableCollectionsMarshal.AsImmutableArray(entries);
     }
 
-    private static void Write(ref WireWriter writer, Snapshot snapshot)
+    private static void Write(ref SpanWriter writer, Snapshot snapshot)
     {
         Write(ref writer, snapshot.Last);
         writer.Byte(snapshot.Membership.AutoLeave ? (byte)1 : (byte)0);
@@ -166,7 +167,7 @@ internal static class MessageCodec
         Write(ref writer, snapshot.Membership.LearnersNext);
     }
 
-    private static Snapshot ReadSnapshot(ref WireReader reader) => new(
+    private static Snapshot ReadSnapshot(ref PackedReader reader) => new(
         ReadId(ref reader),
         new MembershipState
         {
@@ -177,19 +178,19 @@ internal static class MessageCodec
             LearnersNext = ReadMembers(ref reader),
         });
 
-    private static void Write(ref WireWriter writer, ImmutableSortedSet<NodeId> members)
+    private static void Write(ref SpanWriter writer, ImmutableSortedSet<NodeId> members)
     {
-        writer.Varint((ulong)members.Count);
+        writer.Unsigned((ulong)members.Count);
         foreach (var member in members)
-            writer.Fixed64(member.Value);
+            writer.Fixed(member.Value);
     }
 
-    private static ImmutableSortedSet<NodeId> ReadMembers(ref WireReader reader)
+    private static ImmutableSortedSet<NodeId> ReadMembers(ref PackedReader reader)
     {
         var count = reader.Count("members", sizeof(ulong), MaxMembers);
         var members = ImmutableSortedSet.CreateBuilder<NodeId>();
         for (var i = 0; i < count; i++)
-            members.Add(new NodeId(reader.Fixed64()));
+            members.Add(new NodeId(reader.Fixed()));
         return members.ToImmutable();
     }
 }

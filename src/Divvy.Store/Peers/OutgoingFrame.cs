@@ -1,4 +1,5 @@
 using System.Buffers;
+using Divvy.Consensus.Packing;
 using Divvy.Consensus.Raft;
 
 namespace Divvy.Store.Peers;
@@ -20,7 +21,7 @@ internal readonly record struct OutgoingFrame(
     ReadOnlyMemory<byte> Payload,
     byte[]? Rented)
 {
-    private const int LargestHead = 2 * WireWriter.MaxVarint;
+    private const int LargestHead = 2 * SpanWriter.MaxVarint;
 
     public static OutgoingFrame Of(
         FrameKind kind, ulong number, ulong extra = 0, ReadOnlyMemory<byte> payload = default) =>
@@ -52,12 +53,12 @@ internal readonly record struct OutgoingFrame(
     {
         if (Kind is FrameKind.Control or FrameKind.Log)
             return MessageCodec.Write(target, Message!);
-        var writer = new WireWriter(target);
-        writer.Varint(Number);
-        writer.Varint(Extra);
+        var writer = new SpanWriter(target);
+        writer.Unsigned(Number);
+        writer.Unsigned(Extra);
         if (Message is not null)
             return writer.Written + MessageCodec.Write(target[writer.Written..], Message);
-        writer.Bytes(Payload.Span);
+        writer.Raw(Payload.Span);
         return writer.Written;
     }
 

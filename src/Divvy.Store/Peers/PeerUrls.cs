@@ -1,3 +1,5 @@
+using Divvy.Consensus.Packing;
+
 namespace Divvy.Store.Peers;
 
 /// <summary>The URLs at which members are reached: <c>http://host:port</c> in clear, <c>https://host:port</c> with
@@ -15,14 +17,14 @@ internal static class PeerUrls
 
     public static bool Same(IReadOnlyList<Uri> left, IReadOnlyList<Uri> right) => left.SequenceEqual(right);
 
-    public static void Write(ref WireWriter writer, IReadOnlyList<Uri> urls)
+    public static void Write(ref SpanWriter writer, IReadOnlyList<Uri> urls)
     {
-        writer.Varint((ulong)urls.Count);
+        writer.Unsigned((ulong)urls.Count);
         foreach (var url in urls)
             writer.Text(url.OriginalString);
     }
 
-    public static IReadOnlyList<Uri> Read(ref WireReader reader)
+    public static IReadOnlyList<Uri> Read(ref PackedReader reader)
     {
         var urls = new Uri[reader.Count("URLs", 1, Hello.MaxUrls)];
         foreach (ref var url in urls.AsSpan())

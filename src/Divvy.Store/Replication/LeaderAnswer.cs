@@ -1,5 +1,5 @@
+using Divvy.Consensus.Packing;
 using Divvy.Consensus.State;
-using Divvy.Store.Packing;
 
 namespace Divvy.Store.Replication;
 
@@ -33,10 +33,10 @@ internal sealed record LeaderAnswer
         return writer.ToArray();
     }
 
-    /// <exception cref="FormatException">The bytes are no answer.</exception>
+    /// <exception cref="InvalidDataException">The bytes are no answer.</exception>
     public static LeaderAnswer Decode(ReadOnlyMemory<byte> data)
     {
-        var reader = new PackedReader(data);
+        var reader = PackedReader.Over(data);
         var answer = new LeaderAnswer
         {
             IsFromLeader = reader.Flag(),
@@ -46,7 +46,7 @@ internal sealed record LeaderAnswer
         };
         var keys = new byte[reader.Count()][];
         for (var i = 0; i < keys.Length; i++)
-            keys[i] = reader.Bytes().ToArray();
+            keys[i] = reader.Memory().ToArray();
         return answer with { Keys = keys };
     }
 }

@@ -1,8 +1,8 @@
+using Divvy.Consensus.Packing;
 using Divvy.Consensus.Raft;
 using Divvy.Consensus.Raft.Membership;
 using Divvy.Consensus.State;
 using Divvy.Store.Commands;
-using Divvy.Store.Packing;
 
 namespace Divvy.Store.Replication;
 
@@ -47,13 +47,13 @@ internal sealed record LeaderQuestion(LeaderQuestionKind Kind)
         return writer.ToArray();
     }
 
-    /// <exception cref="FormatException">The bytes are no question.</exception>
+    /// <exception cref="InvalidDataException">The bytes are no question.</exception>
     public static LeaderQuestion Decode(ReadOnlyMemory<byte> data)
     {
-        var reader = new PackedReader(data);
+        var reader = PackedReader.Over(data);
         var kind = (LeaderQuestionKind)reader.Byte();
         if (kind is < LeaderQuestionKind.Renew or > LeaderQuestionKind.DemoteMember)
-            throw new FormatException($"{(byte)kind} is no question to a leader");
+            throw new InvalidDataException($"{(byte)kind} is no question to a leader");
         return new LeaderQuestion(kind)
         {
             Lease = reader.Signed(),

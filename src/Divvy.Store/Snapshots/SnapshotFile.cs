@@ -2,11 +2,11 @@ using System.Collections.Immutable;
 using Divvy.Consensus.Mvcc;
 using Divvy.Consensus.Mvcc.Export;
 using Divvy.Consensus.Mvcc.Watching;
+using Divvy.Consensus.Packing;
 using Divvy.Consensus.Raft;
 using Divvy.Consensus.State;
 using Divvy.Store.Commands;
 using Divvy.Store.Disk;
-using Divvy.Store.Packing;
 
 namespace Divvy.Store.Snapshots;
 
@@ -30,7 +30,7 @@ internal static class SnapshotFile
         {
             return ReadAll(reader, limits);
         }
-        catch (Exception damage) when (damage is FormatException or InvalidDataException)
+        catch (InvalidDataException damage)
         {
             throw reader.Damaged(damage.Message);
         }
@@ -72,7 +72,7 @@ internal static class SnapshotFile
 
     private static void Take(StateMachine state, SectionKind kind, byte[] content)
     {
-        var reader = new PackedReader(content);
+        var reader = PackedReader.Over(content);
         switch (kind)
         {
             case SectionKind.Members:
@@ -96,7 +96,7 @@ internal static class SnapshotFile
                 state.Auth.ReadFrom(content);
                 break;
             default:
-                throw new FormatException($"a section of kind {(byte)kind} was written by a newer release");
+                throw new InvalidDataException($"a section of kind {(byte)kind} was written by a newer release");
         }
     }
 }

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Divvy.Consensus.Packing;
 using Divvy.Consensus.Raft;
 using Divvy.Consensus.Raft.Membership;
-using Divvy.Store.Packing;
 
 namespace Divvy.Store.Snapshots;
 
@@ -27,10 +27,10 @@ internal sealed record SnapshotHead(ulong ClusterId, Snapshot Snapshot)
         return writer.ToArray();
     }
 
-    /// <exception cref="FormatException">The bytes are no head.</exception>
+    /// <exception cref="InvalidDataException">The bytes are no head.</exception>
     public static SnapshotHead Decode(ReadOnlyMemory<byte> data)
     {
-        var reader = new PackedReader(data);
+        var reader = PackedReader.Over(data);
         reader.Byte();
         var cluster = reader.Fixed();
         var last = new EntryId(new Term(reader.Fixed()), new LogIndex(reader.Fixed()));

@@ -1,8 +1,8 @@
 using System.Buffers;
 using Divvy.Consensus.Mvcc.Export;
+using Divvy.Consensus.Packing;
 using Divvy.Consensus.State;
 using Divvy.Store.Commands;
-using Divvy.Store.Packing;
 
 namespace Divvy.Store.Snapshots;
 

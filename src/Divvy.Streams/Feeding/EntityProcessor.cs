@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Divvy.Entities;
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 using Divvy.Streams.Consuming;
 using Divvy.Streams.Kinesis;
 

@@ -1,7 +1,7 @@
 using Divvy.Access.Roles;
 using Divvy.Coordination.Admin;
 using Divvy.Coordination.Layout;
-using Divvy.Entities.Protocol;
+using Divvy.Records;
 
 namespace Divvy.WebConsole.Verbs;
 

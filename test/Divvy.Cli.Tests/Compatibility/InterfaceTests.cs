@@ -36,8 +36,11 @@ public sealed partial class InterfaceTests
     [InlineData("16519ce7", "values.proto")]
     public void Messages_OfTheRelease_ArePartOfTodays(string commit, string file)
     {
-        var today = Fields(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Compatibility", file)));
-        Fields(File.ReadAllText(Released.File(file, commit))).Except(today).ShouldBeEmpty();
+        // Some messages of entities.proto are now in records.proto. They are only sent as bytes, so a field's name can change.
+        string[] files = file == "entities.proto" ? [file, "records.proto"] : [file];
+        var today = files.SelectMany(one => Fields(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Compatibility", one))));
+        var released = File.ReadAllText(Released.File(file, commit)).Replace("int64 patience_ms", "int64 retry_window_ms");
+        Fields(released).Except(today).ShouldBeEmpty();
     }
 
     /// <summary>Each operation with its answers and parameters, and each field of a message with its type.</summary>

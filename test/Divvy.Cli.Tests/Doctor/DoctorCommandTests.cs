@@ -229,7 +229,9 @@ public sealed class DoctorCommandTests
     [EtcdFact]
     public async Task Servers_OnEtcd_MeasureItsMembers()
     {
-        await using var etcd = await EtcdProcess.StartNewAsync(new() { Arguments = ["--quota-backend-bytes=4194304"] });
+        // etcd commits every put by itself, so that its size is current after each.
+        const int Quota = 16 << 20;
+        await using var etcd = await EtcdProcess.StartNewAsync(new() { Arguments = [$"--quota-backend-bytes={Quota}", "--backend-batch-limit=1"] });
         ServerList.TryParse(etcd.Endpoint, out var endpoints, out _);
         await using var cluster = await DoctorCluster.StartAsync(2, options => (options.Etcd, options.Store) = (endpoints, new()));
 
@@ -238,8 +240,8 @@ public sealed class DoctorCommandTests
         cluster.Last.Members.ShouldHaveSingleItem().Syncs!.All.ShouldBePositive();
 
         await using var store = StoreFixture.Connect(etcd.Endpoint, Eventually.Patience);
-        foreach (var n in Enumerable.Range(0, 13))
-            await store.PutAsync($"k{n}", new byte[256 << 10]);
+        for (var n = 0; (await store.StatusAsync()).DbSize < 0.81 * Quota; n++)
+            await store.PutAsync($"k{n}", new byte[128 << 10]);
         await cluster.ExpectAsync(found => found.ShouldContain(line => line.StartsWith("problem quota member test") && line.Contains("--quota-backend-bytes")));
 
         await etcd.KillAsync();

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Threading.Channels;
-using Divvy.Client.AspNetCore;
+using Divvy.Client.AspNetCore.PeerRoutes;
 using Divvy.Client.Calls;
 using Divvy.Client.Calls.Connections;
 using Divvy.Client.Calls.Server;

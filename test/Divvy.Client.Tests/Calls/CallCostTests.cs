@@ -1,3 +1,5 @@
+using Divvy.TestKit;
+
 namespace Divvy.Client.Tests.Calls;
 
 /// <summary>Alone in the process while it runs: it counts what the whole process allocates.</summary>
@@ -5,7 +7,7 @@ namespace Divvy.Client.Tests.Calls;
 [CollectionDefinition(nameof(CallCostTests), DisableParallelization = true)]
 public sealed class CallCostTests(Xunit.Abstractions.ITestOutputHelper output)
 {
-    private const int Calls = 20_000;
+    private static readonly int Calls = RunLength.Pick(5_000, 20_000);
 
     /// <summary>Caller and owner together, with keys, serialized requests and answers.</summary>
     [Fact]

@@ -1,5 +1,6 @@
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
+using Divvy.Client.Registration;
 using Divvy.Client.Routing;
 using Divvy.Client.Tests.Hosting;
 using Divvy.Client.Tests.Servers;

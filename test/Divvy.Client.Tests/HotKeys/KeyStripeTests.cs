@@ -1,5 +1,6 @@
 using Divvy.Client.HotKeys;
 using Divvy.Core.HotKeys;
+using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.HotKeys;
 
@@ -20,7 +21,7 @@ public sealed class KeyStripeTests
 
         void Add()
         {
-            for (var i = 0; i < 5_000_000; i++)
+            for (var left = RunLength.Pick(1_000_000, 5_000_000); left > 0; left--)
             {
                 if (stripe.TryAdd(0, "apples", 1, oneIn: 1, cost: 0)) Interlocked.Increment(ref taken);
             }

@@ -1,5 +1,5 @@
 using System.Net;
-using Divvy.Client.AspNetCore.Forwarding;
+using Divvy.Client.Requests;
 using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.Peers;

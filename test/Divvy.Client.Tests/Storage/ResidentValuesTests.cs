@@ -1,4 +1,5 @@
 using Divvy.Client.Storage;
+using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.Storage;
 
@@ -14,7 +15,8 @@ public sealed class ResidentValuesTests
         string[] names = ["", "", "", "", "", "cart", "ü", new('n', 256)];
         Type?[] types = [null, typeof(long), typeof(string)];
         int[] sizes = [0, 1, 8, 8, 255, 256];
-        for (var step = 0; step < 60_000; step++)
+        var steps = RunLength.Pick(20_000, 60_000);
+        for (var step = 0; step < steps; step++)
         {
             var key = new StateKey($"{Pick(stems)}{dice.Next(200):#}", Pick(names));
             // Phases of growth and of deletion alternate.

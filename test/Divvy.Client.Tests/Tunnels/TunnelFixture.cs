@@ -1,5 +1,6 @@
 using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.Hosting;
+using Divvy.Client.Requests;
 using Divvy.Client.Routing;
 using Divvy.Client.Tests.Endpoints;
 using Divvy.Client.Tunnels.Sending;

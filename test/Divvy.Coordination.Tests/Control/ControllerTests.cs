@@ -131,7 +131,7 @@ public sealed class ControllerTests(StoreFixture stores) : IClassFixture<StoreFi
         await cluster.UntilAsync(space => space.Instances.Count == 2, "the instance that a shard is to be moved to");
 
         // The second may follow at once, because the instance came meanwhile.
-        (await behind.TakesAsync(transactions: 4)).ShouldBeGreaterThan(NamespaceController.DeadlineInterval * 1.5);
+        (await behind.TakesAsync(transactions: 4)).ShouldBeGreaterThan(PlanningLoop.DeadlineInterval * 1.5);
     }
 
     [Theory, MemberData(nameof(Stores))]

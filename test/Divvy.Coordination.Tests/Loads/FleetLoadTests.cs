@@ -20,7 +20,7 @@ public sealed class FleetLoadTests
     [Fact]
     public void Load_OfAShardThatMoves_StaysWhatItIs()
     {
-        var book = new LoadBook(time);
+        var book = new LoadRegistry(time);
         book.Begin("ns", a, isNew: false);
         book.Begin("ns", b, isNew: true);
         Report(book, a, ("0", 100), ("1", 40));
@@ -38,7 +38,7 @@ public sealed class FleetLoadTests
     [Fact]
     public void Load_OfASessionThatChangedItsServer_CountsOnce()
     {
-        var (first, second) = (new LoadBook(time), new LoadBook(time));
+        var (first, second) = (new LoadRegistry(time), new LoadRegistry(time));
         first.Begin("ns", a, isNew: false);
         first.Beat("ns", a, new Heartbeat { Number = 7 });
         Report(first, a, ("0", 100));
@@ -58,7 +58,7 @@ public sealed class FleetLoadTests
     [Fact]
     public void Load_OfAShardThatWasSplit_IsThatOfItsHalves()
     {
-        var book = new LoadBook(time);
+        var book = new LoadRegistry(time);
         book.Begin("ns", a, isNew: false);
         Report(book, a, ("0", 100));
 
@@ -71,13 +71,13 @@ public sealed class FleetLoadTests
     [Fact]
     public void Summarize_MoreShardsThanAreNamed_KeepsTheirTotalAtTheirOwner()
     {
-        var book = new LoadBook(time);
+        var book = new LoadRegistry(time);
         book.Begin("ns", a, isNew: false);
-        var names = Enumerable.Range(0, LoadBook.MaxNamed + 100).Select(number => $"{number:d4}").ToArray();
+        var names = Enumerable.Range(0, LoadRegistry.MaxNamed + 100).Select(number => $"{number:d4}").ToArray();
         Report(book, a, [.. names.Select((name, number) => (name, number < 50 ? 50.0 : 2.0))]);
 
         var summary = book.Summarize("ns")!;
-        summary.Sessions.Single().Heaviest!.Count.ShouldBe(LoadBook.MaxNamed);
+        summary.Sessions.Single().Heaviest!.Count.ShouldBe(LoadRegistry.MaxNamed);
         summary.Sessions.Single().OtherShards.ShouldBe(100);
         var load = FleetLoad.Of(Space(("s1", summary), [.. names.Select(name => Owned(name, a))]));
 
@@ -91,7 +91,7 @@ public sealed class FleetLoadTests
     {
         LoadRecord Summary(double one, double other)
         {
-            var book = new LoadBook(time);
+            var book = new LoadRegistry(time);
             book.Begin("ns", a, isNew: false);
             Report(book, a, ("0", one), ("1", other));
             return book.Summarize("ns")!;
@@ -106,7 +106,7 @@ public sealed class FleetLoadTests
     [Fact]
     public void Summarize_SessionWhoseStreamHasEnded_FadesAndIsForgotten()
     {
-        var book = new LoadBook(time);
+        var book = new LoadRegistry(time);
         book.Begin("ns", a, isNew: false);
         Report(book, a, ("0", 100));
         book.End("ns", a);
@@ -117,7 +117,7 @@ public sealed class FleetLoadTests
         book.Spaces.ShouldBeEmpty();
     }
 
-    private static void Report(LoadBook book, SessionRef session, params (string Shard, double Requests)[] loads) =>
+    private static void Report(LoadRegistry book, SessionRef session, params (string Shard, double Requests)[] loads) =>
         book.Report(
             "ns", session, loads.Select(load => new ShardLoad { Shard = load.Shard, RequestsPerSecond = load.Requests }));
 

@@ -22,7 +22,7 @@ public sealed class ReportExchangeTests
         await using var etcd = EtcdClient.InProcess(new InProcessChannel(services));
         await etcd.PutAsync(layout.Namespace("game"), StoreCodec.Encode(new NamespaceConfig()));
         await etcd.PutAsync(layout.Viewer("game", "other"), "{}"u8.ToArray(), (await etcd.GrantAsync(TimeSpan.FromHours(1))).Id);
-        var (mirror, book) = (new StoreMirror(etcd, layout, TimeProvider.System, NullLogger<StoreMirror>.Instance), new ReportBook(time));
+        var (mirror, book) = (new StoreMirror(etcd, layout, TimeProvider.System, NullLogger<StoreMirror>.Instance), new ReportRegistry(time));
         var exchange = new ReportExchange(etcd, layout, mirror, book, "own", time) { History = new(etcd, afterBytes: 1000) };
         using var stop = new CancellationTokenSource();
         var running = Task.WhenAll(mirror.RunAsync(stop.Token), exchange.RunAsync(stop.Token));

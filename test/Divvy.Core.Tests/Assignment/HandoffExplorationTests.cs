@@ -1,6 +1,7 @@
 using Divvy.Core.Assignment;
 using Divvy.Core.Hosting;
 using Divvy.Core.Tests.Assignment.World;
+using Divvy.TestKit;
 
 namespace Divvy.Core.Tests.Assignment;
 
@@ -17,7 +18,7 @@ public sealed class HandoffExplorationTests
     [Trait("Category", "Slow")]
     public void Exclusive_RandomSchedules_KeepThePromisesAndComeToRest(int block)
     {
-        for (var seed = block * 2_500; seed < (block + 1) * 2_500; seed++)
+        for (var seed = block * 2_500; seed < (block * 2_500) + RunLength.Pick(500, 2_500); seed++)
         {
             Explore(seed, Mutant.None, OwnershipMode.Exclusive).ShouldBeNull($"seed {seed}");
         }

@@ -1,6 +1,6 @@
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
-using Divvy.Entities.Protocol;
+using Divvy.Records;
 using Divvy.Testing;
 using Divvy.TestKit;
 using Microsoft.Extensions.DependencyInjection;

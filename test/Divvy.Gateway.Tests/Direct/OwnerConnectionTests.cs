@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Divvy.Gateway.Direct;
 using Divvy.Gateway.Headers;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -15,7 +16,7 @@ namespace Divvy.Gateway.Tests.Direct;
 public sealed class OwnerConnectionTests : IDisposable
 {
     private static readonly int Seeds =
-        int.Parse(Environment.GetEnvironmentVariable("DIVVY_FUZZ_SEEDS") ?? "2000", CultureInfo.InvariantCulture);
+        int.Parse(Environment.GetEnvironmentVariable("DIVVY_FUZZ_SEEDS") ?? RunLength.Pick("500", "2000"), CultureInfo.InvariantCulture);
 
     private static readonly string[] Headers =
     [

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using Divvy.Client.AspNetCore;
 using Divvy.Core.Keys;
 using Divvy.Gateway.Tests.Cluster;
+using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
 using Xunit.Abstractions;
 
@@ -16,7 +17,7 @@ public sealed partial class TransparencyTests(ITestOutputHelper output)
 {
     private const int Callers = 8;
 
-    private static readonly int Requests = Setting("DIVVY_REQUESTS", 3_000);
+    private static readonly int Requests = Setting("DIVVY_REQUESTS", RunLength.Pick(1_000, 3_000));
     private static readonly int FirstSeed = Setting("DIVVY_SEED", 0);
     private static readonly IPAddress Caller = IPAddress.Parse("127.0.0.9");
 

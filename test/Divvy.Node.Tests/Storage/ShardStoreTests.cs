@@ -254,7 +254,7 @@ public sealed class ShardStoreTests : IAsyncLifetime
         await store.SetAsync("new", 3, TimeSpan.FromMinutes(1));
         if (isHandedOff)
         {
-            await instance.FlushAsync(instance.All.Single().Shard, CancellationToken.None);
+            await instance.Lifecycle.FlushAsync(instance.All.Single().Shard, CancellationToken.None);
             store = await bench.OwnAsync(bench.Instance(time: clock), 2);
         }
 

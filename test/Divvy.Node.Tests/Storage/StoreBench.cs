@@ -87,7 +87,7 @@ internal sealed class StoreBench : IAsyncDisposable
             OwnershipEnded = ended,
             Progress = Progress.Add,
         };
-        await instance.OpenAsync(shard, CancellationToken.None).WaitAsync(Eventually.Patience, CancellationToken.None);
+        await instance.Lifecycle.OpenAsync(shard, CancellationToken.None).WaitAsync(Eventually.Patience, CancellationToken.None);
         return new ShardStore(instance, () => true);
     }
 

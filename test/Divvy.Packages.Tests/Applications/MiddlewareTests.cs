@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using System.Net.Http.Json;
 using Divvy.Packages.Tests.Programs;
 using Divvy.Packages.Tests.Upgrades;
 using Divvy.TestKit;
@@ -11,8 +11,6 @@ namespace Divvy.Packages.Tests.Applications;
 [Trait("Category", "Slow")]
 public sealed class MiddlewareTests(ITestOutputHelper output)
 {
-    private (string Placement, Stopwatch Age) seen = ("", new());
-
     [Fact]
     public async Task ThreeNodes_ThroughARollingRestart_BehaveAsOneProcess()
     {
@@ -32,7 +30,9 @@ public sealed class MiddlewareTests(ITestOutputHelper output)
             ["200", "204", "302", "307", "400", "401", "403", "404", "429", "500"], Case.Sensitive, string.Join("\n\n", expected));
         expected.ShouldContain(response => response.EndsWith("bob at 127.0.0.9 to https://shop.example*", StringComparison.Ordinal));
 
-        await nodes.StartAllAsync(program, node => SettingsOf(nodes.Urls[node]));
+        var admins = nodes.All.Select(_ => Stage.FreeAddress()).ToList();
+        await nodes.StartAllAsync(program, node => [.. SettingsOf(nodes.Urls[node]), $"--Divvy:Node:Admin={admins[node]}"]);
+        await IgnoreLoadAsync(stage, admins[0]);
         await stage.UntilAsync("three owners", async () => await CountOwnersAsync(client, secure[nodes.Urls[0]]) == 3);
         List<(string Cart, int Items)> added = [];
         foreach (var node in nodes.All)
@@ -71,6 +71,13 @@ public sealed class MiddlewareTests(ITestOutputHelper output)
             }
         }
     }
+
+    /// <summary>Has shards placed by their number alone, so that the test's own requests neither skew nor move them.</summary>
+    private static Task IgnoreLoadAsync(Stage stage, string admin) => stage.UntilAsync("the namespace", async () =>
+    {
+        using var response = await stage.Http.PatchAsJsonAsync($"http://{admin}/api/v1/namespaces/shop", new { requestWeight = 0, busyWeight = 0 });
+        return response.EnsureSuccessStatusCode().IsSuccessStatusCode;
+    });
 
     private static async Task<List<string>> VisitAsync(ShopClient client, string cart, Func<(string Plain, string Secure)> next)
     {
@@ -111,7 +118,7 @@ public sealed class MiddlewareTests(ITestOutputHelper output)
     }
 
     /// <summary>Zero while the shards are not spread evenly, because a move starts a cart's rate limit again.</summary>
-    private async Task<int> CountOwnersAsync(ShopClient client, string url)
+    private static async Task<int> CountOwnersAsync(ShopClient client, string url)
     {
         Dictionary<string, string> owners = [];
         for (var cart = 0; cart < 200; cart++)
@@ -121,10 +128,6 @@ public sealed class MiddlewareTests(ITestOutputHelper output)
             owners[headers.GetValues("Divvy-Shard").Single()] = headers.GetValues("Divvy-Instance").Single();
         }
         var shares = owners.CountBy(owner => owner.Value).Select(share => share.Value).ToList();
-        // The planner balances load, so it can come to rest with uneven counts.
-        var placement = string.Join(' ', owners);
-        if (placement != seen.Placement)
-            seen = (placement, Stopwatch.StartNew());
-        return shares.Max() - shares.Min() <= 1 || seen.Age.Elapsed.TotalSeconds > 20 ? shares.Count : 0;
+        return shares.Max() - shares.Min() <= 1 ? shares.Count : 0;
     }
 }

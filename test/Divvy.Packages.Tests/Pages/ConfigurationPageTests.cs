@@ -95,7 +95,7 @@ public sealed class ConfigurationPageTests
         }) ?? []);
         var sentences = Regex.Split(Regex.Replace(text, @"\s+", " ").Trim(), @"(?<=\.) (?=[A-Z`])");
         // A default that is no value is computed, and only the summary can tell it.
-        var hasNoValue = Format(property.GetValue(Activator.CreateInstance(type))) == "";
+        var hasNoValue = Format(property.GetValue(Activator.CreateInstance(property.ReflectedType!))) == "";
         var values = (Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType) is { IsEnum: true } choice
             ? $" One of {string.Join(", ", Enum.GetNames(choice))}."
             : "";

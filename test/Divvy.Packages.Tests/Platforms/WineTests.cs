@@ -28,6 +28,12 @@ public sealed class WineTests
             // Wine's services outlive the command that starts them, and would keep its output open.
             var boot = stage.Start("sh", ["-c", "exec >/dev/null 2>&1; wineserver -p600 && wine wineboot -i"], wine);
             (await boot.WaitForExitAsync(Stage.Patience)).ShouldBe(0);
+            if (!RunLength.IsLong)
+            {
+                await RunOneNodeAsync(stage, wine, scores, divvy);
+                return;
+            }
+
             await RunNodesAsync(stage, wine, scores, divvy);
             await RunUpAsync(stage, wine, divvy);
         }
@@ -36,6 +42,25 @@ public sealed class WineTests
             // Stops only the processes of this prefix.
             await stage.Start("wineserver", ["-k"], wine).WaitForExitAsync();
         }
+    }
+
+    /// <summary>A defragmentation replaces files that are open, and a restart reads them.</summary>
+    private static async Task RunOneNodeAsync(Stage stage, Dictionary<string, string?> wine, string program, string divvy)
+    {
+        var node = new NodeSet(stage, 1) { Launcher = "wine", Environment = wine };
+        var admin = Stage.FreeAddress();
+        Dictionary<string, long> scores = [];
+        await node.StartAllAsync(program, _ => [$"--Divvy:Node:Admin={admin}"]);
+        await node.PlayAsync(scores, 0);
+
+        var defrag = stage.Start("wine", [divvy, "store", "defrag", "--endpoints", admin], wine, stage.Folder.Path);
+        (await defrag.WaitForExitAsync(Stage.Patience)).ShouldBe(0, defrag.Tail());
+        node[0].Interrupt();
+        (await node[0].WaitForExitAsync(Stage.Patience)).ShouldBe(0, node[0].Tail());
+
+        await node.StartAllAsync(program);
+        await node.PlayAsync(scores, 0);
+        await node[0].KillAsync();
     }
 
     private static async Task RunNodesAsync(Stage stage, Dictionary<string, string?> wine, string program, string divvy)

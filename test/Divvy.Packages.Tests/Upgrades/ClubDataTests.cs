@@ -55,6 +55,7 @@ public sealed class ClubDataTests(ClubProgram program) : IAsyncLifetime
     }
 
     [ReleasedFact(ClubProgram.Release, "gcc", "initdb", "psql")]
+    [Trait("Category", "Long")]
     public async Task Database_OfTheRelease_IsMigratedDuringARollingUpgradeUnderLoad()
     {
         await using var database = await RestoreDatabaseAsync();

@@ -7,6 +7,7 @@ namespace Divvy.Packages.Tests.Upgrades;
 
 /// <summary>A program written against 8242bbb compiles unchanged, and finds all that it stored with that release.</summary>
 [Trait("Category", "Slow")]
+[Collection(nameof(ClubProgram))]
 public sealed class LedgerTests
 {
     [Fact]

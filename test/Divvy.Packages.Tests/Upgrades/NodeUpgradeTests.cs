@@ -11,6 +11,7 @@ public sealed class NodeUpgradeTests(ITestOutputHelper output)
     private const string Release = "8242bbb";
 
     [ReleasedFact(Release)]
+    [Trait("Category", "Long")]
     public async Task RollingUpgrade_OfThreeNodesUnderLoad_FailsNoRequest()
     {
         await using var stage = new Stage();

@@ -16,6 +16,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     private static readonly TimeSpan longest = TimeSpan.FromMinutes(10);
 
     [ReleasedFact]
+    [Trait("Category", "Long")]
     public async Task UpgradeAndRollback_UnderLoad_FailAndLoseNothing()
     {
         await using var stage = new Stage();

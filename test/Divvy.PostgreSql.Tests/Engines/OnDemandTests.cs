@@ -37,7 +37,7 @@ public sealed class OnDemandTests : IAsyncLifetime
     {
         engine.BeforeRead = () => held.Task;
         var updates = Enumerable.Range(0, 200).Select(_ => store.UpdateAsync<int>("a", count => count + 1)).ToList();
-        var leaving = instance.HandOffAsync(owners.Shard(1), default);
+        var leaving = instance.Lifecycle.HandOffAsync(owners.Shard(1), default);
         held.SetResult();
 
         (await Task.WhenAll(updates)).ShouldBe(Enumerable.Range(1, 200));
@@ -58,7 +58,7 @@ public sealed class OnDemandTests : IAsyncLifetime
         engine.ReadKeys.Count(key => key == "hot").ShouldBe(1);
         (await store.GetAsync<int>("7"), engine.ReadKeys.Count(key => key == "7")).ShouldBe((7, 2));
         (await store.ListOwnedAsync().Distinct().CountAsync()).ShouldBe(2_001);
-        instance.Drop(owners.Shard(1));
+        instance.Lifecycle.Drop(owners.Shard(1));
         instance.Budget!.UsedBytes.ShouldBe(0);
     }
 
@@ -148,15 +148,15 @@ public sealed class OnDemandTests : IAsyncLifetime
         await store.SetAsync("a", 1);
         await store.GetAsync<int>("b");
         var (next, note) = (NewInstance(), Array.Empty<byte>());
-        await next.PrepareAsync(owners.Shard(1), default);
-        await instance.HandOffAsync(owners.Shard(1, sendNote: bytes => Task.FromResult(note = bytes)), default);
+        await next.Lifecycle.PrepareAsync(owners.Shard(1), default);
+        await instance.Lifecycle.HandOffAsync(owners.Shard(1, sendNote: bytes => Task.FromResult(note = bytes)), default);
         engine.Reset();
 
         if (isNoteFirst)
-            next.Receive(owners.Shard(2).Shard, note);
+            next.Lifecycle.Receive(owners.Shard(2).Shard, note);
         store = await owners.OwnAsync(next, 2);
         if (!isNoteFirst)
-            next.Receive(owners.Shard(2).Shard, note);
+            next.Lifecycle.Receive(owners.Shard(2).Shard, note);
 
         engine.ReadKeys.Order().ShouldBe(["a", "b"]);
         (await store.GetAsync<int>("a"), engine.ReadKeys.Count).ShouldBe((1, 2));
@@ -167,7 +167,7 @@ public sealed class OnDemandTests : IAsyncLifetime
     {
         string[] keys = [.. Enumerable.Range(0, 20).Select(key => $"{key}")];
         await Task.WhenAll(keys.Select(key => store.SetAsync(key, 1)));
-        await instance.HandOffAsync(owners.Shard(1), default);
+        await instance.Lifecycle.HandOffAsync(owners.Shard(1), default);
         engine.Reset();
 
         await owners.OwnAsync(instance, 2, HashRange.Equal(0, 2));

@@ -22,7 +22,7 @@ public sealed class PreloadTests : IAsyncLifetime
         store = await owners.OwnAsync(former, 1);
         for (var key = 0; key < Values; key++)
             await store.SetAsync($"{key}", key);
-        await next.PrepareAsync(owners.Shard(1), default);
+        await next.Lifecycle.PrepareAsync(owners.Shard(1), default);
         engine.Reset();
     }
 
@@ -53,10 +53,10 @@ public sealed class PreloadTests : IAsyncLifetime
             time.Advance(TimeSpan.FromSeconds(1));
         await store.SetAsync(new("3", "new"), -3);
 
-        await former.HandOffAsync(owners.Shard(1, sendNote: note =>
+        await former.Lifecycle.HandOffAsync(owners.Shard(1, sendNote: note =>
         {
             if (fault != "note is lost")
-                next.Receive(owners.Shard(1).Shard, fault == "note is garbage" ? [0xff] : note);
+                next.Lifecycle.Receive(owners.Shard(1).Shard, fault == "note is garbage" ? [0xff] : note);
             return Task.CompletedTask;
         }), default);
         if (fault == "another owner in between")

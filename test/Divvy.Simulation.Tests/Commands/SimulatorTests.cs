@@ -1,3 +1,4 @@
+using Divvy.Simulation.Commands;
 using Divvy.TestKit;
 
 namespace Divvy.Simulation.Tests.Commands;
@@ -11,23 +12,40 @@ public sealed class SimulatorTests : IDisposable
 
     public void Dispose() => folder.Dispose();
 
-    /// <summary>Each seed twice: no rule is broken, and both runs are the same run.</summary>
-    [Theory, Trait("Category", "Slow")]
-    [InlineData(300)]
-    [InlineData(500, "--workload", "streams")] // Workers that share a lease table: a seed is short, so there are more of them.
-    [InlineData(60, "--workload", "nodes")]
-    [InlineData(40, "--workload", "restores")]
-    [InlineData(100, "--workload", "chains")]
-    [InlineData(20, "--workload", "entities")]
-    [InlineData(20, "--workload", "databases")]
-    public async Task Seeds_Many_BreakNoRuleAndRepeat(int count, params string[] workload)
+    /// <summary>Each seed runs twice: no rule is broken, and both runs are the same. The short form runs a tenth of them.</summary>
+    [Fact, Trait("Category", "Slow")]
+    public async Task Seeds_Many_BreakNoRuleAndRepeat()
     {
-        var (exitCode, output) = await SimulatorProcess.RunAsync(
-            TimeSpan.FromMinutes(30), ["seeds", $"1..{count}", .. workload, "--jobs", "2", "--twice", "--keep-going"]);
+        (int Count, string Options)[] batches =
+        [
+            (300, ""), (500, "--workload streams"), (60, "--workload nodes"), (40, "--workload restores"),
+            (100, "--workload chains"), (20, "--workload entities"), (20, "--workload databases"),
+        ];
+        var lines = batches
+            .SelectMany(batch => Enumerable.Range(1, RunLength.Pick(batch.Count / 10, batch.Count)).Select(seed => $"{seed} {batch.Options}"))
+            .ToList();
+        await File.WriteAllLinesAsync(folder.File("seeds.txt"), lines);
 
-        exitCode.ShouldBe(0, output);
-        output.ShouldContain($"{count} of {count} seeds");
+        await AllAreCleanAsync(folder.File("seeds.txt"), lines.Count, "--twice");
     }
+
+    [Fact, Trait("Category", "Slow")]
+    public async Task Seeds_ThatFoundABug_BreakNoRule()
+    {
+        var path = Path.Combine(Checkout.Root, "sim", "seeds.txt");
+
+        await AllAreCleanAsync(path, File.ReadLines(path).Count(line => !line.StartsWith('#')));
+    }
+
+    [Theory]
+    [InlineData("7", "7")]
+    [InlineData("7 a remark", "7")]
+    [InlineData("7 --workload nodes: a remark", "7 --workload nodes")]
+    [InlineData("7 --workload 1", null)]
+    [InlineData("7 --workload", null)]
+    [InlineData("seven", null)]
+    public void SeedEntry_Line_IsReadWithItsWorkload(string line, string? expected) =>
+        (SeedEntry.Parse(line)?.ToString()).ShouldBe(expected);
 
     [Theory, InlineData("store"), InlineData("distributor"), InlineData("nodes"), InlineData("streams"), InlineData("restores")]
     [Trait("Category", "Slow")]
@@ -125,5 +143,14 @@ public sealed class SimulatorTests : IDisposable
 
         exitCode.ShouldBe(2);
         output.ShouldContain("there is nothing to shrink");
+    }
+
+    private static async Task AllAreCleanAsync(string file, int count, params string[] options)
+    {
+        var (exitCode, output) = await SimulatorProcess.RunAsync(
+            4 * patience, ["seeds", file, "--jobs", RunLength.Pick("1", "2"), "--keep-going", .. options]);
+
+        exitCode.ShouldBe(0, output);
+        output.ShouldContain($"{count} of {count} seeds");
     }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Divvy.TestKit;
 using Divvy.TestKit.Etcd;
 using Xunit.Abstractions;
 
@@ -24,7 +25,7 @@ public sealed class DifferentialTests(ITestOutputHelper output)
     /// <summary>Replays, each with servers of its own.</summary>
     private const int ShrinkingAttempts = 150;
 
-    private static readonly TimeSpan usualTime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan usualTime = TimeSpan.FromSeconds(RunLength.Pick(10, 30));
 
     private readonly SortedDictionary<string, int> outcomes = new(StringComparer.Ordinal);
 

@@ -105,7 +105,8 @@ public sealed class EtcdSnapshotTests : IDisposable
         var sound = Sample()[..^32];
         var used = Enumerable.Range(0, sound.Length).Where(at => sound[at] != 0).ToArray();
         var rejected = 0;
-        for (var seed = 0; seed < 4000; seed++)
+        var seeds = RunLength.Pick(1_000, 4_000);
+        for (var seed = 0; seed < seeds; seed++)
         {
             var (dice, bytes) = (new Random(seed), sound.ToArray());
             for (var flips = dice.Next(1, 4); flips > 0; flips--)
@@ -119,7 +120,7 @@ public sealed class EtcdSnapshotTests : IDisposable
             (GC.GetAllocatedBytesForCurrentThread() - allocated).ShouldBeLessThan(40L * sound.Length, $"seed {seed}");
             rejected += failure is null ? 0 : 1;
         }
-        rejected.ShouldBeInRange(500, 3900);
+        rejected.ShouldBeInRange(seeds / 8, seeds * 39 / 40);
 
         static void Reopen(MvccStore store)
         {

@@ -12,7 +12,7 @@ public sealed class IncidentTests(Chromium chromium)
     public async Task Console_OpenedAfterAnInstanceCrashedAndItsServerStopped_ShowsWhatHappenedAtTheRestartedServer()
     {
         await using var cluster = await TestCluster.StartAsync(3);
-        await cluster.SendAsync("namespaces", new { name = "game", shards = 4, sessionTtlMs = 15_000 });
+        await cluster.SendAsync("namespaces", new { name = "game", shards = 4 });
         await cluster.SendAsync("namespaces/game/links", new { logs = "https://logs.example/?pod={instance}&from={from_ms}" }, "PATCH");
         await cluster.AddInstanceAsync("game", "stays");
         var doomed = await cluster.AddInstanceAsync("game", "doomed", "zone-b", server: 2);
@@ -20,25 +20,28 @@ public sealed class IncidentTests(Chromium chromium)
         var shards = await cluster.ShardsAsync("game");
         var key = Enumerable.Range(0, 99).Select(number => $"k{number}").First(one => shards[HashRange.IndexOf(KeyHash.Of(one), 4)].Owner == "doomed");
         using var http = new HttpClient();
-        var errors = 0;
+        var rounds = 0;
+        var counts = "";
+        // The overview shows the last ten seconds. A machine that stalls for longer gets another round.
         await Eventually.HoldsAsync(async () =>
         {
-            foreach (var fails in new[] { true, false })
-                (await http.GetAsync($"{doomed.Urls.First()}/?key={key}&fail={fails}")).Dispose();
-            errors++;
-            (await cluster.ReadAsync("")).ShouldMatch(@"% of the requests to shard \d at doomed in game fail");
+            for (var request = 0; request < 40; request++)
+                (await http.GetAsync($"{doomed.Urls.First()}/?key={key}&fail={request < 7}")).Dispose();
+            rounds++;
+            counts = $"Requests {40 * rounds} .*Errors {7 * rounds} ";
+            await cluster.SeeAsync("history", counts);
+            (await cluster.ReadAsync("")).ShouldMatch(@"but 17\.5% of the requests to shard \d at doomed in game fail");
         });
-        var counts = FormattableString.Invariant($"Requests {2 * errors:N0} .*Errors {errors:N0} ");
-        await cluster.SeeAsync("history", counts);
 
         await cluster.EndInstanceAsync(doomed, isKilled: true);
+        await cluster.ExpireSessionAsync("game", "doomed");
         await cluster.StopServerAsync(2);
         await cluster.SettleAsync("game", "stays=4");
         await cluster.StartServerAsync(2);
         cluster.Watched = 2;
 
         await using var tab = await chromium.OpenAsync(cluster);
-        await tab.SeeAsync(@"[1-9] lost .*Incidents.* instance doomed game 2 [\d.]+ s ");
+        await tab.SeeAsync(@"\b1 lost .*Incidents.* instance doomed game 2 [\d.]+ s ");
         await tab.CheckAccessibilityAsync();
         await tab.Link("doomed").ClickAsync();
         await tab.SeeAsync(@"doomed was lost.*Shards lost 2.*zone-b.*Where its shards went.* stays [\d.]+ s \d .* stays [\d.]+ s");

@@ -113,6 +113,15 @@ internal sealed class TestCluster() : LocalCluster("")
         answer.IsSuccessStatusCode.ShouldBeTrue(await answer.Content.ReadAsStringAsync());
     }
 
+    /// <summary>Ends a session's lease as its expiry does. Sessions last minutes here, so that none expires by accident.</summary>
+    public async Task ExpireSessionAsync(string space, string instance)
+    {
+        var instances = await GetAsync<InstanceView[]>($"namespaces/{space}/instances");
+        var lease = Convert.ToInt64(instances.Single(one => one.Id == instance).Session, 16);
+        using var response = await Api.PostAsync(new Uri(AddressOf(0), "v3/lease/revoke"), new StringContent($$"""{"ID":"{{lease}}"}"""));
+        response.IsSuccessStatusCode.ShouldBeTrue(await response.Content.ReadAsStringAsync());
+    }
+
     /// <summary>Waits until nothing moves and the owners have so many shards, as in <c>a=2 b=2</c>.</summary>
     public Task SettleAsync(string space, string counts) => Eventually.HoldsAsync(async () =>
     {

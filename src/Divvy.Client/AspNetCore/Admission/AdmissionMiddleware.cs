@@ -7,6 +7,7 @@ using Divvy.Client.AspNetCore.Streaming;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
 using Divvy.Client.Overload;
+using Divvy.Client.Requests;
 using Divvy.Client.Routing;
 using Divvy.Core.Hosting;
 using Divvy.Core.Identity;

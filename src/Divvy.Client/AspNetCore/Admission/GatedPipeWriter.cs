@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Divvy.Client.Hosting;
+using Divvy.Client.Requests;
 
 namespace Divvy.Client.AspNetCore.Admission;
 

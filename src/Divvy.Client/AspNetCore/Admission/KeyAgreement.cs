@@ -1,5 +1,5 @@
-using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.Hosting;
+using Divvy.Client.Requests;
 using Divvy.Core.Identity;
 using Microsoft.AspNetCore.Http;
 

@@ -1,6 +1,7 @@
 using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
+using Divvy.Client.Requests;
 using Divvy.Client.Routing;
 using Divvy.Core.Hosting;
 using Divvy.Core.Keys;
@@ -118,7 +119,7 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionM
                 .ConfigureAwait(false);
             return true;
         }
-        await new RetryDelay(router, ShortestPause, LongestPause, host.Time, router.Dice)
+        await new RetryDelay(router, ShortestPause, LongestPause, host.Time, router.Random)
             .WaitAsync(search, table, target.Shard, lane, cancellationToken).ConfigureAwait(false);
         return false;
     }

@@ -1,8 +1,8 @@
-using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
 using Divvy.Client.Metering;
 using Divvy.Client.Overload;
+using Divvy.Client.Requests;
 using Divvy.Client.Routing;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
@@ -118,7 +118,7 @@ internal sealed class ShardEndpointMiddleware
         }
         finally
         {
-            if (host.Time.NowMs() - arrivedMs >= TrafficMeter.PatienceMs && !context.Response.HasStarted
+            if (host.Time.NowMs() - arrivedMs >= TrafficMeter.TimeoutMs && !context.Response.HasStarted
                 && context.RequestAborted.IsCancellationRequested)
                 router.CountUnanswered(null, key);
         }

@@ -1,5 +1,6 @@
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
+using Divvy.Client.Requests;
 using Divvy.Core.Keys;
 using Microsoft.AspNetCore.Http;
 

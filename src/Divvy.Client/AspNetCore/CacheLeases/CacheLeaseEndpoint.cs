@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
+using Divvy.Client.Requests;
 using Microsoft.AspNetCore.Http;
 
 namespace Divvy.Client.AspNetCore.CacheLeases;
@@ -25,7 +26,7 @@ internal sealed class CacheLeaseEndpoint(ShardHost host) : IPeerEndpoint
         try
         {
             if (await host.Copies.TellAsync(gateway, token, seen, context.RequestAborted).ConfigureAwait(false)
-                is not { } news)
+                is not { } update)
             {
                 await ShardProblems.UnavailableAsync(
                     context, host, "Too many gateways cache this instance's responses.", wasExecuted: false)
@@ -33,10 +34,10 @@ internal sealed class CacheLeaseEndpoint(ShardHost host) : IPeerEndpoint
                 return;
             }
             context.Response.Headers[CopyProtocol.Header] = string.Create(
-                CultureInfo.InvariantCulture, $"{news.Token} {news.LeaseMs} {news.Number}");
-            var body = new byte[news.Recalls.Length * sizeof(ulong)];
-            for (var i = 0; i < news.Recalls.Length; i++)
-                BinaryPrimitives.WriteUInt64LittleEndian(body.AsSpan(i * sizeof(ulong)), news.Recalls[i]);
+                CultureInfo.InvariantCulture, $"{update.Token} {update.LeaseMs} {update.Number}");
+            var body = new byte[update.Recalls.Length * sizeof(ulong)];
+            for (var i = 0; i < update.Recalls.Length; i++)
+                BinaryPrimitives.WriteUInt64LittleEndian(body.AsSpan(i * sizeof(ulong)), update.Recalls[i]);
             context.Response.ContentLength = body.Length;
             await context.Response.Body.WriteAsync(body, context.RequestAborted).ConfigureAwait(false);
         }

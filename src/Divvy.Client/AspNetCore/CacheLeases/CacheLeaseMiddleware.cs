@@ -2,6 +2,7 @@ using System.Globalization;
 using Divvy.Client.CacheLeases;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
+using Divvy.Client.Requests;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
 using Microsoft.AspNetCore.Http;
@@ -25,7 +26,7 @@ internal sealed class CacheLeaseMiddleware(ShardHost host)
         HttpContext context, ShardAdmission admission, string? key, string? sentKey, RequestDelegate next)
     {
         if (IsWrite(context.Request.Method))
-            return WriteAsync(context, admission, HashOf(key ?? sentKey), next);
+            return WriteAsync(context, admission, LeasedKey.HashOf(key ?? sentKey), next);
         if (context.Request.Headers.ContainsKey(CopyProtocol.Header))
             SharingReporter.Observe(context);
         if (leases.HasHolders && (key ?? sentKey) is { } own)
@@ -65,12 +66,8 @@ internal sealed class CacheLeaseMiddleware(ShardHost host)
         if (CacheLeaseHeader.Read(context.Request.Headers) is not [var gateway, var time]
             || !CacheLeaseHeader.TryNumber(time, out var forMs))
             return;
-        var token = leases.Grant(gateway, shard, HashOf(key)!.Value, KeyHash.Of(sentKey), forMs);
+        var token = leases.Grant(gateway, shard, LeasedKey.HashOf(key)!.Value, KeyHash.Of(sentKey), forMs);
         if (token != 0)
             context.Response.Headers[CopyProtocol.Header] = token.ToString(CultureInfo.InvariantCulture);
     }
-
-    /// <summary>An escaped slash in a path may have stayed escaped.</summary>
-    public static ulong? HashOf(string? key) => key is null ? null
-        : KeyHash.Of(key.Contains('%') ? key.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase) : key);
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Divvy.Client.Http;
 using Divvy.Client.Peers;
+using Divvy.Client.Requests;
 using Divvy.Client.Tunnels;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;

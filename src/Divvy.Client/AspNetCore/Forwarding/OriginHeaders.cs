@@ -1,3 +1,4 @@
+using Divvy.Client.Requests;
 using Divvy.Client.Tunnels;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;

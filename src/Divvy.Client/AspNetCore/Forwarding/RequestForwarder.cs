@@ -2,6 +2,7 @@ using System.Net;
 using Divvy.Client.AspNetCore.Streaming;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
+using Divvy.Client.Requests;
 using Divvy.Client.Routing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

@@ -4,6 +4,7 @@ using Divvy.Client.Framing;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
 using Divvy.Client.Peers;
+using Divvy.Client.Requests;
 using Divvy.Client.Tunnels;
 using Divvy.Client.Tunnels.Sending;
 using Microsoft.AspNetCore.Http;

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Divvy.Client.Hosting;
+using Divvy.Client.Requests;
 using Divvy.Rpc;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

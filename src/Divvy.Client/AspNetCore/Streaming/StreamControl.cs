@@ -1,3 +1,4 @@
+using Divvy.Client.Requests;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;

@@ -1,10 +1,11 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Divvy.Client.AspNetCore;
-using Divvy.Client.AspNetCore.CacheLeases;
+using Divvy.Client.CacheLeases;
 using Divvy.Client.Framing;
 using Divvy.Client.Hosting;
 using Divvy.Client.Overload;
+using Divvy.Client.Requests;
 using Microsoft.Extensions.ObjectPool;
 
 namespace Divvy.Client.Calls.Server;
@@ -86,7 +87,7 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
     {
         RequestKey.Enter(host.Namespace, admission, key);
         var shard = new Shard(host, admission, key) { Deadline = deadline, Caller = caller };
-        var hash = CacheLeaseMiddleware.HashOf(key);
+        var hash = LeasedKey.HashOf(key);
         var taken = host.Copies.BeginWriteAsync(admission.Shard, hash, writer: null);
         // Asked once: it may complete at any moment.
         var awaited = taken.IsCompletedSuccessfully ? null : taken;
@@ -161,7 +162,7 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
         }
         finally
         {
-            host.Copies.EndWrite(admission.Shard, CacheLeaseMiddleware.HashOf(shard.Key));
+            host.Copies.EndWrite(admission.Shard, LeasedKey.HashOf(shard.Key));
         }
     }
 

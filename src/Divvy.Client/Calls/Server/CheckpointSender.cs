@@ -1,5 +1,5 @@
-using Divvy.Client.AspNetCore;
 using Divvy.Client.Framing;
+using Divvy.Client.Requests;
 
 namespace Divvy.Client.Calls.Server;
 

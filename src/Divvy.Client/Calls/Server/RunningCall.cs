@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text;
-using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
 using Divvy.Client.Overload;
+using Divvy.Client.Requests;
 
 namespace Divvy.Client.Calls.Server;
 

@@ -1,9 +1,9 @@
-using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls.Connections;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Framing;
 using Divvy.Client.Hosting;
 using Divvy.Client.Overload;
+using Divvy.Client.Requests;
 
 namespace Divvy.Client.Calls.Server;
 
@@ -17,7 +17,7 @@ namespace Divvy.Client.Calls.Server;
 /// </remarks>
 internal sealed class ServerConnection : ITicked
 {
-    private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan GoodbyeGrace = TimeSpan.FromSeconds(5);
 
     private readonly Stream stream;
     private readonly int maxReplyBytes;
@@ -304,7 +304,7 @@ internal sealed class ServerConnection : ITicked
         writer.Write(FrameKind.Goodbye, 0, default, default);
         do
         {
-            await Task.Delay(Farewell, Door.Time).ConfigureAwait(false);
+            await Task.Delay(GoodbyeGrace, Door.Time).ConfigureAwait(false);
         }
         while (IsAwaited());
         End();

@@ -1,10 +1,8 @@
 using System.Text;
-using Divvy.Client.AspNetCore;
-using Divvy.Client.AspNetCore.Admission;
-using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.Calls.Connections;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Hosting;
+using Divvy.Client.Requests;
 using Divvy.Core.Hosting;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;

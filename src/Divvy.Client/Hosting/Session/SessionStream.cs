@@ -273,10 +273,10 @@ internal sealed class SessionStream(
             SendProgress();
             if (takesReports && Reporter.Take(session.Value) is var own && !own.Equals(reported))
                 Send(new InstanceMessage { Report = reported = own });
-            if (loads.Take() is not { } news)
+            if (loads.Take() is not { } changed)
                 continue;
             var report = new LoadReport { Session = session.Value };
-            report.Load.AddRange(news);
+            report.Load.AddRange(changed);
             Send(new InstanceMessage { LoadReport = report });
         }
     }

@@ -1,4 +1,5 @@
 using Divvy.Client.Hosting;
+using Divvy.Client.Registration;
 using Divvy.Client.Servers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;

@@ -24,7 +24,7 @@ internal sealed class Tunnel(Stream stream, TimeProvider time)
     private readonly FrameWriter writer = new(stream);
     private readonly FrameBuffer incoming = new(0);
     private readonly Dictionary<uint, IncomingResponse> responses = [];
-    private readonly List<IncomingResponse> news = [];
+    private readonly List<IncomingResponse> updated = [];
     private readonly string?[] recent = new string?[HeadReader.RecentTexts];
     private uint last;
     private long heardMs = time.NowMs();
@@ -130,7 +130,7 @@ internal sealed class Tunnel(Stream stream, TimeProvider time)
                 response.Fail(reason?.Message ?? "the instance closed the connection");
             responses.Clear();
         }
-        news.ForEach(response => response.Fail("the instance sent an invalid response"));
+        updated.ForEach(response => response.Fail("the instance sent an invalid response"));
         writer.Close();
         await stream.DisposeAsync().ConfigureAwait(false);
     }
@@ -154,14 +154,14 @@ internal sealed class Tunnel(Stream stream, TimeProvider time)
             {
                 case FrameKind.Response when Find(number) is { } response:
                     response.Add(frame[Frame.HeadBytes..]);
-                    news.Add(response);
+                    updated.Add(response);
                     break;
                 case FrameKind.End when Remove(number) is { } response:
                     response.End();
-                    news.Add(response);
+                    updated.Add(response);
                     break;
                 case FrameKind.Cancel when Remove(number) is { } response:
-                    news.Add(response);
+                    updated.Add(response);
                     response.Show(recent);
                     response.Fail("the instance aborted the response");
                     break;
@@ -171,9 +171,9 @@ internal sealed class Tunnel(Stream stream, TimeProvider time)
             }
         }
         // Only now, so that a response that has come whole is passed on in one write.
-        foreach (var response in news)
+        foreach (var response in updated)
             response.Show(recent);
-        news.Clear();
+        updated.Clear();
     }
 
     private IncomingResponse? Find(uint number)

@@ -56,7 +56,7 @@ internal sealed partial class ApplicationServer(IServer kestrel, KestrelServerOp
             }
             catch (Exception thrown)
             {
-                if (!response.IsAborted || thrown is not (OperationCanceledException or IOException))
+                if (!response.Sender.IsAborted || thrown is not (OperationCanceledException or IOException))
                     LogFailure(logger, failure = thrown);
                 await response.FailAsync(thrown).ConfigureAwait(false);
             }

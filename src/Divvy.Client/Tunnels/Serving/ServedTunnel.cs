@@ -13,11 +13,11 @@ internal sealed class ServedTunnel(
     Stream stream, IHttpConnectionFeature carrier, ApplicationServer server, TimeProvider time)
 {
     /// <summary>How long a sender has to close an idle tunnel after this instance has stopped.</summary>
-    private static readonly TimeSpan farewell = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan goodbyeGrace = TimeSpan.FromSeconds(2);
 
     private readonly Lock gate = new();
     private readonly FrameBuffer incoming = new(0);
-    private readonly Dictionary<uint, OutgoingResponse> responses = [];
+    private readonly Dictionary<uint, ResponseSender> responses = [];
     private readonly string?[] recent = new string?[HeadReader.RecentTexts];
     private readonly TaskCompletionSource idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -39,7 +39,7 @@ internal sealed class ServedTunnel(
         var leaving = ended.Register(() =>
         {
             Writer.Write(FrameKind.Goodbye, 0, default, default);
-            timer = time.CreateTimer(_ => CloseIfIdle(closing), null, farewell, farewell);
+            timer = time.CreateTimer(_ => CloseIfIdle(closing), null, goodbyeGrace, goodbyeGrace);
         });
         try
         {
@@ -57,7 +57,7 @@ internal sealed class ServedTunnel(
         await leaving.DisposeAsync().ConfigureAwait(false);
         await (timer?.DisposeAsync() ?? default).ConfigureAwait(false);
         Writer.Close();
-        OutgoingResponse[] open;
+        ResponseSender[] open;
         lock (gate)
             open = [.. responses.Values];
         Array.ForEach(open, response => response.Abort());
@@ -119,7 +119,8 @@ internal sealed class ServedTunnel(
         lock (gate)
         {
             // A sender may reuse the place of a request before the frame that cancels it is queued.
-            if (responses.Count >= 2 * TunnelProtocol.MaxRequests || !responses.TryAdd(number, request.Response))
+            if (responses.Count >= 2 * TunnelProtocol.MaxRequests
+                || !responses.TryAdd(number, request.Response.Sender))
                 throw new InvalidDataException("a tunnel has too many requests, or two with one number");
         }
         Interlocked.Increment(ref running);
@@ -127,7 +128,7 @@ internal sealed class ServedTunnel(
         ThreadPool.UnsafeQueueUserWorkItem(request, preferLocal: false);
     }
 
-    private OutgoingResponse? Find(uint number)
+    private ResponseSender? Find(uint number)
     {
         lock (gate)
             return responses.GetValueOrDefault(number);

@@ -1,89 +1,57 @@
 using System.Buffers.Binary;
 using Divvy.Consensus.Mvcc.Hashing;
+using Divvy.Consensus.Packing;
 
 namespace Divvy.Consensus.Mvcc.Export;
 
-/// <summary>Builds one frame at a time in one buffer.</summary>
+/// <summary>Builds the frames of an export, one at a time in one buffer.</summary>
 internal sealed class FrameWriter
 {
-    private byte[] buffer = new byte[4096];
     private byte[] lastKey = [];
 
-    public int Length { get; private set; }
+    /// <summary>Takes the content of the frame that has begun.</summary>
+    public PackedWriter Content { get; } = new(4096);
+
+    public int Length => Content.Length;
 
     public void Begin(byte kind)
     {
-        Length = ExportFormat.PrefixBytes;
         lastKey = [];
-        Write(kind);
+        Content.Clear();
+        Content.Raw(stackalloc byte[ExportFormat.PrefixBytes]);
+        Content.Byte(kind);
     }
 
-    /// <summary>The finished frame; good until the next one is begun.</summary>
+    /// <summary>Fills in the length and the checksum. The frame is valid until the next one begins.</summary>
     public ReadOnlyMemory<byte> Finish()
     {
-        var content = buffer.AsSpan(ExportFormat.PrefixBytes, Length - ExportFormat.PrefixBytes);
+        var frame = Content.Written.Span;
+        var content = frame[ExportFormat.PrefixBytes..];
         var hash = new StateHash();
         hash.AddRaw(content);
-        BinaryPrimitives.WriteInt32LittleEndian(buffer, content.Length);
-        BinaryPrimitives.WriteUInt32LittleEndian(buffer.AsSpan(4), hash.Value);
-        return buffer.AsMemory(0, Length);
+        BinaryPrimitives.WriteInt32LittleEndian(frame, content.Length);
+        BinaryPrimitives.WriteUInt32LittleEndian(frame[sizeof(int)..], hash.Value);
+        return Content.Written;
     }
 
-    public void Write(byte value)
-    {
-        Reserve(1);
-        buffer[Length++] = value;
-    }
-
-    public void WriteFixed(long value)
-    {
-        Reserve(sizeof(long));
-        BinaryPrimitives.WriteInt64LittleEndian(buffer.AsSpan(Length), value);
-        Length += sizeof(long);
-    }
-
-    public void WriteNumber(long value)
-    {
-        const int MaxBytes = 10;
-        Reserve(MaxBytes);
-        var rest = (ulong)value;
-        for (; rest >= 0x80; rest >>= 7)
-            buffer[Length++] = (byte)(rest | 0x80);
-        buffer[Length++] = (byte)rest;
-    }
-
-    public void Write(ReadOnlySpan<byte> octets)
-    {
-        Reserve(octets.Length);
-        octets.CopyTo(buffer.AsSpan(Length));
-        Length += octets.Length;
-    }
-
+    /// <summary>Writes a record. Its key leaves out the prefix that it shares with the frame's last key.</summary>
     public void Write(KeyRecord record)
     {
         var key = record.History.Key;
         var shared = lastKey.AsSpan().CommonPrefixLength(key);
         lastKey = key;
-        WriteNumber(shared);
-        WriteNumber(key.Length - shared);
-        Write(key.AsSpan(shared));
-        Write((byte)((record.IsTombstone ? ExportFormat.TombstoneFlag : 0)
+        Content.Count(shared);
+        Content.Bytes(key.AsSpan(shared));
+        Content.Byte((byte)((record.IsTombstone ? ExportFormat.TombstoneFlag : 0)
             | (record.Lease != 0 ? ExportFormat.LeaseFlag : 0)));
-        WriteNumber(record.ModRevision);
-        WriteNumber(record.SubRevision);
+        Content.Count(record.ModRevision);
+        Content.Count(record.SubRevision);
         if (record.IsTombstone)
             return;
-        WriteNumber(record.ModRevision - record.CreateRevision);
-        WriteNumber(record.Version);
+        Content.Count(record.ModRevision - record.CreateRevision);
+        Content.Count(record.Version);
         if (record.Lease != 0)
-            WriteFixed(record.Lease);
-        WriteNumber(record.Octets.Length);
-        Write(record.Octets);
-    }
-
-    private void Reserve(int length)
-    {
-        if (Length + length > buffer.Length)
-            Array.Resize(ref buffer, Math.Max(buffer.Length * 2, Length + length));
+            Content.FixedSigned(record.Lease);
+        Content.Bytes(record.Octets);
     }
 }

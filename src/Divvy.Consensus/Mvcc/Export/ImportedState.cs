@@ -1,3 +1,5 @@
+using Divvy.Consensus.Packing;
+
 namespace Divvy.Consensus.Mvcc.Export;
 
 /// <summary>What was read so far of a store. The index is filled in key order, which costs no search; the log is put
@@ -18,31 +20,31 @@ internal sealed class ImportedState(MvccOptions options)
     private long compactedRevision;
     private long boundaryRecords;
 
-    public void ReadHeader(ref FrameReader reader)
+    public void ReadHeader(ref PackedReader reader)
     {
         if (!reader.Take(ExportFormat.Magic.Length).SequenceEqual(ExportFormat.Magic))
             throw Damage("it is not an export of a store");
-        var version = reader.ReadByte();
+        var version = reader.Byte();
         if (version != ExportFormat.Version)
             throw Damage($"it has format {version}, and this version reads format {ExportFormat.Version}");
-        appliedIndex = reader.ReadFixed();
-        revision = reader.ReadFixed();
-        compactedRevision = reader.ReadFixed();
+        appliedIndex = reader.FixedSigned();
+        revision = reader.FixedSigned();
+        compactedRevision = reader.FixedSigned();
         if (revision < 1 || compactedRevision < -1 || compactedRevision > revision || appliedIndex < 0)
             throw Damage($"revision {revision}, compacted {compactedRevision}, applied {appliedIndex} cannot be");
     }
 
-    public void ReadLeases(ref FrameReader reader)
+    public void ReadLeases(ref PackedReader reader)
     {
         while (!reader.IsAtEnd)
         {
-            var id = reader.ReadFixed();
-            if (!leases.TryLoad(id, reader.ReadFixed(), reader.ReadFixed()))
+            var id = reader.FixedSigned();
+            if (!leases.TryLoad(id, reader.FixedSigned(), reader.FixedSigned()))
                 throw Damage($"lease {id} is there twice");
         }
     }
 
-    public void ReadKeys(ref FrameReader reader)
+    public void ReadKeys(ref PackedReader reader)
     {
         frameKey = [];
         while (!reader.IsAtEnd)
@@ -61,7 +63,7 @@ internal sealed class ImportedState(MvccOptions options)
         }
     }
 
-    public void ReadBoundary(ref FrameReader reader)
+    public void ReadBoundary(ref PackedReader reader)
     {
         frameKey = [];
         while (!reader.IsAtEnd)
@@ -76,7 +78,7 @@ internal sealed class ImportedState(MvccOptions options)
         }
     }
 
-    public void ReadEnd(ref FrameReader reader)
+    public void ReadEnd(ref PackedReader reader)
     {
         EndHistory();
         Expect("leases", leases.All.Count, ref reader);
@@ -97,17 +99,17 @@ internal sealed class ImportedState(MvccOptions options)
         left.ModRevision < right.ModRevision
         || (left.ModRevision == right.ModRevision && left.SubRevision < right.SubRevision);
 
-    private static void Expect(string what, long found, ref FrameReader reader)
+    private static void Expect(string what, long found, ref PackedReader reader)
     {
-        var expected = reader.ReadNumber(long.MaxValue);
+        var expected = reader.AtMost(long.MaxValue);
         if (found != expected)
             throw Damage($"it has {found} {what} instead of {expected}");
     }
 
-    private byte[] ReadKey(ref FrameReader reader)
+    private byte[] ReadKey(ref PackedReader reader)
     {
-        var shared = (int)reader.ReadNumber(frameKey.Length);
-        var rest = reader.ReadOctets();
+        var shared = (int)reader.AtMost(frameKey.Length);
+        var rest = reader.Bytes();
         if (rest.IsEmpty && shared == frameKey.Length)
             return frameKey;
         var key = new byte[shared + rest.Length];
@@ -116,18 +118,18 @@ internal sealed class ImportedState(MvccOptions options)
         return frameKey = key;
     }
 
-    private KeyRecord ReadRecord(ref FrameReader reader, KeyHistory of)
+    private KeyRecord ReadRecord(ref PackedReader reader, KeyHistory of)
     {
-        var flags = reader.ReadByte();
-        var mod = reader.ReadNumber(revision);
-        var sub = (int)reader.ReadNumber(int.MaxValue);
+        var flags = reader.Byte();
+        var mod = reader.AtMost(revision);
+        var sub = (int)reader.AtMost(int.MaxValue);
         if (mod < FirstChange)
             throw Damage($"a record has revision {mod}, and the first change is revision {FirstChange}");
         if ((flags & ExportFormat.TombstoneFlag) != 0)
             return new KeyRecord(of, mod, sub);
-        var create = mod - reader.ReadNumber(mod);
-        var version = reader.ReadNumber(long.MaxValue);
-        var lease = (flags & ExportFormat.LeaseFlag) != 0 ? reader.ReadFixed() : 0;
+        var create = mod - reader.AtMost(mod);
+        var version = reader.AtMost(long.MaxValue);
+        var lease = (flags & ExportFormat.LeaseFlag) != 0 ? reader.FixedSigned() : 0;
         if (version == 0)
             throw Damage($"a record of revision {mod} has version 0 and is no deletion");
         return new KeyRecord(of, mod, sub)
@@ -135,7 +137,7 @@ internal sealed class ImportedState(MvccOptions options)
             CreateRevision = create,
             Version = version,
             Lease = lease,
-            Octets = reader.ReadOctets().ToArray(),
+            Octets = reader.Bytes().ToArray(),
         };
     }
 

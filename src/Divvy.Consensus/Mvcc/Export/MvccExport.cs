@@ -84,11 +84,11 @@ public sealed class MvccExport
 
     private bool WriteHeader()
     {
-        frame.Write(ExportFormat.Magic);
-        frame.Write(ExportFormat.Version);
-        frame.WriteFixed(AppliedIndex);
-        frame.WriteFixed(Revision);
-        frame.WriteFixed(CompactedRevision);
+        frame.Content.Raw(ExportFormat.Magic);
+        frame.Content.Byte(ExportFormat.Version);
+        frame.Content.FixedSigned(AppliedIndex);
+        frame.Content.FixedSigned(Revision);
+        frame.Content.FixedSigned(CompactedRevision);
         return true;
     }
 
@@ -96,9 +96,9 @@ public sealed class MvccExport
     {
         for (; leasesWritten < leases.Length && frame.Length < maxBytes; leasesWritten++)
         {
-            frame.WriteFixed(leases[leasesWritten].Id);
-            frame.WriteFixed(leases[leasesWritten].Ttl);
-            frame.WriteFixed(leases[leasesWritten].Checkpoint);
+            frame.Content.FixedSigned(leases[leasesWritten].Id);
+            frame.Content.FixedSigned(leases[leasesWritten].Ttl);
+            frame.Content.FixedSigned(leases[leasesWritten].Checkpoint);
         }
         return leasesWritten == leases.Length;
     }
@@ -139,9 +139,9 @@ public sealed class MvccExport
 
     private bool WriteEnd()
     {
-        frame.WriteNumber(leases.Length);
-        frame.WriteNumber(recordsWritten);
-        frame.WriteNumber(boundaryWritten);
+        frame.Content.Count(leases.Length);
+        frame.Content.Count(recordsWritten);
+        frame.Content.Count(boundaryWritten);
         return true;
     }
 }

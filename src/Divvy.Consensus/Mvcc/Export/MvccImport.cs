@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Divvy.Consensus.Mvcc.Hashing;
+using Divvy.Consensus.Packing;
 
 namespace Divvy.Consensus.Mvcc.Export;
 
@@ -94,14 +95,14 @@ public sealed class MvccImport(MvccOptions options)
         if (!isInOrder || kind > ExportFormat.End)
             throw Damage($"the frame at byte {offset} is of kind {kind} and comes after one of kind {phase}");
         phase = kind;
-        Read(kind, new FrameReader(content[1..]));
+        Read(kind, new PackedReader(content[1..], "a frame of the export is damaged"));
         offset += octets.Length;
     }
 
     private static bool IsRepeatable(byte kind) =>
         kind is ExportFormat.Lease or ExportFormat.Keys or ExportFormat.Boundary;
 
-    private void Read(byte kind, FrameReader reader)
+    private void Read(byte kind, PackedReader reader)
     {
         switch (kind)
         {

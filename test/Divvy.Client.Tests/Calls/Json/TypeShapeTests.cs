@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections;
 using System.Reflection;
 using Divvy.Client.Calls;
+using Divvy.TestKit;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 
@@ -20,7 +21,7 @@ public sealed class TypeShapeTests
     public void AnyType_RoundTripsOrIsRejectedByName(int seed, OptimizationLevel level)
     {
         var generator = new TypeGenerator(new Random(seed));
-        var roots = Enumerable.Range(0, 150).Select(_ => (Name: generator.Next(out var isLossy), IsLossy: isLossy)).ToList();
+        var roots = Enumerable.Range(0, RunLength.Pick(60, 150)).Select(_ => (Name: generator.Next(out var isLossy), IsLossy: isLossy)).ToList();
         var assembly = Compile(generator.Source, level);
         var check = typeof(TypeShapeTests).GetMethod(nameof(Check), BindingFlags.Static | BindingFlags.NonPublic)!;
 
@@ -32,7 +33,7 @@ public sealed class TypeShapeTests
             select $"{problem} in {generator.Source.Split('\n').First(line => line.Contains($" {root.Name} Make"))}";
 
         problems.Take(5).ShouldBeEmpty();
-        roots.Count(root => root.IsLossy).ShouldBeInRange(10, 75);
+        roots.Count(root => root.IsLossy).ShouldBeInRange(roots.Count / 15, roots.Count / 2);
     }
 
     private static string? Check<T>(T value, bool isLossy)

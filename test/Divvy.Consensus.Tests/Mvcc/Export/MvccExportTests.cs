@@ -151,7 +151,7 @@ public sealed class MvccExportTests
         frame[place] = 9;
         var rewritten = new FrameWriter();
         rewritten.Begin(frame[8]);
-        rewritten.Write(frame.AsSpan(9));
+        rewritten.Content.Raw(frame.AsSpan(9));
 
         Should.Throw<InvalidDataException>(() => Import(rewritten.Finish().ToArray())).Message.ShouldContain(message);
     }

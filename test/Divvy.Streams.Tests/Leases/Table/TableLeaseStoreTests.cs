@@ -103,7 +103,8 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
         await Should.ThrowAsync<LeaseLostException>(async () => await workers[0].Store.CheckpointAsync(
             term, new Checkpoint("18"), CancellationToken.None));
         (await ItemAsync(term.Lease.Key))["checkpoint"].S.ShouldBe("17");
-        term.Ended.IsCancellationRequested.ShouldBeTrue();
+        // The lease loop's thread may be the one that cancels the token.
+        await UntilAsync(() => term.Ended.IsCancellationRequested, "the end of the term");
     }
 
     [EmulatorFact]

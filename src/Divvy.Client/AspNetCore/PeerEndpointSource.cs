@@ -1,6 +1,0 @@
-using Divvy.Client.Hosting;
-
-namespace Divvy.Client.AspNetCore;
-
-/// <summary>Finds a further route under <c>/_divvy</c> for a host; null: it has none.</summary>
-internal delegate IPeerEndpoint? PeerEndpointSource(ShardHost host);

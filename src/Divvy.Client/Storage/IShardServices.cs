@@ -1,0 +1,24 @@
+using Divvy.Rpc.Sharding;
+
+namespace Divvy.Client.Storage;
+
+/// <summary>What the open shards of a namespace share.</summary>
+internal interface IShardServices
+{
+    EngineClient Client { get; }
+
+    ShardStoreOptions Options { get; }
+
+    TimeProvider Time { get; }
+
+    /// <summary>Null: the namespace is not paused.</summary>
+    Pause? Pause { get; }
+
+    /// <summary>Evicts idle keys until the shards fit their budget. Call it without a shard's lock.</summary>
+    void Trim();
+
+    /// <summary>Closes a shard whose claim the engine no longer has.</summary>
+    /// <param name="shard">The shard.</param>
+    /// <param name="verdict">How its batch in flight has failed, if that is known.</param>
+    void Fence(OpenShard shard, ShardStoreException? verdict);
+}

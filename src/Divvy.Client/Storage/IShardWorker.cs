@@ -1,0 +1,20 @@
+namespace Divvy.Client.Storage;
+
+/// <summary>Background work for one <see cref="OpenShard"/>, such as the timers and messages of entities.</summary>
+internal interface IShardWorker
+{
+    /// <summary>Whether it processes the values that are due.</summary>
+    bool IsActive { get; }
+
+    /// <summary>Called when the shard can be found by its keys.</summary>
+    void Start();
+
+    /// <summary>Called under the shard's lock when a value with a due time has been stored.</summary>
+    void NoteDue(StateKey key, long dueMs);
+
+    /// <summary>Called once a second.</summary>
+    void Tick();
+
+    /// <summary>Stops the work. It can be called more than once, and before <see cref="Start"/>.</summary>
+    void Close();
+}

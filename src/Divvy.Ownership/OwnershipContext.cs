@@ -1,0 +1,29 @@
+using Divvy.Client.Etcd;
+using Divvy.Coordination.Layout;
+using Divvy.Coordination.Mirror;
+using Divvy.Coordination.Sessions;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Coordination;
+
+/// <summary>What an <see cref="OwnershipServer"/> is built from.</summary>
+internal sealed record OwnershipContext
+{
+    public required CoordinationOptions Options { get; init; }
+
+    public required IEtcdClient Store { get; init; }
+
+    public required StoreLayout Layout { get; init; }
+
+    /// <summary>Not yet running: the server starts it.</summary>
+    public required StoreMirror Mirror { get; init; }
+
+    public required ISessionObserver Observer { get; init; }
+
+    public required TimeProvider Time { get; init; }
+
+    public required ILoggerFactory Loggers { get; init; }
+
+    /// <summary>The logger for the server's own messages.</summary>
+    public required ILogger Logger { get; init; }
+}

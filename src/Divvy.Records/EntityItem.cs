@@ -1,0 +1,84 @@
+using Google.Protobuf;
+
+namespace Divvy.Records;
+
+/// <summary>A timer, an undelivered message or a parked one, as an operator sees it.</summary>
+/// <param name="Type">The class of the entity that has it.</param>
+/// <param name="Key">That entity's key.</param>
+/// <param name="Kind"><c>timer</c>, <c>message</c> or <c>parked</c>.</param>
+/// <param name="Id">The timer's name, the message's receiver, or the parked message's identifier.</param>
+/// <param name="Call">The method and its arguments.</param>
+/// <param name="At">When it is next tried, or when it was parked; null: at once.</param>
+/// <param name="Attempts">How often it has failed.</param>
+/// <param name="Note">Its schedule or origin.</param>
+/// <param name="Error">Its last failure.</param>
+internal sealed record EntityItem(
+    string Type, string Key, string Kind, string Id, string Call, DateTimeOffset? At, int Attempts, string Note,
+    string Error)
+{
+    public bool IsParked => Kind == ValueNames.Parked;
+
+    /// <summary>The value that has the owner try a parked message again.</summary>
+    public static (string Name, long ExpiresMs) RetryOrder(string type, string id) =>
+        (ValueNames.Of(type, ValueNames.Retry, id), Bookkeeping.ExpiryOf(0));
+
+    /// <summary>The names of the values to delete, in this order, to drop a parked message. Its journal follows it, so
+    /// that the message never exists without the journal.</summary>
+    /// <param name="type">The entity's class.</param>
+    /// <param name="id">The parked message.</param>
+    /// <param name="values">All values of the entity's key, by name.</param>
+    public static List<string> DropOrder(string type, string id, IReadOnlyDictionary<string, byte[]> values)
+    {
+        var name = ValueNames.Of(type, ValueNames.Parked, id);
+        if (!values.TryGetValue(name, out var parked))
+            return [name];
+        var journal = TurnIdentity.Of(Parked.Parser.ParseFrom(parked)).JournalName(type);
+        var pages = values.Keys.Where(page => page.StartsWith(journal, StringComparison.Ordinal));
+        return [name, .. pages.Order(StringComparer.Ordinal)];
+    }
+
+    /// <summary>Null: the value is something else, or is malformed.</summary>
+    /// <param name="key">The value's key.</param>
+    /// <param name="name">Its name.</param>
+    /// <param name="bytes">Its bytes.</param>
+    /// <param name="expiresMs">Its expiry.</param>
+    /// <param name="show">Makes text of an argument.</param>
+    public static EntityItem? Of(string key, string name, byte[] bytes, long expiresMs, Func<byte[], string> show)
+    {
+        if (ValueNames.Parse(name) is not var (type, kind, rest))
+            return null;
+        try
+        {
+            var dueMs = Bookkeeping.DueOf(name, expiresMs);
+            var due = dueMs > 1 ? dueMs : null;
+            return kind switch
+            {
+                ValueNames.Timer when StoredTimer.Parser.ParseFrom(bytes) is var timer =>
+                    Describe(kind, rest, timer.Message, due, NoteOf(timer.Schedule)),
+                ValueNames.Outbox when Envelope.Parser.ParseFrom(bytes) is var envelope =>
+                    Describe("message", envelope.Receiver?.Text ?? "", envelope.Message, due, ""),
+                ValueNames.Parked when Parked.Parser.ParseFrom(bytes) is var parked =>
+                    Describe(kind, rest, parked.Message, parked.ParkedMs, $"from {parked.Origin}"),
+                _ => null,
+            };
+        }
+        catch (Exception malformed) when (malformed is InvalidProtocolBufferException or ArgumentOutOfRangeException)
+        {
+            return null;
+        }
+
+        EntityItem? Describe(string kind, string id, Message? message, long? atMs, string note) =>
+            message?.Invocation is not { } call ? null : new(
+                type, key, kind, id,
+                $"{call.Method}({string.Join(", ", call.Arguments.Select(one => show(one.ToByteArray())))})",
+                atMs is null ? null : DateTimeOffset.FromUnixTimeMilliseconds(atMs.Value), message.Attempts, note,
+                message.Error);
+    }
+
+    private static string NoteOf(Schedule? schedule) => schedule switch
+    {
+        null => "once",
+        { IntervalTicks: > 0 } => $"every {TimeSpan.FromTicks(schedule.IntervalTicks)}",
+        _ => $"{schedule.Cron} in {schedule.TimeZone}",
+    };
+}

@@ -1,0 +1,17 @@
+using Google.Protobuf;
+
+namespace Divvy.Records;
+
+internal sealed partial class Invocation
+{
+    /// <summary>How many arguments a receiver must know.</summary>
+    public int RequiredArguments => Arguments.Count - Math.Clamp(DefaultArguments, 0, Arguments.Count);
+
+    /// <summary>Identifies the method and its arguments in a <c>Receipt</c>.</summary>
+    public ByteString ToReceiptHash()
+    {
+        // Stored receipts have hashed only these two fields.
+        var hashed = DefaultArguments == 0 ? this : new() { Method = Method, Arguments = { Arguments } };
+        return ByteString.CopyFrom(ValueNames.Digest(hashed.ToByteArray()));
+    }
+}

@@ -1,0 +1,37 @@
+namespace Divvy.Records;
+
+/// <summary>Identifies a turn among those of its entity. It is the same when the turn runs again.</summary>
+/// <param name="Lane">The sender, timer or slot that causes the turn. A lane has one turn at a time.</param>
+/// <param name="Id">Identifies the turn in its lane.</param>
+internal readonly record struct TurnIdentity(string Lane, string Id)
+{
+    private const string TimerLane = "timer/";
+
+    /// <summary>Longer parts of a value's name are replaced by their digest.</summary>
+    private const int MaxPartLength = 64;
+
+    /// <summary>The due time of a timer's occurrence; null: it is another kind of turn.</summary>
+    public DateTimeOffset? DueAt =>
+        Lane.StartsWith(TimerLane, StringComparison.Ordinal)
+        && long.TryParse(Id.AsSpan(Id.LastIndexOf('/') + 1), out var ticks)
+            ? new(ticks, TimeSpan.Zero)
+            : null;
+
+    public static TurnIdentity OfTimer(string name, StoredTimer timer) =>
+        new(TimerLane + name, $"{timer.Message.Position}/{timer.DueTicks}");
+
+    public static TurnIdentity Of(Parked parked) => new(parked.Lane, parked.Id);
+
+    /// <summary>Begins the names of all values that are kept for the turns of a lane.</summary>
+    public static string PrefixOf(string type, string lane) =>
+        ValueNames.Of(type, ValueNames.Run, $"{Shorten(lane)}/");
+
+    /// <summary>The name of the turn's journal. The names of its pages add a number.</summary>
+    public string JournalName(string type) =>
+        $"{ValueNames.Of(type, ValueNames.Run)}{Shorten(Lane)}/{Shorten(Id)}/";
+
+    /// <summary>The name of the value that changes the names of the lane's later calls.</summary>
+    public string EpochName(string type) => $"{PrefixOf(type, Lane)}~epoch";
+
+    private static string Shorten(string text) => text.Length <= MaxPartLength ? text : ValueNames.Digest(text);
+}

@@ -1,0 +1,74 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Divvy.Records;
+
+/// <summary>The values of an entity. All have its key. The state has the name of the type, and the others are named
+/// <c>~divvy/TYPE/KIND/REST</c>.</summary>
+internal static class ValueNames
+{
+    /// <summary>A <c>ReceiptPage</c> for each page of a caller's slots.</summary>
+    public const string Slot = "slot";
+
+    /// <summary>An <c>EntityReply</c> for each slot whose reply does not fit into its page.</summary>
+    public const string Reply = "reply";
+
+    /// <summary>A <c>Receipt</c> for each <c>Once</c>.</summary>
+    public const string Once = "once";
+
+    /// <summary>A <see cref="StoredTimer"/> for each name. Due when it fires.</summary>
+    public const string Timer = "timer";
+
+    /// <summary>An <see cref="Envelope"/> for each receiver's digest and position. Due when it is sent.</summary>
+    public const string Outbox = "out";
+
+    /// <summary>A <c>Mark</c> for each sender's digest. Due when the sender is probed.</summary>
+    public const string Mark = "from";
+
+    /// <summary>A <see cref="Records.Parked"/> for each identifier.</summary>
+    public const string Parked = "parked";
+
+    /// <summary>An empty value for each parked message that an operator wants retried. Due at once.</summary>
+    public const string Retry = "retry";
+
+    /// <summary>An event for each sequence number.</summary>
+    public const string Event = "event";
+
+    /// <summary>A <c>Counter</c> for the kinds <see cref="Outbox"/> and <see cref="Event"/>.</summary>
+    public const string Last = "last";
+
+    /// <summary>A <c>JournalPage</c> for each lane, turn and page number, and the epoch of a lane.</summary>
+    public const string Run = "run";
+
+    /// <summary>A new state with random values that was read, but not yet written.</summary>
+    public const string Draft = "draft";
+
+    /// <summary>A <c>RequestRecord</c>. It has no type, and its key is the digest of the caller and the
+    /// idempotency key.</summary>
+    public const string Request = "request";
+
+    /// <summary>A <c>JournalPage</c> of a request for each page number.</summary>
+    public const string Step = "step";
+
+    /// <summary>A part of a large response.</summary>
+    public const string Body = "body";
+
+    private const int DigestBytes = 16;
+
+    public static string Of(string type, string kind, string rest = "") =>
+        string.Concat(Bookkeeping.Prefix, type, "/", kind, "/", rest);
+
+    /// <summary>Null: it is a state, or a value of the application.</summary>
+    public static (string Type, string Kind, string Tail)? Parse(string name) =>
+        name.StartsWith(Bookkeeping.Prefix, StringComparison.Ordinal)
+        && name[Bookkeeping.Prefix.Length..].Split('/', 3) is [var type, var kind, var rest]
+            ? (type, kind, rest)
+            : null;
+
+    /// <summary>Sorts as the number does.</summary>
+    public static string Position(long number) => $"{number:x16}";
+
+    public static string Digest(string text) => Convert.ToHexStringLower(Digest(Encoding.UTF8.GetBytes(text)));
+
+    public static ReadOnlySpan<byte> Digest(ReadOnlySpan<byte> bytes) => SHA256.HashData(bytes).AsSpan(0, DigestBytes);
+}

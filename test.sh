@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Runs every test against the real peers, installing what is missing where it can, and says loudly what was skipped.
 #
-#   ./test.sh            everything (what CI runs)
+#   ./test.sh            every kind of test, the longest in a short form (what CI runs)
+#   ./test.sh --long     everything at full length: before a release
 #   ./test.sh --quick    no installing, no analyzers, no slow tests: for daily use
 #   ./test.sh NAME ...   builds and runs only the test projects whose name contains one of the words
 #
@@ -9,21 +10,23 @@
 set -u
 cd "$(dirname "$0")" || exit 1
 
-quick=false
+quick=false long=false
 words=()
 for argument in "$@"; do
   case "$argument" in
     --quick) quick=true ;;
-    -h|--help) sed -n '2,8s/^# \{0,1\}//p' "$0"; exit 0 ;;
+    --long) long=true ;;
+    -h|--help) sed -n '2,9s/^# \{0,1\}//p' "$0"; exit 0 ;;
     -*) echo "test.sh: unknown option $argument (try --help)" >&2; exit 2 ;;
     *) words+=("$argument") ;;
   esac
 done
+$quick && $long && { echo "test.sh: --quick and --long exclude each other" >&2; exit 2; }
 
 command -v dotnet >/dev/null || { echo "test.sh: the .NET 10 SDK is missing: install it and put dotnet on PATH" >&2; exit 1; }
 $quick || ./eng/install-peers.sh
 
-export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
+export AWS_EC2_METADATA_DISABLED=true DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 # The compiler and the tests run briefly and share the cores: instrumented code and spinning threads only cost them time.
 export DOTNET_TieredPGO=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 results=artifacts/test-results
@@ -50,36 +53,45 @@ nodes=$(( ($(getconf _NPROCESSORS_ONLN) + 1) / 2 ))
 if $quick; then export RunAnalyzers=false; else export EnforceCodeStyleInBuild=true; fi
 dotnet build "$solution" -c Release -v quiet --nologo -m:$nodes -p:ShouldUnsetParentConfigurationAndPlatform=false \
   || { echo "test.sh: the build failed"; echo "0 passed, 1 failed, 0 skipped"; exit 1; }
+echo "   built after $SECONDS s"
 
 filter='Category!=Manual'
 $quick && filter+='&Category!=Slow'
+if $long; then export DIVVY_LONG=1; else filter+='&Category!=Long'; fi
+# Most of the tests' processor time goes into compiling code for processes that live for seconds. Optimize a method only
+# after 8,192 calls (the value is hexadecimal) instead of 30.
+export DOTNET_TC_CallCountThreshold=2000
+hang_timeout=20m
+$long && hang_timeout=60m
 # run NAME [COMMAND...]: runs the tests of one project, through the command if there is one.
 run() {
   local name=$1
   shift
   "$@" dotnet test "test/$name/bin/Release/net10.0/$name.dll" --nologo --logger "trx;LogFileName=$name.trx" \
-    --results-directory "$results" --blame-hang-timeout 20m --blame-hang-dump-type none --filter "$filter" \
+    --results-directory "$results" --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type none --filter "$filter" \
     >"$results/$name.log" 2>&1
   echo $? >"$results/$name.code"
   echo "   $name ended after $SECONDS s"
 }
 
-# Most tests wait for real processes and clocks. Those on virtual time only compute, and use the idle time meanwhile.
-# The package tests compile a lot, and so run alone.
+# Most tests wait for real processes and clocks, so three projects run at a time, the longest first. Those on virtual time
+# only compute, and use the idle time meanwhile.
 only_computes() { case "$1" in Divvy.Consensus.Tests|Divvy.Core.Tests|Divvy.Simulation.Tests|Divvy.Tidy.Tests) true ;; *) false ;; esac; }
+longest_first=()
+for word in Packages Cli WebConsole Store Client Coordination Node PostgreSql ''; do
+  for name in "${names[@]}"; do
+    case "$name" in "Divvy.$word"*) longest_first+=("$name") ;; esac
+  done
+done
+# Each lane takes the next project that no lane has claimed.
+claim() { mkdir "$results/$1.claim" 2>/dev/null; }
+waiting_lane() { for name in "${longest_first[@]}"; do only_computes "$name" || ! claim "$name" || run "$name"; done; }
+computing_lane() { for name in "${names[@]}"; do ! only_computes "$name" || ! claim "$name" || run "$name" nice -n 19; done; }
 echo "== test"
 trap 'kill $(jobs -p) 2>/dev/null' EXIT
-for name in "${names[@]}"; do only_computes "$name" && run "$name" nice -n 19; done &
-# A quick run has two lanes of the others. Each takes the next project that no lane has claimed.
-lane() {
-  for name in "${names[@]}"; do
-    only_computes "$name" || [ "$name" = Divvy.Packages.Tests ] || ! mkdir "$results/$name.claim" 2>/dev/null || run "$name"
-  done
-}
-$quick && lane &
-lane
+computing_lane &
+for _ in 1 2 3; do { waiting_lane; computing_lane; } & done
 wait
-for name in "${names[@]}"; do [ "$name" != Divvy.Packages.Tests ] || run "$name"; done
 
 passed=0 failed=0 skipped=0
 count() { grep -o "<Counters [^>]*" "$1" | grep -o " $2=\"[0-9]*\"" | grep -o '[0-9]*'; }

@@ -14,6 +14,10 @@ env:
 
 jobs:
   all:
+    strategy:
+      fail-fast: false
+      matrix:
+        length: ["", "--long"]
     runs-on: ubuntu-latest
     # test.sh installs Debian's builds of etcd, Chromium and the other tools, as root.
     container: debian:12
@@ -28,7 +32,7 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
-      - run: ./test.sh
+      - run: ./test.sh ${{ matrix.length }}
 
   quick:
     strategy:

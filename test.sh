@@ -59,26 +59,36 @@ filter='Category!=Manual'
 $quick && filter+='&Category!=Slow'
 if $long; then export DIVVY_LONG=1; else filter+='&Category!=Long'; fi
 # Most of the tests' processor time goes into compiling code for processes that live for seconds. Optimize a method only
-# after 8,192 calls (the value is hexadecimal) instead of 30.
-export DOTNET_TC_CallCountThreshold=2000
+# after 8,192 calls (the value is hexadecimal) instead of 30, and do not map each page of code twice.
+export DOTNET_TC_CallCountThreshold=2000 DOTNET_EnableWriteXorExecute=0
 hang_timeout=20m
 $long && hang_timeout=60m
 # run NAME [COMMAND...]: runs the tests of one project, through the command if there is one.
 run() {
   local name=$1
   shift
-  "$@" dotnet test "test/$name/bin/Release/net10.0/$name.dll" --nologo --logger "trx;LogFileName=$name.trx" \
+  DIVVY_TEST_PROJECT=$name "$@" dotnet test "test/$name/bin/Release/net10.0/$name.dll" --nologo --logger "trx;LogFileName=$name.trx" \
     --results-directory "$results" --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type none --filter "$filter" \
     >"$results/$name.log" 2>&1
   echo $? >"$results/$name.code"
   echo "   $name ended after $SECONDS s"
 }
 
-# Most tests wait for real processes and clocks, so three projects run at a time, the longest first. Those on virtual time
-# only compute, and use the idle time meanwhile.
-only_computes() { case "$1" in Divvy.Consensus.Tests|Divvy.Core.Tests|Divvy.Simulation.Tests|Divvy.Tidy.Tests) true ;; *) false ;; esac; }
+# Packs once for the package tests. The other tests use the packages' precompiled libraries too.
+pack() {
+  export DIVVY_TEST_FEED=$PWD/$results/feed DIVVY_TEST_COMMAND=$PWD/$results/command
+  eng/pack.sh "$DIVVY_TEST_FEED" >"$results/pack.log" 2>&1 || { cat "$results/pack.log"; return 1; }
+  cp -R src/Divvy.Cli/bin/Release/net10.0 "$DIVVY_TEST_COMMAND"
+  local outputs=("$DIVVY_TEST_COMMAND" samples/*/bin/Release/net10.0)
+  for name in "${names[@]}"; do only_computes "$name" || outputs+=("test/$name/bin/Release/net10.0"); done
+  eng/use-precompiled.sh "${outputs[@]}" && echo "   packed after $SECONDS s"
+}
+
+# Most tests wait for real processes and clocks, so three projects run at a time, the longest first. Those that only
+# compute use the idle time meanwhile.
+only_computes() { case "$1" in Divvy.Consensus.Tests|Divvy.Core.Tests|Divvy.Tidy.Tests) true ;; *) false ;; esac; }
 longest_first=()
-for word in Packages Cli WebConsole Store Client Coordination Node PostgreSql ''; do
+for word in Packages Cli WebConsole Simulation Store Client Coordination Node PostgreSql Entities Streams ''; do
   for name in "${names[@]}"; do
     case "$name" in "Divvy.$word"*) longest_first+=("$name") ;; esac
   done
@@ -90,6 +100,9 @@ computing_lane() { for name in "${names[@]}"; do ! only_computes "$name" || ! cl
 echo "== test"
 trap 'kill $(jobs -p) 2>/dev/null' EXIT
 computing_lane &
+if ! $quick && [[ " ${names[*]} " == *" Divvy.Packages.Tests "* ]]; then
+  pack || { echo "test.sh: packing failed"; echo "0 passed, 1 failed, 0 skipped"; exit 1; }
+fi
 for _ in 1 2 3; do { waiting_lane; computing_lane; } & done
 wait
 

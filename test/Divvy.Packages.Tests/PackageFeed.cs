@@ -8,10 +8,13 @@ public sealed class PackageFeed : IAsyncLifetime
 {
     private static readonly TimeSpan longest = TimeSpan.FromMinutes(8);
 
+    /// <summary>Where test.sh has put the packages, if it runs the tests.</summary>
+    private static readonly string? packed = System.Environment.GetEnvironmentVariable("DIVVY_TEST_FEED");
+
     private readonly TempDirectory directory = new("packages");
 
     /// <summary>The folder with the packages.</summary>
-    public string Folder => directory.File("feed");
+    public string Folder => packed ?? directory.File("feed");
 
     /// <summary>What every process here is started with: no package of Divvy is taken from, or left in, the user's
     /// folders, which may hold an earlier build of the same version.</summary>
@@ -19,9 +22,8 @@ public sealed class PackageFeed : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        // Precompiling takes most of the time of packing, so the short form does it for one library.
-        Environment["PrecompileOnly"] = RunLength.Pick("Divvy.Client", "");
-        await RunAsync(Repository("eng/pack.sh"), [Folder]);
+        if (packed is null)
+            await RunAsync(Repository("eng/pack.sh"), [Folder]);
         Environment["NUGET_FALLBACK_PACKAGES"] = LinkOtherPackages();
         Environment["NUGET_PACKAGES"] = directory.File("cache");
         Environment["DOTNET_CLI_HOME"] = directory.Path;

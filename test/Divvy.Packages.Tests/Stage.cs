@@ -9,7 +9,11 @@ internal sealed class Stage : IAsyncDisposable
 
     private readonly List<ChildProcess> processes = [];
 
-    public static string Divvy { get; } = DivvyOf(PackageFeed.Repository("."));
+    /// <summary>The directory of the built command, whose libraries run on every platform.</summary>
+    public static string PortableAssemblies { get; } = Path.GetDirectoryName(DivvyOf(PackageFeed.Repository(".")))!;
+
+    /// <summary>The command. test.sh provides a copy with precompiled libraries.</summary>
+    public static string Divvy { get; } = Path.Combine(Environment.GetEnvironmentVariable("DIVVY_TEST_COMMAND") ?? PortableAssemblies, "divvy");
 
     public TempDirectory Folder { get; } = new("stage");
 

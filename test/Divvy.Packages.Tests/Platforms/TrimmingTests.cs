@@ -15,7 +15,7 @@ public sealed class TrimmingTests
         await TestProgram.BuildAsync(
             stage.Folder, "Trimmed", TestProgram.SourceOf("Trimmed"), "-t:Publish", "-p:PublishTrimmed=true",
             "-p:TreatWarningsAsErrors=true", "-p:_IsPublishing=true", $"-p:PublishDir={published}/",
-            $"-p:Generator={typeof(EntityGenerator).Assembly.Location}");
+            TestProgram.Portable, $"-p:Generator={typeof(EntityGenerator).Assembly.Location}");
 
         var node = stage.Start(
             $"{published}/Trimmed",

@@ -20,7 +20,8 @@ public sealed class WineTests
             ["DOTNET_EnableWriteXorExecute"] = "0",
         };
         var sdk = $"-p:DivvySdk={PackageFeed.Repository("src/Divvy.Sdk/buildTransitive/Divvy.Sdk.props")}";
-        var scores = await TestProgram.BuildAsync(stage.Folder, "Scores", "samples/Scores/Program.cs", sdk, "-r", "win-x64") + ".exe";
+        var scores = await TestProgram.BuildAsync(
+            stage.Folder, "Scores", "samples/Scores/Program.cs", sdk, TestProgram.Portable, "-r", "win-x64") + ".exe";
         var divvy = stage.Folder.File("bin/divvy.exe");
         Directory.CreateDirectory(wine["WINEPREFIX"]!);
         try

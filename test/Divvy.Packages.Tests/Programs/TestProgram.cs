@@ -8,6 +8,9 @@ internal static class TestProgram
 {
     private const string Here = "test/Divvy.Packages.Tests/Programs";
 
+    /// <summary>The option for a program that runs on another platform, or is trimmed.</summary>
+    public static string Portable { get; } = $"-p:Assemblies={Stage.PortableAssemblies}";
+
     /// <summary>Builds a program of this directory and returns its executable.</summary>
     public static Task<string> BuildAsync(TempDirectory folder, string name) => BuildAsync(folder, name, SourceOf(name));
 

@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using System.Text.Json.Nodes;
-using Divvy.Packages.Tests.Programs;
 using Divvy.TestKit;
 
 namespace Divvy.Packages.Tests.Upgrades;
@@ -8,7 +7,7 @@ namespace Divvy.Packages.Tests.Upgrades;
 /// <summary>A program written against 8242bbb compiles unchanged, and finds all that it stored with that release.</summary>
 [Trait("Category", "Slow")]
 [Collection(nameof(ClubProgram))]
-public sealed class LedgerTests
+public sealed class LedgerTests(LedgerProgram program) : IClassFixture<LedgerProgram>
 {
     [Fact]
     public async Task DataDirectories_OfTheRelease_OpenWhole()
@@ -19,7 +18,7 @@ public sealed class LedgerTests
         var data = Directory.CreateDirectory(stage.Folder.File("data")).FullName;
         await ChildProcess.RunAsync("tar", ["xzf", Released("nodes.tgz"), "-C", data, "--strip-components=2"]);
 
-        await nodes.StartAllAsync(await TestProgram.BuildAsync(stage.Folder, "Ledger"));
+        await nodes.StartAllAsync(program.Current);
         await HoldsAllAsync(stage, nodes);
     }
 
@@ -35,7 +34,7 @@ public sealed class LedgerTests
             Stage.Divvy,
             ["store", "restore", backup, "--name", "one", "--peers", $"one=http://127.0.0.1:{nodes.Ports[0]}", "--data-dir", nodes.Directory(0)]);
 
-        await nodes.StartAllAsync(await TestProgram.BuildAsync(stage.Folder, "Ledger"), _ => ["--Divvy:Node:Name=one"]);
+        await nodes.StartAllAsync(program.Current, _ => ["--Divvy:Node:Name=one"]);
         await HoldsAllAsync(stage, nodes);
     }
 

@@ -5,7 +5,7 @@ namespace Divvy.Simulation.Tests.Commands;
 
 public sealed class SimulatorTests : IDisposable
 {
-    /// <summary>test.sh runs these tests at the lowest priority.</summary>
+    /// <summary>Other tests share the machine.</summary>
     private static readonly TimeSpan patience = TimeSpan.FromMinutes(15);
 
     private readonly TempDirectory folder = new();

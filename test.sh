@@ -39,6 +39,7 @@ for project in test/*.Tests; do
   done
 done
 [ ${#names[@]} -gt 0 ] || { echo "test.sh: no project in test/ has ${words[*]} in its name" >&2; exit 2; }
+is_chosen() { [[ " ${names[*]} " == *" $1 "* ]]; }
 
 echo "== build"
 solution=Divvy.slnx
@@ -50,7 +51,8 @@ fi
 # The compiler uses two cores by itself.
 nodes=$(( ($(getconf _NPROCESSORS_ONLN) + 1) / 2 ))
 # Analyzers take much of the time of a build. What the tests pack is built in the same way.
-if $quick; then export RunAnalyzers=false; else export EnforceCodeStyleInBuild=true; fi
+# A quick build also leaves out the commit's hash, so that a commit does not make it compile everything again.
+if $quick; then export RunAnalyzers=false EnableSourceControlManagerQueries=false; else export EnforceCodeStyleInBuild=true; fi
 dotnet build "$solution" -c Release -v quiet --nologo -m:$nodes -p:ShouldUnsetParentConfigurationAndPlatform=false \
   || { echo "test.sh: the build failed"; echo "0 passed, 1 failed, 0 skipped"; exit 1; }
 echo "   built after $SECONDS s"
@@ -58,16 +60,17 @@ echo "   built after $SECONDS s"
 filter='Category!=Manual'
 $quick && filter+='&Category!=Slow'
 if $long; then export DIVVY_LONG=1; else filter+='&Category!=Long'; fi
-# Most of the tests' processor time goes into compiling code for processes that live for seconds. Optimize a method only
-# after 8,192 calls (the value is hexadecimal) instead of 30, and do not map each page of code twice.
-export DOTNET_TC_CallCountThreshold=2000 DOTNET_EnableWriteXorExecute=0
+# The tests compile much code that runs only for seconds. Mapping each page of it twice costs them time.
+export DOTNET_EnableWriteXorExecute=0
 hang_timeout=20m
 $long && hang_timeout=60m
 # run NAME [COMMAND...]: runs the tests of one project, through the command if there is one.
 run() {
   local name=$1
   shift
-  DIVVY_TEST_PROJECT=$name "$@" dotnet test "test/$name/bin/Release/net10.0/$name.dll" --nologo --logger "trx;LogFileName=$name.trx" \
+  # These start hundreds of processes, which then optimize a method after 8,192 calls (hexadecimal 2000) instead of 30.
+  case "$name" in Divvy.Cli.Tests|Divvy.Packages.Tests) set -- env DOTNET_TC_CallCountThreshold=2000 "$@" ;; esac
+  "$@" dotnet test "test/$name/bin/Release/net10.0/$name.dll" --nologo --logger "trx;LogFileName=$name.trx" \
     --results-directory "$results" --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type none --filter "$filter" \
     >"$results/$name.log" 2>&1
   echo $? >"$results/$name.code"
@@ -84,23 +87,22 @@ pack() {
   eng/use-precompiled.sh "${outputs[@]}" && echo "   packed after $SECONDS s"
 }
 
-# Most tests wait for real processes and clocks, so three projects run at a time, the longest first. Those that only
-# compute use the idle time meanwhile.
+# Most tests wait for real processes and clocks, so three projects run at a time. Those that only compute use the idle
+# time meanwhile. Long projects come first, but Cli waits for Packages to end: the processes of both would crowd the cores.
 only_computes() { case "$1" in Divvy.Consensus.Tests|Divvy.Core.Tests|Divvy.Tidy.Tests) true ;; *) false ;; esac; }
-longest_first=()
-for word in Packages Cli WebConsole Simulation Store Client Coordination Node PostgreSql Entities Streams ''; do
-  for name in "${names[@]}"; do
-    case "$name" in "Divvy.$word"*) longest_first+=("$name") ;; esac
-  done
+queue=()
+for word in Packages WebConsole Simulation Coordination Node PostgreSql Store Cli Client Entities Streams Gateway; do
+  is_chosen "Divvy.$word.Tests" && queue+=("Divvy.$word.Tests")
 done
+queue+=("${names[@]}")
 # Each lane takes the next project that no lane has claimed.
 claim() { mkdir "$results/$1.claim" 2>/dev/null; }
-waiting_lane() { for name in "${longest_first[@]}"; do only_computes "$name" || ! claim "$name" || run "$name"; done; }
+waiting_lane() { for name in "${queue[@]}"; do only_computes "$name" || ! claim "$name" || run "$name"; done; }
 computing_lane() { for name in "${names[@]}"; do ! only_computes "$name" || ! claim "$name" || run "$name" nice -n 19; done; }
 echo "== test"
 trap 'kill $(jobs -p) 2>/dev/null' EXIT
 computing_lane &
-if ! $quick && [[ " ${names[*]} " == *" Divvy.Packages.Tests "* ]]; then
+if ! $quick && is_chosen Divvy.Packages.Tests; then
   pack || { echo "test.sh: packing failed"; echo "0 passed, 1 failed, 0 skipped"; exit 1; }
 fi
 for _ in 1 2 3; do { waiting_lane; computing_lane; } & done

@@ -38,6 +38,9 @@ internal sealed class Stage : IAsyncDisposable
             ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0",
             ["DOTNET_TieredPGO"] = "0",
         };
+        // The server's garbage collector spins too. A test that limits the heap is about the collector, and keeps it.
+        if (!environment.ContainsKey("DOTNET_GCHeapHardLimit"))
+            environment["DOTNET_gcServer"] = "0";
         processes.Add(ChildProcess.Start(program, arguments, environment, directory ?? Path.GetDirectoryName(program)));
         return processes[^1];
     }

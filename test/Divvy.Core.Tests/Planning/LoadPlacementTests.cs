@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Divvy.Core.Planning;
+using Divvy.TestKit;
 using Xunit.Abstractions;
 
 namespace Divvy.Core.Tests.Planning;
@@ -70,7 +71,7 @@ public sealed class LoadPlacementTests(ITestOutputHelper output)
     public void Plan_LoadsThatWaverByTenPercent_MovesNothing()
     {
         var dice = new Random(1);
-        for (var seed = 0; seed < 10; seed++)
+        for (var seed = 0; seed < RunLength.Pick(3, 10); seed++)
         {
             var balanced = Workloads.Settle(Workloads.Skewed(seed)).State;
             balanced = balanced with

@@ -1,5 +1,6 @@
 using Divvy.Core.Streams;
 using Divvy.Core.Tests.Streams.Scenarios;
+using Divvy.TestKit;
 using FsCheck;
 using FsCheck.Fluent;
 
@@ -250,7 +251,7 @@ public sealed class LeaseMachineTests
             world.Run(TimeSpan.FromSeconds(15));
             world.Spread().ShouldBeLessThanOrEqualTo(1);
             world.Held().Values.Sum().ShouldBe(lives.Leases);
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(60));
+        }).Check(Config.QuickThrowOnFailure.WithMaxTest(RunLength.Pick(20, 60)));
 
     [Fact]
     public void Step_OneComingLeaseIsDue_LooksAtThoseThatSoonAreWithIt()

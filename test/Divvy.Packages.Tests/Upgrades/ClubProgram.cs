@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Divvy.Packages.Tests.Programs;
 using Divvy.TestKit;
 
@@ -7,6 +9,8 @@ namespace Divvy.Packages.Tests.Upgrades;
 public sealed class ClubProgram : IAsyncLifetime
 {
     public const string Release = "16519ce7";
+
+    private const string Project = "test/Divvy.Packages.Tests/Programs/Released.proj";
 
     private readonly TempDirectory folder = new("club");
     private Task<string>? released;
@@ -24,20 +28,39 @@ public sealed class ClubProgram : IAsyncLifetime
         return Task.CompletedTask;
     }
 
-    /// <summary>Builds the executable with the libraries of the release, which come from the repository's history.</summary>
-    public Task<string> BuildReleasedAsync() => released ??= BuildFromHistoryAsync();
+    /// <summary>Returns the executable with the libraries of the release. These never change, so the program is built from
+    /// the repository's history once, and then kept in the user's cache directory.</summary>
+    public Task<string> BuildReleasedAsync() => released ??= FindOrBuildAsync();
 
+    private async Task<string> FindOrBuildAsync()
+    {
+        var inputs = File.ReadAllText(PackageFeed.Repository(TestProgram.SourceOf("Club"))) + File.ReadAllText(PackageFeed.Repository(Project));
+        var digest = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(inputs)))[..12];
+        var home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
+        var cache = Environment.GetEnvironmentVariable("XDG_CACHE_HOME") ?? Path.Combine(home, ".cache");
+        var kept = Path.Combine(Directory.CreateDirectory(Path.Combine(cache, "divvy-tests")).FullName, $"club-{Release}-{digest}");
+        if (!Directory.Exists(kept))
+        {
+            // The rename keeps an interrupted copy out of the cache.
+            var copy = $"{kept}.{Environment.ProcessId}";
+            await ChildProcess.RunAsync("cp", ["-R", await BuildFromHistoryAsync(), copy]);
+            Directory.Move(copy, kept);
+        }
+        return Path.Combine(kept, "Club");
+    }
+
+    /// <summary>Returns the directory of the built program.</summary>
     private async Task<string> BuildFromHistoryAsync()
     {
         var checkout = await UpgradeTests.BuildReleasedAsync(folder.File("checkout"), Release);
         var project = Path.Combine(Directory.CreateDirectory(folder.File("released")).FullName, "Club.csproj");
-        File.Copy(PackageFeed.Repository("test/Divvy.Packages.Tests/Programs/Released.proj"), project);
+        File.Copy(PackageFeed.Repository(Project), project);
         await using var build = ChildProcess.Start("dotnet",
         [
             "build", project, "-c", "Release", "--nologo", "-p:RunAnalyzers=false", $"-p:Checkout={checkout}",
             $"-p:Source={PackageFeed.Repository(TestProgram.SourceOf("Club"))}",
         ]);
         (await build.WaitForExitAsync(3 * Stage.Patience)).ShouldBe(0, build.Tail(40));
-        return folder.File("released/bin/Release/net10.0/Club");
+        return folder.File("released/bin/Release/net10.0");
     }
 }

@@ -12,7 +12,7 @@ public sealed class SimulatorTests : IDisposable
 
     public void Dispose() => folder.Dispose();
 
-    /// <summary>Each seed runs twice: no rule is broken, and both runs are the same. The short form runs a tenth of them.</summary>
+    /// <summary>Each seed runs twice: no rule is broken, and both runs are the same. The short form runs a twentieth of them.</summary>
     [Fact, Trait("Category", "Slow")]
     public async Task Seeds_Many_BreakNoRuleAndRepeat()
     {
@@ -22,7 +22,7 @@ public sealed class SimulatorTests : IDisposable
             (100, "--workload chains"), (20, "--workload entities"), (20, "--workload databases"),
         ];
         var lines = batches
-            .SelectMany(batch => Enumerable.Range(1, RunLength.Pick(batch.Count / 10, batch.Count)).Select(seed => $"{seed} {batch.Options}"))
+            .SelectMany(batch => Enumerable.Range(1, RunLength.Pick(batch.Count / 20, batch.Count)).Select(seed => $"{seed} {batch.Options}"))
             .ToList();
         await File.WriteAllLinesAsync(folder.File("seeds.txt"), lines);
 

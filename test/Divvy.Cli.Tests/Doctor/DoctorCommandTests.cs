@@ -83,7 +83,7 @@ public sealed class DoctorCommandTests
         await Eventually.HoldsAsync(async () =>
         {
             var (_, console) = await cluster.RunAsync("doctor");
-            console.Output.ShouldMatch("PROBLEM  voters +store: Its 2 voters.*\\s+Add or remove a voter");
+            console.Output.ShouldMatch("PROBLEM  voters      store: Its 2 voters.*\\s+Add or remove a voter");
             console.Error.Trim().ShouldBe("divvy: found 3 problems");
         });
     }

@@ -60,8 +60,9 @@ echo "   built after $SECONDS s"
 filter='Category!=Manual'
 $quick && filter+='&Category!=Slow'
 if $long; then export DIVVY_LONG=1; else filter+='&Category!=Long'; fi
-# The tests compile much code that runs only for seconds. Mapping each page of it twice costs them time.
-export DOTNET_EnableWriteXorExecute=0
+# The tests compile much code that runs only for seconds. Mapping each page of it twice costs them time. A long run keeps
+# the runtime's default.
+$long || export DOTNET_EnableWriteXorExecute=0
 hang_timeout=20m
 $long && hang_timeout=60m
 # run NAME [COMMAND...]: runs the tests of one project, through the command if there is one.
@@ -88,7 +89,7 @@ pack() {
 }
 
 # Most tests wait for real processes and clocks, so three projects run at a time. Those that only compute use the idle
-# time meanwhile. Long projects come first, but Cli waits for Packages to end: the processes of both would crowd the cores.
+# time meanwhile. Long projects come first, but Cli comes late, so that it seldom runs beside Packages: both start many processes.
 only_computes() { case "$1" in Divvy.Consensus.Tests|Divvy.Core.Tests|Divvy.Tidy.Tests) true ;; *) false ;; esac; }
 queue=()
 for word in Packages WebConsole Simulation Coordination Node PostgreSql Store Cli Client Entities Streams Gateway; do

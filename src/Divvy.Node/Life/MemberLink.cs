@@ -42,7 +42,8 @@ internal sealed class MemberLink(NodeConfig config, NodeIdentity identity, OwnCh
         addresses = [.. members.Distinct()];
         if (stopping is not null)
             return;
-        (stopping, turn) = (new CancellationTokenSource(), world.Random.Next(PeerBook.MaxAddresses));
+        stopping = new CancellationTokenSource();
+        turn = world.Random.Next(PeerBook.MaxAddresses);
         running = [FollowAsync(stopping.Token), EnsureNamespacesAsync(stopping.Token)];
     }
 

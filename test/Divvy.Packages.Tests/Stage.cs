@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Divvy.TestKit;
 
 namespace Divvy.Packages.Tests;
@@ -55,14 +56,15 @@ internal sealed class Stage : IAsyncDisposable
 
     public Task UntilOkAsync(string url) => UntilAsync(url, async () => await Http.GetStringAsync(url) is not null);
 
-    /// <summary>A request that fails counts as "not yet".</summary>
+    /// <summary>A request that fails counts as "not yet". The pause follows each check, because some checks send hundreds
+    /// of requests, which would otherwise take the processor from the processes that they wait for.</summary>
     public async Task UntilAsync(string what, Func<Task<bool>> holds)
     {
         using var limit = new CancellationTokenSource(Patience);
-        using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
         HttpRequestException? last = null;
-        do
+        while (!limit.IsCancellationRequested)
         {
+            var began = Stopwatch.GetTimestamp();
             try
             {
                 if (await holds())
@@ -72,8 +74,9 @@ internal sealed class Stage : IAsyncDisposable
             {
                 last = failure;
             }
+            var tookMs = (int)Stopwatch.GetElapsedTime(began).TotalMilliseconds;
+            await Task.Delay(Math.Clamp(2 * tookMs, 200, 1_000));
         }
-        while (await looks.WaitForNextTickAsync() && !limit.IsCancellationRequested);
         throw new TimeoutException($"Waited in vain for {what}. {last?.Message}\n{Tails}");
     }
 

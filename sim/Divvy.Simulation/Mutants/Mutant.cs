@@ -22,5 +22,9 @@ internal sealed record Mutant
     /// <summary>Within how many seeds.</summary>
     public required int Seeds { get; init; }
 
+    /// <summary>A unit test, as <c>Class.Method</c>, that fails with this mutant. A mutant that the simulator does not
+    /// catch needs one.</summary>
+    public string? UnitTest { get; init; }
+
     public required IReadOnlyList<MutantEdit> Edits { get; init; }
 }

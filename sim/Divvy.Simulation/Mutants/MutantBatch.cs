@@ -82,7 +82,7 @@ internal sealed class MutantBatch(SimulatorBuild build, MutantHunt? hunt, string
 
                 program.Replace(libraries);
                 var outcome = await hunt.RunAsync(mutant, program.Path, cancellationToken).ConfigureAwait(false);
-                survivors += outcome.CaughtBy is null ? 1 : 0;
+                survivors += outcome.CaughtBy is null && mutant.UnitTest is null ? 1 : 0;
                 Note(outcome, Stopwatch.GetElapsedTime(began), all, table);
             }
             finally
@@ -105,7 +105,7 @@ internal sealed class MutantBatch(SimulatorBuild build, MutantHunt? hunt, string
         File.WriteAllText(report, table.ToString());
         var text = outcome.CaughtBy is { } checker
             ? $"caught by \"{checker}\"" + (outcome.IsCaughtByAnother ? $" and not by {string.Join(" or ", outcome.Mutant.Checkers)}" : "")
-            : "NOT CAUGHT";
+            : outcome.Mutant.UnitTest is { } test ? $"left to the unit test {test}" : "NOT CAUGHT";
         Console.WriteLine(FormattableString.Invariant(
             $"{outcome.Mutant.Name}: {text} after {outcome.Seeds} seeds, {took.TotalSeconds:F0} s"));
     }

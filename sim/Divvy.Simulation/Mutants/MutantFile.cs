@@ -10,6 +10,7 @@ namespace Divvy.Simulation.Mutants;
 /// workload: store
 /// checker: raft | linearizable
 /// seeds: 200
+/// test: ElectionTests.OptionalUnitTest
 ///
 /// edit src/Divvy.Consensus/Raft/RaftNode.Election.cs
 /// &lt;&lt;&lt;&lt;
@@ -85,6 +86,7 @@ internal static class MutantFile
             },
             Checkers = Take("checker").Split('|', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
             Seeds = ParseSeeds(name, Take("seeds")),
+            UnitTest = fields.ContainsKey("test") ? Take("test") : null,
             Edits = edits,
         };
         if (fields.Count > 0)

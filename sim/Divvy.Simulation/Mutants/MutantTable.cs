@@ -25,7 +25,7 @@ internal sealed class MutantTable
     public void Put(MutantOutcome outcome)
     {
         var mutant = outcome.Mutant;
-        var caught = outcome.CaughtBy ?? "**nobody**";
+        var caught = outcome.CaughtBy ?? (mutant.UnitTest is { } test ? $"only the unit test `{test}`" : "**nobody**");
         lines[mutant.Name] = string.Create(
             CultureInfo.InvariantCulture,
             $"| `{mutant.Name}` | {mutant.Rule} ({mutant.Source}) | {mutant.Workload.ToString().ToLowerInvariant()}"

@@ -62,7 +62,7 @@ internal sealed class BatchSender(
     {
         var client = services.Client;
         var since = Volatile.Read(ref sentAt);
-        if (since != 0 && services.Time.GetElapsedTime(since - 1) > client.Patience)
+        if (since != 0 && services.Time.GetElapsedTime(since - 1) > client.RetryWindow)
         {
             throw new ShardStoreException(
                 ShardStoreFailure.Unavailable, client.Problem ?? "The database has not confirmed an earlier write.");

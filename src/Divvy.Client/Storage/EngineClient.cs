@@ -35,7 +35,7 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
 
     /// <summary>How long a call is retried before its callers hear that the engine is unavailable. It leaves time for
     /// the last attempt.</summary>
-    public TimeSpan Patience => timeout / 2;
+    public TimeSpan RetryWindow => timeout / 2;
 
     /// <summary>Fences off former owners, and earlier writes of this instance: a shard can come back in the same
     /// generation while a write of its last stay is still in flight.</summary>
@@ -88,18 +88,18 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
             try
             {
                 var read = attempt(cancellationToken).AsTask();
-                return Succeeded(await read.WaitAsync(Patience, time, cancellationToken).ConfigureAwait(false));
+                return Succeeded(await read.WaitAsync(RetryWindow, time, cancellationToken).ConfigureAwait(false));
             }
             catch (TimeoutException)
             {
                 throw new ShardStoreException(
                     ShardStoreFailure.Unavailable,
-                    Problem ?? $"The store has not responded to a read in {Patience.TotalSeconds} s.");
+                    Problem ?? $"The store has not responded to a read in {RetryWindow.TotalSeconds} s.");
             }
             catch (ShardStoreException failure)
             {
                 Failed(failure);
-                if (!IsTransient(failure) || time.GetElapsedTime(start) >= Patience)
+                if (!IsTransient(failure) || time.GetElapsedTime(start) >= RetryWindow)
                     throw;
             }
 
@@ -134,7 +134,7 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
                 Failed(failure);
                 isInDoubt |= failure.Failure == ShardStoreFailure.OutcomeUnknown;
                 // Another attempt as slow as this one must end in time to tell the writers that nothing happened.
-                var isLate = time.GetElapsedTime(start) + time.GetElapsedTime(attempted) >= Patience;
+                var isLate = time.GetElapsedTime(start) + time.GetElapsedTime(attempted) >= RetryWindow;
                 if (!isInDoubt && (!IsTransient(failure) || (IsDatabase && isLate)))
                     throw;
             }

@@ -5,13 +5,13 @@ using Divvy.Rpc.Sharding;
 namespace Divvy.Coordination.Reports;
 
 /// <summary>Takes a gateway's report, and answers with what operators want of it.</summary>
-internal sealed class GatewayService(ReportRegistry book, StoreMirror mirror)
+internal sealed class GatewayService(ReportRegistry reports, StoreMirror mirror)
 {
     public ValueTask<GatewaySwitches> ReportAsync(GatewayReport report, RpcServerContext context)
     {
         var config = mirror.Current.Find(report.Namespace)?.Config
             ?? throw new RpcException(RpcStatusCode.NotFound, "this server knows no such namespace");
-        book.Note(report);
+        reports.Note(report);
         return new(new GatewaySwitches
         {
             Cache = config.GatewayCache ?? "",

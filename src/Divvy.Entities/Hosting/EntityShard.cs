@@ -5,7 +5,7 @@ using Divvy.Entities.Turns;
 
 namespace Divvy.Entities.Hosting;
 
-/// <summary>The entities of one shard, for one stay of its values in this instance. Thread-safe.</summary>
+/// <summary>The entities of one shard, while its values are open in this instance. Thread-safe.</summary>
 internal sealed class EntityShard : IShardWorker
 {
     public EntityShard(EntityContext context, OpenShard shard)

@@ -10,7 +10,7 @@ namespace Divvy.Coordination.Control;
 /// every <see cref="Interval"/>, and hangs on the server's lease, so that what a lost server said is soon forgotten.
 /// Nothing is decided by a single one: one that is lost is made good by the next.</remarks>
 internal sealed class LoadPublisher(
-    IEtcdClient store, StoreLayout layout, LoadRegistry book, ServerLease lease, string server, TimeProvider time)
+    IEtcdClient store, StoreLayout layout, LoadRegistry loads, ServerLease lease, string server, TimeProvider time)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
@@ -21,7 +21,7 @@ internal sealed class LoadPublisher(
         while (true)
         {
             await Task.Delay(Interval, time, cancellationToken).ConfigureAwait(false);
-            foreach (var space in book.Spaces.Union(written.Keys, StringComparer.Ordinal).ToList())
+            foreach (var space in loads.Spaces.Union(written.Keys, StringComparer.Ordinal).ToList())
             {
                 try
                 {
@@ -38,7 +38,7 @@ internal sealed class LoadPublisher(
 
     private async Task PublishAsync(string space, CancellationToken cancellationToken)
     {
-        var record = book.Summarize(space);
+        var record = loads.Summarize(space);
         var known = written.GetValueOrDefault(space);
         if (record is null && known.Record is null)
             return;

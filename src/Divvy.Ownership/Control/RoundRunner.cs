@@ -12,7 +12,7 @@ namespace Divvy.Coordination.Control;
 /// <remarks>If a plan breaks a rule of <see cref="PlanChecker"/>, nothing of it is committed, and the log names the
 /// rule.</remarks>
 internal sealed class RoundRunner(
-    string space, ControllerServices services, MonotonicClock clock, ImbalanceTimer imbalance, TimeSpan catchUpTimeout)
+    string space, ControllerServices services, MonotonicClock clock, ImbalanceTimer imbalance, TimeSpan retryDelay)
 {
     /// <summary>After a plan, new loads cause no plan for this many times as long as it took.</summary>
     private const int LoadPlanRestFactor = 20;
@@ -24,7 +24,7 @@ internal sealed class RoundRunner(
     private const int OwnThreadShards = 20_000;
 
     private readonly Reshaper reshaper = new(space, services);
-    private readonly PlanCommitter committer = new(space, services, catchUpTimeout);
+    private readonly PlanCommitter committer = new(space, services, retryDelay);
     private long lastPlanMs;
     private long lastPlanTookMs;
 

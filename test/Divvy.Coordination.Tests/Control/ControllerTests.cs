@@ -31,6 +31,23 @@ public sealed class ControllerTests(StoreFixture stores) : IClassFixture<StoreFi
         cluster.Now.Candidates.Values.Single().Created.ShouldBeGreaterThan(elected, "the lost transaction's guard no longer holds");
     }
 
+    [Fact]
+    public async Task LeaderKeyGoesWhileAPlanIsSent_ThePlanIsRejected()
+    {
+        DeposingClient? deposing = null;
+        await using var cluster = new TestCluster(stores, StoreKind.Embedded);
+        await cluster.AddServerAsync(wrap: client => deposing = new DeposingClient(client));
+        await cluster.First.Server.EnsureNamespaceAsync(TestCluster.Space, new NamespaceConfig { Shards = 2 });
+        await cluster.UntilAsync(space => space.Leader is not null, "a leader");
+        var election = EtcdRange.Prefix(cluster.First.Server.AdminServices.Layout.Election(TestCluster.Space));
+        deposing!.LeaderKey = (await deposing.GetAsync(election)).First!.Key;
+
+        await cluster.JoinAsync("a");
+
+        (await deposing.Plan.Task.Within("the first plan")).Succeeded.ShouldBeFalse();
+        await cluster.SettledAsync(2);
+    }
+
     [Theory, MemberData(nameof(Stores))]
     [Trait("Category", "Slow")]
     public async Task LeaderDies_NoShardMoves_AndTheNextLeads(StoreKind kind)
@@ -215,6 +232,26 @@ public sealed class ControllerTests(StoreFixture stores) : IClassFixture<StoreFi
         // What is kept are whole transactions, so a little more than was asked for may stay.
         await cluster.UntilAsync(
             space => space.Events.Values.Skip(1).Sum(entry => entry.Batch.Events.Count) <= 12, "the history trimmed");
+    }
+
+    /// <summary>Deletes the leader key just before the next transaction that has more compares than a registration.</summary>
+    private sealed class DeposingClient(IEtcdClient inner) : DelegatingEtcdClient(inner)
+    {
+        public string? LeaderKey { get; set; }
+
+        public TaskCompletionSource<TxnResult> Plan { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override async Task<TxnResult> TxnAsync(EtcdTxn txn, CancellationToken cancellationToken = default)
+        {
+            if (LeaderKey is not { } key || txn.Compares.Count <= 2)
+                return await base.TxnAsync(txn, cancellationToken);
+            LeaderKey = null;
+            await base.TxnAsync(EtcdTxn.If(EtcdCompare.Exists(key)).Then(EtcdOp.Delete(key)), CancellationToken.None);
+            // The controller cancels its work when it learns of the loss, but a transaction that was sent still arrives.
+            var result = await base.TxnAsync(txn, CancellationToken.None);
+            Plan.SetResult(result);
+            return result;
+        }
     }
 
     /// <summary>Loses the next transaction that has more compares than a registration.</summary>

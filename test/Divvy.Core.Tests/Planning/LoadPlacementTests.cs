@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Divvy.Core.Planning;
 using Divvy.TestKit;
 using Xunit.Abstractions;
@@ -198,19 +197,18 @@ public sealed class LoadPlacementTests(ITestOutputHelper output)
         }
     }
 
+    /// <summary><c>PlannerBench.Loaded</c> measures how long such a plan takes.</summary>
     [Fact]
-    public void Plan_HundredThousandShardsWithLoads_IsQuick()
+    [Trait("Category", "Slow")]
+    public void Plan_HundredThousandShardsWithLoads_MovesFewWithinTheRules()
     {
         var dice = new Random(7);
         var input = Workloads.Of(
             1000, [.. Enumerable.Range(0, 100_000).Select(s => (s % 1000, 100 * Math.Pow(dice.NextDouble(), 8)))]);
-        Planner.Plan(input);
 
-        var watch = Stopwatch.StartNew();
-        var plan = Planner.Plan(input);
-        output.WriteLine($"{watch.ElapsedMilliseconds} ms for {plan.Plan.Changes.Length} moves");
+        var plan = Planner.Plan(input).Plan;
 
-        watch.Elapsed.ShouldBeLessThan(TimeSpan.FromSeconds(10));
-        PlanChecker.Check(input, plan.Plan).ShouldBeEmpty();
+        plan.Changes.Length.ShouldBeInRange(1, 1_000);
+        PlanChecker.Check(input, plan).ShouldBeEmpty();
     }
 }

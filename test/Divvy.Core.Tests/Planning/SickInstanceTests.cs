@@ -25,6 +25,18 @@ public sealed class SickInstanceTests
         Planner.Plan(Drain(HealthState.Well)).Report.Moves.ShouldBe(4);
 
     [Fact]
+    public void Plan_DrainWithAShardWhoseMoveFailed_LeavesThatShard()
+    {
+        var input = Drain(HealthState.Well);
+        var resting = input.Shards[5] with { Rests = true };
+
+        var plan = Planner.Plan(input with { Shards = input.Shards.SetItem(5, resting) }).Plan;
+
+        plan.Changes.Length.ShouldBe(3);
+        plan.Changes.ShouldNotContain(change => change.Shard == resting.Shard);
+    }
+
+    [Fact]
     public void Plan_PinAwayFromOneThatCannotLetGo_Waits()
     {
         var input = Clusters.Input(Instances(HealthState.Suspended, InstanceStatus.Active), Clusters.Owned(4, 4));

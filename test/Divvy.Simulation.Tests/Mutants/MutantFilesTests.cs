@@ -28,6 +28,21 @@ public sealed class MutantFilesTests
     }
 
     [Fact]
+    public void Results_OfEachMutant_NameACheckerOrAUnitTestThatExists()
+    {
+        var rows = File.ReadAllLines(Path.Combine(root, "sim", "mutant-results.md"));
+        var tests = Directory.GetFiles(Path.Combine(root, "test"), "*Tests.cs", SearchOption.AllDirectories)
+            .ToLookup(Path.GetFileNameWithoutExtension);
+        foreach (var mutant in MutantFile.LoadAll(folder))
+        {
+            var row = rows.Where(one => one.StartsWith($"| `{mutant.Name}` |", StringComparison.Ordinal)).ShouldHaveSingleItem(mutant.Name);
+            row.ShouldNotContain("**nobody**");
+            if (mutant.UnitTest?.Split('.') is [var type, var method])
+                tests[type].Any(file => File.ReadAllText(file).Contains($" {method}(")).ShouldBeTrue(mutant.UnitTest);
+        }
+    }
+
+    [Fact]
     public void Mutants_OfEachBrokenReading_AreThere()
     {
         var names = MutantFile.LoadAll(folder).Select(mutant => mutant.Name).ToList();

@@ -31,6 +31,16 @@ public sealed class MutantTableTests
         table.ToString().ShouldNotContain("leases");
     }
 
+    [Fact]
+    public void Put_SurvivorWithAUnitTest_NamesTheTest()
+    {
+        var table = new MutantTable();
+
+        table.Put(new MutantOutcome(Named("a") with { UnitTest = "VoteTests.Twice" }, null, 20));
+
+        table.ToString().ShouldEndWith("| store | only the unit test `VoteTests.Twice` | 20 |\n");
+    }
+
     [Theory]
     [InlineData("seed 1: store\nVIOLATION of \"one owner\" at 1.5 s: both\nVIOLATION of \"leases\" at 2 s: x\n", "one owner")]
     [InlineData("HUNG: seed 1 did not end within 5 minutes\n", "end of the run")]

@@ -12,11 +12,13 @@ public sealed class StoreCluster : IAsyncDisposable
 {
     private readonly TempDirectory folder = new();
     private readonly List<InitialMember> members = [];
+    private readonly Func<EmbeddedStoreOptions, EmbeddedStoreOptions>? change;
     private readonly SortedDictionary<string, (EmbeddedStore Store, RpcServices Services, InProcessChannel Channel)>
         running = [];
 
-    public StoreCluster(int size = 3)
+    public StoreCluster(int size = 3, Func<EmbeddedStoreOptions, EmbeddedStoreOptions>? change = null)
     {
+        this.change = change;
         for (var i = 1; i <= size; i++)
             members.Add(new InitialMember($"n{i}", [NewPeerUrl()]));
         foreach (var member in members)
@@ -54,12 +56,13 @@ public sealed class StoreCluster : IAsyncDisposable
     public void Start(string name)
     {
         var self = members.Find(member => member.Name == name)!;
-        var store = EmbeddedStore.Open(OptionsOf(name, FolderOf(name), self.PeerUrls) with
+        var options = OptionsOf(name, FolderOf(name), self.PeerUrls) with
         {
             InitialCluster = members,
             AdvertiseClientUrls = [$"http://{name}:2379"],
             Wal = new WalOptions { SegmentSize = 1 << 20 },
-        });
+        };
+        var store = EmbeddedStore.Open(change?.Invoke(options) ?? options);
         var services = new RpcServices();
         store.MapTo(services);
         running.Add(name, (store, services, new InProcessChannel(services)));

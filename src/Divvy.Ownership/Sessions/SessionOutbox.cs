@@ -13,7 +13,7 @@ namespace Divvy.Coordination.Sessions;
 /// newer messages, never a backlog, and memory is bounded by the number of shards. Thread-safe.</summary>
 internal sealed class SessionOutbox(SessionRef session, Registered registered)
 {
-    /// <summary>Roles in one update; the rest follows in the next.</summary>
+    /// <summary>Changes in one update; the rest follows in the next.</summary>
     public const int MaxRolesPerUpdate = 2_000;
 
     private readonly Lock gate = new();
@@ -187,6 +187,7 @@ internal sealed class SessionOutbox(SessionRef session, Registered registered)
             else
                 dirty.Remove(shard);
         }
+        roles.AddRange(ReplacementRoles.MissingFrom(roles, session, space));
         var causes = TakeCauses(roles);
         foreach (var role in roles)
             dirty.Remove(role.Shard);

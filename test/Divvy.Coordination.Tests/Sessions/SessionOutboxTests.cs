@@ -45,6 +45,33 @@ public sealed class SessionOutboxTests
         }
     }
 
+    /// <summary>The stream's writer runs beside the mirror, which notes the three changes of a split one at a time.</summary>
+    [Theory]
+    [InlineData("7", "7 left right")]
+    [InlineData("left", "left right")]
+    [InlineData("right 7", "7 left right")]
+    [InlineData("7 left right", "7 left right")]
+    public void TryTake_SplitIsPartlyNoted_SendsBothHalves(string noted, string expected)
+    {
+        var outbox = new SessionOutbox(Owner, new Registered());
+        var whole = SnapshotAt(1, ShardPhase.Stable);
+        outbox.TryTake(() => whole, Space).ShouldNotBeNull().Message.Registered.ShouldNotBeNull();
+        outbox.TryTake(() => whole, Space).ShouldNotBeNull().Message.RoleSet.ShouldNotBeNull();
+        var heir = Version(whole)!.Value.Record with { Phase = ShardPhase.Activating, Parents = [Shard], Inherits = true };
+        var split = SnapshotOf(
+            2,
+            heir with { Shard = new("left"), Range = HashRange.Equal(0, 2) },
+            heir with { Shard = new("right"), Range = HashRange.Equal(1, 2) },
+            heir with { Shard = new("unrelated"), Parents = [new("8")] });
+        foreach (var shard in noted.Split(' ').Select(name => new ShardId(name)))
+            outbox.ShardChanged(shard == Shard ? new(shard, Version(whole), null) : new(shard, null, split.Get(Space).Shards[shard]));
+
+        var update = outbox.TryTake(() => split, Space).ShouldNotBeNull().Message.RoleUpdate;
+
+        update.Roles.Select(role => role.Shard).ShouldBe(expected.Split(' '), ignoreOrder: true);
+        outbox.TryTake(() => split, Space).ShouldBeNull();
+    }
+
     private static VersionedShard? Version(StoreSnapshot snapshot) => snapshot.Get(Space).Shards[Shard];
 
     private static StoreSnapshot SnapshotAt(long revision, ShardPhase phase)
@@ -58,12 +85,17 @@ public sealed class SessionOutboxTests
             Phase = phase,
             Generation = new Generation(1),
         };
+        return SnapshotOf(revision, record);
+    }
+
+    private static StoreSnapshot SnapshotOf(long revision, params ShardRecord[] records)
+    {
         var space = NamespaceSnapshot.Empty(Space) with
         {
-            Shards = ImmutableSortedDictionary<ShardId, VersionedShard>.Empty
-                .Add(Shard, new VersionedShard(record, new Revision(revision))),
+            Shards = records.ToImmutableSortedDictionary(
+                record => record.Shard, record => new VersionedShard(record, new Revision(revision))),
             ShardsBySession = ImmutableDictionary<SessionId, ImmutableHashSet<ShardId>>.Empty
-                .Add(Owner.Session, [Shard]),
+                .Add(Owner.Session, [.. records.Select(record => record.Shard)]),
         };
         return StoreSnapshot.Empty with
         {

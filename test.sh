@@ -53,7 +53,9 @@ nodes=$(( ($(getconf _NPROCESSORS_ONLN) + 1) / 2 ))
 # Analyzers take much of the time of a build. What the tests pack is built in the same way.
 # A quick build also leaves out the commit's hash, so that a commit does not make it compile everything again.
 if $quick; then export RunAnalyzers=false EnableSourceControlManagerQueries=false; else export EnforceCodeStyleInBuild=true; fi
-dotnet build "$solution" -c Release -v quiet --nologo -m:$nodes -p:ShouldUnsetParentConfigurationAndPlatform=false \
+# The compiler is precompiled. Optimizing one of its methods pays only after thousands of calls (1000 is hexadecimal).
+DOTNET_TC_CallCountThreshold=1000 dotnet build "$solution" -c Release -v quiet --nologo -m:$nodes \
+  -p:ShouldUnsetParentConfigurationAndPlatform=false \
   || { echo "test.sh: the build failed"; echo "0 passed, 1 failed, 0 skipped"; exit 1; }
 echo "   built after $SECONDS s"
 

@@ -32,16 +32,15 @@ internal static class RandomCommand
     {
         Console.WriteLine($"start {start}; to repeat this run: divvy-sim random {count} --start {start}");
         var workloads = Enum.GetValues<WorkloadKind>();
-        var exitCode = SimulatorCommand.Clean;
+        List<SeedEntry> seeds = [];
         foreach (var share in Enumerable.Range(0, count).GroupBy(offset => workloads[offset * workloads.Length / count]))
         {
-            var name = share.Key.ToString().ToLowerInvariant();
-            SeedEntry[] seeds = [.. share.Select(offset => new SeedEntry(start + (ulong)offset))];
-            Console.WriteLine($"divvy-sim seeds {seeds[0]}..{seeds[^1]} --workload {name}");
-            var batch = new SeedBatch(["--workload", name], jobs, keepGoing: true);
-            exitCode = Math.Max(exitCode, await batch.RunAsync(seeds, cancellationToken).ConfigureAwait(false));
+            Console.WriteLine($"divvy-sim seeds {start + (ulong)share.First()}..{start + (ulong)share.Last()}"
+                + $" --workload {share.Key.ToString().ToLowerInvariant()}");
+            seeds.AddRange(share.Select(offset => new SeedEntry(start + (ulong)offset, share.Key)));
         }
 
-        return exitCode;
+        // In one batch, so that each worker compiles the simulator only once.
+        return await new SeedBatch([], jobs, keepGoing: true).RunAsync(seeds, cancellationToken).ConfigureAwait(false);
     }
 }

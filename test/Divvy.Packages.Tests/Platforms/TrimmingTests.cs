@@ -7,7 +7,9 @@ namespace Divvy.Packages.Tests.Platforms;
 [Trait("Category", "Slow")]
 public sealed class TrimmingTests
 {
+    /// <summary>The short form is the trim analyzer, which every build runs over the trimmable libraries.</summary>
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Node_PublishedTrimmed_HasNoWarningsAndStoresCallsAndRunsEntities()
     {
         await using var stage = new Stage();

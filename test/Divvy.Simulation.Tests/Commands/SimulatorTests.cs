@@ -81,6 +81,7 @@ public sealed class SimulatorTests : IDisposable
 
         exitCode.ShouldBe(0, output);
         output.ShouldStartWith("start 7;");
+        output.ShouldContain($"{workloads.Length} of {workloads.Length} seeds");
         foreach (var (index, name) in workloads.Index())
             output.ShouldContain($"seeds {7 + index}..{7 + index} --workload {name}");
     }

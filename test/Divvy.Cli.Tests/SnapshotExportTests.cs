@@ -2,6 +2,7 @@ using Divvy.TestKit;
 
 namespace Divvy.Cli.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class SnapshotExportTests
 {
     [Theory]

@@ -12,6 +12,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Divvy.Entities.Tests;
 
 /// <summary>The <c>Idempotency-Key</c> header.</summary>
+[Trait("Category", "Slow")]
 public sealed class HttpTests
 {
     [Theory]

@@ -13,6 +13,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Divvy.Entities.Tests;
 
 /// <summary>What a turn sees of its caller and of other turns (E14).</summary>
+[Trait("Category", "Slow")]
 public sealed class IsolationTests
 {
     [Fact]

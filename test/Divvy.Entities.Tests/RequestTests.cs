@@ -17,6 +17,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Divvy.Entities.Tests;
 
 /// <summary>The record of a request with an <c>Idempotency-Key</c> (E12).</summary>
+[Trait("Category", "Slow")]
 public sealed class RequestTests
 {
     private static readonly TimeSpan Lease = RecordOperation.Lease + TimeSpan.FromSeconds(1);

@@ -7,6 +7,7 @@ using Google.Protobuf;
 namespace Divvy.Entities.Tests;
 
 /// <summary>The calls of a turn that runs again (E13).</summary>
+[Trait("Category", "Slow")]
 public sealed class RerunTests
 {
     private static readonly TimeSpan Week = TimeSpan.FromDays(7);

@@ -10,6 +10,7 @@ using Divvy.TestKit.Clusters;
 namespace Divvy.Gateway.Tests;
 
 /// <summary>Standbys that answer reads of hot keys, in an affinity namespace.</summary>
+[Trait("Category", "Slow")]
 public sealed class ReadReplicaTests
 {
     private const int Patience = 200_000;

@@ -5,6 +5,7 @@ using Divvy.Gateway.Tests.Cluster;
 namespace Divvy.Gateway.Tests;
 
 /// <summary>Answers that do not come at once, whether or not reads are answered from memory.</summary>
+[Trait("Category", "Slow")]
 public sealed class StreamingTests
 {
     [Theory]

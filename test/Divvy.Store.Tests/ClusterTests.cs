@@ -6,6 +6,7 @@ using Google.Protobuf;
 namespace Divvy.Store.Tests;
 
 /// <summary>Three members: writes through any of them are read through any other; one may be missing.</summary>
+[Trait("Category", "Slow")]
 public sealed class ClusterTests : IAsyncLifetime
 {
     private readonly StoreCluster cluster = new();

@@ -6,6 +6,7 @@ using static Divvy.Store.Tests.Conformance.Api;
 namespace Divvy.Store.Tests;
 
 /// <summary>A member that has lost its leader, and clients that would rather know.</summary>
+[Trait("Category", "Slow")]
 public sealed class LeaderLossTests
 {
     private const string NoLeader = "etcdserver: no leader";

@@ -8,6 +8,7 @@ namespace Divvy.Store.Tests;
 
 /// <summary>What is left of a long lease survives the leader that counted it, and a renewal is never forgotten over
 /// it. A restart stands for the change of leader: both count from what the log says.</summary>
+[Trait("Category", "Slow")]
 public sealed class LeaseCheckpointTests : IDisposable
 {
     private static readonly TimeSpan patience = TimeSpan.FromSeconds(30);

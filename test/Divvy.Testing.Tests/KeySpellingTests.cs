@@ -1,6 +1,7 @@
 namespace Divvy.Testing.Tests;
 
 /// <summary>A key in the path that the handler sees in another spelling, sent to each of three instances.</summary>
+[Trait("Category", "Slow")]
 public sealed class KeySpellingTests : IAsyncLifetime
 {
     private TestCluster cluster = null!;

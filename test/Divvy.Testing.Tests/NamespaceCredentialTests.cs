@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Testing.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class NamespaceCredentialTests
 {
     [Fact]

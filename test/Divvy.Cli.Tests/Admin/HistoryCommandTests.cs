@@ -4,6 +4,7 @@ using Divvy.TestKit;
 
 namespace Divvy.Cli.Tests.Admin;
 
+[Trait("Category", "Slow")]
 public sealed class HistoryCommandTests
 {
     [Fact]

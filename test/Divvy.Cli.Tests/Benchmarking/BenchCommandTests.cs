@@ -5,6 +5,7 @@ using Divvy.TestKit.Etcd;
 
 namespace Divvy.Cli.Tests.Benchmarking;
 
+[Trait("Category", "Slow")]
 public sealed class BenchCommandTests
 {
     private readonly CapturedConsole console = new();
@@ -184,7 +185,6 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task OwnServer_TakesTheSameLoads()
     {
         var (server, address) = await DivvyProcess.StartServerAsync("--shards", "4");

@@ -7,6 +7,7 @@ using Divvy.TestKit.Etcd;
 namespace Divvy.Cli.Tests.Benchmarking;
 
 /// <summary>What the loads do, as etcd's own counters tell it.</summary>
+[Trait("Category", "Slow")]
 public sealed class BenchLoadTests
 {
     [EtcdFact]

@@ -4,10 +4,10 @@ using Divvy.TestKit;
 
 namespace Divvy.Cli.Tests.Demo;
 
+[Trait("Category", "Slow")]
 public sealed class ClientCommandTests
 {
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Client_ForAWhile_HoldsEveryShardDrainsAndLeavesAJournal()
     {
         using var directory = new TempDirectory();
@@ -26,7 +26,6 @@ public sealed class ClientCommandTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Client_OneKilledHalfway_ItsShardsMoveToTheOthers()
     {
         using var directory = new TempDirectory();
@@ -56,7 +55,6 @@ public sealed class ClientCommandTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Client_IdInUse_IsRefusedAndNamesTheHolder()
     {
         var (server, address) = await DivvyProcess.StartServerAsync();
@@ -73,7 +71,6 @@ public sealed class ClientCommandTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Client_UnknownNamespace_SaysWhich()
     {
         var (server, address) = await DivvyProcess.StartServerAsync();

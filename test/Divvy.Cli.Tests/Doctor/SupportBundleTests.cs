@@ -11,6 +11,7 @@ using Divvy.TestKit.Clusters;
 
 namespace Divvy.Cli.Tests.Doctor;
 
+[Trait("Category", "Slow")]
 public sealed class SupportBundleTests
 {
     private const string Planted = "PLANTED";

@@ -13,11 +13,12 @@ namespace Divvy.Cli.Tests.EtcdLab;
 /// some time before its members take them.</summary>
 [CollectionDefinition(nameof(EtcdLabTests), DisableParallelization = true)]
 [Collection(nameof(EtcdLabTests))]
+[Trait("Category", "Slow")]
 public sealed class EtcdLabTests
 {
     private readonly CapturedConsole console = new();
 
-    [Fact, Trait("Category", "Slow")]
+    [Fact]
     public async Task Up_WithBridges_PassesScenariosHasEveryPanelsMetricAndLeavesNothing()
     {
         using var report = new TempDirectory();
@@ -46,7 +47,7 @@ public sealed class EtcdLabTests
         string First(string what) => $"http://{Told(what).Split(',')[0]}";
     }
 
-    [EtcdFact, Trait("Category", "Slow")]
+    [EtcdFact]
     public async Task Run_FailpointsThatDoNothing_MissesItsBars()
     {
         await using var etcd = await EtcdProcess.StartNewAsync();

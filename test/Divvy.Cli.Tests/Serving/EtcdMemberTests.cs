@@ -8,6 +8,7 @@ using Google.Protobuf;
 namespace Divvy.Cli.Tests.Serving;
 
 /// <summary>Real servers that are started as a compose file starts etcd.</summary>
+[Trait("Category", "Slow")]
 public sealed class EtcdMemberTests : IDisposable
 {
     private static readonly RpcCallOptions patience = new() { Timeout = ChildProcess.DefaultWait };
@@ -18,7 +19,6 @@ public sealed class EtcdMemberTests : IDisposable
     public void Dispose() => folder.Dispose();
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Members_OneByFlagsAndOneByVariables_AreACluster()
     {
         var (peerA, peerB, clientA, clientB) = (NewUrl(), NewUrl(), NewUrl(), NewUrl());
@@ -49,7 +49,6 @@ public sealed class EtcdMemberTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Member_WithEtcdsSettings_GoesByThem()
     {
         var (client, other, metrics) = (NewUrl(), NewUrl(), NewUrl());

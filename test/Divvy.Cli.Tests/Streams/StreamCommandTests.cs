@@ -9,6 +9,7 @@ namespace Divvy.Cli.Tests.Streams;
 
 /// <summary>The commands of <c>divvy stream</c> against kinesalite.</summary>
 [Collection(EmulatorCollection.Name)]
+[Trait("Category", "Slow")]
 public sealed class StreamCommandTests(EmulatorFixture emulator)
 {
     private static readonly TimeSpan patience = TimeSpan.FromSeconds(60);
@@ -17,7 +18,6 @@ public sealed class StreamCommandTests(EmulatorFixture emulator)
     private readonly string stream = EmulatorFixture.NewName("cli");
 
     [EmulatorFact]
-    [Trait("Category", "Slow")]
     public async Task CreateSplitMergeVerifyDelete_TwentyShards_CountAsTheGuideSays()
     {
         (await RunAsync("create", "--shards", "20")).ShouldBe(ExitCode.Ok);

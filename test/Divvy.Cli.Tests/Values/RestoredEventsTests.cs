@@ -14,6 +14,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Divvy.Cli.Tests.Values;
 
 /// <summary>After a restore, a subscriber gets a gap, and never skips events that have the numbers of lost ones.</summary>
+[Trait("Category", "Slow")]
 public sealed class RestoredEventsTests
 {
     [Theory]
@@ -40,7 +41,6 @@ public sealed class RestoredEventsTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task StoreRestore_TwiceFromOneSnapshot_GivesEverySubscriberAGap()
     {
         await using var cluster = new RestorableCluster();

@@ -6,6 +6,7 @@ namespace Divvy.Client.Tests.EndToEnd;
 
 /// <summary>The promises over everything but processes: store, server, hosts, Kestrel, router. Requests are increments,
 /// which are never sent twice unless they were certainly not executed.</summary>
+[Trait("Category", "Slow")]
 public sealed class ClusterTests
 {
     [Fact]

@@ -14,6 +14,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Divvy.Client.Tests.EndToEnd;
 
 /// <summary>A routed client that is not an instance, with <see cref="ShardRoutingOptions.Multiplex"/>.</summary>
+[Trait("Category", "Slow")]
 public sealed class MultiplexTests : IAsyncLifetime
 {
     private const string Tunneled = nameof(TunneledRequest);

@@ -12,12 +12,12 @@ namespace Divvy.Client.Tests.EndToEnd;
 
 /// <summary>The address of an owner leads to a serving instance of another cluster with the same namespace, as after the
 /// owner died and its address was given away.</summary>
+[Trait("Category", "Slow")]
 public sealed class OtherClusterTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(3);
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Requests_ForwardedOrRouted_AreRejectedThere()
     {
         await using var other = await ScoreCluster.StartAsync(1);

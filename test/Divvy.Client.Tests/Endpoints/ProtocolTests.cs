@@ -16,6 +16,7 @@ namespace Divvy.Client.Tests.Endpoints;
 
 /// <summary>Instances find out how to speak to each other: without TLS Kestrel's ports speak one version of HTTP each, with
 /// TLS they negotiate it.</summary>
+[Trait("Category", "Slow")]
 public sealed class ProtocolTests
 {
     [Fact]
@@ -33,7 +34,6 @@ public sealed class ProtocolTests
     [Theory]
     [InlineData(1)]
     [InlineData(1_000_000)]
-    [Trait("Category", "Slow")]
     public async Task Http2Only_Move_HandsTheStateOver(int keyLength)
     {
         await using var cluster = await ScoreCluster.StartAsync(instances: 0);

@@ -7,6 +7,7 @@ using static Divvy.Client.Tests.Etcd.TestClients;
 namespace Divvy.Client.Tests.Etcd;
 
 /// <summary>What happens around a real etcd that is killed, frozen, late or absent.</summary>
+[Trait("Category", "Slow")]
 public sealed class EtcdOutageTests
 {
     [EtcdFact]

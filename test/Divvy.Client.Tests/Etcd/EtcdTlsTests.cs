@@ -6,6 +6,7 @@ using static Divvy.Client.Tests.Etcd.TestClients;
 
 namespace Divvy.Client.Tests.Etcd;
 
+[Trait("Category", "Slow")]
 public sealed class EtcdTlsTests
 {
     [EtcdFact]

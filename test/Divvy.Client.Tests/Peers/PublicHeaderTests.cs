@@ -12,6 +12,7 @@ using Microsoft.AspNetCore.Routing;
 namespace Divvy.Client.Tests.Peers;
 
 /// <summary>What a public caller's headers can and cannot do.</summary>
+[Trait("Category", "Slow")]
 public sealed class PublicHeaderTests
 {
     [Theory]

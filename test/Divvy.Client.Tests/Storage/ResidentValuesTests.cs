@@ -3,6 +3,7 @@ using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.Storage;
 
+[Trait("Category", "Slow")]
 public sealed class ResidentValuesTests
 {
     [Theory]

@@ -7,6 +7,7 @@ using Divvy.TestKit;
 
 namespace Divvy.Client.Tests.Tunnels;
 
+[Trait("Category", "Slow")]
 public sealed class TunnelResponseFuzzTests
 {
     [Fact]

@@ -2,6 +2,7 @@ using Divvy.Consensus.Mvcc;
 
 namespace Divvy.Consensus.Tests.Mvcc;
 
+[Trait("Category", "Slow")]
 public sealed class PackedKeyTests
 {
     [Theory]

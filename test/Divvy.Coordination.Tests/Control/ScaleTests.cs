@@ -11,6 +11,7 @@ using Xunit.Abstractions;
 namespace Divvy.Coordination.Tests.Control;
 
 /// <summary>Many shards and instances. The times are printed, not judged: the machine may be slow and shared.</summary>
+[Trait("Category", "Slow")]
 public sealed class ScaleTests(StoreFixture stores, ITestOutputHelper output) : IClassFixture<StoreFixture>
 {
     private const int Shards = 10_000;
@@ -63,7 +64,6 @@ public sealed class ScaleTests(StoreFixture stores, ITestOutputHelper output) : 
     }
 
     [Theory, MemberData(nameof(Stores))]
-    [Trait("Category", "Slow")]
     public async Task FirstAssignment_OfTenThousandShards_ReachesEveryInstance(StoreKind kind)
     {
         await using var cluster = new TestCluster(stores, kind);
@@ -84,7 +84,6 @@ public sealed class ScaleTests(StoreFixture stores, ITestOutputHelper output) : 
     }
 
     [Theory, MemberData(nameof(Stores))]
-    [Trait("Category", "Slow")]
     public async Task Drain_OfOneOfTenInstances_MovesItsHundredShards(StoreKind kind)
     {
         await using var cluster = await TestCluster.StartAsync(stores, kind, new NamespaceConfig { Shards = 1_000 });

@@ -9,6 +9,7 @@ using Divvy.TestKit.Etcd;
 namespace Divvy.Coordination.Tests.Control;
 
 /// <summary>A real etcd that is down, goes away, comes back, or forgets.</summary>
+[Trait("Category", "Slow")]
 public sealed class StoreFailureTests
 {
     private const string Space = TestCluster.Space;
@@ -38,7 +39,6 @@ public sealed class StoreFailureTests
     }
 
     [EtcdFact]
-    [Trait("Category", "Slow")]
     public async Task StoreGoesAwayAndReturns_SessionsAndShardsStay()
     {
         await using var etcd = await EtcdProcess.StartNewAsync();

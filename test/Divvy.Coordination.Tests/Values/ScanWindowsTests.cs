@@ -7,6 +7,7 @@ using Divvy.TestKit.Clusters;
 
 namespace Divvy.Coordination.Tests.Values;
 
+[Trait("Category", "Slow")]
 public sealed class ScanWindowsTests(StoreFixture stores) : IClassFixture<StoreFixture>
 {
     public static TheoryData<StoreKind> Stores => StoreFixture.Stores;

@@ -6,6 +6,7 @@ using Divvy.TestKit;
 namespace Divvy.Core.Tests.Assignment;
 
 /// <summary>Random schedules over the real steps and the real host machine. A failing seed repeats its schedule exactly.</summary>
+[Trait("Category", "Slow")]
 public sealed class HandoffExplorationTests
 {
     private const int Steps = 300;
@@ -15,7 +16,6 @@ public sealed class HandoffExplorationTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [Trait("Category", "Slow")]
     public void Exclusive_RandomSchedules_KeepThePromisesAndComeToRest(int block)
     {
         for (var seed = block * 2_500; seed < (block * 2_500) + RunLength.Pick(500, 2_500); seed++)
@@ -48,7 +48,6 @@ public sealed class HandoffExplorationTests
     [InlineData(nameof(Mutant.NoMargin))]
     [InlineData(nameof(Mutant.ServeBeforeItIsSaid))]
     [InlineData(nameof(Mutant.FormerForgets))]
-    [Trait("Category", "Slow")]
     public void ABrokenReading_RandomSchedules_AreCaught(string name)
     {
         var mutant = Enum.Parse<Mutant>(name);

@@ -16,6 +16,7 @@ public sealed class LoadPlacementTests(ITestOutputHelper output)
     private const double Besides = 0.05;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Plan_TwoHundredSkewedWorkloads_EndWithinTheToleranceWithFewMoves()
     {
         var inputs = Enumerable.Range(0, 1000).Select(Workloads.Skewed)

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Divvy.Gateway.Tests.Caching;
 
+[Trait("Category", "Slow")]
 public sealed class AnswerIdTests
 {
     private static readonly SharingRule Public = new(isPublic: true, []);

@@ -15,6 +15,7 @@ namespace Divvy.Gateway.Tests.Caching;
 
 /// <summary>A response to a request that the owner authenticated or authorized is not shared unless it says so, not
 /// even with an identical request.</summary>
+[Trait("Category", "Slow")]
 public sealed class AuthenticationTests
 {
     private const string Alice = "X-Api-Key: alice";

@@ -13,6 +13,7 @@ namespace Divvy.Gateway.Tests.Direct;
 
 /// <summary>Seeded responses, intact and damaged, read by the direct path and by <see cref="SocketsHttpHandler"/>.
 /// <c>DIVVY_FUZZ_SEEDS</c> sets the number of seeds.</summary>
+[Trait("Category", "Slow")]
 public sealed class OwnerConnectionTests : IDisposable
 {
     private static readonly int Seeds =

@@ -6,6 +6,7 @@ using Divvy.Gateway.Tests.Cluster;
 namespace Divvy.Gateway.Tests.Heat;
 
 /// <summary>What a gateway with default settings does for a hot key, and what it tells operators.</summary>
+[Trait("Category", "Slow")]
 public sealed class CoolingTests
 {
     [Theory]
@@ -14,7 +15,6 @@ public sealed class CoolingTests
     [InlineData("", "Cookie", "uncacheable", "the requests have an Authorization or Cookie header")]
     [InlineData("Cache-Control=public", "Cookie", "cache", null)]
     [InlineData("Cache-Control=private", "User-Agent", "uncacheable", "the responses are private, no-store or no-cache")]
-    [Trait("Category", "Slow")]
     public async Task HotKey_IsCooled_OrTheViewSaysWhyNot(string query, string varying, string mitigation, string? why)
     {
         await using var cluster = await ValueCluster.StartAsync(instances: 1);

@@ -7,6 +7,7 @@ using k8s.Models;
 namespace Divvy.Packages.Tests.Deployments;
 
 /// <summary>The chart renders the manifests, whose settings other tests run.</summary>
+[Trait("Category", "Slow")]
 public sealed class ChartTests
 {
     private static readonly string Chart = PackageFeed.Repository("deploy/helm/divvy");

@@ -9,6 +9,7 @@ using Npgsql;
 namespace Divvy.PostgreSql.Tests.Connections;
 
 /// <summary>A connection string leads the store where it leads psql, or is rejected by name.</summary>
+[Trait("Category", "Slow")]
 public sealed class LibpqTests : IDisposable
 {
     private const string Rejected = "rejected";

@@ -4,6 +4,7 @@ using Divvy.TestKit.Node;
 namespace Divvy.Rpc.Tests.Node;
 
 /// <summary>The client of grpc-js calls the server of this project.</summary>
+[Trait("Category", "Slow")]
 public sealed class NodeClientTests
 {
     private static readonly NodeProject project = new("node");

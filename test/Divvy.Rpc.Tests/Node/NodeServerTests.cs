@@ -7,6 +7,7 @@ using Google.Protobuf;
 namespace Divvy.Rpc.Tests.Node;
 
 /// <summary>The client of this project calls the server of grpc-js.</summary>
+[Trait("Category", "Slow")]
 public sealed class NodeServerTests
 {
     private static readonly NodeProject project = new("node");

@@ -5,6 +5,7 @@ using Divvy.TestKit;
 namespace Divvy.Server.Tests.Access;
 
 /// <summary>Sends the headers of browsers and of programs to every port of a server without users.</summary>
+[Trait("Category", "Slow")]
 public sealed class CrossSiteTests
 {
     private static readonly (string Headers, bool MayRead, bool MayWrite)[] callers =

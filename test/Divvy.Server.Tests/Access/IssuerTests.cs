@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http;
 namespace Divvy.Server.Tests.Access;
 
 /// <summary>The token formats of real issuers, and their keys over time. The issuer is a real HTTP server; time is virtual.</summary>
+[Trait("Category", "Slow")]
 public sealed class IssuerTests : IAsyncLifetime
 {
     private const string OnCall = """ "aud":"divvy","groups":["on-call"] """;
@@ -49,7 +50,6 @@ public sealed class IssuerTests : IAsyncLifetime
     // Kubernetes
     [InlineData("kubernetes.io.serviceaccount.name", """ "kubernetes.io":{"namespace":"shop","serviceaccount":{"name":"on-call"}} """, 200)]
     [InlineData("kubernetes.io.namespace.name", """ "kubernetes.io":{"namespace":"on-call"} """, 403)]
-    [Trait("Category", "Slow")]
     public async Task RoleClaim_InAnIssuersFormat_GrantsOnlyItsValues(string roleClaim, string claims, int status)
     {
         Trust($""" "roleClaim":"{roleClaim}" """);

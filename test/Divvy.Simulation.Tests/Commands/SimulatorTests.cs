@@ -3,6 +3,7 @@ using Divvy.TestKit;
 
 namespace Divvy.Simulation.Tests.Commands;
 
+[Trait("Category", "Slow")]
 public sealed class SimulatorTests : IDisposable
 {
     /// <summary>Other tests share the machine.</summary>
@@ -13,7 +14,7 @@ public sealed class SimulatorTests : IDisposable
     public void Dispose() => folder.Dispose();
 
     /// <summary>Each seed runs twice: no rule is broken, and both runs are the same. The short form runs a twentieth of them.</summary>
-    [Fact, Trait("Category", "Slow")]
+    [Fact]
     public async Task Seeds_Many_BreakNoRuleAndRepeat()
     {
         (int Count, string Options)[] batches =
@@ -29,7 +30,7 @@ public sealed class SimulatorTests : IDisposable
         await AllAreCleanAsync(folder.File("seeds.txt"), lines.Count, "--twice");
     }
 
-    [Fact, Trait("Category", "Slow")]
+    [Fact]
     public async Task Seeds_ThatFoundABug_BreakNoRule()
     {
         var path = Path.Combine(Checkout.Root, "sim", "seeds.txt");
@@ -48,7 +49,6 @@ public sealed class SimulatorTests : IDisposable
         (SeedEntry.Parse(line)?.ToString()).ShouldBe(expected);
 
     [Theory, InlineData("store"), InlineData("distributor"), InlineData("nodes"), InlineData("streams"), InlineData("restores")]
-    [Trait("Category", "Slow")]
     public async Task Run_OneSeed_DoesSomethingAndRepeats(string workload)
     {
         var (exitCode, output) = await SimulatorProcess.RunAsync(
@@ -60,7 +60,6 @@ public sealed class SimulatorTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Run_FortyNodes_FormOneClusterInWhichMemberlessNodesWrite()
     {
         var (exitCode, output) = await SimulatorProcess.RunAsync(
@@ -71,7 +70,6 @@ public sealed class SimulatorTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Random_GivenStart_PrintsItAndCoversEveryWorkload()
     {
         var workloads = Enum.GetNames<Runs.WorkloadKind>();
@@ -87,7 +85,6 @@ public sealed class SimulatorTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Seeds_Few_SayHowManySimulatedSecondsASecondOfOneCoreGave()
     {
         var (exitCode, output) = await SimulatorProcess.RunAsync(
@@ -99,7 +96,6 @@ public sealed class SimulatorTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Run_Timeline_IsWrittenAsTextAndAsSwimLanes()
     {
         foreach (var name in (string[])["run.txt", "run.html"])
@@ -126,7 +122,6 @@ public sealed class SimulatorTests : IDisposable
     [InlineData("5..2: must be seeds as FIRST..LAST", "seeds", "5..2")]
     [InlineData("--jobs 0: must be from 1 to 256", "seeds", "1..2", "--jobs", "0")]
     [InlineData("timeline could not be written", "run", "--seed", "1", "--seconds", "1", "--timeline", "/nowhere/x.html")]
-    [Trait("Category", "Slow")]
     public async Task BadInput_OneSentenceAndExitCode2(string expected, params string[] arguments)
     {
         var (exitCode, output) = await SimulatorProcess.RunAsync(patience, arguments);

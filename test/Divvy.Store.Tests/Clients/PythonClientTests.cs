@@ -4,6 +4,7 @@ using Divvy.TestKit;
 namespace Divvy.Store.Tests.Clients;
 
 /// <summary>Patroni and etcd's Python clients, as Debian has them, on a member with authentication.</summary>
+[Trait("Category", "Slow")]
 public sealed class PythonClientTests
 {
     [PythonFact("patroni", "etcd")]

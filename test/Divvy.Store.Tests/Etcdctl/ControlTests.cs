@@ -5,6 +5,7 @@ using Divvy.TestKit.Etcd;
 namespace Divvy.Store.Tests.Etcdctl;
 
 /// <summary>etcd's own command line against a store of each test's own.</summary>
+[Trait("Category", "Slow")]
 public abstract class ControlTests<TServer> : IAsyncLifetime
     where TServer : IStoreServer, new()
 {

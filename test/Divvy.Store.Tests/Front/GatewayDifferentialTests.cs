@@ -9,6 +9,7 @@ namespace Divvy.Store.Tests.Front;
 
 /// <summary>The same requests, in the same order, to a fresh etcd and a fresh store: every status, type and body is the
 /// same but for ids.</summary>
+[Trait("Category", "Slow")]
 public sealed class GatewayDifferentialTests
 {
     private static readonly string large = Convert.ToBase64String(new byte[1600 * 1024]);

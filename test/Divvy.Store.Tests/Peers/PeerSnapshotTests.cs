@@ -5,6 +5,7 @@ using Divvy.TestKit;
 
 namespace Divvy.Store.Tests.Peers;
 
+[Trait("Category", "Slow")]
 public sealed class PeerSnapshotTests : PeerPairs
 {
     private static readonly byte[] content = PeerMessages.Bytes(1, (3 << 20) + 12_345);

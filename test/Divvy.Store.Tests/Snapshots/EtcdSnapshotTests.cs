@@ -14,6 +14,7 @@ using static Divvy.Store.Tests.Conformance.Api;
 
 namespace Divvy.Store.Tests.Snapshots;
 
+[Trait("Category", "Slow")]
 public sealed class EtcdSnapshotTests : IDisposable
 {
     private readonly TempDirectory folder = new();

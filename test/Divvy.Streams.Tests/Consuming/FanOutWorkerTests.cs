@@ -8,6 +8,7 @@ using Divvy.TestKit.Kinesis;
 namespace Divvy.Streams.Tests.Consuming;
 
 /// <summary>A worker to which the fake service pushes records over HTTP/2.</summary>
+[Trait("Category", "Slow")]
 public sealed class FanOutWorkerTests : IAsyncLifetime
 {
     private const string Stream = ConsumerWorld.Stream;
@@ -70,7 +71,6 @@ public sealed class FanOutWorkerTests : IAsyncLifetime
     [InlineData("cut")]
     [InlineData("broken off")]
     [InlineData("damaged")]
-    [Trait("Category", "Slow")]
     public async Task Pushed_SubscriptionDisturbed_LosesAndRepeatsNothing(string disturbance)
     {
         server.Disturb(events =>

@@ -14,6 +14,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Divvy.WebConsole.Tests.History;
 
 /// <summary>What the SDK and the gateway count, as it arrives at real servers.</summary>
+[Trait("Category", "Slow")]
 public sealed class CountingTests : IAsyncLifetime
 {
     private readonly TaskCompletionSource hanging = new();

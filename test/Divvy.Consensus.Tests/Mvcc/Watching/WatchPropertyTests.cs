@@ -6,6 +6,7 @@ namespace Divvy.Consensus.Tests.Mvcc.Watching;
 
 /// <summary>Whatever the limits, the starts and the pace of the readers: each watcher hears what the log says, in
 /// order, once, with revisions whole.</summary>
+[Trait("Category", "Slow")]
 public sealed class WatchPropertyTests
 {
     [Theory]

@@ -2,6 +2,7 @@ namespace Divvy.Core.Tests.Streams.Changeover;
 
 /// <summary>A fleet of three is changed over one worker at a time, as docs/guides/streams.md says; at several phases of the
 /// KCL's timers.</summary>
+[Trait("Category", "Slow")]
 public sealed class ChangeoverTests
 {
     private const int Workers = 3;
@@ -17,7 +18,6 @@ public sealed class ChangeoverTests
 
     [Theory]
     [MemberData(nameof(Waits))]
-    [Trait("Category", "Slow")]
     public void FromKcl3_OneAtATime_AsksForItsShare(int wait) =>
         From(3, wait).World.Trace.ShouldContain(line => line.Contains("asks java"));
 
@@ -40,7 +40,6 @@ public sealed class ChangeoverTests
 
     [Theory]
     [MemberData(nameof(Waits))]
-    [Trait("Category", "Slow")]
     public void ToKcl2_OneAtATimeAndTheLastStoppedFirst_LeavesNoLeaseUnread(int wait)
     {
         var fleet = Ours();

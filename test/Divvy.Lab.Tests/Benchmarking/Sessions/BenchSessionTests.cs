@@ -11,6 +11,7 @@ using Divvy.TestKit.Etcd;
 
 namespace Divvy.Lab.Tests.Benchmarking.Sessions;
 
+[Trait("Category", "Slow")]
 public sealed class BenchSessionTests
 {
     private static readonly TimeSpan patience = TimeSpan.FromSeconds(60);

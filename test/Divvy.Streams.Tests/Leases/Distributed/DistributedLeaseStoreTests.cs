@@ -10,6 +10,7 @@ using Divvy.TestKit.Etcd;
 namespace Divvy.Streams.Tests.Leases.Distributed;
 
 /// <summary>The store against real servers in this process. What it promises is <see cref="ILeaseStore"/>'s.</summary>
+[Trait("Category", "Slow")]
 public sealed class DistributedLeaseStoreTests
 {
     [Fact]

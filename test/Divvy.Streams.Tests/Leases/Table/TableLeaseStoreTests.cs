@@ -16,6 +16,7 @@ namespace Divvy.Streams.Tests.Leases.Table;
 /// load is for the rules' own tests, in virtual time: here there is a generous limit, and what was measured is printed.
 /// </summary>
 [Collection(EmulatorCollection.Name)]
+[Trait("Category", "Slow")]
 public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputHelper output) : IAsyncLifetime
 {
     private static readonly TimeSpan patience = TimeSpan.FromSeconds(90);
@@ -36,7 +37,6 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
     }
 
     [EmulatorFact]
-    [Trait("Category", "Slow")]
     public async Task Start_TwoMoreWorkers_BalancesInTheFewestMoves()
     {
         foreach (var name in (string[])["a", "b", "c"])
@@ -59,7 +59,6 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
     }
 
     [EmulatorFact]
-    [Trait("Category", "Slow")]
     public async Task Dispose_WithoutStopping_OthersTakeTheLeasesWhenTheirTimeIsOver()
     {
         await StartAsync("a", 6);
@@ -108,7 +107,6 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
     }
 
     [EmulatorFact]
-    [Trait("Category", "Slow")]
     public async Task Start_TableOfJavaWorkers_TakesOverAndLeavesItReadable()
     {
         var key = "shardId-000000000003";

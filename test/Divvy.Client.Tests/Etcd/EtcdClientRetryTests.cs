@@ -62,8 +62,10 @@ public sealed class EtcdClientRetryTests
         var put = client.PutAsync("a", Bytes("1"));
         for (var i = 0; i < 2; i++)
         {
-            await time.WaitForTimerAsync(_ => true, "the pause after a refusal");
-            time.Advance(TimeSpan.FromMilliseconds(100));
+            // A longer step could also pass the next pause, which is armed while the clock advances.
+            var pause = TimeSpan.Zero;
+            await time.WaitForTimerAsync(left => (pause = left) > TimeSpan.Zero, "the pause after a rejection");
+            time.Advance(pause);
         }
 
         (await put.Within("the put")).ShouldBe(7);

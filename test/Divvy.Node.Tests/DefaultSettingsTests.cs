@@ -17,7 +17,7 @@ public sealed class DefaultSettingsTests : IAsyncLifetime
     private readonly HttpClient http = new() { Timeout = Eventually.Patience };
     private readonly List<WebApplication> applications = [];
     private readonly CollectedLog log = new();
-    private readonly int port = FreePort.Probe();
+    private readonly int port = FreePort.ProbeSeries();
 
     public Task InitializeAsync() => Task.CompletedTask;
 

@@ -245,7 +245,7 @@ public sealed class ShardNodeTests : IAsyncLifetime
     [Fact]
     public async Task Start_PortOrFolderCannotBeHad_SaysWhich()
     {
-        var port = FreePort.Probe();
+        var port = FreePort.ProbeSeries();
         var holder = NodeOf(Node("a", port));
 
         await RefusedAsync(Node("b", port), $"cannot listen on 127.0.0.1:{port}");

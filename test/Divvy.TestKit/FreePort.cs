@@ -40,6 +40,18 @@ public static class FreePort
         throw new InvalidOperationException($"no free port from {First} on after {MaxAttempts} attempts");
     }
 
+    /// <summary>Returns a port for nodes that take the following ports when it is in use. Nobody else is given those.</summary>
+    public static int ProbeSeries()
+    {
+        lock (gate)
+        {
+            reserved.Clear();
+            var first = Probe();
+            reserved.Clear();
+            return first;
+        }
+    }
+
     private static void TryReserveBlock()
     {
         var first = First + (BlockSize * Random.Shared.Next(Blocks));

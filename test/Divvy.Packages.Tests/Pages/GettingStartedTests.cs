@@ -8,8 +8,13 @@ namespace Divvy.Packages.Tests.Pages;
 [Collection(nameof(PackageFeed))]
 public sealed class GettingStartedTests : IAsyncLifetime
 {
-    private readonly Dictionary<string, string> ports =
-        new[] { "5001", "5002", "5003", "7400" }.ToDictionary(port => port, _ => $"{FreePort.Probe()}");
+    private readonly Dictionary<string, string> ports = new()
+    {
+        ["5001"] = $"{FreePort.Probe()}",
+        ["5002"] = $"{FreePort.Probe()}",
+        ["5003"] = $"{FreePort.Probe()}",
+        ["7400"] = $"{FreePort.ProbeSeries()}",
+    };
 
     private readonly Stage stage = new();
     private readonly List<string> output = [];

@@ -55,6 +55,7 @@ internal static class DurableMember
             var durable = new DurableLog(log, snapshots, options.Wal, options.Instruments, bytes);
             var replica = VolatileMember.ReplicaOptionsOf(options, id) with
             {
+                Grace = environment.Grace,
                 Disk = wal,
                 Loops = environment.Loops,
                 Salt = environment.Salt,

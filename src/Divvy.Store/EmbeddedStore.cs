@@ -97,9 +97,11 @@ public sealed class EmbeddedStore : IAsyncDisposable
         var disks = MemberDisks.Open(folder);
         var watch = new PeerWatch(options.Metrics, LoggerOf(loggers)) { LogsRemoval = options.LogsRemoval };
         var timers = timeProvider is null || timeProvider == TimeProvider.System ? new TimerThread("divvy raft") : null;
+        Func<TimeSpan> grace = timers is null ? static () => TimeSpan.Zero : MachineLoad.ExpectedPause;
         var environment = new MemberEnvironment
         {
             Timers = timers,
+            Grace = grace,
             Disks = disks,
             Transport = TransportOf,
             Clock = timeProvider ?? TimeProvider.System,
@@ -111,7 +113,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
         IPeerTransport? TransportOf(StoreIdentity identity) => options.Peers is null
             ? null
             : new PeerTransport(
-                PeersOf(options, options.Peers, identity, disks, watch) with { Timers = timers },
+                PeersOf(options, options.Peers, identity, disks, watch) with { Timers = timers, Grace = grace },
                 loggers?.CreateLogger<PeerTransport>().Escaped(),
                 timeProvider,
                 watch);

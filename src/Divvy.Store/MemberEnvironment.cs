@@ -21,6 +21,9 @@ internal sealed record MemberEnvironment
     /// <summary>The thread for Raft's timers, which the member disposes. Null: <see cref="Clock"/> runs them.</summary>
     public TimerThread? Timers { get; init; }
 
+    /// <inheritdoc cref="ReplicaOptions.Grace"/>
+    public Func<TimeSpan> Grace { get; init; } = static () => TimeSpan.Zero;
+
     /// <summary>What runs the work that waits for the disk.</summary>
     public IWorkLoops Loops { get; init; } = DedicatedThreads.Instance;
 

@@ -81,7 +81,7 @@ public sealed partial class RaftNode
         progress.Sent(1, progress.Next, 0);
     }
 
-    private void TickLeader()
+    private void TickLeader(int graceTicks)
     {
         sinceHeartbeat++;
         if (!transferTarget.IsNone && ++transferSince >= options.ElectionTicks)
@@ -89,7 +89,7 @@ public sealed partial class RaftNode
         if (sinceElectionReset >= options.ElectionTicks)
         {
             sinceElectionReset = 0;
-            if (options.CheckQuorum && !CheckQuorum())
+            if (options.CheckQuorum && !TryUseGrace(graceTicks) && !CheckQuorum())
                 return;
         }
 
@@ -98,6 +98,14 @@ public sealed partial class RaftNode
             sinceHeartbeat = 0;
             StartRound(evenIfUnwanted: true);
         }
+    }
+
+    /// <summary>Postpones a quorum check that would fail by one election timeout, if the grace allows it.</summary>
+    private bool TryUseGrace(int graceTicks)
+    {
+        var postpones = usedGraceTicks < graceTicks && !options.LeaseReads && !tracker.QuorumIsActive();
+        usedGraceTicks = postpones ? usedGraceTicks + options.ElectionTicks : 0;
+        return postpones;
     }
 
     private bool CheckQuorum()

@@ -214,9 +214,9 @@ public sealed partial class RaftNode
     private void FailForwarded() => FailForwarded(forwardedReads.TakeAll(), forwardedProposals.TakeAll());
 
     /// <summary>What was forwarded is failed once it has waited for a whole election timeout.</summary>
-    private void TickForwarded()
+    private void TickForwarded(int graceTicks)
     {
-        if (++sinceForwardedAged < options.ElectionTicks)
+        if (++sinceForwardedAged < options.ElectionTicks + graceTicks)
             return;
         sinceForwardedAged = 0;
         FailForwarded(forwardedReads.Age(), forwardedProposals.Age());

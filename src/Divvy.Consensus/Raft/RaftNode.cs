@@ -5,7 +5,7 @@ namespace Divvy.Consensus.Raft;
 /// <summary>One member of a Raft cluster, as a pure state machine: Ongaro and Ousterhout, "In Search of an
 /// Understandable
 /// Consensus Algorithm" (the paper), with the additions of Ongaro's thesis that production needs.
-/// <para><b>Shape.</b> Inputs change state: <see cref="Step"/> (a message came), <see cref="Tick"/> (time passed),
+/// <para><b>Shape.</b> Inputs change state: <see cref="Step"/> (a message came), <see cref="Tick()"/> (time passed),
 /// <see cref="Propose"/>, <see cref="ReadIndex"/>, <see cref="TransferLeadership"/>, <see cref="Persisted"/>,
 /// <see cref="ApplyMembership"/>, <see cref="Compacted"/>, <see cref="SnapshotSent"/>, <see cref="Unreachable"/>.
 /// <see cref="TakeReady"/> returns what the shell owes; its order is written on <see cref="RaftReady"/>. No call
@@ -31,6 +31,9 @@ public sealed partial class RaftNode
     private readonly ProgressTracker tracker;
     private readonly SortedDictionary<NodeId, bool> votes = [];
     private int sinceElectionReset;
+
+    /// <summary>How long a leader has already waited for a quorum beyond the election timeout.</summary>
+    private int usedGraceTicks;
     private int sinceHeartbeat;
     private int electionTimeout;
 
@@ -80,18 +83,24 @@ public sealed partial class RaftNode
     private bool IsPromotable => Membership.IsVoter(Id) && pendingSnapshot is null;
 
     /// <summary>One tick of time has passed.</summary>
-    public void Tick()
+    public void Tick() => Tick(graceTicks: 0);
+
+    /// <summary>One tick of time has passed on a machine that may be too busy to tell a slow member from a failed one.
+    /// </summary>
+    /// <param name="graceTicks">How much longer a follower waits for its leader, and a leader for a quorum. Votes for
+    /// other members are not delayed, so healthy members still replace a failed leader on time.</param>
+    public void Tick(int graceTicks)
     {
         ticks++;
         sinceElectionReset++;
         if (Role == RaftRole.Leader)
         {
-            TickLeader();
+            TickLeader(graceTicks);
             return;
         }
 
-        TickForwarded();
-        if (sinceElectionReset >= electionTimeout)
+        TickForwarded(graceTicks);
+        if (sinceElectionReset >= electionTimeout + (Leader.IsNone ? 0 : graceTicks))
             ElectionTimedOut();
     }
 
@@ -186,6 +195,7 @@ public sealed partial class RaftNode
     private void ResetElectionTimer()
     {
         sinceElectionReset = 0;
+        usedGraceTicks = 0;
         electionTimeout = options.ElectionTicks + random.Next(options.ElectionTicks);
     }
 

@@ -13,8 +13,8 @@ internal sealed class NodeRenewer(NodeLoop node, NodeSecurity security) : IBlock
     private readonly PeerTls? tls = security.Members is { } files ? new(files) { IsBehindDoor = true } : null;
     private int turn;
 
-    /// <summary>Also with a member of its own, because the next attempt goes to the next leader.</summary>
-    public bool HasAlternatives => true;
+    /// <summary>A member of its own can only ask the leader, and gives up by itself when that changes.</summary>
+    public bool HasAlternatives => !node.Channel.IsLocal;
 
     public TimeSpan? Renew(SessionId session, TimeSpan timeout, CancellationToken cancellationToken)
     {

@@ -1,6 +1,7 @@
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
+using Divvy.Rpc.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Coordination.Control;
@@ -39,8 +40,10 @@ internal sealed class RestoreLoop(
         }
     }
 
-    private TimeSpan LongestSession(StoreSnapshot state) => Rounding + state.Namespaces.Values
-        .Select(space => TimeSpan.FromMilliseconds(space.Config?.SessionTtlMs ?? 0)).Append(defaultTtl).Max();
+    /// <summary>The former store may have extended its sessions (R33).</summary>
+    private TimeSpan LongestSession(StoreSnapshot state) => state.Namespaces.Values
+        .Select(space => TimeSpan.FromMilliseconds(space.Config?.SessionTtlMs ?? 0)).Append(defaultTtl)
+        .Select(ttl => ttl + Rounding).Append(PauseEstimate.ExtendedTtl).Max();
 
     private async Task RaiseAsync(StoreSnapshot state, CancellationToken cancellationToken)
     {

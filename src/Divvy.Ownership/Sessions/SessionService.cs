@@ -107,7 +107,7 @@ internal sealed class SessionService(
         var greeting = new Registered
         {
             Session = registration.Session.Session.Value,
-            TtlMs = (long)registration.Ttl.TotalMilliseconds,
+            TtlMs = (long)registration.WithoutExtension(ttl).TotalMilliseconds,
             Server = options.ServerId,
             Resumed = registration.Resumed,
             Mode = RoleMessages.ToMessage(space.Config.Mode),

@@ -35,6 +35,22 @@ internal sealed class BlockingSocketStream : Stream
     /// <summary>Whether bytes wait for <see cref="Flush"/>.</summary>
     public bool HasBacklog => hasBacklog;
 
+    /// <summary>Whether bytes have arrived that nobody has read yet.</summary>
+    public bool HasUnreadBytes
+    {
+        get
+        {
+            try
+            {
+                return socket.Available > 0;
+            }
+            catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
+            {
+                return false;
+            }
+        }
+    }
+
     public override bool CanRead => true;
 
     public override bool CanWrite => true;

@@ -21,6 +21,7 @@ internal static class DedicatedThread
 
     private static void Complete<T>(TaskCompletionSource<T> done, Func<T> work)
     {
+        TimeSlice.Shorten();
         try
         {
             done.SetResult(work());

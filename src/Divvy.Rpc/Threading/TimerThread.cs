@@ -42,6 +42,7 @@ internal sealed class TimerThread : TimeProvider, IDisposable
 
     private void Run()
     {
+        TimeSlice.Shorten();
         while (WaitForNext() is { } timer)
             timer.Fire();
     }

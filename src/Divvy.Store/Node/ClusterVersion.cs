@@ -16,10 +16,18 @@ internal sealed class ClusterVersion(NodeId self, GuardedState state, Replica re
     /// <summary>No <see cref="LeaderQuestion"/> begins with this byte; earlier releases reject it.</summary>
     private static readonly byte[] request = [0x41];
 
+    /// <summary>Follows the members in a response. Earlier releases ignore it, and do not send it.</summary>
+    private const byte KnowsExtensions = 1;
+
     private static readonly TimeSpan interval = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<NodeId, bool> isCurrent = new() { [self] = true };
+    private readonly ConcurrentDictionary<NodeId, bool> knowsExtensions = new() { [self] = true };
     private TimeSpan repeatedAt;
+
+    /// <summary>Whether every member has said itself that it keeps <see cref="LeaseExtensions"/> as a leader.</summary>
+    public bool AllKnowLeaseExtensions =>
+        state.Members().Members.TrueForAll(member => knowsExtensions.GetValueOrDefault(member.Id));
 
     /// <summary>A member that was added and has never started does not count.</summary>
     public string Text =>
@@ -35,7 +43,8 @@ internal sealed class ClusterVersion(NodeId self, GuardedState state, Replica re
     public ReadOnlyMemory<byte> Respond()
     {
         var current = state.Members().Members.FindAll(member => isCurrent.GetValueOrDefault(member.Id));
-        var response = new byte[current.Count * sizeof(ulong)];
+        var response = new byte[(current.Count * sizeof(ulong)) + 1];
+        response[^1] = KnowsExtensions;
         foreach (var (index, member) in current.Index())
             BinaryPrimitives.WriteUInt64LittleEndian(response.AsSpan(index * sizeof(ulong)), member.Id.Value);
         return response;
@@ -62,6 +71,7 @@ internal sealed class ClusterVersion(NodeId self, GuardedState state, Replica re
         {
             var known = await replica.AskPeerAsync(peer, request, limit.Token).ConfigureAwait(false);
             isCurrent[peer] = true;
+            knowsExtensions[peer] = known.Length % sizeof(ulong) > 0;
             for (; known.Length >= sizeof(ulong); known = known[sizeof(ulong)..])
                 isCurrent.TryAdd(new NodeId(BinaryPrimitives.ReadUInt64LittleEndian(known.Span)), true);
         }
@@ -69,6 +79,7 @@ internal sealed class ClusterVersion(NodeId self, GuardedState state, Replica re
             when (failure is PeerUnavailableException or OperationCanceledException or ObjectDisposedException)
         {
             isCurrent[peer] = false;
+            knowsExtensions[peer] = false;
         }
     }
 }

@@ -29,11 +29,19 @@ internal sealed class LeaderDesk(
     }
 
     /// <summary>Makes one attempt to renew a lease without the thread pool, here and at the leader. Blocks. Returns the
-    /// time to live, or null if the lease was not renewed.</summary>
+    /// time to live, or null if the lease was not renewed. It gives up early if the leader changes.</summary>
     public TimeSpan? RenewBlocking(long lease, TimeSpan timeout)
     {
-        var renewal = RenewUrgentlyAsync(new LeaderQuestion(LeaderQuestionKind.Renew) { Lease = lease });
-        return renewal.Wait(timeout) && renewal.Result is { IsFromLeader: true, TtlSeconds: > 0 and var seconds }
+        var deadline = replica.Now + timeout;
+        var leadership = replica.Leadership;
+        var renewal = RenewUrgentlyAsync(new LeaderQuestion(LeaderQuestionKind.Renew) { Lease = lease, Flag = true });
+        while (!renewal.Wait(Retry))
+        {
+            if (replica.Now >= deadline || replica.Leadership != leadership)
+                return null;
+        }
+
+        return renewal.Result is { IsFromLeader: true, TtlSeconds: > 0 and var seconds }
             ? TimeSpan.FromSeconds(seconds)
             : null;
     }
@@ -109,7 +117,7 @@ internal sealed class LeaderDesk(
         if (question.Kind == LeaderQuestionKind.Renew)
         {
             await replica.ConfirmLeaderAsync(isUrgent).ConfigureAwait(false);
-            if (leases.TryRenewAhead(question.Lease, leadership) is { } renewed)
+            if (leases.TryRenewAhead(question, leadership) is { } renewed)
                 return renewed;
         }
 
@@ -117,7 +125,7 @@ internal sealed class LeaderDesk(
         await replica.ReadBarrierAsync().ConfigureAwait(false);
         return question.Kind switch
         {
-            LeaderQuestionKind.Renew => await leases.RenewAsync(question.Lease).ConfigureAwait(false),
+            LeaderQuestionKind.Renew => await leases.RenewAsync(question).ConfigureAwait(false),
             LeaderQuestionKind.LeaseState => leases.Look(question.Lease, question.Flag, isForwarded),
             _ => await members.ChangeAsync(question).ConfigureAwait(false),
         };

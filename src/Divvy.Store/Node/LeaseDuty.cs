@@ -32,44 +32,46 @@ internal sealed class LeaseDuty(GuardedState state, LeaseKeeper keeper, Replica 
     public SideWork Expiring { get; } = new(replica.RunsInline);
 
     /// <summary>Does what is due.</summary>
-    public void Poll()
+    /// <param name="extendsLeases">Whether to grant extensions (<see cref="LeaseExtensions"/>).</param>
+    public void Poll(bool extendsLeases)
     {
         Expiring.Begin(() => ExpireAsync(options.ExpiresLeasesOffPool));
-        TakeCheckpoints();
+        TakeCheckpoints(extendsLeases);
     }
 
     /// <summary>Renews a lease although entries may still wait to be applied. Null: they might change the result, so
     /// the caller must wait for them and use <see cref="RenewAsync"/>.</summary>
-    /// <param name="lease">The lease.</param>
+    /// <param name="renewal">The request.</param>
     /// <param name="confirmed">This member's leadership from before it had a majority confirm the leader.</param>
     /// <remarks>A leader counts only after it has applied all entries of earlier terms, and it knows the revocations
     /// and checkpoints of its own term before they are applied. A grant that is not applied yet finds no lease here.
     /// </remarks>
-    public LeaderAnswer? TryRenewAhead(long lease, LeadershipView confirmed)
+    public LeaderAnswer? TryRenewAhead(LeaderQuestion renewal, LeadershipView confirmed)
     {
+        var lease = renewal.Lease;
         if (replica.Leadership != confirmed || replica.Revocations.Contains(lease))
             return null;
         lock (state.Gate)
         {
             var mayRenew = keeper.IsCounting && keeper.Leads == confirmed.Term && keeper.Deadlines.Mark(lease) == 0;
-            return mayRenew ? Extend(lease) : null;
+            return mayRenew ? Extend(renewal) : null;
         }
     }
 
     /// <summary>Renews a lease. Null: this member leads no more.</summary>
-    public async ValueTask<LeaderAnswer?> RenewAsync(long lease)
+    public async ValueTask<LeaderAnswer?> RenewAsync(LeaderQuestion renewal)
     {
-        if (!TryRenew(lease, out var answer, out var checkpoint))
+        if (!TryRenew(renewal, out var answer, out var checkpoint))
         {
             // It is over and not yet revoked: whoever is told so must not find it alive afterwards. It may turn out
             // that it is not to blame, and counts anew.
             await ExpireAsync(isUrgent: false).ConfigureAwait(false);
-            if (!TryRenew(lease, out answer, out checkpoint))
+            if (!TryRenew(renewal, out answer, out checkpoint))
                 return new LeaderAnswer();
         }
 
         var isCleared = checkpoint.Mark == 0
-            || await ClearCheckpointAsync(lease, checkpoint.Mark, checkpoint.Term).ConfigureAwait(false);
+            || await ClearCheckpointAsync(renewal.Lease, checkpoint.Mark, checkpoint.Term).ConfigureAwait(false);
         return isCleared ? answer : null;
     }
 
@@ -112,14 +114,20 @@ internal sealed class LeaseDuty(GuardedState state, LeaseKeeper keeper, Replica 
     /// <summary>Proposes the checkpoints that are due, so that the next leader, or the same after a restart, does not
     /// begin long leases anew. Nobody waits for them: one that gets lost is taken again after the next interval, and
     /// whoever renews meanwhile goes behind it in the log.</summary>
-    private void TakeCheckpoints()
+    private void TakeCheckpoints(bool extendsLeases)
     {
         lock (checkpointing)
         {
-            IReadOnlyList<(long Id, long LeftSeconds)> due;
+            List<(long Id, long LeftSeconds)> due;
             Term term;
             lock (state.Gate)
-                (due, term) = (keeper.Deadlines.TakeCheckpoints(replica.Now, MaxCheckpoints), keeper.Leads);
+            {
+                keeper.Extensions.IsOn = extendsLeases;
+                due = keeper.Extensions.TakeCheckpoints(replica.Now, MaxCheckpoints);
+                due.AddRange(keeper.Deadlines.TakeCheckpoints(replica.Now, MaxCheckpoints));
+                term = keeper.Leads;
+            }
+
             foreach (var (lease, left) in due)
             {
                 if (replica.ProposeAsLeader(new LeaseCheckpointCommand(lease, left), term) is null)
@@ -189,15 +197,16 @@ internal sealed class LeaseDuty(GuardedState state, LeaseKeeper keeper, Replica 
 
     /// <summary>False: it is over, but it is still there. A null answer: this member does not count. A mark above 0: a
     /// checkpoint is to be taken back before the answer is given.</summary>
-    private bool TryRenew(long lease, out LeaderAnswer? answer, out (int Mark, Term Term) checkpoint)
+    private bool TryRenew(LeaderQuestion renewal, out LeaderAnswer? answer, out (int Mark, Term Term) checkpoint)
     {
+        var lease = renewal.Lease;
         lock (state.Gate)
         {
             answer = null;
             checkpoint = (0, keeper.Leads);
             if (!keeper.IsCounting)
                 return true;
-            answer = Extend(lease);
+            answer = Extend(renewal);
             if (answer is not null)
             {
                 checkpoint.Mark = keeper.Deadlines.Mark(lease);
@@ -210,12 +219,16 @@ internal sealed class LeaseDuty(GuardedState state, LeaseKeeper keeper, Replica 
     }
 
     /// <summary>Null: the lease is unknown or over. The state's lock is held.</summary>
-    private LeaderAnswer? Extend(long lease)
+    private LeaderAnswer? Extend(LeaderQuestion renewal)
     {
+        var lease = renewal.Lease;
         if (!keeper.Deadlines.TryRenew(lease, replica.Now))
             return null;
         keeper.Renewed++;
-        return new LeaderAnswer { TtlSeconds = state.Machine.Mvcc.FindLease(lease)!.TtlSeconds };
+        var ttlSeconds = state.Machine.Mvcc.FindLease(lease)!.TtlSeconds;
+        var (seconds, promisedUntil) = keeper.Extensions.Renew(lease, ttlSeconds, renewal.Flag, replica.Now);
+        keeper.Deadlines.KeepUntil(lease, promisedUntil);
+        return new LeaderAnswer { TtlSeconds = seconds };
     }
 
     /// <summary>Gives a renewed lease its full time in the log again. False: this member leads no more, so the renewal

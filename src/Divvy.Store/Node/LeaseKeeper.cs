@@ -1,6 +1,7 @@
 using Divvy.Consensus.Mvcc;
 using Divvy.Consensus.Mvcc.Leases;
 using Divvy.Consensus.Raft;
+using Divvy.Rpc.Threading;
 using Divvy.Store.Replication;
 
 namespace Divvy.Store.Node;
@@ -17,6 +18,9 @@ internal sealed class LeaseKeeper(GuardedState state, Replica replica, MemberOpt
 
     /// <summary>When each lease ends; empty while this member does not count.</summary>
     public LeaseDeadlines Deadlines { get; } = new(checkpointInterval);
+
+    /// <summary>Which leases last longer than their time to live; empty while this member does not count.</summary>
+    public LeaseExtensions Extensions { get; } = new();
 
     /// <summary>The term that this member leads, as far as it has applied its log; 0: it does not.</summary>
     public Term Leads { get; private set; }
@@ -42,6 +46,7 @@ internal sealed class LeaseKeeper(GuardedState state, Replica replica, MemberOpt
         if (!leadership.IsLeader && IsCounting)
         {
             Deadlines.Restart([], TimeSpan.Zero);
+            Extensions.Clear();
             IsCounting = false;
         }
 
@@ -63,6 +68,12 @@ internal sealed class LeaseKeeper(GuardedState state, Replica replica, MemberOpt
         var extends = options.ExtendsLeases && state.Machine.Membership.Voters.Count > 1;
         var extension = extends ? options.ElectionTimeout : TimeSpan.Zero;
         Deadlines.Restart(state.Machine.Mvcc.Leases, replica.Now + extension);
+        foreach (var lease in state.Machine.Mvcc.Leases)
+        {
+            if (LeaseExtensions.IsExtension(lease.CheckpointSeconds, lease.TtlSeconds))
+                Extensions.Inherit(lease.Id, lease.TtlSeconds, replica.Now + PauseEstimate.ExtendedTtl);
+        }
+
         IsCounting = true;
     }
 
@@ -80,10 +91,13 @@ internal sealed class LeaseKeeper(GuardedState state, Replica replica, MemberOpt
         {
             Revoked++;
             Deadlines.Stop(revoke.Id);
+            Extensions.Forget(revoke.Id);
         }
-        else if (command is LeaseCheckpointCommand { RemainingSeconds: > 0 } checkpoint)
+        else if (command is LeaseCheckpointCommand point && state.Machine.Mvcc.FindLease(point.Id) is { } lease)
         {
-            Deadlines.Marked(checkpoint.Id);
+            Extensions.Applied(lease.Id, point.RemainingSeconds);
+            if (point.RemainingSeconds > 0 && !LeaseExtensions.IsExtension(point.RemainingSeconds, lease.TtlSeconds))
+                Deadlines.Marked(lease.Id);
         }
     }
 }

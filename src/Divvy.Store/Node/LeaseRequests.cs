@@ -34,10 +34,11 @@ internal sealed class LeaseRequests(
     /// <summary>Renews a lease; a time to live of 0 says that there is none. The revision is from before the renewal,
     /// as clients may take it for a time when the lease surely lived.
     /// <exception cref="Rpc.RpcException">Unavailable: no leader could be asked in time.</exception></summary>
-    public async ValueTask<(long Revision, long TtlSeconds)> RenewAsync(long lease, CancellationToken cancellationToken)
+    public async ValueTask<(long Revision, long TtlSeconds)> RenewAsync(
+        long lease, bool mayExtend, CancellationToken cancellationToken)
     {
         var revision = state.Revision;
-        var question = new LeaderQuestion(LeaderQuestionKind.Renew) { Lease = lease };
+        var question = new LeaderQuestion(LeaderQuestionKind.Renew) { Lease = lease, Flag = mayExtend };
         var answer = await leader.AskAsync(question, cancellationToken).ConfigureAwait(false);
         return (revision, answer.TtlSeconds);
     }

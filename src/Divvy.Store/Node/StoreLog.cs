@@ -32,4 +32,13 @@ internal static partial class StoreLog
         "The thread pool has not started a work item for {Seconds} s, so this member no longer leads. Look for"
         + " blocking calls in the application.")]
     public static partial void LogPoolStalled(this ILogger logger, double seconds);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "This machine has far more runnable threads than processors, so the store's leader may pause for seconds."
+        + " Sessions last {Seconds} s meanwhile, and a failed instance is replaced that much later.")]
+    public static partial void LogOversubscribed(this ILogger logger, double seconds);
+
+    [LoggerMessage(LogLevel.Information, "This member no longer extends sessions.")]
+    public static partial void LogNoLongerOversubscribed(this ILogger logger);
 }

@@ -30,6 +30,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
     private readonly LeaderDesk leader;
     private readonly Arrival arrival;
     private readonly RetentionDuty retention;
+    private readonly OverloadWatch overload;
 
     public StoreNode(MemberStart start, MemberOptions options, TimeProvider timeProvider, ILogger logger)
     {
@@ -57,6 +58,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
         DiskReports = new DiskReports(id, State, replica, logger);
         Guests = new GuestRequests(replica);
         Version = new ClusterVersion(id, State, replica, timeProvider);
+        overload = new OverloadWatch(replica, Version, logger);
     }
 
     public StoreIdentity Identity { get; }
@@ -190,7 +192,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
         DiskReports.Poll();
         Version.Poll();
         Watches.Poll();
-        leaseDuty.Poll();
+        leaseDuty.Poll(overload.ExtendsLeases());
         retention.Poll();
         Records.CompactWhenDue();
         Snapshots.WriteWhenDue();

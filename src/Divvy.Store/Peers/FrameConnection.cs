@@ -101,7 +101,9 @@ internal sealed class FrameConnection : IDisposable
     private void Tick(IFrameHandler handler)
     {
         var silence = time.GetElapsedTime(Volatile.Read(ref lastReceived));
-        if (silence >= options.DeadAfter)
+
+        // After a pause of this process, the tick can run before the thread that reads.
+        if (silence >= options.DeadAfter + options.Grace() && !socket.Raw.HasUnreadBytes)
             End($"nothing came from it for {silence.TotalSeconds:0.#} s");
         else
             handler.OnTick();

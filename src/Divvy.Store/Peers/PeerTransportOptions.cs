@@ -45,6 +45,10 @@ public sealed record PeerTransportOptions
     /// <summary>How long a connection can receive nothing before it is reopened. Default: 2 seconds.</summary>
     public TimeSpan DeadAfter { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>Returns how much longer than <see cref="DeadAfter"/> a connection may be silent at the moment.
+    /// </summary>
+    internal Func<TimeSpan> Grace { get; init; } = static () => TimeSpan.Zero;
+
     /// <summary>The total time limit for name lookup, connecting, TLS and the handshake. Default: 5 seconds.</summary>
     public TimeSpan DialTimeout { get; init; } = ClusterInformation.DefaultTimeout;
 

@@ -13,7 +13,7 @@ internal sealed record LeaderQuestion(LeaderQuestionKind Kind)
 
     public NodeId Target { get; init; }
 
-    /// <summary>With the keys of the lease; the new member begins as a learner.</summary>
+    /// <summary>The lease may be extended; with the keys of the lease; the new member begins as a learner.</summary>
     public bool Flag { get; init; }
 
     public MemberRecord? Member { get; init; }

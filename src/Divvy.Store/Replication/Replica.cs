@@ -88,6 +88,9 @@ internal sealed partial class Replica : IPeerReceiver, IUrgentReceiver, IAsyncDi
 
     public bool RunsInline => options.RunsInline;
 
+    /// <inheritdoc cref="ReplicaOptions.Grace"/>
+    public TimeSpan Grace => options.Grace();
+
     public PendingRevocations Revocations { get; } = new();
 
     public IReplicaObserver? Observer => options.Observer;
@@ -134,6 +137,7 @@ internal sealed partial class Replica : IPeerReceiver, IUrgentReceiver, IAsyncDi
     public void Poll()
     {
         var now = Now;
+        var graceTicks = (int)(options.Grace() / options.Tick);
         var done = new Completions();
         Input(() =>
         {
@@ -145,7 +149,7 @@ internal sealed partial class Replica : IPeerReceiver, IUrgentReceiver, IAsyncDi
                 if (ticks < MaxTicksAtOnce)
                 {
                     WatchDisk();
-                    raft.Tick();
+                    raft.Tick(graceTicks);
                 }
 
                 lastTick = ticks < MaxTicksAtOnce ? lastTick + options.Tick : now;

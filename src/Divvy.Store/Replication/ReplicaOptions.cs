@@ -31,6 +31,10 @@ internal sealed record ReplicaOptions
 
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>Returns how much longer than the election timeout this member waits for the others at the moment.
+    /// </summary>
+    public Func<TimeSpan> Grace { get; init; } = static () => TimeSpan.Zero;
+
     /// <summary>The disk of the log; null: there is none.</summary>
     public SyncCounter? Disk { get; init; }
 

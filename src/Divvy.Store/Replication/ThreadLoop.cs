@@ -1,3 +1,5 @@
+using Divvy.Rpc.Threading;
+
 namespace Divvy.Store.Replication;
 
 /// <summary>A loop that is a thread.</summary>
@@ -37,6 +39,7 @@ internal sealed class ThreadLoop : IWorkLoop
 
     private void Run(Func<bool> step, Action<Exception> failed)
     {
+        TimeSlice.Shorten();
         try
         {
             while (!stopping)

@@ -54,7 +54,9 @@ internal sealed class LeaseService(
         {
             while (await requests.ReadAsync(linked.Token).ConfigureAwait(false) is { } request)
             {
-                var (revision, ttl) = await node.Leases.RenewAsync(request.ID, linked.Token).ConfigureAwait(false);
+                // Clients of etcd's API get exactly the time to live that they have asked for.
+                var (revision, ttl) = await node.Leases.RenewAsync(request.ID, callers.IsInternal, linked.Token)
+                    .ConfigureAwait(false);
                 var response = new LeaseKeepAliveResponse { Header = headers.At(revision), ID = request.ID, TTL = ttl };
                 await responses.WriteAsync(response, linked.Token).ConfigureAwait(false);
             }

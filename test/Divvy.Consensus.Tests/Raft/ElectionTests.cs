@@ -14,6 +14,36 @@ public sealed class ElectionTests
     }
 
     [Fact]
+    public void Tick_WithGrace_KeepsASilentLeaderThatMuchLonger()
+    {
+        var cluster = SimulatedCluster.WithLeader(3);
+        cluster.Isolate(1);
+
+        TickWithGrace(cluster, [1, 2, 3], times: 55);
+        cluster[1].Node.Role.ShouldBe(RaftRole.Leader);
+        cluster[2].Node.Leader.ShouldBe(cluster[1].Id);
+
+        TickWithGrace(cluster, [1, 2, 3], times: 45);
+        cluster[1].Node.Role.ShouldNotBe(RaftRole.Leader);
+        cluster.Leader.ShouldNotBeNull();
+    }
+
+    [Fact]
+    public void Tick_WithGrace_StillVotesForAMemberWithoutIt()
+    {
+        var cluster = SimulatedCluster.WithLeader(3);
+        cluster.Isolate(1);
+
+        for (var tick = 0; tick < 25; tick++)
+        {
+            cluster.Tick(2);
+            TickWithGrace(cluster, [3], times: 1);
+        }
+
+        cluster[2].Node.Role.ShouldBe(RaftRole.Leader);
+    }
+
+    [Fact]
     public void Campaign_SingleMember_LeadsOnlyAfterItsVoteIsDurable()
     {
         var cluster = new SimulatedCluster(1);
@@ -142,4 +172,14 @@ public sealed class ElectionTests
         Term = new Term(term),
         Log = last ?? new EntryId(new Term(1), new LogIndex(1)),
     };
+
+    private static void TickWithGrace(SimulatedCluster cluster, ulong[] ids, int times)
+    {
+        for (; times > 0; times--)
+        {
+            foreach (var id in ids)
+                cluster.Act(cluster[id], member => member.Node.Tick(graceTicks: 50));
+            cluster.Settle();
+        }
+    }
 }

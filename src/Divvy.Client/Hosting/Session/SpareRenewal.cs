@@ -71,8 +71,10 @@ internal sealed class SpareRenewal(HostShell shell, IBlockingRenewer renewer, IL
             machine => (machine.Session, machine.TtlMs, machine.DeadlineMs - shell.NowMs));
         if (session.IsNone || ttlMs <= 0 || leftMs <= 0 || shell.NowMs - shell.BeatAtMs > LongestTtls * ttlMs)
             return 500;
+        shell.Pace.NoteDelay((long)MachineLoad.ExpectedPause().TotalMilliseconds, ttlMs, shell.NowMs);
+
         // Heartbeats keep it above that, unless one is late.
-        var spareMs = leftMs - (shell.Pace.IsHurried(shell.NowMs) ? 2 * ttlMs / 3 : ttlMs / 2);
+        var spareMs = leftMs - (shell.Pace.IsHurried(shell.NowMs) ? 3 * ttlMs / 4 : ttlMs / 2);
         var idleMs = shell.NowMs - usedAtMs;
         if (spareMs > 0 && idleMs < KeepOpenMs)
             return Math.Min(spareMs, KeepOpenMs - idleMs);

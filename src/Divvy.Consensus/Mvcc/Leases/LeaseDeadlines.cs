@@ -43,7 +43,9 @@ public sealed class LeaseDeadlines(TimeSpan? checkpointInterval = null)
             var left = lease.CheckpointSeconds > 0 ? lease.CheckpointSeconds : lease.TtlSeconds;
             var entry = Add(
                 lease.Id, TimeSpan.FromSeconds(lease.TtlSeconds), now + TimeSpan.FromSeconds(left), now);
-            entry.Mark = Math.Max(marks.GetValueOrDefault(lease.Id), lease.CheckpointSeconds > 0 ? 1 : 0);
+            // A renewal does not have to clear a checkpoint that is longer than the time to live.
+            var isShortened = lease.CheckpointSeconds > 0 && lease.CheckpointSeconds <= lease.TtlSeconds;
+            entry.Mark = Math.Max(marks.GetValueOrDefault(lease.Id), isShortened ? 1 : 0);
         }
     }
 
@@ -55,6 +57,13 @@ public sealed class LeaseDeadlines(TimeSpan? checkpointInterval = null)
         entry.Deadline = now + entry.Ttl;
         Schedule(entry, now);
         return true;
+    }
+
+    /// <summary>Keeps a lease that was just renewed from ending before a time.</summary>
+    public void KeepUntil(long id, TimeSpan deadline)
+    {
+        if (entries.TryGetValue(id, out var entry) && entry.Deadline < deadline)
+            entry.Deadline = deadline;
     }
 
     /// <summary>Above zero when a checkpoint of the lease was taken since it was last cleared: then the renewal that

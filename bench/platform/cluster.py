@@ -1,10 +1,22 @@
-"""Nodes of the application in this directory, on loopback."""
+"""Nodes of an application that is built from packages, on loopback."""
 import collections, contextlib, http.client, os, pathlib, re, shutil, socket, subprocess, tempfile, threading, time
 
 APP = pathlib.Path(os.environ.get("APP", f"{tempfile.gettempdir()}/divvy-platform/app"))
 KEYS = [f"k{number}" for number in range(60)]
 now = time.monotonic
 taken = set()
+
+
+def build_app(source, feed=None):
+    """Builds an application from the packages in a feed, by default from those of this checkout."""
+    work = APP.with_name(f"{APP.name}-build")
+    for directory in work, APP:
+        shutil.rmtree(directory, ignore_errors=True)
+    if not feed:
+        subprocess.run([source.parents[1] / "eng/pack.sh", feed := work / "feed"], check=True, stdout=subprocess.DEVNULL)
+    return subprocess.run(
+        ["dotnet", "publish", source, "-o", APP, "-v", "quiet", "--artifacts-path", work,
+         f"-p:RestoreAdditionalProjectSources={feed}", f"-p:RestorePackagesPath={work / 'packages'}"]).returncode == 0
 
 
 def free_port():

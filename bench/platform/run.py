@@ -13,26 +13,14 @@ usage: bench/platform/run.py build [FEED]             builds the application fro
 Exits with 1 if a session is lost, an election happens or a call fails. Needs Linux; the last two need nginx, haproxy and openssl.
 APP names the directory of the built application, and LOG one in which the logs are kept.
 """
-import pathlib, shutil, subprocess, sys
+import pathlib, sys
 sys.dont_write_bytecode = True
 import busy, cluster, containers, proxies
 
 HERE = pathlib.Path(__file__).resolve().parent
 
-
-def build(feed=None):
-    work = cluster.APP.with_name(f"{cluster.APP.name}-build")
-    for directory in work, cluster.APP:
-        shutil.rmtree(directory, ignore_errors=True)
-    if not feed:
-        subprocess.run([HERE.parents[1] / "eng/pack.sh", feed := work / "feed"], check=True, stdout=subprocess.DEVNULL)
-    return subprocess.run(
-        ["dotnet", "publish", HERE, "-o", cluster.APP, "-v", "quiet", "--artifacts-path", work,
-         f"-p:RestoreAdditionalProjectSources={feed}", f"-p:RestorePackagesPath={work / 'packages'}"]).returncode == 0
-
-
 ROWS = {
-    "build": build,
+    "build": lambda feed=None: cluster.build_app(HERE, feed),
     "starve": lambda runs=20, *who: busy.in_parallel(busy.starve, int(runs), who or ["follower", "leader", "all", "memberless"]),
     "dead": lambda runs=3, *who: busy.in_parallel(busy.dead, int(runs), who or ["follower", "leader"]),
     "loops": lambda runs=20: busy.loops(int(runs)),

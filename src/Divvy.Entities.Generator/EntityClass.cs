@@ -2,10 +2,11 @@ using Microsoft.CodeAnalysis;
 
 namespace Divvy.Entities.Generator;
 
-/// <summary>An entity class as the compiler sees it.</summary>
+/// <summary>A class of entities or effects as the compiler sees it.</summary>
 internal sealed class EntityClass
 {
-    private const string Library = "Divvy.Entities";
+    public const string Library = "Divvy.Entities";
+
     private const string Suffix = "Async";
 
     private EntityClass(List<INamedTypeSymbol> own, ITypeSymbol? events)
@@ -32,15 +33,17 @@ internal sealed class EntityClass
 
     public List<IMethodSymbol> Methods { get; }
 
+    public bool IsEffect => Is(Own[Own.Count - 1].BaseType, Library, "Effect");
+
     public string Name => GivenName(Type) ?? Type.Name;
 
-    /// <summary>Null: it is not an entity.</summary>
+    /// <summary>Null: it is neither an entity nor an effect.</summary>
     public static EntityClass? Of(INamedTypeSymbol type)
     {
         List<INamedTypeSymbol> own = [];
         for (var current = type; current is not null; current = current.BaseType)
         {
-            if (Is(current, Library, "Entity"))
+            if (Is(current, Library, "Entity", "Effect"))
                 return own.Count == 0 ? null : new(own, current.TypeArguments.ElementAtOrDefault(1));
             own.Add(current);
         }
@@ -92,7 +95,8 @@ internal sealed class EntityClass
         Declarations(method).SelectMany(one => one.GetAttributes())
             .Any(attribute => Is(attribute.AttributeClass, Library, "ReadOnlyAttribute"));
 
-    private static IEnumerable<IMethodSymbol> Declarations(IMethodSymbol method)
+    /// <summary>The method, and those that it overrides.</summary>
+    public static IEnumerable<IMethodSymbol> Declarations(IMethodSymbol method)
     {
         for (var current = method; current is not null; current = current.OverriddenMethod)
             yield return current;

@@ -5,7 +5,8 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Divvy.Entities.Generator;
 
-/// <summary>Generates the typed references and the dispatch of each entity class, and reports its mistakes.</summary>
+/// <summary>Generates the typed references and the dispatch of each class of entities or effects, and reports its
+/// mistakes.</summary>
 [Generator(LanguageNames.CSharp)]
 public sealed class EntityGenerator : IIncrementalGenerator
 {

@@ -8,7 +8,7 @@ internal static class EntityRules
     private const int MaxNameLength = 100;
 
     private static readonly DiagnosticDescriptor unsupportedClass =
-        Rule("DIVVY001", "The class cannot be an entity", "'{0}' cannot be an entity, because it {1}");
+        Rule("DIVVY001", "The class cannot be an entity or effect", "'{0}' cannot be {1}");
 
     private static readonly DiagnosticDescriptor unsupportedMethod =
         Rule("DIVVY002", "The method cannot be called remotely", "'{0}' {1}; change it, or make it private");
@@ -26,11 +26,15 @@ internal static class EntityRules
             + " TurnId as its idempotency key, or reveal the change in a later turn",
         DiagnosticSeverity.Warning);
 
+    private static readonly DiagnosticDescriptor invalidFailures =
+        Rule("DIVVY008", "The retry policy or declared exception is invalid", "'{0}' {1}");
+
     public static IEnumerable<Diagnostic> Check(EntityClass entity, StateUse uses)
     {
         var type = entity.Type;
+        var kind = entity.IsEffect ? "an effect" : "an entity";
         if (ProblemOf(type) is { } problem)
-            yield return Report(unsupportedClass, type, problem);
+            yield return Report(unsupportedClass, type, $"{kind}, because it {problem}");
         if (!IsName(entity.Name))
             yield return Report(invalidName, type, NameRule);
         foreach (var method in entity.Methods)
@@ -39,8 +43,12 @@ internal static class EntityRules
                 yield return Report(unsupportedMethod, method, wrong);
             if (NameProblemOf(entity, method) is { } clash)
                 yield return Report(invalidName, method, clash);
+            foreach (var mistake in new FailureDeclaration(entity, method).Problems)
+                yield return Report(invalidFailures, method, mistake);
         }
 
+        if (entity.IsEffect)
+            yield break;
         foreach (var method in entity.Own.SelectMany(own => own.GetMembers()).OfType<IMethodSymbol>())
         {
             if (uses.FindFlushAfterChange(method) is { } flush)
@@ -89,11 +97,11 @@ internal static class EntityRules
             : null;
     }
 
-    private static bool IsUnserializable(ITypeSymbol? type) => type is not null
+    public static bool IsUnserializable(ITypeSymbol? type) => type is not null
         && (type.IsRefLikeType || type.TypeKind is TypeKind.Delegate or TypeKind.Pointer or TypeKind.FunctionPointer
             || EntityClass.IsTask(type) || EntityClass.IsToken(type) || EntityClass.Is(type, "System.IO", "Stream")
             || EntityClass.Is(type, "System.Collections.Generic", "IAsyncEnumerable")
-            || EntityClass.Is(type, "Divvy.Entities", "EntityRef", "EntitySender"));
+            || EntityClass.Is(type, "Divvy.Entities", "EntityRef", "EntitySender", "EffectSender", "PendingEffect"));
 
     private static string? NameProblemOf(EntityClass entity, IMethodSymbol method)
     {
@@ -103,7 +111,7 @@ internal static class EntityRules
         if (entity.Events is not null && stem == EntitySource.ReadEvents)
             return "has the name of the generated method that subscribes to events";
         return entity.Methods.Count(other => EntityClass.NameOf(other) == name || EntityClass.StemOf(other) == stem) > 1
-            ? "has the name of another method: the methods of an entity cannot be overloaded"
+            ? "has the name of another method: the methods of an entity or effect cannot be overloaded"
             : null;
     }
 
@@ -117,7 +125,7 @@ internal static class EntityRules
     private static Diagnostic Report(DiagnosticDescriptor rule, ISymbol symbol, string detail = "") =>
         Diagnostic.Create(rule, symbol.Locations.FirstOrDefault(one => one.IsInSource), symbol.Name, detail);
 
-    private static DiagnosticDescriptor Rule(
+    public static DiagnosticDescriptor Rule(
         string id, string title, string message, DiagnosticSeverity severity = DiagnosticSeverity.Error) =>
         new(id, title, message, "Divvy", severity, isEnabledByDefault: true);
 }

@@ -76,6 +76,24 @@ public abstract class Entity
     /// <summary>Cancels a timer, even if it is due and waits for its turn. An unknown name has no effect.</summary>
     protected void CancelTimer(string name) => Turn.Changes.CancelTimer(CheckName(name));
 
+    /// <summary>Starts an effect: <c>Run&lt;Payments&gt;().Charge(total).Then(Paid, Declined)</c>. It is stored with
+    /// this turn, and runs after the commit and outside of any turn, until it succeeds or its retries end.</summary>
+    protected EffectSender<T> Run<T>()
+        where T : Effect
+    {
+        var turn = Turn;
+        var name = EffectType.Of<T>().Name;
+        return turn.Context.Effects.TryGetValue(name, out var hosted)
+            ? turn.Changes.BeginEffect<T>(turn, hosted.Options.IsOrdered)
+            : throw new InvalidOperationException($"{name} is not hosted: call AddEffect<{typeof(T).Name}>().");
+    }
+
+    /// <summary>Cancels an effect of this entity: its token is cancelled, and it is not retried. Its failure handler
+    /// then runs with <see cref="FinalFailure.IsCancelled"/>. If it has succeeded all the same, its result handler runs
+    /// instead. An effect that has ended is not affected.</summary>
+    /// <param name="id">The <see cref="PendingEffect{TResult}.Id"/>.</param>
+    protected void CancelEffect(Guid id) => Turn.Changes.CancelEffect(id);
+
     /// <summary>Waits until the earlier turns are stored. It does not store this turn, whose changes are lost if the
     /// method fails or its process crashes. So call it before any change, and use <see cref="TurnId"/> where another
     /// system needs a stable reference. Replies, messages, events and calls to entities wait by themselves.</summary>

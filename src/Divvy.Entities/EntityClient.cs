@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using Divvy.Entities.Protocol;
+using Divvy.Records;
 
 namespace Divvy.Entities;
 
@@ -43,5 +45,27 @@ public sealed class EntityClient
             from = page.Next;
         }
         while (from.Length > 0);
+    }
+
+    /// <summary>Gets how far a projection has copied the existing entities.</summary>
+    /// <exception cref="EntityException">There is no such projection, or an owner did not respond.</exception>
+    public Task<ProjectionStatus> GetProjectionStatusAsync(
+        string name, CancellationToken cancellationToken = default) =>
+        AskAboutProjectionAsync(new() { Projection = name }, cancellationToken);
+
+    /// <summary>Has a projection copy all entities again, for example after its mapping has changed. It begins within
+    /// ten seconds, and the target stays usable meanwhile.</summary>
+    /// <exception cref="EntityException">There is no such projection, or an owner did not respond.</exception>
+    public Task RebuildProjectionAsync(string name, CancellationToken cancellationToken = default) =>
+        AskAboutProjectionAsync(new() { Projection = name, Rebuild = true }, cancellationToken);
+
+    private async Task<ProjectionStatus> AskAboutProjectionAsync(
+        FillOperation operation, CancellationToken cancellation)
+    {
+        var reply = await Transport.SendAsync(FillRecord.Key, new() { Fill = operation }, cancellation)
+            .ConfigureAwait(false);
+        return reply.IsDone
+            ? new(reply.Fill.Progress, reply.Fill.IsFilled)
+            : throw new EntityException($"The projection {operation.Projection}: {reply.Cause}", reply, false);
     }
 }

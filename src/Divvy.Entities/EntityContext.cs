@@ -3,6 +3,7 @@ using Divvy.Client.Calls;
 using Divvy.Client.Framing;
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
+using Divvy.Records;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Entities;
@@ -10,6 +11,9 @@ namespace Divvy.Entities;
 /// <summary>What the entities of one namespace share in this instance. Thread-safe.</summary>
 internal sealed class EntityContext
 {
+    /// <summary>For the addresses, the last error and the final failure that are stored with a message.</summary>
+    private const int MessageReserve = 10 * 1024;
+
     private long idleBytes;
 
     public required EntityOptions Options { get; init; }
@@ -22,12 +26,24 @@ internal sealed class EntityContext
 
     public required IReadOnlyList<EntityJob> Jobs { get; init; }
 
+    /// <summary>The classes of effects, by name.</summary>
+    public IReadOnlyDictionary<string, HostedEffect> Effects { get; init; } = new Dictionary<string, HostedEffect>();
+
+    public IReadOnlyList<HostedProjection> Projections { get; init; } = [];
+
+    /// <summary>Null: the application is not under test.</summary>
+    public IEffectInterceptor? EffectInterceptor { get; init; }
+
     public required IServiceProvider Services { get; init; }
 
     /// <summary>The clock of timers, which a test can replace. Timeouts use the transport's.</summary>
     public required TimeProvider Dates { get; init; }
 
     public required Func<bool> HasSession { get; init; }
+
+    /// <summary>Returns the cluster of the host's session, which the router may not know yet; null: it has no
+    /// identifier.</summary>
+    public required Func<string?> Cluster { get; init; }
 
     /// <summary>Returns the number above which events are numbered since the last restore; 0: there was none.</summary>
     public Func<long> EventFloor { get; init; } = static () => 0;
@@ -44,9 +60,23 @@ internal sealed class EntityContext
 
     public IShardCallSerializer Serializer => Transport.Serializer;
 
+    /// <summary>The size limit of a message's arguments. What is stored must also be deliverable, and parkable.
+    /// </summary>
+    public int MaxPayloadBytes => MaxMessageBytes - Math.Min(MessageReserve, MaxMessageBytes / 2);
+
+    /// <summary>The size limit of a stored message.</summary>
+    public int MaxMessageBytes => Math.Min(Store.MaxValueBytes, Transport.MaxMessageBytes);
+
+    /// <summary>The size limit of a declared exception's data, which is stored in receipts and with failures.</summary>
+    public int MaxExceptionBytes => MaxMessageBytes / 8;
+
     public DateTimeOffset Now => Dates.GetUtcNow();
 
     public long NowMs => Now.ToUnixTimeMilliseconds();
+
+    /// <summary>Whether the message for a handler can be stored. It may use half of the reserve, so that a failure
+    /// fits beside arguments of the largest size.</summary>
+    public bool CanStore(Message message) => message.CalculateSize() <= (MaxPayloadBytes + MaxMessageBytes) / 2;
 
     /// <summary>Counts the memory of entities' objects, and returns the sum.</summary>
     public long AddIdleBytes(long change) => Interlocked.Add(ref idleBytes, change);

@@ -4,7 +4,7 @@ using Divvy.Records;
 
 namespace Divvy.Entities;
 
-/// <summary>Collects the arguments of a call or message. Only generated code uses it.</summary>
+/// <summary>Collects the arguments of a call, message or effect. Only generated code uses it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct EntityInvocation
 {
@@ -23,9 +23,12 @@ public readonly struct EntityInvocation
     public static EntityInvocation Of<T>(EntitySender<T> entity, string method)
         where T : Entity => new(entity.Serializer, method);
 
+    public static EntityInvocation Of<T>(EffectSender<T> effect, string method)
+        where T : Effect => new(effect.Serializer, EffectNames.Qualify(EffectType.Of<T>().Name, method));
+
     public EntityInvocation With<TArgument>(TArgument argument)
     {
-        invocation.Arguments.Add(serializer.ToBytes(argument));
+        invocation.Arguments.Add(serializer.ToArgument(argument));
         invocation.DefaultArguments = 0;
         return this;
     }
@@ -34,7 +37,7 @@ public readonly struct EntityInvocation
     public EntityInvocation WithOptional<TArgument>(TArgument argument, TArgument defaultValue)
     {
         var isDefault = EqualityComparer<TArgument>.Default.Equals(argument, defaultValue);
-        invocation.Arguments.Add(serializer.ToBytes(argument));
+        invocation.Arguments.Add(serializer.ToArgument(argument));
         invocation.DefaultArguments = isDefault ? invocation.DefaultArguments + 1 : 0;
         return this;
     }
@@ -42,11 +45,14 @@ public readonly struct EntityInvocation
     public void Send<T>(EntitySender<T> entity)
         where T : Entity => entity.Add(invocation);
 
+    public PendingEffect<TResult> Run<T, TResult>(EffectSender<T> effect)
+        where T : Effect => effect.Add<TResult>(invocation);
+
     public async Task CallAsync<T>(EntityRef<T> entity, bool isReadOnly, CancellationToken cancellationToken)
         where T : Entity
     {
         var call = CallOf(entity, isReadOnly);
-        ThrowIfFailed(call, await SendAsync(call, cancellationToken).ConfigureAwait(false));
+        ThrowIfFailed<T>(call, await SendAsync(call, cancellationToken).ConfigureAwait(false));
     }
 
     public async Task<TResult> QueryAsync<T, TResult>(
@@ -55,7 +61,7 @@ public readonly struct EntityInvocation
     {
         var call = CallOf(entity, isReadOnly);
         var reply = await SendAsync(call, cancellationToken).ConfigureAwait(false);
-        ThrowIfFailed(call, reply);
+        ThrowIfFailed<T>(call, reply);
         try
         {
             return reply.HasResult
@@ -82,10 +88,14 @@ public readonly struct EntityInvocation
             : call.Transport.CallAsync(call, cancellation);
     }
 
-    private static void ThrowIfFailed(OutgoingCall call, EntityReply reply)
+    private void ThrowIfFailed<T>(OutgoingCall call, EntityReply reply)
+        where T : Entity
     {
-        if (!reply.IsDone)
-            throw new EntityException($"{call}: {reply.Cause}", reply, reply.MayHaveRun);
+        if (reply.IsDone)
+            return;
+        var method = EntityType.Of<T>().Methods.GetValueOrDefault(invocation.Method);
+        var declared = method?.Failures.Read(reply, serializer);
+        throw declared ?? new EntityException($"{call}: {reply.Cause}", reply, reply.MayHaveRun);
     }
 
     private OutgoingCall CallOf<T>(EntityRef<T> entity, bool isReadOnly)

@@ -19,7 +19,12 @@ public sealed class EntityMethod(string name, bool isReadOnly, Func<Entity, Enti
     /// <summary>Null: it has no attributes about authorization.</summary>
     public MethodInfo? Declaration { get; init; }
 
-    internal string Name => name;
+    /// <summary>Its name in the source code.</summary>
+    public string DeclaredName { get; init; } = name;
+
+    public FailurePolicy Failures { get; init; } = FailurePolicy.None;
+
+    internal string Name { get; } = name;
 
     internal bool IsReadOnly => isReadOnly;
 

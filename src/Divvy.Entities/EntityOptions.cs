@@ -17,12 +17,12 @@ public sealed class EntityOptions
     /// <summary>How many turns may wait for one entity. Further calls are rejected. Default: 1,024.</summary>
     public int MaxQueuedTurns { get; set; } = 1024;
 
-    /// <summary>How many undelivered messages an entity may have before its sending turns fail. Default: 4,096.
-    /// </summary>
+    /// <summary>How many undelivered messages, and how many unfinished effects, an entity may have before the turns
+    /// that add more fail. Default: 4,096.</summary>
     public int MaxOutbox { get; set; } = 4096;
 
-    /// <summary>How often a failing message or timer is tried before it is parked. The delay doubles from one second to
-    /// one minute. Default: 10.</summary>
+    /// <summary>How often a failing message or timer is tried if its method has no retry policy. The delay doubles from
+    /// one second to one minute. Default: 10.</summary>
     public int MaxAttempts { get; set; } = 10;
 
     /// <summary>How long an idempotency key is remembered. At most 30 days. Default: one hour.</summary>

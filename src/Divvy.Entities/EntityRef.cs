@@ -1,3 +1,5 @@
+using Divvy.Entities.Protocol;
+
 namespace Divvy.Entities;
 
 /// <summary>A reference to an entity. It has an asynchronous method for each public method of <typeparamref name="T"/>,
@@ -21,6 +23,18 @@ public sealed class EntityRef<T>
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
         return new(Transport, Key, key);
+    }
+
+    /// <summary>Waits until all projections of the class have the changes that this entity has made so far. Call it
+    /// between a write and a query that must show it.</summary>
+    /// <exception cref="EntityException">A projection has not caught up within
+    /// <see cref="EntityOptions.TurnTimeout"/>. The write stays, and is projected later.</exception>
+    public async Task WaitForProjectionsAsync(CancellationToken cancellationToken = default)
+    {
+        var request = new EntityRequest { Type = EntityType.Of<T>().Name, AwaitProjections = true };
+        var reply = await Transport.SendAsync(Key, request, cancellationToken).ConfigureAwait(false);
+        if (!reply.IsDone)
+            throw new EntityException($"{this}: {reply.Cause}", reply, mayHaveRun: true);
     }
 
     public override string ToString() => $"{EntityType.Of<T>().Name}/{Key}";

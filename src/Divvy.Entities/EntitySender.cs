@@ -8,21 +8,40 @@ namespace Divvy.Entities;
 public sealed class EntitySender<T>
     where T : Entity
 {
-    internal EntitySender(IShardCallSerializer serializer, Action<Invocation> add) =>
-        (Serializer, Add) = (serializer, add);
+    private readonly Action<Message> add;
+    private readonly Handler? onFailure;
+
+    internal EntitySender(IShardCallSerializer serializer, Action<Message> add, Handler? onFailure = null)
+    {
+        Serializer = serializer;
+        this.add = add;
+        this.onFailure = onFailure;
+    }
 
     internal IShardCallSerializer Serializer { get; }
 
-    internal Action<Invocation> Add { get; }
+    /// <summary>Has a method of the sending entity handle the final failure, which is otherwise parked:
+    /// <c>Send&lt;Account&gt;(to).OnFailure(Refund).Deposit(amount)</c>.</summary>
+    /// <param name="handler">A public method. It can take a <see cref="FinalFailure"/>, and after that the first
+    /// arguments of the method that has failed.</param>
+    /// <exception cref="InvalidOperationException">It is not called in a turn.</exception>
+    public EntitySender<T> OnFailure(Delegate handler)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        var turn = EntityTurn.Current ?? throw new InvalidOperationException("Only an entity can handle a failure.");
+        return new(Serializer, add, turn.HandlerOf(handler));
+    }
 
     /// <summary>What a function calls on a sender.</summary>
     /// <exception cref="InvalidOperationException">It does not call exactly one method.</exception>
     internal static Invocation Capture(IShardCallSerializer serializer, Action<EntitySender<T>> choose)
     {
-        List<Invocation> chosen = [];
+        List<Message> chosen = [];
         choose(new(serializer, chosen.Add));
         return chosen is [var only]
-            ? only
+            ? only.Invocation
             : throw new InvalidOperationException($"The function must call exactly one method of {typeof(T).Name}.");
     }
+
+    internal void Add(Invocation invocation) => add(new() { Invocation = invocation, OnFailure = onFailure });
 }

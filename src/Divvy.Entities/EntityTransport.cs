@@ -27,6 +27,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     private volatile bool isDisposed;
     private long sequence;
     private Task? greeting;
+    private volatile OwnerCount? owners;
 
     public string Namespace => calls.Router.Namespace;
 
@@ -55,6 +56,19 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     {
         var left = Math.Min(MaxBatchBytes, MaxMessageBytes / 2);
         return [.. items.Take(MaxBatch).TakeWhile((one, index) => (left -= sizeOf(one)) >= 0 || index == 0)];
+    }
+
+    /// <summary>How many instances own shards of the namespace, as far as this process knows.</summary>
+    public int CountOwners()
+    {
+        var table = calls.Router.Table;
+        if (owners is not { } counted || !ReferenceEquals(counted.Table, table))
+        {
+            counted = new(table, table.Entries.Select(entry => entry.Address).OfType<object>().Distinct().Count());
+            owners = counted;
+        }
+
+        return counted.Count;
     }
 
     /// <summary>A number that is higher than all earlier ones of this process.</summary>
@@ -264,4 +278,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
             return new(EntityReply.Failed(Outcome.Unavailable, error)) { Protocol = EntityRequest.CurrentProtocol };
         }
     }
+
+    /// <summary>The number of owners in a routing table.</summary>
+    private sealed record OwnerCount(object Table, int Count);
 }

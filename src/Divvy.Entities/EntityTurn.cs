@@ -1,5 +1,4 @@
 using System.Text;
-using Divvy.Client.Calls;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
@@ -103,35 +102,13 @@ public sealed class EntityTurn
         ? throw new InvalidOperationException($"{this} is marked [ReadOnly], so it must not change anything.")
         : changes ?? LazyInitializer.EnsureInitialized(ref changes, NewChanges);
 
-    public T Argument<T>(int index, string name)
-    {
-        try
-        {
-            if (index >= Source.Invocation.Arguments.Count)
-                throw new InvalidDataException("It is missing. Give a parameter that you add a default value.");
-            var bytes = Source.Invocation.Arguments[index].Span;
-            var value = Context.Serializer.Read<T>(bytes);
-            return (Context.Serializer as JsonCallSerializer)?.FindUnknownMember<T>(bytes) is { } member
-                ? throw new InvalidDataException($"The owner's version does not know its member '{member}'.")
-                : value;
-        }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
-        {
-            throw Failure(Outcome.Unreadable, $"The argument '{name}' cannot be read. {failure.Message}");
-        }
-    }
+    public T Argument<T>(int index, string name) => Context.Serializer.ReadArgument<T>(Source.Invocation, index, name);
 
     public T Argument<T>(int index, string name, T otherwise) =>
         index < Source.Invocation.Arguments.Count ? Argument<T>(index, name) : otherwise;
 
     /// <summary>Resolves a parameter that is marked <c>[FromServices]</c> or <c>[FromKeyedServices]</c>.</summary>
-    public T Service<T>(object? key, bool isRequired)
-    {
-        var service = key is null ? Services.GetService(typeof(T)) : Services.GetKeyedService(typeof(T), key);
-        return service is not null || !isRequired
-            ? (T)service!
-            : throw new InvalidOperationException($"No service of type {typeof(T)} is registered for {this}.");
-    }
+    public T Service<T>(object? key, bool isRequired) => Services.Resolve<T>(key, isRequired, this);
 
     public void Return<T>(T value) => Result = Context.Serializer.ToBytes(value);
 
@@ -147,6 +124,23 @@ public sealed class EntityTurn
     internal StateKey KeyOf(string kind, string rest = "") => new(Key, ValueNames.Of(Type, kind, rest));
 
     internal Guid NewId() => DerivedIds.Of(Id, Interlocked.Increment(ref createdIds));
+
+    /// <summary>Names the method of this entity that a delegate refers to.</summary>
+    /// <exception cref="ArgumentException">It is not such a method.</exception>
+    internal Handler HandlerOf(Delegate handler)
+    {
+        var name = handler.Method.Name;
+        var method = Hosted!.Type.Methods.Values.FirstOrDefault(one => one.DeclaredName == name);
+        if (handler.Target != entity || method is not { IsReadOnly: false })
+        {
+            throw new ArgumentException(
+                $"A handler runs in a later turn, so it must be a public method of {Type} that is not read-only."
+                    + " It cannot be a lambda.",
+                nameof(handler));
+        }
+
+        return new() { Method = method.Name, ArgumentCount = method.ArgumentCount.GetValueOrDefault() };
+    }
 
     /// <summary>Loads what earlier runs of the turn have called.</summary>
     internal void Resume(scoped in ShardView view)

@@ -24,10 +24,12 @@ public sealed class EntityType
     {
         if (Known<T>.Type is null)
             RuntimeHelpers.RunModuleConstructor(typeof(T).Module.ModuleHandle);
-        return Known<T>.Type ?? throw new InvalidOperationException(
-            $"No code was generated for {typeof(T)}. It must not be abstract, and its project must reference the"
-                + " package Divvy.Entities or Divvy.Sdk.");
+        return Known<T>.Type ?? throw NotGenerated(typeof(T));
     }
+
+    internal static InvalidOperationException NotGenerated(Type type) => new(
+        $"No code was generated for {type}. It must not be abstract, and its project must reference the"
+            + " package Divvy.Entities or Divvy.Sdk.");
 
     internal static Address AddressOf<T>(string key)
         where T : Entity => new() { Type = Of<T>().Name, Key = CheckKey(key) };

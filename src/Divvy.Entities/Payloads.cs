@@ -1,5 +1,7 @@
 using Divvy.Client.Calls;
 using Divvy.Client.Framing;
+using Divvy.Entities.Protocol;
+using Divvy.Records;
 using Google.Protobuf;
 
 namespace Divvy.Entities;
@@ -12,5 +14,32 @@ internal static class Payloads
         using var scratch = Scratch.Rent();
         serializer.Write(scratch, value);
         return ByteString.CopyFrom(scratch.Written);
+    }
+
+    public static ByteString ToArgument<T>(this IShardCallSerializer serializer, T value) =>
+        typeof(T) == typeof(FinalFailure) && value is FinalFailure failure
+            ? failure.ToBytes()
+            : serializer.ToBytes(value);
+
+    /// <exception cref="EntityException">The argument is missing, or this version cannot read all of it.</exception>
+    public static T ReadArgument<T>(this IShardCallSerializer serializer, Invocation invocation, int index, string name)
+    {
+        try
+        {
+            if (index >= invocation.Arguments.Count)
+                throw new InvalidDataException("It is missing. Give a parameter that you add a default value.");
+            var bytes = invocation.Arguments[index].Span;
+            if (typeof(T) == typeof(FinalFailure))
+                return (T)(object)FinalFailure.FromBytes(bytes);
+            var value = serializer.Read<T>(bytes);
+            return (serializer as JsonCallSerializer)?.FindUnknownMember<T>(bytes) is { } member
+                ? throw new InvalidDataException($"The owner's version does not know its member '{member}'.")
+                : value;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            var error = $"The argument '{name}' cannot be read. {failure.Message}";
+            throw new EntityException(error, EntityReply.Failed(Outcome.Unreadable, error), mayHaveRun: false);
+        }
     }
 }

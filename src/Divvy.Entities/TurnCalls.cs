@@ -87,6 +87,13 @@ internal sealed class TurnCalls : JournaledCalls
             turn.Changes.Set(identity.EpochName(turn.Type), new(Encoding.UTF8.GetBytes(identity.Id), 0));
     }
 
+    /// <summary>The turn has failed, and will never run again.</summary>
+    public void Abandon()
+    {
+        if (PageCount > 0)
+            turn.Changes.Set(stored.PageAt(0).Name, null);
+    }
+
     /// <summary>Call it when the turn's changes are durable.</summary>
     public void DeleteLaterPages() => stored.DeleteLaterPages(turn.Shard, PageCount);
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text;
 using Divvy.Client.Storage;
 using Divvy.Entities.Journals;
 using Divvy.Entities.Protocol;
@@ -11,27 +12,28 @@ namespace Divvy.Entities;
 /// docs/design/entities.md). Thread-safe.</summary>
 internal sealed class TurnChanges(EntityContext context, string type, string key)
 {
-    /// <summary>For the addresses and the last error that are stored with a message.</summary>
-    private const int Reserve = 10 * 1024;
-
     /// <summary>Positions follow the clock, so a later one is higher even after this counter has expired.</summary>
     private static readonly TimeSpan positionLasts = TimeSpan.FromDays(1);
 
     private readonly Lock gate = new();
     private readonly Dictionary<string, StoredValue?> values = [];
     private List<Envelope>? messages;
+    private StagedEffects? effects;
     private List<ByteString>? events;
     private List<string>? replacedTimers;
     private int unfinished;
 
-    public bool IsEmpty => values.Count == 0 && messages is null && events is null;
+    public bool IsEmpty => values.Count == 0 && messages is null && events is null && effects is null;
 
     public bool HasMessages => messages is not null;
 
-    /// <summary>The method has sent a message, published an event, or set or cancelled a timer.</summary>
-    public bool HasOwnChanges => messages is not null || events is not null || replacedTimers is not null;
+    public bool HasEffects => effects?.HasNew == true;
 
-    /// <summary>A <c>Send</c> or <c>Schedule</c> was not followed by a method.</summary>
+    /// <summary>The method has sent a message, published an event, or started or cancelled a timer or effect.</summary>
+    public bool HasOwnChanges =>
+        messages is not null || events is not null || replacedTimers is not null || effects is not null;
+
+    /// <summary>A <c>Send</c>, <c>Schedule</c> or <c>Run</c> was not followed by a method.</summary>
     public bool IsUnfinished => Volatile.Read(ref unfinished) > 0;
 
     /// <summary>The state right after it was cleared.</summary>
@@ -44,15 +46,33 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
         where T : Entity
     {
         Interlocked.Increment(ref unfinished);
-        return new(context.Serializer, invocation =>
+        return new(context.Serializer, message =>
         {
-            // It throws if the sender was kept for a later turn.
-            if (EntityTurn.Current is not { IsRunning: true } turn || turn.Changes != this)
-                throw new InvalidOperationException("The turn that called Send or Schedule has ended.");
-            CheckSize(invocation.CalculateSize());
-            add(new() { Invocation = invocation, Trace = Activity.Current?.Id ?? "" });
-            Interlocked.Decrement(ref unfinished);
+            Finish(message);
+            add(message);
         });
+    }
+
+    public EffectSender<T> BeginEffect<T>(EntityTurn turn, bool isOrdered)
+        where T : Effect
+    {
+        Interlocked.Increment(ref unfinished);
+        return new(turn, message =>
+        {
+            Finish(message);
+            // It is not derived from the turn's, which repeats if an idempotency key is used again after its retention.
+            var random = context.Transport.Random;
+            var id = DerivedIds.Of(Encoding.UTF8.GetBytes($"{turn.Id}/{random.NextInt64()}/{random.NextInt64()}"));
+            message.Effect = new() { Id = $"{id:N}", IsOrdered = isOrdered };
+            lock (gate)
+                (effects ??= new(type, key)).Add(message);
+        });
+    }
+
+    public void CancelEffect(Guid id)
+    {
+        lock (gate)
+            (effects ??= new(type, key)).Cancel(id);
     }
 
     public void Send(Envelope envelope)
@@ -103,8 +123,9 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     {
         lock (gate)
         {
-            if (messages is not null)
-                NumberMessages(messages, Last(ValueNames.Outbox));
+            if (messages is not null || HasEffects)
+                NumberMessages(Last(ValueNames.Outbox));
+            effects?.WriteTo(transaction, Set);
             if (events is not null)
                 EventLog.Append(context, transaction, new() { Type = type, Key = key }, events, Set);
             replacedTimers?.ForEach(name => DeleteJournalOfTimer(name, transaction));
@@ -124,15 +145,26 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
         long Last(string kind) => CountOf(transaction.Find(new(key, ValueNames.Of(type, ValueNames.Last, kind))));
     }
 
-    /// <summary>What is stored must also be deliverable, and parkable.</summary>
+    /// <summary>The method of a <c>Send</c>, <c>Schedule</c> or <c>Run</c> has been chosen.</summary>
+    private void Finish(Message message)
+    {
+        // It throws if the sender was kept for a later turn.
+        if (EntityTurn.Current is not { IsRunning: true } turn || turn.Changes != this)
+            throw new InvalidOperationException("The turn that called Send, Schedule or Run has ended.");
+        CheckSize(message.Invocation.CalculateSize());
+        message.Trace = Activity.Current?.Id ?? "";
+        Interlocked.Decrement(ref unfinished);
+    }
+
     private void CheckSize(int bytes)
     {
-        var limit = Math.Min(context.Store.MaxValueBytes, context.Transport.MaxMessageBytes);
-        if (bytes > (limit -= Math.Min(Reserve, limit / 2)))
+        var limit = context.MaxPayloadBytes;
+        if (bytes > limit)
         {
             throw new ShardStoreException(
                 ShardStoreFailure.TooLarge,
-                $"A message, timer or event has {bytes} bytes. MaxValueBytes and MaxMessageBytes allow {limit}.");
+                $"A message, timer, effect or event has {bytes} bytes."
+                    + $" MaxValueBytes and MaxMessageBytes allow {limit}.");
         }
     }
 
@@ -145,15 +177,17 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
         transaction.Remove(new StoredJournal(key, identity.JournalName(type)).PageAt(0));
     }
 
-    private void NumberMessages(List<Envelope> envelopes, long last)
+    private void NumberMessages(long last)
     {
         last = Math.Max(last, context.Now.UtcTicks);
-        foreach (var envelope in envelopes)
+        foreach (var envelope in messages ?? [])
         {
             var position = envelope.Message.Position = ValueNames.Position(++last);
             Set(ValueNames.Outbox, $"{envelope.Receiver.Digest}/{position}", envelope, Bookkeeping.ExpiryOf(0));
         }
 
+        foreach (var effect in effects?.Added ?? [])
+            effect.Position = ValueNames.Position(++last);
         Set(ValueNames.Last, ValueNames.Outbox, new Counter { Value = last }, context.ExpiryAfter(positionLasts, key));
     }
 }

@@ -11,6 +11,8 @@ namespace Divvy.PostgreSql;
 /// <summary>Finds the database that the application means.</summary>
 internal sealed class PostgreSqlEngineFactory : IStateEngineFactory
 {
+    private const string StoreName = "ShardStore";
+
     IStateEngine IStateEngineFactory.Create(IServiceProvider services, ShardStoreOptions options) =>
         Create(services, options.ConnectionString, options.Schema);
 
@@ -19,16 +21,24 @@ internal sealed class PostgreSqlEngineFactory : IStateEngineFactory
     {
         var logger = services.GetService<ILogger<ShardStore>>()?.Escaped() ?? (ILogger)NullLogger.Instance;
         var statements = new Statements(schema);
+        var source = FindSource(services, connection) ?? throw new InvalidOperationException(
+            "AddPostgreSqlShardStore has no database: pass a connection string, set Divvy:Store:ConnectionString,"
+                + " or register an NpgsqlDataSource.");
+        return new(new Database(source), statements, logger);
+    }
+
+    /// <summary>Finds a database by its connection string, or by the name of one or of a keyed data source. Without
+    /// either it is the application's data source, or null if that has none.</summary>
+    /// <exception cref="InvalidOperationException">The connection string is missing or invalid.</exception>
+    public static IPrimarySource? FindSource(IServiceProvider services, string? connection, string owner = StoreName)
+    {
         connection = connection?.Trim();
-        var shared = string.IsNullOrEmpty(connection)
-            ? services.GetService<NpgsqlDataSource>() ?? throw new InvalidOperationException(
-                "AddPostgreSqlShardStore has no database: pass a connection string, set Divvy:Store:ConnectionString,"
-                    + " or register an NpgsqlDataSource.")
-            : services.GetKeyedService<NpgsqlDataSource>(connection);
-        if (shared is not null)
-            return new(new Database(new SharedSource(shared)), statements, logger);
-        var text = services.GetService<IConfiguration>()?.GetConnectionString(connection!) ?? connection!;
-        return new(Connect(text), statements, logger);
+        if (string.IsNullOrEmpty(connection))
+            return services.GetService<NpgsqlDataSource>() is { } only ? new SharedSource(only) : null;
+        if (services.GetKeyedService<NpgsqlDataSource>(connection) is { } keyed)
+            return new SharedSource(keyed);
+        var text = services.GetService<IConfiguration>()?.GetConnectionString(connection) ?? connection;
+        return new OwnSource(Parse(text, owner));
     }
 
     /// <exception cref="InvalidOperationException">The connection string is invalid.</exception>
@@ -36,13 +46,13 @@ internal sealed class PostgreSqlEngineFactory : IStateEngineFactory
 
     /// <summary>Takes Npgsql's form, and the URLs and <c>key=value</c> strings of libpq. No message repeats the text,
     /// which can contain a password.</summary>
-    internal static NpgsqlConnectionStringBuilder Parse(string text)
+    internal static NpgsqlConnectionStringBuilder Parse(string text, string owner = StoreName)
     {
         if (!LibpqSyntax.IsUrl(text) && !text.Contains('=', StringComparison.Ordinal))
         {
             var name = text.All(letter => char.IsLetterOrDigit(letter) || letter is '-' or '_' or '.') ? text : "NAME";
             throw new InvalidOperationException(
-                $"The ShardStore's database is not configured: set ConnectionStrings:{name}, such as"
+                $"The {owner}'s database is not configured: set ConnectionStrings:{name}, such as"
                     + " \"Host=localhost;Database=app;Username=app;Password=...\".");
         }
 
@@ -57,7 +67,7 @@ internal sealed class PostgreSqlEngineFactory : IStateEngineFactory
         catch (Exception failure)
             when (failure is ArgumentException or FormatException or KeyNotFoundException or OverflowException)
         {
-            throw new InvalidOperationException($"The ShardStore's connection string is invalid. {failure.Message}");
+            throw new InvalidOperationException($"The {owner}'s connection string is invalid. {failure.Message}");
         }
     }
 }

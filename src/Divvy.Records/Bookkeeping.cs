@@ -20,8 +20,16 @@ internal static class Bookkeeping
             return false;
         var path = name.AsSpan(Prefix.Length);
         Span<Range> parts = stackalloc Range[3];
-        return path.Split(parts, '/') == parts.Length && IsKind(path[parts[1]]);
+        var count = path.Split(parts, '/');
+        var kind = path[parts[1]];
+        return count == parts.Length
+            ? IsKind(kind)
+            : count == 2 && kind.IndexOf(':') is > 0 and var colon && HasColon(kind[..colon]);
     }
+
+    /// <summary>Whether a colon follows the kind, and the rest has no slash. A version that lacks these kinds would
+    /// take a due value with a third slash for a timer, and fire it without end. It leaves these alone.</summary>
+    public static bool HasColon(ReadOnlySpan<char> kind) => kind is "effect" or "change" or "fill";
 
     public static long ExpiryOf(long dueMs) => DueBaseMs + Math.Max(1, dueMs);
 

@@ -2,11 +2,11 @@ using Google.Protobuf;
 
 namespace Divvy.Records;
 
-/// <summary>A timer, an undelivered message or a parked one, as an operator sees it.</summary>
+/// <summary>A timer, an effect, an undelivered message or a parked one, as an operator sees it.</summary>
 /// <param name="Type">The class of the entity that has it.</param>
 /// <param name="Key">That entity's key.</param>
-/// <param name="Kind"><c>timer</c>, <c>message</c> or <c>parked</c>.</param>
-/// <param name="Id">The timer's name, the message's receiver, or the parked message's identifier.</param>
+/// <param name="Kind"><c>timer</c>, <c>effect</c>, <c>message</c> or <c>parked</c>.</param>
+/// <param name="Id">The timer's name, the message's receiver, or the identifier of the rest.</param>
 /// <param name="Call">The method and its arguments.</param>
 /// <param name="At">When it is next tried, or when it was parked; null: at once.</param>
 /// <param name="Attempts">How often it has failed.</param>
@@ -57,6 +57,8 @@ internal sealed record EntityItem(
                     Describe(kind, rest, timer.Message, due, NoteOf(timer.Schedule)),
                 ValueNames.Outbox when Envelope.Parser.ParseFrom(bytes) is var envelope =>
                     Describe("message", envelope.Receiver?.Text ?? "", envelope.Message, due, ""),
+                ValueNames.Effect when Message.Parser.ParseFrom(bytes) is var effect =>
+                    Describe(kind, IdOfEffect(name), effect, due, NoteOf(effect.Effect)),
                 ValueNames.Parked when Parked.Parser.ParseFrom(bytes) is var parked =>
                     Describe(kind, rest, parked.Message, parked.ParkedMs, $"from {parked.Origin}"),
                 _ => null,
@@ -74,6 +76,18 @@ internal sealed record EntityItem(
                 atMs is null ? null : DateTimeOffset.FromUnixTimeMilliseconds(atMs.Value), message.Attempts, note,
                 message.Error);
     }
+
+    /// <summary>As the application sees it, and gives it to other systems.</summary>
+    private static string IdOfEffect(string name) =>
+        Guid.TryParse(EffectNames.IdOf(name), out var id) ? id.ToString() : "";
+
+    private static string NoteOf(EffectCall? effect) => effect switch
+    {
+        null => "has ended",
+        { IsCancelled: true } => "cancelled",
+        { IsOrdered: true } => "ordered",
+        _ => "",
+    };
 
     private static string NoteOf(Schedule? schedule) => schedule switch
     {

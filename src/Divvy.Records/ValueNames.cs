@@ -4,7 +4,8 @@ using System.Text;
 namespace Divvy.Records;
 
 /// <summary>The values of an entity. All have its key. The state has the name of the type, and the others are named
-/// <c>~divvy/TYPE/KIND/REST</c>.</summary>
+/// <c>~divvy/TYPE/KIND/REST</c>, or <c>~divvy/TYPE/KIND:REST</c> for the kinds of
+/// <see cref="Bookkeeping.HasColon"/>.</summary>
 internal static class ValueNames
 {
     /// <summary>A <c>ReceiptPage</c> for each page of a caller's slots.</summary>
@@ -53,17 +54,34 @@ internal static class ValueNames
     /// <summary>A part of a large response.</summary>
     public const string Body = "body";
 
+    /// <summary>A <see cref="Message"/> for each effect (<see cref="EffectNames"/>). When the effect has ended, the
+    /// message for its handler takes its place. Due when either runs.</summary>
+    public const string Effect = "effect";
+
+    /// <summary>A <c>ChangeMark</c> for each projection. Due while the projection may lack a change.</summary>
+    public const string Change = "change";
+
+    /// <summary>A <see cref="FillRecord"/> for each projection. It has no type.</summary>
+    public const string Fill = "fill";
+
     private const int DigestBytes = 16;
 
     public static string Of(string type, string kind, string rest = "") =>
-        string.Concat(Bookkeeping.Prefix, type, "/", kind, "/", rest);
+        string.Concat(Bookkeeping.Prefix, type, "/", kind, Bookkeeping.HasColon(kind) ? ":" : "/", rest);
 
     /// <summary>Null: it is a state, or a value of the application.</summary>
-    public static (string Type, string Kind, string Tail)? Parse(string name) =>
-        name.StartsWith(Bookkeeping.Prefix, StringComparison.Ordinal)
-        && name[Bookkeeping.Prefix.Length..].Split('/', 3) is [var type, var kind, var rest]
-            ? (type, kind, rest)
-            : null;
+    public static (string Type, string Kind, string Tail)? Parse(string name)
+    {
+        if (!name.StartsWith(Bookkeeping.Prefix, StringComparison.Ordinal))
+            return null;
+        return name[Bookkeeping.Prefix.Length..].Split('/', 3) switch
+        {
+            [var type, var kind, var rest] => (type, kind, rest),
+            [var type, var both] when both.Split(':', 2) is [var kind, var rest] && Bookkeeping.HasColon(kind) =>
+                (type, kind, rest),
+            _ => null,
+        };
+    }
 
     /// <summary>Sorts as the number does.</summary>
     public static string Position(long number) => $"{number:x16}";

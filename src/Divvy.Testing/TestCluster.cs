@@ -4,6 +4,7 @@ using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
 using Divvy.Core.Assignment;
 using Divvy.Core.Keys;
+using Divvy.Entities;
 using Divvy.Entities.Hosting;
 using Divvy.Testing.Transport;
 using Microsoft.AspNetCore.Mvc.Testing;
@@ -37,6 +38,8 @@ public sealed class TestCluster : IAsyncDisposable
     internal ClusterServer Server { get; }
 
     internal InMemoryNetwork Network { get; } = new();
+
+    internal TestEffects Effects { get; } = new();
 
     /// <summary>Starts instances of an application, and waits until they serve all shards.</summary>
     /// <typeparam name="TProgram">A type in the application's assembly, usually <c>Program</c>.</typeparam>
@@ -124,8 +127,9 @@ public sealed class TestCluster : IAsyncDisposable
         return added;
     }
 
-    /// <summary>Waits until the entities' timers that are due have fired, and their messages are applied or wait for a
-    /// retry. Call it after you advance <see cref="TestClusterOptions.TimeProvider"/>.</summary>
+    /// <summary>Waits until the entities' timers that are due have fired, and their messages, effects and projections
+    /// are done or wait for a retry. Call it after you advance <see cref="TestClusterOptions.TimeProvider"/>.
+    /// </summary>
     /// <exception cref="TimeoutException">They still cause more work after <see cref="TestClusterOptions.Timeout"/>.
     /// </exception>
     public async Task WaitForEntitiesAsync()
@@ -135,10 +139,33 @@ public sealed class TestCluster : IAsyncDisposable
         for (var (before, now) = (default(long?), StartedIfIdle()); now is null || now != before;)
         {
             if (Stopwatch.GetElapsedTime(start) > Options.Timeout && !Debugger.IsAttached)
-                throw new TimeoutException($"Timers or messages are still running after {Options.Timeout}.");
+                throw new TimeoutException($"Timers, messages or effects are still running after {Options.Timeout}.");
             await Task.Delay(1).ConfigureAwait(false);
             (before, now) = (now, StartedIfIdle());
         }
+    }
+
+    /// <summary>Runs a delegate instead of a method of an effect, on all instances and from the next attempt on. The
+    /// method's retry policy and timeout still apply, and its class is not created.</summary>
+    /// <param name="method">The method, as <c>nameof(Payments.Charge)</c>.</param>
+    /// <param name="replacement">It can take the first arguments of the method, an <see cref="EffectInfo"/> and a
+    /// <see cref="CancellationToken"/>, and returns the method's result or a task of it. Null restores the method.
+    /// </param>
+    /// <exception cref="ArgumentException">There is no such method, or the delegate does not fit it.</exception>
+    public void ReplaceEffect<TEffect>(string method, Delegate? replacement)
+        where TEffect : Effect => Effects.Replace<TEffect>(method, replacement);
+
+    /// <summary>Crashes the instance on which the next effect of a class succeeds, before its result is stored. The
+    /// next owner then runs the effect again. Call it first, then start the effect, and then await the task.</summary>
+    /// <returns>Completes when the other instances serve the shards.</returns>
+    /// <exception cref="TimeoutException">No such effect has succeeded within <see cref="TestClusterOptions.Timeout"/>.
+    /// </exception>
+    public async Task CrashAfterNextEffectAsync<TEffect>()
+        where TEffect : Effect
+    {
+        var patience = Debugger.IsAttached ? Timeout.InfiniteTimeSpan : Options.Timeout;
+        var instance = await Effects.HoldNextResultAsync(typeof(TEffect)).WaitAsync(patience).ConfigureAwait(false);
+        await instance.CrashAsync().ConfigureAwait(false);
     }
 
     /// <summary>Fails the next write of any <see cref="ShardStore"/> with a <see cref="ShardStoreException"/>; nothing
@@ -205,7 +232,7 @@ public sealed class TestCluster : IAsyncDisposable
     private long? StartedIfIdle() => running
         .SelectMany(one => one.Hosts.Select(host => one.Services.GetKeyedService<EntityHost>(host.Namespace)))
         .SelectMany(host => host?.Shards ?? [])
-        .Aggregate((long?)0, (sum, shard) => sum + shard.Scheduler.StartedIfIdle);
+        .Aggregate((long?)0, (sum, shard) => sum + shard.StartedIfIdle);
 
     private string NamespaceOf(string? space) => HostedNamespaces.Resolve(
         running is [var first, ..] ? first.Services : throw new InvalidOperationException("No instance is running."),

@@ -10,8 +10,8 @@ public sealed class TestClusterOptions
     public int? Shards { get; set; }
 
     /// <summary>The <see cref="System.TimeProvider"/> service of every instance, which controls when stored values
-    /// expire and entities' timers fire. Sessions and timeouts do not use it. Default: the application's own.
-    /// </summary>
+    /// expire, entities' timers fire, failures are retried, and effects time out. Sessions and the timeouts of calls do
+    /// not use it. Default: the application's own.</summary>
     public TimeProvider? TimeProvider { get; set; }
 
     /// <summary>Whether a <c>ShardStore</c> uses the database that the application configures. It must be empty,

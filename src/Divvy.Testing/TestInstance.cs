@@ -80,6 +80,7 @@ public sealed class TestInstance
             services.UseNetwork(cluster.Network, machine, peers);
             services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory>(machine);
             services.PostConfigure<KestrelServerOptions>(InMemoryMachine.Configure);
+            services.AddSingleton(cluster.Effects.InterceptorOf(this));
             services.AddSingleton<IHostLifetime, NoSignals>();
             services.AddHostedService(
                 provider => new NamespaceSetup(provider, cluster.Server, Name, cluster.Options.Shards));

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Reflection;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace Divvy.Entities.Tests;
 
@@ -36,8 +37,84 @@ public sealed class GeneratorTests
     [InlineData("DIVVY006", "TurnId", "public class A : Entity<List<int>> { public async Task M() { State.Add(1); await FlushAsync(); } }")]
     [InlineData("DIVVY006", "TurnId", "public class A : Entity<List<int?>> { Task M() { State[0] ??= 1; return FlushAsync(); } }")]
     [InlineData("DIVVY006", "TurnId", "public class A : Entity { public Task M() { Send<A>(Key).N(); return FlushAsync(); } public void N() { } }")]
+    [InlineData("DIVVY006", "TurnId", "public class A : Entity { public Task M() { CancelEffect(default); return FlushAsync(); } }")]
+    [InlineData("DIVVY001", "cannot be an effect, because it is generic", "public class E<T> : Effect { }")]
+    [InlineData("DIVVY002", "async void", "public class E : Effect { public async void M() { await Task.Yield(); } }")]
+    [InlineData("DIVVY008", "For is not a duration", "public class E : Effect { [RetryPolicy(For = \"1 day\")] public void M() { } }")]
+    [InlineData("DIVVY008", "For is not a duration", "[RetryPolicy(For = \"30\")] public class A : Entity { public void M() { } }")]
+    [InlineData("DIVVY008", "FirstDelay is not a duration", "public class E : Effect { [RetryPolicy(FirstDelay = \"99999999999999999999d\")] public void M() { } }")]
+    [InlineData("DIVVY008", "Attempts is less than 1", "public class E : Effect { [RetryPolicy(Attempts = 0)] public void M() { } }")]
+    [InlineData("DIVVY008", "less than its FirstDelay", "public class E : Effect { [RetryPolicy(FirstDelay = \"1m\", MaxDelay = \"1s\")] public void M() { } }")]
+    [InlineData("DIVVY008", "not an exception", "public class E : Effect { [RetryPolicy(Final = new[] { typeof(string) })] public void M() { } }")]
+    [InlineData("DIVVY008", "needs a public constructor", "public class X(int n) : Exception($\"{n}\"); public class A : Entity { [Throws<X>] public void M() { } }")]
+    [InlineData("DIVVY008", "Code would be lost", "public class X : Exception { public int Code { get; } } public class A : Entity { [Throws<X>] public void M() { } }")]
     public void Mistake_IsADiagnostic(string id, string text, string source) =>
         Compile(source).Select(one => $"{one.Id}: {one.GetMessage()}").Distinct().ShouldAllBe(one => one.StartsWith(id, StringComparison.Ordinal) && one.Contains(text));
+
+    [Theory]
+    [InlineData("Run<E>().Get(1).Then(Text, Failed).Id.ToString()", null)]
+    [InlineData("Run<E>().Get(1).OnFailure(Failed).Then(None)", null)]
+    [InlineData("Run<E>().Do(1).Then(Number)", null)]
+    [InlineData("Send<A>(Key).OnFailure(Failed).TooMany(1, 2)", null)]
+    [InlineData("Run<E>().Get(1).Then(() => { })", "cannot be a lambda")]
+    [InlineData("Run<E>().Get(1).Then(Hidden)", "'Hidden' must be a public method")]
+    [InlineData("Run<E>().Get(1).Then(Read)", "'Read' must be a public method")]
+    [InlineData("Run<E>().Get(1).Then(Console.Clear)", "'Clear' must be a public method")]
+    [InlineData("Run<E>().Get(1).Then(Number)", "'Number' takes int? as 'number', but gets string")]
+    [InlineData("Run<E>().Get(1).Then(Failed, Text)", "but gets")]
+    [InlineData("Run<E>().Do(1).Then(TooMany)", "'TooMany' takes 'second', but gets only (int)")]
+    [InlineData("Send<A>(Key).OnFailure(Failed).Text(\"\", 1)", "'Failed' takes int as 'number', but gets string")]
+    public async Task Handler_ThatDoesNotFit_IsADiagnostic(string statement, string? text)
+    {
+        var source = $$"""
+            public class E : Effect { public Task<string> Get(int number) => null!; public void Do(int number) { } }
+            public class A : Entity
+            {
+                public void M() { {{statement}}; }
+                public void Text(string text, int number, bool extra = false, CancellationToken token = default) { }
+                public void Number(int? number) { }
+                public void TooMany(int first, int second) { }
+                public void Failed(FinalFailure failure, int number) { }
+                public void None() { }
+                [ReadOnly] public void Read() { }
+                private void Hidden() { }
+            }
+            """;
+
+        var found = await Generate(source, out _).WithAnalyzers([Load<DiagnosticAnalyzer>("HandlerAnalyzer")]).GetAllDiagnosticsAsync();
+
+        var errors = found.Where(one => one.Severity >= DiagnosticSeverity.Warning).Select(one => $"{one.Id}: {one.GetMessage()}").ToList();
+        errors.ShouldAllBe(one => text != null && one.StartsWith("DIVVY007", StringComparison.Ordinal) && one.Contains(text));
+        errors.Any().ShouldBe(text is not null);
+    }
+
+    [Fact]
+    public void EffectsAndDeclaredExceptions_AsPeopleWriteThem_Compile() => Compile(
+        """
+        public class Classic : Exception
+        {
+            public Classic() { }
+            public Classic(string message) : base(message) { }
+            public Classic(string message, Exception inner) : base(message, inner) { }
+            public required string @event { get; init; }
+            public int Length => Message.Length;
+        }
+        [RetryPolicy(For = " 1h 30m ", FirstDelay = "0.5s", Final = new[] { typeof(ArgumentException) })]
+        public abstract class Base : Effect { public virtual ValueTask<int?> CountAsync() => default; }
+        [EntityName("stored")]
+        internal sealed class Mail : Base
+        {
+            private int sent;
+            [Throws<Classic>, Throws<InvalidOperationException>, Throws<ArgumentOutOfRangeException>, Throws<System.Net.Http.HttpRequestException>]
+            public void Send(string to, [Microsoft.AspNetCore.Mvc.FromServices] TimeProvider time, params string[] copies) => sent += Attempt;
+        }
+        public class Report : Entity
+        {
+            public void Run() { Run<Mail>().Send("a", "b"); Run<Mail>().Count(); new List<int>().ForEach(Send<Report>(Key).Add); }
+            public void Add(int number) { }
+        }
+        """,
+        isValid: true).ShouldBeEmpty();
 
     [Fact]
     public void Entities_AsPeopleWriteThem_Compile() => Compile(
@@ -138,10 +215,12 @@ public sealed class GeneratorTests
         return isValid ? [.. result.GetDiagnostics().Where(one => one.Severity >= DiagnosticSeverity.Warning)] : reported;
     }
 
+    private static T Load<T>(string name) =>
+        (T)Assembly.LoadFrom(Path.Combine(AppContext.BaseDirectory, "Divvy.Entities.Generator.dll")).CreateInstance($"Divvy.Entities.Generator.{name}")!;
+
     private static Compilation Generate(string source, out ImmutableArray<Diagnostic> reported)
     {
-        var generator = (IIncrementalGenerator)Assembly.LoadFrom(Path.Combine(AppContext.BaseDirectory, "Divvy.Entities.Generator.dll"))
-            .CreateInstance("Divvy.Entities.Generator.EntityGenerator")!;
+        var generator = Load<IIncrementalGenerator>("EntityGenerator");
         var compilation = CSharpCompilation.Create(
             "test", [CSharpSyntaxTree.ParseText(Usings + source)], References,
             new(OutputKind.DynamicallyLinkedLibrary, nullableContextOptions: NullableContextOptions.Enable));

@@ -20,6 +20,8 @@ public sealed class NamingTests
         ["src/Divvy.Entities/Registration"] = "Microsoft.Extensions.DependencyInjection",
         ["src/Divvy.Streams/Registration"] = "Microsoft.Extensions.DependencyInjection",
         ["src/Divvy.PostgreSql/Registration"] = "Microsoft.Extensions.DependencyInjection",
+        ["src/Divvy.EntityFrameworkCore/Registration"] = "Microsoft.Extensions.DependencyInjection",
+        ["src/Divvy.EntityFrameworkCore/Model"] = "Microsoft.EntityFrameworkCore",
     };
 
     [Fact]

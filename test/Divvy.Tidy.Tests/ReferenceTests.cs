@@ -19,7 +19,8 @@ public sealed class ReferenceTests
         ["Divvy.Ownership"] = ["Divvy.Access", "Divvy.Core", "Divvy.Etcd"],
         ["Divvy.Coordination"] = ["Divvy.Access", "Divvy.Core", "Divvy.Etcd", "Divvy.Ownership", "Divvy.Rpc"],
         ["Divvy.Gateway"] = ["Divvy.Client", "Divvy.Core"],
-        ["Divvy.PostgreSql"] = ["Divvy.Client"],
+        ["Divvy.PostgreSql"] = ["Divvy.Client", "Divvy.Entities"],
+        ["Divvy.EntityFrameworkCore"] = ["Divvy.Entities"],
         ["Divvy.Entities.Generator"] = [],
         ["Divvy.Entities"] = ["Divvy.Client", "Divvy.Entities.Generator", "Divvy.Records"],
         ["Divvy.Kinesis"] = ["Divvy.Configuration", "Divvy.Streams.Core"],
@@ -51,7 +52,7 @@ public sealed class ReferenceTests
 
     /// <summary>Divvy.Sdk, samples that need no using for a package, and the tests that compile the manual.</summary>
     private static readonly string[] UseByImplicitUsings =
-        ["Divvy.Sdk", "Scores", "Entities", "StreamTotals", "DocumentCache", "Divvy.Packages.Tests"];
+        ["Divvy.Sdk", "Scores", "Entities", "Shop", "StreamTotals", "DocumentCache", "Divvy.Packages.Tests"];
 
     [Fact]
     public void ShippedProjects_References_PointOneWay()

@@ -7,8 +7,9 @@ using Divvy.Simulation.World;
 namespace Divvy.Simulation.Ledgers;
 
 /// <summary>Nodes run <see cref="Ledger"/>s through the faults of the nodes' workload, while an operator moves, splits
-/// and merges shards. In the calm that follows no call may fail. At the end all timers, messages and records must have
-/// taken effect, and a flood on one key must be rejected. Some runs end with a backlog of slow messages.</summary>
+/// and merges shards. In the calm that follows no call may fail. At the end all timers, messages, effects and records
+/// must have taken effect, the projected table must equal the states, and a flood on one key must be rejected. In some
+/// runs only some processes have the projection until the calm, and some end with a backlog of slow messages.</summary>
 internal sealed class EntityWorkload : IWorkload
 {
     private readonly Dictionary<NodeProcess, LedgerProcess> processes = [];
@@ -18,7 +19,12 @@ internal sealed class EntityWorkload : IWorkload
     public async Task RunAsync(SimWorld world, SimulationOptions options, FaultPlan faults, RunReport report)
     {
         var (run, book) = (new NodeRun(world, options.Members, report), new LedgerBook(report));
-        run.Application = node => new LedgerCaller(run, processes[node] = new(run, node, book), book).RunAsync;
+        var isUpgrading = run.Random.Chance(0.3);
+        run.Application = node =>
+        {
+            processes[node] = new(run, node, book, hasProjection: !isUpgrading || run.Random.Chance(0.5));
+            return new LedgerCaller(run, processes[node], book).RunAsync;
+        };
         var rejecting = run.Random.Pick([0, 0.02, 0.2]);
         run.RejectsWrite = () => world.Now < options.Faulty && run.Random.Chance(rejecting);
         run.Machines.ForEach(machine => machine.Start());
@@ -26,6 +32,9 @@ internal sealed class EntityWorkload : IWorkload
         await MeddleAsync(run, book, options.Faulty);
 
         world.Trace.Add(TraceKind.Phase, "run", "heals");
+        isUpgrading = false;
+        foreach (var node in run.Running.Where(node => !processes[node].HasProjection).ToList())
+            node.Process.Crash();
         var isSettled = await run.RequireAsync("liveness", "no cluster of all nodes", options.HealWithin, () =>
         {
             run.Machines.ForEach(machine => machine.Start());
@@ -71,6 +80,7 @@ internal sealed class EntityWorkload : IWorkload
         book.Judge(states);
         if (book.FindPending(states) is var (checker, what))
             run.Report.Violated(checker, what);
+        await JudgeOutsideAsync(run, book.Outside, process, deadline);
         var flood = Task.WhenAll(Enumerable.Range(0, 3 * LedgerProcess.MaxQueuedTurns)
             .Select(number => process.Client.Get<Ledger>("flooded").AddAsync(number, 100, fails: false)));
         await ((Task)flood).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -78,6 +88,25 @@ internal sealed class EntityWorkload : IWorkload
             run.Report.Violated("bounded", "a flood on one key was not rejected");
         if (run.Random.Chance(0.1))
             await WorkOffBacklogAsync(run, book, process);
+    }
+
+    private static async Task JudgeOutsideAsync(NodeRun run, OutsideWorld outside, LedgerProcess process, TimeSpan deadline)
+    {
+        Dictionary<string, TillState> tills = [];
+        Dictionary<string, int> tallies = [];
+        foreach (var key in OutsideWorld.TallyKeys)
+            tallies[key] = await process.Client.Get<Tally>(key).ReadAsync();
+        do
+        {
+            await process.DelayAsync(tills.Count == 0 ? 0 : 500);
+            foreach (var key in LedgerBook.Keys)
+                tills[key] = await process.Client.Get<Till>(key).ReadAsync();
+        }
+        while (outside.FindPending(tills, tallies) is not null && run.World.Now < deadline);
+
+        outside.Judge(tills);
+        if (outside.FindPending(tills, tallies) is var (checker, what))
+            run.Report.Violated(checker, what);
     }
 
     /// <summary>The messages take longer in all than a call may, and must be done at the method's own rate.</summary>

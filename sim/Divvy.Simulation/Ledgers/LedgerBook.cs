@@ -25,6 +25,8 @@ internal sealed class LedgerBook(RunReport report)
     /// <summary>The key of each record of the stream, and its number among those of that key.</summary>
     public List<(string Key, int Number)> Records { get; } = [];
 
+    public OutsideWorld Outside { get; } = new(report);
+
     /// <summary>How many of them are checkpointed.</summary>
     public int Checkpoint { get; set; }
 

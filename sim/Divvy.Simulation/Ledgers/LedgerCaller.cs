@@ -27,7 +27,12 @@ internal sealed class LedgerCaller(NodeRun run, LedgerProcess process, LedgerBoo
             if (book.IsOver || inFlight >= 4)
                 continue;
             var key = run.Random.Pick(LedgerBook.Keys);
-            process.Node.Watch(CountAsync(run.Random.Chance(0.25) ? () => RerunAsync(key) : () => CallAsync(key)));
+            process.Node.Watch(CountAsync(run.Random.Below(10) switch
+            {
+                < 2 => () => RerunAsync(key),
+                < 4 => () => ReachOutAsync(key),
+                _ => () => CallAsync(key),
+            }));
         }
     }
 
@@ -73,6 +78,29 @@ internal sealed class LedgerCaller(NodeRun run, LedgerProcess process, LedgerBoo
             // Every run of this code makes the same calls.
             if (failure.Message.Contains("An earlier run", StringComparison.OrdinalIgnoreCase))
                 run.Report.Violated(kind > 2 ? "reruns" : "requests", failure.Message);
+        }
+    }
+
+    /// <summary>Starts or cancels an effect, sends a message that fails, or changes a projected entity.</summary>
+    private async Task ReachOutAsync(string key)
+    {
+        var till = process.Client.Get<Till>(key);
+        var tally = process.Client.Get<Tally>(run.Random.Pick(OutsideWorld.TallyKeys));
+        var operation = book.NextOperation();
+        try
+        {
+            await (run.Random.Below(10) switch
+            {
+                < 3 => till.PayAsync(operation, run.Random.Pick([0, 0, 30, 30, 800, 3000]), fails: run.Random.Chance(0.1)),
+                3 => till.CancelOldestAsync(),
+                4 => till.AnnounceAsync(run.Random.Between(1, 3)),
+                5 => till.LendAsync(run.Random.Pick(LedgerBook.Keys), operation),
+                _ => tally.SetAsync(run.Random.Chance(0.3) ? 0 : operation),
+            });
+        }
+        catch (EntityException failure)
+        {
+            run.Report.Count($"calls failed: {failure.Failure}");
         }
     }
 

@@ -22,8 +22,9 @@ internal sealed class LedgerProcess
 
     private readonly NodeRun run;
 
-    public LedgerProcess(NodeRun run, NodeProcess node, LedgerBook book)
+    public LedgerProcess(NodeRun run, NodeProcess node, LedgerBook book, bool hasProjection)
     {
+        HasProjection = hasProjection;
         this.run = run;
         Node = node;
         Book = book;
@@ -46,17 +47,25 @@ internal sealed class LedgerProcess
         var transport = new EntityTransport(new ShardCaller(Router, calls, null) { LateDoor = new(() => door) }, options);
         var type = new HostedType(EntityType.Of<Ledger>(), typeof(Ledger), _ => new Ledger(this), IsPerTurn: run.Random.Chance(0.3));
         Services = new ServiceCollection().AddScoped<LedgerScope>().AddLogging()
+            .AddTransient(_ => new Provider(this)).AddTransient(_ => new Broker(this))
             .AddSingleton(new RecordHomes([transport], node.Logs)).BuildServiceProvider();
         var context = new EntityContext
         {
             Options = options,
             Store = node.Shards.Options,
             Transport = transport,
-            Types = new Dictionary<string, HostedType> { [type.Type.Name] = type },
+            Types = new[] { type, TypeOf(() => new Till(this)), TypeOf(() => new Tally()) }.ToDictionary(one => one.Type.Name),
+            Effects = new Dictionary<string, HostedEffect>
+            {
+                [nameof(Provider)] = new(EffectType.Of<Provider>(), typeof(Provider), new() { MaxConcurrency = 12, Timeout = TimeSpan.FromSeconds(2) }),
+                [nameof(Broker)] = new(EffectType.Of<Broker>(), typeof(Broker), new() { IsOrdered = true }),
+            },
+            Projections = hasProjection ? [new HostedProjection<int>("table", nameof(Tally), _ => new TallyTable(this))] : [],
             Jobs = [],
             Services = Services,
             Dates = process.Clock,
             HasSession = () => host.HasSession,
+            Cluster = () => host.Cluster,
             Log = node.Logs,
         };
         door = new(host, calls, [new EntityHost(context, node.Shards).ToCallMethod()], node.Logs);
@@ -71,6 +80,9 @@ internal sealed class LedgerProcess
 
     public LedgerBook Book { get; }
 
+    /// <summary>False: it is of the version before the projection was added.</summary>
+    public bool HasProjection { get; }
+
     public IServiceProvider Services { get; }
 
     public ShardRouter Router { get; }
@@ -80,4 +92,7 @@ internal sealed class LedgerProcess
     public bool IsFlaky(double chance = 0.03) => !Book.IsCalm && run.Random.Chance(chance);
 
     public Task DelayAsync(int milliseconds) => Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Node.Process.Clock);
+
+    private static HostedType TypeOf<T>(Func<T> create)
+        where T : Entity => new(EntityType.Of<T>(), typeof(T), _ => create(), IsPerTurn: false);
 }

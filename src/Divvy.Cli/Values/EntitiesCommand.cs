@@ -23,9 +23,10 @@ internal static class EntitiesCommand
         CancellationToken cancel);
 
     public static Command Create(AdminVerb verb) =>
-        new("entities", "Show entities with their timers and messages, and retry or drop parked messages.")
+        new("entities", "Show entities and projections, retry or drop parked messages, and rebuild projections.")
         {
             List(verb), Show(verb), Parked(verb), Retry(verb), Drop(verb),
+            ProjectionCommands.List(verb), ProjectionCommands.Rebuild(verb),
         };
 
     private static Command List(AdminVerb verb)
@@ -46,7 +47,7 @@ internal static class EntitiesCommand
     private static Command Show(AdminVerb verb)
     {
         var (type, key) = (TypeArgument(), ValuesCommand.KeyArgument());
-        return verb.InNamespace("show", "Show an entity's state, timers and messages.", [type, key],
+        return verb.InNamespace("show", "Show an entity's state, timers, messages and effects.", [type, key],
             async (call, cancel) =>
             {
                 var (name, own) = (call.Parsed.GetRequiredValue(type), call.Parsed.GetRequiredValue(key));
@@ -64,7 +65,7 @@ internal static class EntitiesCommand
     private static Command Parked(AdminVerb verb)
     {
         var limit = LimitOption();
-        return verb.InNamespace("parked", "List the parked messages and timers of all entities.", [limit],
+        return verb.InNamespace("parked", "List the parked messages, timers and effects of all entities.", [limit],
             async (call, cancel) =>
             {
                 var parked = ReadAsync(call, null, cancel).Select(ItemOf).Where(one => one?.IsParked == true);
@@ -118,7 +119,8 @@ internal static class EntitiesCommand
     private static Option<int> LimitOption() =>
         TypedOption.Number("--limit", 100, 1, 1_000_000, "Show at most this many.");
 
-    private static async IAsyncEnumerable<ValueView> ReadAsync(
+    /// <summary>Reads the values of one key, or all of them.</summary>
+    public static async IAsyncEnumerable<ValueView> ReadAsync(
         AdminCall call, string? key, [EnumeratorCancellation] CancellationToken cancel)
     {
         string? next = null;

@@ -102,9 +102,11 @@ internal sealed class BatchSender(
             recent?.Add(batch.Changes.Keys, stored);
             sequence = stored;
             sentAt = 0;
+            var follower = shard.Follower;
             foreach (var (key, value) in batch.Changes)
             {
                 watchers.Wake(key);
+                follower?.NoteStored(key);
                 if (Bookkeeping.DueOf(key.Name, value?.ExpiresMs ?? 0) is { } dueMs)
                     shard.Worker?.NoteDue(key, dueMs);
             }

@@ -12,6 +12,16 @@ internal interface IShardWorker
     /// <summary>Called under the shard's lock when a value with a due time has been stored.</summary>
     void NoteDue(StateKey key, long dueMs);
 
+    /// <summary>Whether <see cref="Complete"/> and <see cref="NoteStored"/> are to be called.</summary>
+    bool FollowsChanges { get; }
+
+    /// <summary>Called under the shard's lock with each transaction that changes something. It can add changes.
+    /// </summary>
+    void Complete(ShardTransaction transaction);
+
+    /// <summary>Called under the shard's lock when a value has been stored or deleted.</summary>
+    void NoteStored(StateKey key);
+
     /// <summary>Called once a second.</summary>
     void Tick();
 

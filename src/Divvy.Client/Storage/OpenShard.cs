@@ -50,6 +50,9 @@ internal sealed class OpenShard
 
     public IShardWorker? Worker { get; set; }
 
+    /// <summary>The worker, if it follows the changes of all values.</summary>
+    public IShardWorker? Follower => Worker is { FollowsChanges: true } worker ? worker : null;
+
     public TimeProvider Time => services.Time;
 
     public bool IsOpen => !closed.IsCancellationRequested && !Shard.OwnershipEnded.IsCancellationRequested;
@@ -257,6 +260,8 @@ internal sealed class OpenShard
                     throw new InvalidOperationException("The function of a transaction must not be async.");
                 if (transaction is { Changes.Count: > 0, IsOfOperator: false })
                     RejectIfWritesArePaused();
+                if (transaction.Changes.Count > 0)
+                    Follower?.Complete(transaction);
                 var awaited = transaction.Changes.Count > 0
                     ? values.Add(transaction.Changes, transaction.ReadKeys)
                     : values.Newest;

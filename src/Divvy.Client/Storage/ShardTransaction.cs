@@ -141,6 +141,12 @@ public sealed class ShardTransaction
         return value?.IsLive(nowMs) == true ? value : null;
     }
 
+    /// <inheritdoc cref="ShardValues.IsChanging"/>
+    internal bool IsChanging(StateKey key) => values.IsChanging(key);
+
+    /// <inheritdoc cref="ShardValues.ListAhead"/>
+    internal List<StateKey> ListAhead(StateKey prefix) => values.ListAhead(prefix, nowMs);
+
     private void Check(StateKey key)
     {
         if (IsOver)

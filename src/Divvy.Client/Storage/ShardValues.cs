@@ -69,6 +69,17 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
         return Of(key.Key).Find(key.Name);
     }
 
+    /// <summary>Whether a write of the value is queued or in flight.</summary>
+    public bool IsChanging(StateKey key) => batches.Exists(batch => batch.Changes.ContainsKey(key));
+
+    /// <summary>The values of a key whose names have a prefix, and that are stored or being changed.</summary>
+    public List<StateKey> ListAhead(StateKey prefix, long nowMs)
+    {
+        var changing = batches.SelectMany(batch => batch.Changes.Keys)
+            .Where(one => one.Key == prefix.Key && one.Name.StartsWith(prefix.Name, StringComparison.Ordinal));
+        return [.. From(prefix, prefix.Name, nowMs).Select(one => one.Key).Union(changing)];
+    }
+
     /// <summary>The application's values of a key, or of all for null, in order.</summary>
     public List<StateKey> List(string? key, long nowMs) =>
     [

@@ -4,6 +4,8 @@ using Divvy.Client.Calls;
 using Divvy.Client.Calls.Server;
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
+using Divvy.Entities.Effects;
+using Divvy.Entities.Projections;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Turns;
 using Divvy.Records;
@@ -26,7 +28,10 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         this.context = context;
         this.shards = shards;
         polls = new(context);
-        shards.CreateWorker = shard => new EntityShard(context, shard);
+        var limiters = context.Effects.ToDictionary(
+            one => one.Key, one => new EffectLimiter(one.Value.Options.MaxConcurrency, context.Transport.CountOwners));
+        List<Projector> projectors = [.. context.Projections.Select(projection => new Projector(context, projection))];
+        shards.CreateWorker = shard => new EntityShard(context, shard, limiters, projectors);
     }
 
     public IEnumerable<EntityShard> Shards => shards.All.Select(shard => (EntityShard)shard.Worker!);
@@ -83,7 +88,12 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
     private static ValueTask<EntityReply> FireAsync(TurnRunner turns, string key, string value, TurnCaller caller)
     {
         var (type, kind, rest) = ValueNames.Parse(value)!.Value;
-        ITurnSource source = kind == ValueNames.Retry ? new RetrySource(rest) : new TimerSource(rest);
+        ITurnSource source = kind switch
+        {
+            ValueNames.Retry => new RetrySource(rest),
+            ValueNames.Effect => new OutcomeSource(rest),
+            _ => new TimerSource(rest),
+        };
         return turns.RunAsync(turns.NewTurn(type, key, source, caller), caller.Token);
     }
 
@@ -104,7 +114,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             // Otherwise it has not run, or has not started from the writes of the turns before it.
             if (reply.IsDone || reply.IsFault || last is null)
                 last = turn;
-            result = reply.IsDone || source.IsParked
+            result = reply.IsDone || source.HasFailedFinally
                 ? new() { Delivered = index + 1 }
                 : new(reply) { Delivered = index, WasAttempted = reply.IsFault };
         }
@@ -126,6 +136,8 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             { Record: { } operation } => new(EntitiesOf(open).Records.HandleAsync(key, operation, caller.Token)),
             { Probe: not null } => open.UseAsync(key, (key, request), Probes.Answer, caller.Token),
             { HasEventsAfter: true } => new(polls.ReadAsync(open, shard, request, caller.Token)),
+            { AwaitProjections: true } => new(EntitiesOf(open).Projections.WaitAsync(request.Type, key, caller)),
+            { Fill: { } fill } => new(FillRecords.HandleAsync(context, open, fill, caller.Token)),
             _ => new(EntityReply.Failed(Outcome.Unavailable, "The owner needs an upgrade for this request.")),
         };
     }

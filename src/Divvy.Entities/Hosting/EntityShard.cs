@@ -1,4 +1,6 @@
 using Divvy.Client.Storage;
+using Divvy.Entities.Effects;
+using Divvy.Entities.Projections;
 using Divvy.Entities.Requests;
 using Divvy.Entities.Scheduling;
 using Divvy.Entities.Turns;
@@ -8,30 +10,57 @@ namespace Divvy.Entities.Hosting;
 /// <summary>The entities of one shard, while its values are open in this instance. Thread-safe.</summary>
 internal sealed class EntityShard : IShardWorker
 {
-    public EntityShard(EntityContext context, OpenShard shard)
+    private readonly IReadOnlyDictionary<string, EffectLimiter> limiters;
+
+    public EntityShard(
+        EntityContext context,
+        OpenShard shard,
+        IReadOnlyDictionary<string, EffectLimiter> limiters,
+        IReadOnlyList<Projector> projectors)
     {
+        this.limiters = limiters;
         Turns = new(context, shard);
         Records = new(context, shard);
-        Scheduler = new(context, shard, new DueWork(context, shard, Turns));
+        Projections = new(context, shard, projectors);
+        Scheduler = new(context, shard, new DueWork(context, shard, Turns, new(context, shard, limiters)), Projections);
+        FollowsChanges = projectors.Count > 0;
     }
 
     public bool IsActive => !Scheduler.IsPaused;
+
+    public bool FollowsChanges { get; }
 
     public TurnRunner Turns { get; }
 
     public RequestRecords Records { get; }
 
+    public ShardProjections Projections { get; }
+
     public Scheduler Scheduler { get; }
 
-    public void Start() => Scheduler.Run();
+    /// <summary>How much background work it has started; null: some is running or due.</summary>
+    public long? StartedIfIdle => Scheduler.StartedIfIdle + Projections.StartedIfIdle;
+
+    public void Start()
+    {
+        Scheduler.Run();
+        Projections.Tick();
+    }
 
     public void NoteDue(StateKey key, long dueMs) => Scheduler.Add(key, dueMs);
+
+    public void Complete(ShardTransaction transaction) => Projections.MarkChanges(transaction);
+
+    public void NoteStored(StateKey key) => Projections.NoteStored(key);
 
     public void Tick()
     {
         Turns.Activations.Tick();
         // The alarm does not notice a step of the clock.
         Scheduler.Run();
+        Projections.Tick();
+        foreach (var limiter in limiters.Values)
+            limiter.Admit();
     }
 
     /// <summary>The next owner does not wait for the objects to be discarded.</summary>

@@ -13,6 +13,9 @@ internal sealed partial class EntityReply : IProtocolMessage
     public bool IsFault =>
         Outcome is (>= Outcome.MethodFailed and <= Outcome.TooLarge) or Outcome.IsUnknown or Outcome.Forbidden;
 
+    /// <summary>The owner's version lacks the method, or cannot read its arguments or the state.</summary>
+    public bool IsOfVersion => Outcome is Outcome.UnknownMethod or Outcome.Unreadable;
+
     /// <summary>The call, or a call that its method has made, has taken effect or may have.</summary>
     public bool MayHaveEffect => IsDone || MayHaveRun;
 

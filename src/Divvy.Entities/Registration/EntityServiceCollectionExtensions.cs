@@ -107,7 +107,7 @@ public static class EntityServiceCollectionExtensions
         return services;
     }
 
-    private static string NamespaceOf(IServiceCollection services, string? space) =>
+    internal static string NamespaceOf(IServiceCollection services, string? space) =>
         space ?? HostedNamespaces.Of(services).Names switch
         {
             [var only] => only,
@@ -160,9 +160,13 @@ public static class EntityServiceCollectionExtensions
             Transport = provider.GetRequiredKeyedService<EntityTransport>(space),
             Types = types.ToFrozenDictionary(one => one.Type.Name),
             Jobs = [.. provider.GetKeyedServices<EntityJob>(space)],
+            Effects = provider.GetKeyedServices<HostedEffect>(space).ToFrozenDictionary(one => one.Type.Name),
+            Projections = [.. provider.GetKeyedServices<ProjectionBuilder>(space).Select(one => one.Build(provider))],
+            EffectInterceptor = provider.GetService<IEffectInterceptor>(),
             Services = provider,
             Dates = shards.Time is ExpiryClock ? provider.GetRequiredService<TimeProvider>() : shards.Time,
             HasSession = () => host.HasSession,
+            Cluster = () => host.Cluster,
             EventFloor = () => Math.Max(host.EventFloor, shards.Client.Guard?.EventFloor ?? 0),
             Log = LoggerOf(provider),
             MaxRecordBytes = RecordBudget.LimitOf(options, shards.Options, shards.Client.IsDatabase, heapBytes),

@@ -1,5 +1,7 @@
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
+using Divvy.Entities.Effects;
+using Divvy.Entities.Projections;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Turns;
 using Divvy.Records;
@@ -10,7 +12,7 @@ namespace Divvy.Entities.Scheduling;
 
 /// <summary>Does what a stored value is due for. It reads only stored values, so nothing leaves before its turn is
 /// durable (E3 in docs/design/entities.md). Each method returns when to come back, if it knows.</summary>
-internal sealed partial class DueWork(EntityContext context, OpenShard shard, TurnRunner turns)
+internal sealed partial class DueWork(EntityContext context, OpenShard shard, TurnRunner turns, EffectWork effects)
 {
     private const long PauseMs = 1000;
 
@@ -32,6 +34,13 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
                 return null;
             if (dueMs > context.NowMs)
                 return dueMs;
+            if (kind == ValueNames.Change)
+            {
+                await WriteAsync(own.Key, transaction => ChangeMark.Clear(transaction, value, context.NowMs))
+                    .ConfigureAwait(false);
+                return null;
+            }
+
             if (kind != ValueNames.Mark)
                 return await FireAsync(own, value, stored).ConfigureAwait(false);
             await new MarkProbe(context, shard, value, stored).RunAsync(own).ConfigureAwait(false);
@@ -42,6 +51,24 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
             if (hold is { } held)
                 shard.Loader!.Release(held);
         }
+    }
+
+    /// <summary>Runs the oldest effect of a lane, or the handler of its outcome. The entity is not kept in memory
+    /// meanwhile.</summary>
+    /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
+    public async Task<long?> RunEffectAsync(StateKey lane)
+    {
+        if (await effects.FindFirstAsync(lane).ConfigureAwait(false) is not var (value, stored)
+            || Bookkeeping.DueOf(value.Name, stored.ExpiresMs) is not { } dueMs)
+            return null;
+        if (dueMs > context.NowMs)
+            return dueMs;
+        var own = new Address { Type = ValueNames.Parse(value.Name)!.Value.Type, Key = value.Key };
+        var message = Message.Parser.ParseFrom(stored.Memory.Span);
+        if (message.Effect is null)
+            return await RunAsync(value).ConfigureAwait(false) ?? 0;
+        var hasRun = await effects.RunAsync(own, value, message).ConfigureAwait(false);
+        return hasRun ? 0 : context.NowMs + PauseMs;
     }
 
     /// <summary>Only the owner declares a job, so two versions of the application do not undo each other.</summary>
@@ -121,8 +148,8 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
             if (!reply.WasAttempted || !transaction.Contains(queued[reply.Delivered].Key))
                 return;
             var failed = envelopes[reply.Delivered];
-            failed.Message = Parking.Failed(failed.Message, reply);
-            var retryMs = (context.Now + TimerPolicy.RetryDelay(failed.Message.Attempts)).ToUnixTimeMilliseconds();
+            failed.Message = Parking.Failed(failed.Message, reply, context.NowMs);
+            var retryMs = (context.Now + Parking.DelayOf(failed.Message, reply)).ToUnixTimeMilliseconds();
             transaction.Store(queued[reply.Delivered].Key, new(failed.ToByteArray(), Bookkeeping.ExpiryOf(retryMs)));
         }).ConfigureAwait(false);
         return reply.IsDone || reply.WasAttempted

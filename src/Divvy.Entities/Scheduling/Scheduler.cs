@@ -1,15 +1,18 @@
 using Divvy.Client.Storage;
+using Divvy.Entities.Projections;
 using Divvy.Records;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Entities.Scheduling;
 
-/// <summary>Starts the work of one shard when it is due: timers, deliveries and probes. Thread-safe.</summary>
+/// <summary>Starts the work of one shard when it is due: timers, deliveries, probes and effects. It also
+/// tells projections of the changes that they may lack. Thread-safe.</summary>
 /// <remarks>The stored values are the schedule, and only a window of it is in memory (E7 in docs/design/entities.md). A
 /// scan fills the window when the shard opens, and again before the window is half over. What is written meanwhile is
 /// added as it is stored. Work stays due until its own write says otherwise, so whatever is dropped or fails here is
 /// found by the next scan. </remarks>
-internal sealed partial class Scheduler(EntityContext context, OpenShard shard, DueWork work)
+internal sealed partial class Scheduler(
+    EntityContext context, OpenShard shard, DueWork work, ShardProjections projections)
 {
     private const long ScanEveryMs = 10_000;
     private const long WindowMs = 2 * ScanEveryMs;
@@ -30,6 +33,8 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
     private readonly WakeQueue timers = new(MaxRunning, MaxForOneEntity, value => value.Key);
     private readonly WakeQueue messages =
         new(MaxRunning, MaxForOneEntity, value => ValueNames.Parse(value.Name)!.Value.Tail);
+
+    private readonly EffectQueues effects = new(context.Effects, MaxQueued);
 
     private ITimer? alarm;
     private long alarmMs = long.MaxValue;
@@ -52,7 +57,8 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
             Run();
             lock (gate)
             {
-                var isBusy = timers.RunningCount + messages.RunningCount > 0 || (isScanning && room is null);
+                var running = timers.RunningCount + messages.RunningCount + effects.All.Sum(one => one.RunningCount);
+                var isBusy = running > 0 || (isScanning && room is null);
                 return isBusy && shard.IsOpen ? null : started;
             }
         }
@@ -67,11 +73,7 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
     public void Add(StateKey value, long dueMs)
     {
         lock (gate)
-        {
-            if (Queued < 2 * MaxQueued)
-                Queue(value, dueMs);
-        }
-
+            Queue(value, dueMs, mayGrow: Queued < 2 * MaxQueued);
         Run();
     }
 
@@ -96,7 +98,7 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
             }
 
             lastNowMs = nowMs;
-            if (!isScanning && scanMs <= nowMs)
+            if (!isScanning && (scanMs <= nowMs || effects.TakeNeedForScan()))
             {
                 isScanning = true;
                 scanMs = nowMs + ScanEveryMs;
@@ -108,13 +110,27 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
             if (room is not null && HasRoom)
                 Interlocked.Exchange(ref room, null).SetResult();
             var nextMs = Math.Min(timers.NextMs, messages.NextMs);
+            foreach (var queue in effects.All)
+            {
+                Start(queue, nowMs);
+                nextMs = Math.Min(nextMs, queue.NextMs);
+            }
+
             SetAlarm(Math.Min(nextMs, isScanning ? nowMs + ScanEveryMs : scanMs), nowMs);
         }
     }
 
-    private void Queue(StateKey value, long dueMs)
+    private void Queue(StateKey value, long dueMs, bool mayGrow = true)
     {
-        if (dueMs > context.NowMs + WindowMs || ValueNames.Parse(value.Name) is not var (_, kind, _))
+        if (dueMs > context.NowMs + WindowMs || ValueNames.Parse(value.Name) is not var (_, kind, tail))
+            return;
+        if (kind == ValueNames.Effect)
+        {
+            effects.Add(value, tail, dueMs);
+            return;
+        }
+
+        if ((kind == ValueNames.Change && projections.TryTakeMark(value, dueMs)) || !mayGrow)
             return;
         // The messages for one receiver are one piece of work.
         if (kind == ValueNames.Outbox)
@@ -150,14 +166,19 @@ internal sealed partial class Scheduler(EntityContext context, OpenShard shard, 
         Run();
     }
 
+    private Task<long?> BeginAsync(WakeQueue queue, StateKey value)
+    {
+        if (queue == timers)
+            return context.Timers.RunAsync(() => work.RunAsync(value));
+        return queue == messages ? work.RunAsync(value) : work.RunEffectAsync(value);
+    }
+
     private async Task WorkAsync(WakeQueue queue, StateKey value)
     {
         long? againMs;
         try
         {
-            againMs = await (queue == timers
-                ? context.Timers.RunAsync(() => work.RunAsync(value))
-                : work.RunAsync(value)).ConfigureAwait(false);
+            againMs = await BeginAsync(queue, value).ConfigureAwait(false);
         }
         catch (ShardStoreException)
         {

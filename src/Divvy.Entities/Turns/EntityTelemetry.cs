@@ -20,7 +20,7 @@ internal static partial class EntityTelemetry
         "divvy.entity.timer.lateness", "s", "How long after their due time timers start.");
 
     private static readonly Counter<long> parked = meter.CreateCounter<long>(
-        "divvy.entity.parked", description: "Messages and timers that were parked after their last attempt.");
+        "divvy.entity.parked", description: "Messages, timers and effects that were parked after their last attempt.");
 
     public static Activity? Start(EntityTurn turn)
     {
@@ -49,10 +49,10 @@ internal static partial class EntityTelemetry
 
     public static void Fires(EntityTurn turn, TimeSpan late) => lateness.Record(late.TotalSeconds, TagsOf(turn));
 
-    public static void Parks(EntityTurn turn, string id, Message message)
+    public static void Parks(EntityContext context, Address entity, string id, Message message)
     {
-        parked.Add(1, TagsOf(turn));
-        LogParked(turn.Context.Log, turn, id, message.Attempts, message.Error);
+        parked.Add(1, new("namespace", context.Transport.Namespace), new("type", entity.Type));
+        LogParked(context.Log, $"{entity.Text}.{message.Invocation.Method}", id, message.Attempts, message.Error);
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Turn} failed. {Cause}")]
@@ -64,5 +64,5 @@ internal static partial class EntityTelemetry
     [LoggerMessage(
         Level = LogLevel.Error,
         Message = "{Turn} is parked as {Id} after {Attempts} attempts; see 'divvy entities show'. {Cause}")]
-    private static partial void LogParked(ILogger logger, EntityTurn turn, string id, int attempts, string cause);
+    private static partial void LogParked(ILogger logger, string turn, string id, int attempts, string cause);
 }

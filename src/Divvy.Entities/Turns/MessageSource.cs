@@ -27,7 +27,8 @@ internal sealed class MessageSource(Delivery delivery, int index) : ITurnSource
 
     public string? Trace => message.Trace is "" ? null : message.Trace;
 
-    public bool IsParked { get; private set; }
+    /// <summary>It has failed its last attempt, and is parked or handed to its sender's handler.</summary>
+    public bool HasFailedFinally { get; private set; }
 
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
@@ -45,9 +46,14 @@ internal sealed class MessageSource(Delivery delivery, int index) : ITurnSource
     public void End(EntityTurn turn, EntityReply reply)
     {
         var context = turn.Context;
-        if (!reply.IsDone && message.Attempts + 1 < context.Options.MaxAttempts)
+        if (!reply.IsDone && Parking.RetryDelayMs(turn, message, reply) is { } delayMs)
+        {
+            reply.RetryAfterMs = delayMs;
             return;
-        if (IsParked = !reply.IsDone)
+        }
+
+        HasFailedFinally = !reply.IsDone;
+        if (HasFailedFinally && !Parking.TryHandOver(turn, message, reply, delivery.Sender))
             Parking.Park(turn, Parking.IdOf($"{sender}/{message.Position}"), message, reply, delivery.Sender.Text);
         var expiresMs = delivery.KeepMs > 0
             ? context.ExpiryAfter(TimeSpan.FromMilliseconds(delivery.KeepMs), turn.Key)

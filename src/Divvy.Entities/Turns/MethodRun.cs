@@ -190,7 +190,11 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
         if (isOwnWrite && failure is ShardStoreException store && !EntityReply.Of(store).IsFault)
             ExceptionDispatchInfo.Throw(store);
         var reply = ReplyOf(turn, failure);
-        EntityTelemetry.LogFailed(turn.Context.Log, failure, turn, reply.Cause);
+        if (reply.Outcome == Outcome.MethodFailed)
+            Method.Failures.Classify(failure, reply, turn.Context.Serializer, turn.Context.MaxExceptionBytes);
+        // A declared exception is an expected outcome.
+        if (reply.Declared is null)
+            EntityTelemetry.LogFailed(turn.Context.Log, failure, turn, reply.Cause);
         return reply;
     }
 

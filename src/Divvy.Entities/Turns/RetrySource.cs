@@ -1,6 +1,7 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
+using Google.Protobuf;
 
 namespace Divvy.Entities.Turns;
 
@@ -28,7 +29,7 @@ internal sealed class RetrySource(string id) : ITurnSource
         }
 
         parked = Parked.Parser.ParseFrom(stored.Bytes);
-        return null;
+        return parked.Message.Effect is null ? null : Restart(turn, parked.Message);
     }
 
     public void End(EntityTurn turn, EntityReply reply)
@@ -38,5 +39,16 @@ internal sealed class RetrySource(string id) : ITurnSource
             turn.Changes.Delete(ValueNames.Parked, id);
         else
             Parking.Park(turn, id, parked.Message, reply, parked.Origin);
+    }
+
+    /// <summary>An effect runs outside of turns, so it is stored again. It keeps its identifier, and gets one attempt.
+    /// </summary>
+    private EntityReply Restart(EntityTurn turn, Message effect)
+    {
+        turn.Changes.Delete(ValueNames.Retry, id);
+        turn.Changes.Delete(ValueNames.Parked, id);
+        effect.Effect.IsLastAttempt = true;
+        turn.Changes.Set(EffectNames.Of(turn.Type, effect), new(effect.ToByteArray(), Bookkeeping.ExpiryOf(0)));
+        return new();
     }
 }

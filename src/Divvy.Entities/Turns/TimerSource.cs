@@ -48,15 +48,17 @@ internal sealed class TimerSource(string name) : ITurnSource
     {
         if (reply.IsDone)
             return;
-        var (now, failed) = (turn.Context.Now, Parking.Failed(timer.Message, reply));
-        if (failed.Attempts < turn.Context.Options.MaxAttempts)
+        var now = turn.Context.Now;
+        if (Parking.RetryDelayMs(turn, timer.Message, reply) is { } delayMs)
         {
-            turn.Changes.SetTimer(name, new(timer) { Message = failed }, now + TimerPolicy.RetryDelay(failed.Attempts));
+            var failed = Parking.Failed(timer.Message, reply, turn.Context.NowMs);
+            turn.Changes.SetTimer(name, new(timer) { Message = failed }, now.AddMilliseconds(delayMs));
             return;
         }
 
         var origin = timer.Schedule is null ? $"timer {name}" : $"timer {name}, due {Identity.DueAt:u}";
-        Parking.Park(turn, Parking.IdOf(Identity.Id), timer.Message, reply, origin);
+        if (!Parking.TryHandOver(turn, timer.Message, reply, new() { Type = turn.Type, Key = turn.Key }))
+            Parking.Park(turn, Parking.IdOf(Identity.Id), timer.Message, reply, origin);
         Advance(turn, now);
     }
 
@@ -71,6 +73,7 @@ internal sealed class TimerSource(string name) : ITurnSource
         var following = new StoredTimer(timer) { DueTicks = next.UtcTicks, ShiftedTicks = 0 };
         following.Message.Attempts = 0;
         following.Message.Error = "";
+        following.Message.FirstFailedMs = 0;
         // After the clock was set back, due times can repeat, but the identities of occurrences must not.
         if (timer.ShiftedTicks > 0)
             following.Message.Position = ValueNames.Position(turn.Context.Transport.Random.NextInt64());

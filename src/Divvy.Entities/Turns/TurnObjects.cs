@@ -61,7 +61,7 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
         if (turn.IsReadOnly)
             CompleteRead(resident!);
         else if (turn.Changes.IsUnfinished)
-            throw new InvalidOperationException("Send and Schedule must be followed by the method to run.");
+            throw new InvalidOperationException("Send, Schedule and Run must be followed by the method to run.");
         else if (resident!.Holder is { } holder && turn.Context.Save(holder) is { } state)
             CompleteWrite(resident, state);
     }

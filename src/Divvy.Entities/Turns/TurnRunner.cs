@@ -158,7 +158,9 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         if (turn.Staged is not { } changes)
             return reply;
         if (changes.HasMessages)
-            RejectIfOutboxIsFull(turn);
+            RejectIfOutboxIsFull(turn, ValueNames.Outbox, "undelivered messages");
+        if (changes.HasEffects)
+            RejectIfOutboxIsFull(turn, ValueNames.Effect, "unfinished effects");
         turn.Dependency = activation.Pending = shard.Write(turn.Key, transaction =>
         {
             if (HasFailed(turn.Dependency)
@@ -194,17 +196,18 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         }
     }
 
-    private void RejectIfOutboxIsFull(EntityTurn turn)
+    private void RejectIfOutboxIsFull(EntityTurn turn, string kind, string entries)
     {
         // Two full outboxes would wait for each other. So a message has more room, and beyond that it fails.
-        var (outbox, isMessage) = (turn.KeyOf(ValueNames.Outbox), turn.Source is MessageSource);
+        var outbox = turn.KeyOf(kind);
+        var isMessage = turn.Source is MessageSource or OutcomeSource;
         var most = (int)Math.Min(int.MaxValue, (isMessage ? 2L : 1) * context.Options.MaxOutbox);
         using var view = shard.View();
         if (view.From(outbox, outbox.Name).Skip(most - 1).Any())
         {
             throw new ShardStoreException(
                 isMessage ? ShardStoreFailure.TooLarge : ShardStoreFailure.Overloaded,
-                $"The entity has {most} undelivered messages; see Divvy:Entities:MaxOutbox.");
+                $"The entity has {most} {entries}; see Divvy:Entities:MaxOutbox.");
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Divvy.Entities;
 using Divvy.Entities.Protocol;
+using Divvy.Entities.Turns;
 using Divvy.Records;
 using Divvy.Streams.Consuming;
 using Divvy.Streams.Kinesis;
@@ -80,8 +81,8 @@ internal sealed class EntityProcessor<T>(RecordRoute<T> route, TimeProvider time
             left.RemoveRange(0, reply.Delivered);
             if (reply.WasAttempted)
             {
-                left[0] = new(left[0]) { Attempts = left[0].Attempts + 1 };
-                await Task.Delay(TimerPolicy.RetryDelay(left[0].Attempts), time, cancellation).ConfigureAwait(false);
+                left[0] = Parking.Failed(left[0], reply, time.GetUtcNow().ToUnixTimeMilliseconds());
+                await Task.Delay(Parking.DelayOf(left[0], reply), time, cancellation).ConfigureAwait(false);
             }
             else if (reply.Outcome == Outcome.TooLarge)
             {

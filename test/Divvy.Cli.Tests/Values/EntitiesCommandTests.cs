@@ -42,6 +42,26 @@ public sealed class EntitiesCommandTests
     }
 
     [Fact]
+    public async Task EffectsAndProjections_AreShown_AndAProjectionIsRebuilt()
+    {
+        await using var cluster = await ValueCluster.StartAsync("--shards 4");
+        var visits = new VisitCounter();
+        cluster.ConfigureServices = services => services.AddEffect<Bell>().AddProjection<Door>("doors").To(_ => visits);
+        var door = (await cluster.AddInstanceAsync("a")).Services.GetRequiredService<EntityClient>().Get<Door>("front");
+        var id = await door.RingAsync();
+
+        await Eventually.HoldsAsync(async () => (await cluster.RunAsync("entities show Door front")).ShouldMatch($@"effect +{id} +Bell/Ring\(\) .+It is broken"));
+        await Eventually.HoldsAsync(async () => (await cluster.RunAsync("entities projections")).ShouldMatch("doors +filled +100%"));
+        await door.WaitForProjectionsAsync();
+        var before = visits.Count;
+        (await cluster.RunAsync("entities rebuild Doors", ExitCode.NotFound)).ShouldContain("has no projection Doors");
+        await cluster.RunAsync("entities rebuild doors --token operate", ExitCode.Denied);
+        await cluster.RunAsync("entities rebuild doors");
+
+        await Eventually.Until(() => visits.Count > before, "the copy");
+    }
+
+    [Fact]
     public async Task Import_OfMessages_NeedsAPause_AndTheyThenRunOnce()
     {
         await using var source = await ValueCluster.StartAsync("--shards 4");
@@ -82,6 +102,12 @@ public sealed class Door : Entity<Door.Hall>
         Schedule<Door>("lock", Recurrence.Cron("0 3 * * *")).Open(false);
     }
 
+    public Guid Ring()
+    {
+        State.Knocks++;
+        return Run<Bell>().Ring().Id;
+    }
+
     public void Open(bool isOpen) => State.IsOpen = isOpen;
 
     public void Enter(string guest) => State.Guests.Add(State.IsOpen ? guest : throw new InvalidOperationException($"It is closed to {guest}."));
@@ -94,4 +120,19 @@ public sealed class Door : Entity<Door.Hall>
 
         public List<string> Guests { get; } = [];
     }
+}
+
+public sealed class Bell : Effect
+{
+    public void Ring() => throw new IOException("It is broken.");
+}
+
+public sealed class VisitCounter : IProjection<Door.Hall>
+{
+    private int count;
+
+    public int Count => Volatile.Read(ref count);
+
+    public Task ApplyAsync(IReadOnlyList<EntityChange<Door.Hall>> changes, CancellationToken cancellationToken) =>
+        Task.FromResult(Interlocked.Add(ref count, changes.Count));
 }

@@ -19,6 +19,8 @@ internal sealed class World : IAsyncDisposable
 
     public Script Script { get; } = new();
 
+    public Attempts Attempts { get; } = new();
+
     public Programs Programs { get; } = new();
 
     public CollectedLog Log { get; } = new(LogLevel.Warning);
@@ -39,6 +41,7 @@ internal sealed class World : IAsyncDisposable
                 services.AddSingleton(world.Programs).AddEntity<Scripted>();
                 services.AddEntityClient(Space, entities => entities.RerunPatience = TimeSpan.FromMilliseconds(50));
                 services.AddSingleton(world.Script).AddScoped<Scoped>().AddEntity<Probe>().AddEntityClient(Space, options);
+                services.AddSingleton(world.Attempts).AddEntity<Clerk>().AddEffect<Outside>().AddEffect<Feed>(feed => feed.IsOrdered = true);
                 services.AddShardStore(Space, store => (store.Loading, store.ConnectionString) = (loading, database));
                 services.AddLogging(logging => logging.ClearProviders().AddProvider(world.Log));
                 more?.Invoke(services);
@@ -54,6 +57,8 @@ internal sealed class World : IAsyncDisposable
     public EntityRef<Probe> this[string key] => ClientFor(key).Get<Probe>(key);
 
     public EntityRef<Scripted> Scripted(string key) => ClientFor(key).Get<Scripted>(key);
+
+    public EntityRef<Clerk> Clerk(string key) => ClientFor(key).Get<Clerk>(key);
 
     /// <summary>A key that another instance owns.</summary>
     public string KeyAwayFrom(string key) =>
@@ -87,6 +92,13 @@ internal sealed class World : IAsyncDisposable
     {
         Clock.Advance(by);
         return Cluster.WaitForEntitiesAsync();
+    }
+
+    public async Task AdvanceAsync(TimeSpan by, int times)
+    {
+        await Cluster.WaitForEntitiesAsync();
+        for (; times > 0; times--)
+            await AdvanceAsync(by);
     }
 
     public Task EnteredAsync(string step, int times = 1) => Eventually.Until(() => Script.RunsOf(step) >= times, $"the step {step}");

@@ -1,0 +1,127 @@
+using Divvy.Entities.Protocol;
+using Divvy.Entities.Turns;
+using Divvy.Records;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Divvy.Entities.Effects;
+
+/// <summary>The application's part of an effect: runs the method once, in a scope of its own and within its time limit,
+/// and makes a reply of its result or failure.</summary>
+internal sealed class EffectAttempt
+{
+    private readonly EntityContext context;
+    private readonly Message message;
+    private readonly EffectRun run;
+    private readonly HostedEffect? hosted;
+    private readonly EffectMethod? method;
+    private Exception? thrown;
+
+    public EffectAttempt(EntityContext context, Address entity, Message message)
+    {
+        this.context = context;
+        this.message = message;
+        run = new(context, entity, message);
+        var (className, methodName) = EffectNames.Split(message.Invocation);
+        hosted = context.Effects.GetValueOrDefault(className);
+        method = hosted?.Type.Methods.GetValueOrDefault(methodName);
+    }
+
+    public FailurePolicy Failures => method?.Failures ?? FailurePolicy.None;
+
+    /// <param name="stop">Cancelled when the effect is cancelled or its shard leaves.</param>
+    public async Task<EntityReply> RunAsync(CancellationToken stop)
+    {
+        var start = context.Transport.Time.GetTimestamp();
+        using var span = EffectTelemetry.Start(run, message);
+        var reply = Reject() ?? await InvokeAsync(stop).ConfigureAwait(false);
+        var isExpected = reply.IsDone || reply.Declared is not null || stop.IsCancellationRequested;
+        if (!isExpected)
+            EffectTelemetry.LogFailed(context.Log, Volatile.Read(ref thrown), run, run.Id, run.Attempt, reply.Cause);
+        EffectTelemetry.End(context, span, message, reply.Outcome, start);
+        if (reply.IsDone && context.EffectInterceptor is { } test)
+            await test.BeforeResultAsync(hosted!.Class).ConfigureAwait(false);
+        return reply;
+    }
+
+    /// <summary>The reply to an effect that this version cannot run as it was meant (E21); null: it can.</summary>
+    private EntityReply? Reject()
+    {
+        var invocation = message.Invocation;
+        if (method is null)
+        {
+            return EntityReply.Failed(
+                Outcome.UnknownMethod,
+                $"The owner does not host the effect {invocation.Method}: it needs AddEffect, or another version.");
+        }
+
+        return invocation.RequiredArguments <= method.ArgumentCount ? null : EntityReply.Failed(
+            Outcome.Unreadable,
+            $"The owner's version of {invocation.Method} takes {method.ArgumentCount} arguments, but has got"
+                + $" {invocation.RequiredArguments}.");
+    }
+
+    private async Task<EntityReply> InvokeAsync(CancellationToken stop)
+    {
+        var timeout = hosted!.Options.Timeout;
+        using var late = new CancellationTokenSource(timeout, context.Dates);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
+        var running = await TimeLimit.RunAsync(InvokeInScopeAsync, context.Transport.Time, both.Token)
+            .ConfigureAwait(false);
+        if (!running.IsCompleted)
+        {
+            EffectTelemetry.LogAbandoned(context.Log, run);
+            return TimedOut(timeout);
+        }
+
+        return thrown switch
+        {
+            null => Succeeded(),
+            OperationCanceledException when late.IsCancellationRequested => TimedOut(timeout),
+            _ => Failed(thrown),
+        };
+    }
+
+    private async Task InvokeInScopeAsync(CancellationToken cancellationToken)
+    {
+        AsyncServiceScope? scope = null;
+        try
+        {
+            scope = context.Services.CreateAsyncScope();
+            var services = scope.Value.ServiceProvider;
+            run.Enter(services, cancellationToken);
+            var replacement = context.EffectInterceptor?.FindReplacement(hosted!.Class, method!);
+            await (replacement?.Invoke(run) ?? method!.Invoke((Effect)services.GetRequiredService(hosted!.Class), run))
+                .ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            Volatile.Write(ref thrown, failure);
+        }
+
+        await Resident.DisposeAsync(scope, context.Log).ConfigureAwait(false);
+    }
+
+    private static EntityReply TimedOut(TimeSpan timeout) => EntityReply.Failed(
+        Outcome.TimedOut, $"The effect did not return within {timeout.TotalSeconds} s, which is its Timeout.");
+
+    private EntityReply Succeeded()
+    {
+        if (run.ResultFailure is { } failure)
+        {
+            var error = $"The effect has succeeded, but its result cannot be serialized. {failure.Message}";
+            return EntityReply.Failed(Outcome.TooLarge, error);
+        }
+
+        return run.Result is { } result ? new() { Result = result } : new();
+    }
+
+    private EntityReply Failed(Exception failure)
+    {
+        if (run.UnreadableArgument is { } unreadable)
+            return unreadable;
+        var reply = EntityReply.Failed(Outcome.MethodFailed, failure.Message);
+        reply.ErrorType = failure.GetType().ToString();
+        Failures.Classify(failure, reply, context.Serializer, context.MaxExceptionBytes);
+        return reply;
+    }
+}

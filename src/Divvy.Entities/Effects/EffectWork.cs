@@ -1,0 +1,132 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+using Divvy.Entities.Turns;
+using Divvy.Records;
+using Google.Protobuf;
+
+namespace Divvy.Entities.Effects;
+
+/// <summary>Runs the stored effects of one shard, and stores what follows each attempt (E16 in
+/// docs/design/entities.md). It is neither a turn nor a call, so it holds up no entity and no move. Thread-safe.
+/// </summary>
+internal sealed class EffectWork(
+    EntityContext context, OpenShard shard, IReadOnlyDictionary<string, EffectLimiter> limiters)
+{
+    private static readonly TimeSpan storePause = TimeSpan.FromSeconds(1);
+
+    /// <summary>The oldest entry of a lane that is stored; null: the lane is empty.</summary>
+    /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
+    public ValueTask<(StateKey Key, StoredValue Value)?> FindFirstAsync(StateKey lane) =>
+        shard.UseAsync(lane.Key, lane, FindFirst, default);
+
+    /// <summary>Makes one attempt when the class has a free place. False: it could not start, and is still due.
+    /// </summary>
+    /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
+    public async Task<bool> RunAsync(Address entity, StateKey key, Message effect)
+    {
+        var attempt = new EffectAttempt(context, entity, effect);
+        var reply = effect.Effect.IsCancelled ? null : await AttemptAsync(attempt, key, effect).ConfigureAwait(false);
+        if (reply is null && !effect.Effect.IsCancelled)
+            return false;
+        await StoreAsync(entity, key, reply, attempt.Failures).ConfigureAwait(false);
+        return true;
+    }
+
+    private static (StateKey, StoredValue)? FindFirst(OpenShard shard, StateKey lane)
+    {
+        using var view = shard.View();
+        foreach (var first in view.From(lane, lane.Name))
+            return first;
+        return null;
+    }
+
+    /// <summary>Null: the effect was changed or paused while it waited for a place, or the shard is leaving.</summary>
+    private async Task<EntityReply?> AttemptAsync(EffectAttempt attempt, StateKey key, Message effect)
+    {
+        // Not disposed: it has no timer, and its callbacks may still be running.
+        var stop = new CancellationTokenSource();
+
+        // Only a cancellation, an operator or the end of the shard changes the value now.
+        Action wake = () => _ = stop.CancelAsync();
+        var limiter = limiters.GetValueOrDefault(EffectNames.Split(effect.Invocation).Class);
+        using var lost = shard.Shard.OwnershipEnded.Register(wake);
+        shard.Watch(key, wake);
+        var hasPlace = false;
+        try
+        {
+            hasPlace = limiter is not null && await limiter.EnterAsync(stop.Token).ConfigureAwait(false);
+            var mayStart = await IsStoredAsync(key, effect).ConfigureAwait(false)
+                && !stop.IsCancellationRequested && !context.Options.IsPaused && !shard.IsPaused
+                && context.HasSession();
+            return mayStart ? await attempt.RunAsync(stop.Token).ConfigureAwait(false) : null;
+        }
+        finally
+        {
+            shard.Unwatch(key, wake);
+            if (hasPlace)
+                limiter!.Leave();
+        }
+    }
+
+    private async Task<bool> IsStoredAsync(StateKey key, Message effect)
+    {
+        var stored = await shard.UseAsync(key.Key, key, static (open, key) => open.Read(key), default)
+            .ConfigureAwait(false);
+        return stored is not null && effect.Equals(Message.Parser.ParseFrom(stored.Memory.Span));
+    }
+
+    /// <summary>While the store fails, the outcome waits here. Otherwise the effect would run again every second.
+    /// </summary>
+    private async Task StoreAsync(Address entity, StateKey key, EntityReply? reply, FailurePolicy policy)
+    {
+        while (true)
+        {
+            try
+            {
+                var step = await shard.TransactAsync(
+                    key.Key, transaction => Apply(transaction, entity, key, reply, policy), default)
+                    .ConfigureAwait(false);
+                if (step.Parked is { } parked)
+                    EntityTelemetry.Parks(context, entity, Parking.IdOf(parked.Effect.Id), parked);
+                return;
+            }
+            catch (ShardStoreException failure) when (shard.IsOpen && failure.Failure != ShardStoreFailure.TooLarge)
+            {
+                await Task.Delay(storePause, context.Transport.Time).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private EffectStep Apply(
+        ShardTransaction transaction, Address entity, StateKey key, EntityReply? reply, FailurePolicy policy)
+    {
+        var effect = transaction.Find(key) is { } stored ? Message.Parser.ParseFrom(stored.Memory.Span) : null;
+
+        // An operator has deleted it, or a write whose outcome was unknown has succeeded.
+        if (effect?.Effect is null || Bookkeeping.DueOf(key.Name, transaction.Find(key)!.ExpiresMs) > context.NowMs)
+            return default;
+        var step = EffectStep.After(effect, reply, policy, context);
+        if (step.Next is { } next)
+            transaction.Store(key, new(next.ToByteArray(), Bookkeeping.ExpiryOf(step.DueMs)));
+        else
+            transaction.Remove(key);
+        if (step.Parked is { } failed)
+            Park(transaction, entity, failed);
+        return step;
+    }
+
+    private void Park(ShardTransaction transaction, Address entity, Message failed)
+    {
+        var id = failed.Effect.Id;
+        var parked = new Parked
+        {
+            Message = failed,
+            Origin = $"effect {Guid.Parse(id)}",
+            ParkedMs = context.NowMs,
+            Lane = ValueNames.Effect,
+            Id = id,
+        };
+        var name = ValueNames.Of(entity.Type, ValueNames.Parked, Parking.IdOf(id));
+        transaction.Store(new(entity.Key, name), new(parked.ToByteArray(), 0));
+    }
+}

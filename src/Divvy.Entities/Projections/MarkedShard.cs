@@ -1,0 +1,100 @@
+using Divvy.Client.Storage;
+
+namespace Divvy.Entities.Projections;
+
+/// <summary>Reads the states of one shard for one projection, and writes their <see cref="ChangeMark"/>s. Thread-safe.
+/// </summary>
+internal sealed class MarkedShard(EntityContext context, OpenShard shard, HostedProjection projection)
+{
+    /// <summary>Half of a batch of the store, so that turns are not crowded out of its queue.</summary>
+    private const int KeysAtOnce = 50;
+
+    private readonly long writer = context.Transport.Random.NextInt64();
+
+    public OpenShard Shard => shard;
+
+    /// <summary>Adds the mark to a transaction that changes the state.</summary>
+    public void Mark(ShardTransaction transaction, string key, long batch) =>
+        ChangeMark.Ensure(transaction, MarkOf(key), writer, batch, context.Now);
+
+    /// <summary>Reads stored states with their versions. It first writes the marks that this owner lacks.</summary>
+    /// <param name="keys">The entities.</param>
+    /// <param name="batch">The number of the batch.</param>
+    /// <param name="needsMark">Whether an entity is left out if its mark has been cleared.</param>
+    /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
+    public async Task<List<EntityChange<StoredValue?>>> ReadAsync(
+        IEnumerable<string> keys, long batch, Func<string, bool> needsMark)
+    {
+        List<EntityChange<StoredValue?>> states = [];
+        await UseAsync(keys, async some =>
+        {
+            var unmarked = Read(some, batch, states);
+            unmarked.RemoveAll(key => needsMark(key) && !ChangeMark.IsDue(shard.Read(MarkOf(key))));
+            await WriteAsync(unmarked, (transaction, key) => Mark(transaction, key, batch)).ConfigureAwait(false);
+            if (Read(unmarked, batch, states).Count > 0)
+                throw new ShardStoreException(ShardStoreFailure.Unavailable, "A mark was changed meanwhile.");
+        }).ConfigureAwait(false);
+        return states;
+    }
+
+    /// <summary>Clears the marks of entities whose last change the target has.</summary>
+    /// <param name="keys">The entities.</param>
+    /// <param name="hasChanged">Whether a change has been stored since. It is called under the shard's lock.</param>
+    /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
+    public Task ClearAsync(IEnumerable<string> keys, Func<string, bool> hasChanged) =>
+        UseAsync(keys, some => WriteAsync(some, (transaction, key) =>
+        {
+            // A change in flight has found the mark, and relies on it.
+            if (!transaction.IsChanging(new(key, projection.Type)) && !hasChanged(key))
+                ChangeMark.Clear(transaction, MarkOf(key), context.NowMs);
+        }));
+
+    /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
+    public ValueTask<bool> IsMarkedAsync(string key, CancellationToken cancellationToken) =>
+        shard.UseAsync(key, MarkOf(key), static (open, mark) => ChangeMark.IsDue(open.Read(mark)), cancellationToken);
+
+    private StateKey MarkOf(string key) => new(key, projection.MarkName);
+
+    /// <summary>Returns the keys that need a mark first.</summary>
+    private List<string> Read(IEnumerable<string> keys, long batch, List<EntityChange<StoredValue?>> states)
+    {
+        List<string> unmarked = [];
+        using var view = shard.View();
+        foreach (var key in keys)
+        {
+            var state = view.Stored(new(key, projection.Type));
+            if (ChangeMark.VersionOf(view.Stored(MarkOf(key)), writer, batch) is { } version)
+                states.Add(new(key, version, state, state is null));
+            else
+                unmarked.Add(key);
+        }
+
+        return unmarked;
+    }
+
+    private async Task UseAsync(IEnumerable<string> keys, Func<string[], Task> use)
+    {
+        foreach (var some in keys.Chunk(KeysAtOnce))
+        {
+            var hold = shard.Loader?.Take(some, isUse: false);
+            try
+            {
+                await (hold?.Loaded ?? Task.CompletedTask).ConfigureAwait(false);
+                await use(some).ConfigureAwait(false);
+            }
+            finally
+            {
+                if (hold is { } held)
+                    shard.Loader!.Release(held);
+            }
+        }
+    }
+
+    private async Task WriteAsync(IEnumerable<string> keys, Action<ShardTransaction, string> write)
+    {
+        var batches = keys.Select(key => (Key: key, Batch: shard.Write(key, transaction => write(transaction, key))))
+            .Where(one => one.Batch is not null).DistinctBy(one => one.Batch).ToList();
+        foreach (var (key, batch) in batches)
+            await shard.ConfirmAsync(batch!, key, default).ConfigureAwait(false);
+    }
+}

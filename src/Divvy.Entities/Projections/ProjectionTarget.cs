@@ -1,0 +1,97 @@
+using System.Diagnostics.Metrics;
+using Divvy.Client;
+using Divvy.Client.Storage;
+using Divvy.Core.Keys;
+using Divvy.Entities.Turns;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Entities.Projections;
+
+/// <summary>The application's part of a projection. It runs each call in a scope of its own and within a time limit,
+/// and reports failures. Thread-safe.</summary>
+internal sealed partial class ProjectionTarget(EntityContext context, HostedProjection projection)
+{
+    private static readonly TimeSpan timeout = TimeSpan.FromSeconds(30);
+    private static readonly Meter meter = new(ClientMetrics.MeterName);
+
+    private static readonly Histogram<double> lag = meter.CreateHistogram<double>(
+        "divvy.entity.projection.lag", "s", "How long after their commit changes reach a projection's target.",
+        advice: new() { HistogramBucketBoundaries = [0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 3600] });
+
+    private static readonly Counter<long> failures = meter.CreateCounter<long>(
+        "divvy.entity.projection.failures", description: "Calls to a projection's target that have failed.");
+
+    private readonly LogThrottle failureLog = new();
+
+    private readonly KeyValuePair<string, object?>[] tags =
+        [new("namespace", context.Transport.Namespace), new("projection", projection.Name)];
+
+    /// <summary>The cause of the last failure; null: there was none.</summary>
+    public string? LastError { get; private set; }
+
+    /// <summary>False: it has failed.</summary>
+    public async Task<bool> ApplyAsync(List<EntityChange<StoredValue?>> states)
+    {
+        var failure = await RunAsync((target, token) => projection.ApplyAsync(target, states, context.Store, token))
+            .ConfigureAwait(false);
+        // A larger batch is split until one entity is left, and the message then names it.
+        if (failure is not null && states is [var alone] && failureLog.IsDue(context.NowMs))
+            LogFailed(context.Log, failure, projection.Name, $"{projection.Type}/{alone.Key}", failure.Message);
+        return failure is null;
+    }
+
+    /// <summary>Null: it has failed.</summary>
+    public async Task<List<string>?> ListKeysAsync(ulong firstHash, ulong lastHash)
+    {
+        List<string>? keys = null;
+        var failure = await RunAsync(async (target, token) =>
+        {
+            var listed = await projection.ListKeysAsync(target, firstHash, lastHash, token).ConfigureAwait(false);
+            keys = [.. listed.Where(key => KeyHash.Of(key) >= firstHash && KeyHash.Of(key) <= lastHash)];
+        }).ConfigureAwait(false);
+        if (failure is not null && failureLog.IsDue(context.NowMs))
+            LogFailed(context.Log, failure, projection.Name, "the list of its keys", failure.Message);
+        return failure is null ? keys : null;
+    }
+
+    public void RecordLag(long lagMs) => lag.Record(lagMs / 1000.0, tags);
+
+    private async Task<Exception?> RunAsync(Func<object, CancellationToken, Task> call)
+    {
+        Exception? thrown = null;
+        using var late = new CancellationTokenSource(timeout, context.Dates);
+        var running = await TimeLimit.RunAsync(CallInScopeAsync, context.Transport.Time, late.Token)
+            .ConfigureAwait(false);
+        var failure = !running.IsCompleted || (thrown is OperationCanceledException && late.IsCancellationRequested)
+            ? new TimeoutException($"It did not return within {timeout.TotalSeconds} s.")
+            : thrown;
+        if (failure is null)
+            return null;
+        LastError = $"{failure.GetType()}: {failure.Message}";
+        failures.Add(1, tags);
+        return failure;
+
+        async Task CallInScopeAsync(CancellationToken cancellationToken)
+        {
+            AsyncServiceScope? scope = null;
+            try
+            {
+                scope = context.Services.CreateAsyncScope();
+                await call(projection.Create(scope.Value.ServiceProvider), cancellationToken).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                thrown = failure;
+            }
+
+            await Resident.DisposeAsync(scope, context.Log).ConfigureAwait(false);
+        }
+    }
+
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "The projection {Projection} failed for {Subject}; retrying until it succeeds. {Cause}")]
+    private static partial void LogFailed(
+        ILogger logger, Exception failure, string projection, string subject, string cause);
+}

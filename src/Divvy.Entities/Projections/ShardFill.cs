@@ -1,0 +1,145 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+using Divvy.Records;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Entities.Projections;
+
+/// <summary>Reports one shard to a projection's <see cref="FillRecord"/>, and copies the entities that the record
+/// lacks, page by page. Thread-safe.</summary>
+internal sealed partial class ShardFill(EntityContext context, MarkedShard marks, Projector projector)
+{
+    /// <summary>So long it takes until a rebuild is noticed.</summary>
+    private const long ReportEveryMs = 10_000;
+
+    private const long RetryMs = 1000;
+
+    private readonly Lock gate = new();
+    private readonly LogThrottle failureLog = new();
+    private long dueMs;
+    private long started;
+    private bool isRunning;
+
+    /// <summary>It waits for the projector, which may wait for its target.</summary>
+    private volatile bool isWaiting;
+
+    /// <summary>How many reports it has started; null: it has work that it can do now.</summary>
+    public long? StartedIfIdle
+    {
+        get
+        {
+            StartIfDue();
+            lock (gate)
+                return isRunning && !(isWaiting && projector.IsStalled) && Shard.IsOpen ? null : started;
+        }
+    }
+
+    private OpenShard Shard => marks.Shard;
+
+    public void StartIfDue()
+    {
+        lock (gate)
+        {
+            var waitMs = dueMs - context.NowMs;
+            // A longer wait than the interval means that the clock was set back.
+            if (isRunning || !Shard.IsOpen || waitMs is > 0 and <= ReportEveryMs)
+                return;
+            isRunning = true;
+            started++;
+        }
+
+        ThreadPool.UnsafeQueueUserWorkItem(static self => _ = self.RunAsync(), this, preferLocal: false);
+    }
+
+    private async Task RunAsync()
+    {
+        var isFilled = false;
+        try
+        {
+            isFilled = await FillAsync().ConfigureAwait(false);
+        }
+        catch (ShardStoreException)
+        {
+            // The store reports its own failures.
+        }
+        catch (Exception failure)
+        {
+            LogDelayed(context.Log, failure, projector.Projection.Name, Shard.Shard.ToString(), failure.Message);
+        }
+
+        lock (gate)
+        {
+            isRunning = false;
+            dueMs = context.NowMs + (isFilled ? ReportEveryMs : RetryMs);
+        }
+    }
+
+    /// <summary>False: something has failed.</summary>
+    private async Task<bool> FillAsync()
+    {
+        var range = Shard.Shard.Range;
+        var report = new FillReport
+        {
+            Shard = new() { First = range.Start, Last = range.Last, Generation = Shard.Shard.Generation.Value },
+            Cluster = context.Cluster() ?? "",
+        };
+        while (await ReportAsync(report).ConfigureAwait(false) is { } record)
+        {
+            if (record.Ranges is not [var unfilled])
+                return true;
+            if (await CopyPageAsync(unfilled).ConfigureAwait(false) is not { } copied)
+                return false;
+            report = new(report) { Build = record.Build, Filled = copied };
+        }
+
+        return false;
+    }
+
+    private async Task<FillRecord?> ReportAsync(FillReport report)
+    {
+        var request = new EntityRequest { Fill = new() { Projection = projector.Projection.Name, Report = report } };
+        var reply = await context.Transport.SendAsync(FillRecord.Key, request, default).ConfigureAwait(false);
+        if (!reply.IsDone && Shard.IsOpen && failureLog.IsDue(context.NowMs))
+            LogDelayed(context.Log, null, projector.Projection.Name, Shard.Shard.ToString(), reply.Cause);
+        return reply.Fill;
+    }
+
+    /// <summary>Returns the part of the range that it has copied; null: the target has failed.</summary>
+    private async Task<FillRange?> CopyPageAsync(FillRange unfilled)
+    {
+        HashSet<string> keys = [];
+        var cursor = $"{unfilled.First:x16}";
+        // The values of one key can fill several pages.
+        do
+        {
+            var page = await Shard.ScanAsync(cursor, default).ConfigureAwait(false);
+            keys.UnionWith(page.Entries.Where(IsState).Select(entry => entry.Key.Key));
+            cursor = page.Next;
+        }
+        while (cursor is not "" && ShardScans.HashOf(cursor) <= unfilled.First);
+
+        var last = cursor is "" ? unfilled.Last : Math.Min(unfilled.Last, ShardScans.HashOf(cursor) - 1);
+        // What only the target has is sent as deleted.
+        if (await projector.Target.ListKeysAsync(unfilled.First, last).ConfigureAwait(false) is not { } listed)
+            return null;
+        keys.UnionWith(listed);
+        isWaiting = true;
+        try
+        {
+            await projector.SendAsync(marks, keys, skipsFailures: true, default).ConfigureAwait(false);
+        }
+        finally
+        {
+            isWaiting = false;
+        }
+
+        return new() { First = unfilled.First, Last = last };
+    }
+
+    private bool IsState(StateEntry entry) => entry.Key.Name == projector.Projection.Type;
+
+    [LoggerMessage(
+        Level = LogLevel.Warning, Message = "Filling the projection {Projection} from {Shard} is delayed. {Cause}")]
+    private static partial void LogDelayed(
+        ILogger logger, Exception? failure, string projection, string shard, string cause);
+}

@@ -1,0 +1,33 @@
+using Divvy.Entities;
+using Divvy.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Extension methods that project entities into a table of Entity Framework Core.</summary>
+public static class EntityFrameworkProjectionExtensions
+{
+    /// <summary>Keeps a row for each entity:
+    /// <c>ToEntityFramework((ShopContext db) =&gt; db.Orders, (row, order) =&gt; row.Total = order.Total)</c>. The
+    /// context's model needs <c>AddProjectionVersions</c>.</summary>
+    /// <param name="builder">The projection.</param>
+    /// <param name="rows">Selects the table, with an <c>Include</c> for each navigation that you set. Its primary key
+    /// gets the entity's key, and must be one <c>string</c>, <c>Guid</c>, <c>int</c> or <c>long</c>.</param>
+    /// <param name="update">Copies a state into its row, which is new or has the values of an earlier state.</param>
+    public static IServiceCollection ToEntityFramework<TState, TContext, TRow>(
+        this IProjectionBuilder<Entity<TState>> builder,
+        Func<TContext, IQueryable<TRow>> rows,
+        Action<TRow, TState> update)
+        where TState : new()
+        where TContext : DbContext
+        where TRow : class
+    {
+        ArgumentNullException.ThrowIfNull(rows);
+        ArgumentNullException.ThrowIfNull(update);
+        return builder.To(services =>
+        {
+            var context = services.GetRequiredService<TContext>();
+            return new RowProjection<TState, TRow>(context, new(context, rows(context)), update);
+        });
+    }
+}

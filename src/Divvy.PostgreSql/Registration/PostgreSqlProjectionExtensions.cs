@@ -1,0 +1,61 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Divvy.Entities;
+using Divvy.PostgreSql;
+using Divvy.PostgreSql.Projections;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Extension methods that project entities into a PostgreSQL table.</summary>
+public static class PostgreSqlProjectionExtensions
+{
+    /// <summary>Keeps a row for each entity in a table of yours:
+    /// <c>ToPostgreSql("orders", (key, order) =&gt; new { order.Status, order.Total })</c>. It records the versions of
+    /// the rows in the table <c>divvy_projection_versions</c>, which it creates.</summary>
+    /// <param name="builder">The projection.</param>
+    /// <param name="table">The table as you write it in SQL, such as <c>orders</c> or <c>shop."Orders"</c>.</param>
+    /// <param name="map">Returns the columns of a row as properties. <c>PlacedAt</c> fills <c>placed_at</c> or
+    /// <c>"PlacedAt"</c>. Enums become their names, lists become arrays, and objects become JSON.</param>
+    /// <param name="connection">A connection string, or the name of one in the configuration or of a keyed
+    /// <c>NpgsqlDataSource</c>. Default: the application's <c>NpgsqlDataSource</c>.</param>
+    /// <param name="keyColumn">The column that gets the entity's key. It must be unique.</param>
+    [RequiresUnreferencedCode("The rows are serialized by reflection.")]
+    [RequiresDynamicCode("The rows are serialized by reflection.")]
+    public static IServiceCollection ToPostgreSql<TState, TRow>(
+        this IProjectionBuilder<Entity<TState>> builder,
+        string table,
+        Func<string, TState, TRow> map,
+        string? connection = null,
+        string keyColumn = "id")
+        where TState : new()
+        where TRow : notnull
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrWhiteSpace(table);
+        ArgumentNullException.ThrowIfNull(map);
+        ArgumentException.ThrowIfNullOrWhiteSpace(keyColumn);
+        var json = new JsonSerializerOptions(JsonSerializerOptions.Default)
+        {
+            NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
+            Converters = { new JsonStringEnumConverter() },
+        };
+        List<string> properties = [.. json.GetTypeInfo(typeof(TRow)).Properties.Select(property => property.Name)];
+        if (properties.Count == 0)
+            throw new ArgumentException("A row needs properties, as in new { order.Total }.", nameof(map));
+
+        // The container disposes the connections.
+        var serviceKey = new object();
+        builder.Services.AddKeyedSingleton(serviceKey, (services, _) =>
+        {
+            var source = PostgreSqlEngineFactory.FindSource(services, connection, "projection")
+                ?? throw new InvalidOperationException(
+                    $"The projection {builder.Name} has no database: pass a connection, or register an"
+                        + " NpgsqlDataSource.");
+            return new ProjectedTable(source, table, keyColumn, properties);
+        });
+        return builder.To(services => new TableProjection<TState>(
+            services.GetRequiredKeyedService<ProjectedTable>(serviceKey),
+            (key, state) => JsonSerializer.Serialize(map(key, state), json)));
+    }
+}

@@ -57,7 +57,7 @@ class Postgres(contextlib.AbstractContextManager):
         self.user = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] if os.geteuid() == 0 else []
         if self.user:
             os.chown(self.directory, 65534, 65534)
-        self.run("initdb", "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync")
+        self.run("initdb", "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync", "-A", "trust")
         self.start()
 
     def run(self, program, *arguments):

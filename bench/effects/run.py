@@ -68,8 +68,9 @@ def disturb(cluster, kind):
         time.sleep(random.choice([1, 6]))
         node.process.send_signal(signal.SIGCONT)
         return True
-    shard = random.choice(call(node.admin, "GET", SHARDS) or [{"id": "none"}])["id"]
-    return call(node.admin, "POST", f"{SHARDS}/{shard}/{kind}", {}, timeout=30) is not None
+    shard = random.choice(call(node.admin, "GET", SHARDS) or [{"id": "none"}])
+    body = {"to": node.name} if kind == "move" and shard.get("owner") != node.name else {}
+    return call(node.admin, "POST", f"{SHARDS}/{shard['id']}/{kind}", body, timeout=30) is not None
 
 
 def place_order(cluster, number):

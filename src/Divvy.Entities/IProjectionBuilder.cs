@@ -11,6 +11,7 @@ public interface IProjectionBuilder<out TEntity>
     /// <summary>The application's services.</summary>
     IServiceCollection Services { get; }
 
-    /// <summary>The projection's name.</summary>
-    string Name { get; }
+    /// <summary>The namespace and the name of the projection, such as <c>shop/orders</c>. Versions of different
+    /// projections must not be compared.</summary>
+    string FullName { get; }
 }

@@ -4,8 +4,8 @@ namespace Divvy.EntityFrameworkCore;
 /// </summary>
 internal sealed class ProjectionVersion
 {
-    /// <summary>The table.</summary>
-    public required string Target { get; init; }
+    /// <summary>The projection's full name.</summary>
+    public required string Projection { get; init; }
 
     public required long Hash { get; init; }
 

@@ -13,13 +13,15 @@ internal sealed class RowProjection<TState, TRow> : IProjection<TState>
 {
     private const int GuidBytes = 16;
 
+    private readonly string name;
     private readonly DbContext context;
     private readonly RowSet<TRow> rows;
     private readonly Action<TRow, TState> update;
 
     /// <exception cref="InvalidOperationException">The model lacks the table of versions.</exception>
-    public RowProjection(DbContext context, RowSet<TRow> rows, Action<TRow, TState> update)
+    public RowProjection(string name, DbContext context, RowSet<TRow> rows, Action<TRow, TState> update)
     {
+        this.name = name;
         this.context = context;
         this.rows = rows;
         this.update = update;
@@ -35,8 +37,8 @@ internal sealed class RowProjection<TState, TRow> : IProjection<TState>
     {
         get
         {
-            var target = rows.Name;
-            return context.Set<ProjectionVersion>().IgnoreQueryFilters().Where(one => one.Target == target);
+            var projection = name;
+            return context.Set<ProjectionVersion>().IgnoreQueryFilters().Where(one => one.Projection == projection);
         }
     }
 
@@ -72,7 +74,7 @@ internal sealed class RowProjection<TState, TRow> : IProjection<TState>
             var digest = DigestOf(change.Key);
             if (!stored.TryGetValue(digest, out var version))
             {
-                version = new() { Target = rows.Name, Hash = change.Hash, Digest = digest };
+                version = new() { Projection = name, Hash = change.Hash, Digest = digest };
                 context.Add(version);
             }
 

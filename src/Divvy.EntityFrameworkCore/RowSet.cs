@@ -25,16 +25,22 @@ internal sealed class RowSet<TRow>
             ? only
             : throw new InvalidOperationException(
                 $"{typeof(TRow).Name} needs a primary key of one string, Guid, int or long to be a projection.");
-        Name = type.GetSchemaQualifiedTableName() ?? type.Name;
     }
-
-    public string Name { get; }
 
     /// <summary>The primary key of an entity's row.</summary>
     /// <exception cref="FormatException">The entity's key is not of that type.</exception>
-    public object IdOf(string entityKey) => key.ClrType == typeof(Guid)
-        ? Guid.Parse(entityKey)
-        : Convert.ChangeType(entityKey, key.ClrType, CultureInfo.InvariantCulture);
+    public object IdOf(string entityKey)
+    {
+        var id = key.ClrType == typeof(Guid)
+            ? Guid.Parse(entityKey)
+            : Convert.ChangeType(entityKey, key.ClrType, CultureInfo.InvariantCulture);
+        if (id is int or long && Convert.ToString(id, CultureInfo.InvariantCulture) != entityKey)
+            throw new FormatException($"The key '{entityKey}' would share its row with the key '{id}'.");
+        // Entity Framework would take it for unset, and generate another one.
+        if (key.ValueGenerated != ValueGenerated.Never && id.Equals(key.Sentinel))
+            throw new FormatException($"The key '{entityKey}' needs ValueGeneratedNever() on {key.Name}.");
+        return id;
+    }
 
     /// <summary>The rows that exist, by their primary keys.</summary>
     public async Task<Dictionary<object, TRow>> LoadAsync(IEnumerable<object> ids, CancellationToken cancellationToken)

@@ -162,6 +162,25 @@ public sealed class EffectTests
     }
 
     [Fact]
+    public async Task CancelledEffect_ThatIgnoresItsTokenAndSucceedsLate_HasItsResult()
+    {
+        await using var world = await World.StartAsync(1);
+        world.Script.Steps["late"] = async token =>
+        {
+            await Task.Delay(Timeout.Infinite, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // The grace period of an attempt follows the real clock.
+            await Task.Delay(1.25 * TimeLimit.Grace, CancellationToken.None);
+        };
+        var id = await world.Clerk("k").StartAsync("late");
+        await world.EnteredAsync("late");
+
+        await world.Clerk("k").CancelAsync(id);
+        await world.Cluster.WaitForEntitiesAsync();
+
+        (await world.Clerk("k").NotesAsync()).ShouldBe(["late done"]);
+    }
+
+    [Fact]
     public async Task OrderedEffects_WaitForTheOneThatFails_AlsoAcrossACrash()
     {
         await using var world = await World.StartAsync(3);
@@ -224,6 +243,9 @@ public sealed class EffectTests
         await world.Cluster.WaitForEntitiesAsync();
 
         (await ParkedAsync(world)).Error.ShouldContain($"The effect has succeeded, but {cause}");
+        world.Cluster.ReplaceEffect<Outside>(nameof(Outside.Large), string () => throw new IOException());
+        await world.RetryParkedAsync("k", nameof(Clerk));
+        (await ParkedAsync(world)).Attempts.ShouldBe(2);
         (await world.Clerk("k").NotesAsync()).ShouldBeEmpty();
     }
 

@@ -36,11 +36,11 @@ public sealed class ProjectedTableTests(Postgres postgres) : IClassFixture<Postg
     {
         await postgres.AskAsync("""
             CREATE SCHEMA "My Shop"; CREATE TYPE size AS ENUM ('Small', 'Large');
-            CREATE TABLE "My Shop"."Order" ("Key" uuid PRIMARY KEY, size size, placed_at timestamptz, "Details" jsonb, note text DEFAULT 'own')
+            CREATE TABLE "My Shop"."Order" ("Key" uuid PRIMARY KEY, size size, placed_at timestamptz, "Details" jsonb, hash bytea, note text DEFAULT 'own')
             """);
         await using var world = await World.StartAsync(1, more: services => services.AddProjection<Clerk>("rows").ToPostgreSql(
             "\"My Shop\".\"Order\"",
-            (_, notes) => new { Size = Size.Large, PlacedAt = DateTimeOffset.UnixEpoch, Details = new { First = notes[0] }, Total = 1.50m },
+            (_, notes) => new { Size = Size.Large, PlacedAt = DateTimeOffset.UnixEpoch, Details = new { First = notes[0] }, Hash = new byte[] { 1, 255 }, Total = 1.50m },
             postgres.Connection,
             keyColumn: "Key"));
         var key = Guid.NewGuid().ToString();
@@ -51,8 +51,25 @@ public sealed class ProjectedTableTests(Postgres postgres) : IClassFixture<Postg
         await postgres.AskAsync("""ALTER TABLE "My Shop"."Order" ADD total numeric""");
         await world.AdvanceAsync(TimeSpan.FromMinutes(1));
 
-        (await postgres.AskAsync("""SELECT "Key", size, extract(year FROM placed_at AT TIME ZONE 'UTC'), "Details" ->> 'First', note, total FROM "My Shop"."Order" """))
-            .ShouldBe($"{key}|Large|1970|'; --|own|1.50");
+        (await postgres.AskAsync("""SELECT "Key", size, extract(year FROM placed_at AT TIME ZONE 'UTC'), "Details" ->> 'First', note, total, hash FROM "My Shop"."Order" """))
+            .ShouldBe($"{key}|Large|1970|'; --|own|1.50|\\x01ff");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task TwoProjections_IntoOneTable_KeepEachOthersRows()
+    {
+        await postgres.AskAsync("CREATE TABLE parties (id text PRIMARY KEY, kind text)");
+        await using var world = await World.StartAsync(1, more: services => services
+            .AddProjection<Clerk>("clerks").ToPostgreSql("parties", (_, _) => new { Kind = "clerk" }, postgres.Connection)
+            .AddProjection<Account>("accounts").ToPostgreSql("parties", (_, _) => new { Kind = "account" }, postgres.Connection));
+        await world.Clerk("a").NoteAsync("x");
+        await world.ClientFor("b").Get<Account>("b").DepositAsync(1);
+        await world.Cluster.WaitForEntitiesAsync();
+
+        await world.ClientFor("a").RebuildProjectionAsync("clerks");
+        await world.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        (await postgres.AskAsync("SELECT string_agg(id || kind, ' ' ORDER BY id) FROM parties")).ShouldBe("aclerk baccount");
     }
 
     [Fact]
@@ -69,7 +86,7 @@ public sealed class ProjectedTableTests(Postgres postgres) : IClassFixture<Postg
 
     private async Task CheckAsync(Action<IServiceCollection> register)
     {
-        await postgres.AskAsync("DROP TABLE IF EXISTS rows, \"DivvyProjectionVersions\"");
+        await postgres.AskAsync("DROP TABLE IF EXISTS rows, divvy_projection_versions, \"DivvyProjectionVersions\"");
         await using (var db = new RowContext(new DbContextOptionsBuilder<RowContext>().UseNpgsql(postgres.Connection).Options))
             await postgres.AskAsync(db.Database.GenerateCreateScript());
         await using var world = await World.StartAsync(2, more: register);

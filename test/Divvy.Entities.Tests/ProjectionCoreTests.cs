@@ -114,6 +114,33 @@ public sealed class ProjectionCoreTests
         record.Progress.ShouldBe(0);
     }
 
+    [Fact]
+    public void FillRanges_AfterAnOwnerHasLoadedItsShardAgain_BeginAgain()
+    {
+        var whole = RangeOf(0, Cells - 1, generation: 9);
+        var record = FillRanges.Apply(new(), new() { Shard = whole, Filled = whole });
+
+        FillRanges.Apply(record, new() { Shard = new(whole) { Writer = 2 } }).Progress.ShouldBe(0);
+    }
+
+    [Fact]
+    public void Backlog_AfterALongOutage_SendsFullBatchesAgain()
+    {
+        var backlog = new ProjectionBacklog<int>();
+        var entries = Enumerable.Range(0, 3000).Select(id => backlog.Add(id, 0)!).ToList();
+        var nowMs = 0;
+        for (; nowMs < 3_600_000; nowMs += 1000)
+        {
+            if (backlog.Take(nowMs) is [_, ..] batch)
+                backlog.Failed(batch, nowMs);
+        }
+
+        for (var calls = 0; calls < 20 && backlog.Take(nowMs + 5000) is [_, ..] batch; calls++)
+            backlog.Succeeded(batch, nowMs + 5000);
+
+        entries.ShouldAllBe(entry => entry.IsApplied);
+    }
+
     private static FillRange RangeOf(int first, int last, long generation) =>
         new() { First = (ulong)first << CellBits, Last = unchecked(((ulong)(last + 1) << CellBits) - 1), Generation = generation };
 }

@@ -93,6 +93,19 @@ public sealed class LeaseExtensionTests : IAsyncLifetime
         extensions.Renew(Lease, 4, mayExtend: true, TimeSpan.Zero).Seconds.ShouldBe(4);
     }
 
+    [Fact]
+    public void Extension_WhoseCheckpointWasRejected_IsProposedAgain()
+    {
+        var extensions = new LeaseExtensions { IsOn = true };
+        extensions.Renew(Lease, 4, mayExtend: true, TimeSpan.Zero);
+        extensions.TakeCheckpoints(TimeSpan.Zero, 10).ShouldBe([(Lease, 12)]);
+        extensions.TakeCheckpoints(TimeSpan.Zero, 10).ShouldBeEmpty();
+
+        extensions.Rejected(Lease);
+
+        extensions.TakeCheckpoints(TimeSpan.Zero, 10).ShouldBe([(Lease, 12)]);
+    }
+
     private double? Renew() => store.RenewBlocking(Lease, Eventually.Patience)?.TotalSeconds;
 
     private async Task OpenAsync()

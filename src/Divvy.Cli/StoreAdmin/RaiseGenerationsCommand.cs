@@ -27,7 +27,7 @@ internal static class RaiseGenerationsCommand
         return verb.Running(
             "raise-generations",
             "End all sessions and raise all generations above any issued before: after the store was lost, or restored"
-                + " with etcd's tools. No shard is served for one session TTL.",
+                + " with etcd's tools. No shard is served for one session TTL, and at least 12 seconds.",
             [prefix, above],
             async (call, cancel) =>
             {

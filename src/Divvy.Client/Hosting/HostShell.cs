@@ -74,6 +74,16 @@ internal sealed class HostShell : IDisposable
 
     public HeartbeatPace Pace { get; } = new();
 
+    /// <summary>The TTL with which the session was registered; 0: there was none yet.</summary>
+    public long RegisteredTtlMs { get; set; }
+
+    /// <summary>Whether the session is believed for no longer than its TTL, even if the store extends it (R33).
+    /// </summary>
+    public bool IgnoresExtensions { get; set; }
+
+    /// <summary>How much of the time that a renewal has granted counts.</summary>
+    public long Believe(long grantedMs) => IgnoresExtensions ? Math.Min(grantedMs, RegisteredTtlMs) : grantedMs;
+
     public Tenures Tenures => tenures;
 
     public ShardGate? FindGate(ShardId shard) => machine.FindGate(shard);

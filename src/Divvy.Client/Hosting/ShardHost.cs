@@ -179,6 +179,9 @@ public sealed class ShardHost : IAsyncDisposable
     /// <inheritdoc cref="RoleDirectory.Cluster"/>
     internal string? Cluster => directory.Cluster;
 
+    /// <inheritdoc cref="HostShell.IgnoresExtensions"/>
+    internal void IgnoreExtensions() => shell.IgnoresExtensions = true;
+
     /// <inheritdoc cref="RoleDirectory.EventFloor"/>
     internal long EventFloor => directory.EventFloor;
 

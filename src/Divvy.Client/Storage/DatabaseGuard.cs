@@ -66,6 +66,8 @@ internal sealed partial class DatabaseGuard(
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        // A successor waits for the lease of the database, which is not extended with the session.
+        host.IgnoreExtensions();
         while (!cancellationToken.IsCancellationRequested)
         {
             if (host.HasSession)

@@ -29,11 +29,12 @@ internal sealed class EffectAttempt
     public FailurePolicy Failures => method?.Failures ?? FailurePolicy.None;
 
     /// <param name="stop">Cancelled when the effect is cancelled or its shard leaves.</param>
-    public async Task<EntityReply> RunAsync(CancellationToken stop)
+    /// <param name="closed">Cancelled when its shard has left, so that its outcome is of no use.</param>
+    public async Task<EntityReply> RunAsync(CancellationToken stop, CancellationToken closed)
     {
         var start = context.Transport.Time.GetTimestamp();
         using var span = EffectTelemetry.Start(run, message);
-        var reply = Reject() ?? await InvokeAsync(stop).ConfigureAwait(false);
+        var reply = Reject() ?? await InvokeAsync(stop, closed).ConfigureAwait(false);
         var isExpected = reply.IsDone || reply.Declared is not null || stop.IsCancellationRequested;
         if (!isExpected)
             EffectTelemetry.LogFailed(context.Log, Volatile.Read(ref thrown), run, run.Id, run.Attempt, reply.Cause);
@@ -60,12 +61,15 @@ internal sealed class EffectAttempt
                 + $" {invocation.RequiredArguments}.");
     }
 
-    private async Task<EntityReply> InvokeAsync(CancellationToken stop)
+    private async Task<EntityReply> InvokeAsync(CancellationToken stop, CancellationToken closed)
     {
         var timeout = hosted!.Options.Timeout;
         using var late = new CancellationTokenSource(timeout, context.Dates);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
-        var running = await TimeLimit.RunAsync(InvokeInScopeAsync, context.Transport.Time, both.Token)
+        // A cancelled attempt may still succeed, so it keeps all its time.
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(late.Token, closed);
+        var token = both.Token;
+        var running = await TimeLimit.RunAsync(() => InvokeInScopeAsync(token), context.Transport.Time, over.Token)
             .ConfigureAwait(false);
         if (!running.IsCompleted)
         {

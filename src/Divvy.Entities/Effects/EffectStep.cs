@@ -29,7 +29,10 @@ internal readonly record struct EffectStep(Message? Next = null, long DueMs = 0,
             return new(Parked: failed);
         if (reply is null || effect.Effect.IsCancelled)
             return effect.OnFailure is null ? default : ToHandler(failed, cancellation, context);
-        if (!effect.Effect.IsLastAttempt && policy.DelayMs(effect, reply, context) is { } delayMs)
+        // It may have been parked after a success, so only a declared exception says that it has failed.
+        if (effect.Effect.IsLastAttempt && reply.Declared is null)
+            return new(Parked: failed);
+        if (policy.DelayMs(effect, reply, context) is { } delayMs)
             return new(failed, context.NowMs + delayMs);
 
         // A version that cannot run the effect is a mistake of the deployment, and not an outcome.

@@ -28,7 +28,7 @@ internal sealed class EffectWork(
         var reply = effect.Effect.IsCancelled ? null : await AttemptAsync(attempt, key, effect).ConfigureAwait(false);
         if (reply is null && !effect.Effect.IsCancelled)
             return false;
-        await StoreAsync(entity, key, reply, attempt.Failures).ConfigureAwait(false);
+        await StoreAsync(entity, key, new(effect.Attempts, reply, attempt.Failures)).ConfigureAwait(false);
         return true;
     }
 
@@ -58,7 +58,7 @@ internal sealed class EffectWork(
             var mayStart = await IsStoredAsync(key, effect).ConfigureAwait(false)
                 && !stop.IsCancellationRequested && !context.Options.IsPaused && !shard.IsPaused
                 && context.HasSession();
-            return mayStart ? await attempt.RunAsync(stop.Token).ConfigureAwait(false) : null;
+            return mayStart ? await attempt.RunAsync(stop.Token, shard.Closed).ConfigureAwait(false) : null;
         }
         finally
         {
@@ -77,14 +77,14 @@ internal sealed class EffectWork(
 
     /// <summary>While the store fails, the outcome waits here. Otherwise the effect would run again every second.
     /// </summary>
-    private async Task StoreAsync(Address entity, StateKey key, EntityReply? reply, FailurePolicy policy)
+    private async Task StoreAsync(Address entity, StateKey key, Ending ending)
     {
         while (true)
         {
             try
             {
-                var step = await shard.TransactAsync(
-                    key.Key, transaction => Apply(transaction, entity, key, reply, policy), default)
+                var step = await shard
+                    .TransactAsync(key.Key, transaction => Apply(transaction, entity, key, ending), default)
                     .ConfigureAwait(false);
                 if (step.Parked is { } parked)
                     EntityTelemetry.Parks(context, entity, Parking.IdOf(parked.Effect.Id), parked);
@@ -97,15 +97,14 @@ internal sealed class EffectWork(
         }
     }
 
-    private EffectStep Apply(
-        ShardTransaction transaction, Address entity, StateKey key, EntityReply? reply, FailurePolicy policy)
+    private EffectStep Apply(ShardTransaction transaction, Address entity, StateKey key, Ending ending)
     {
         var effect = transaction.Find(key) is { } stored ? Message.Parser.ParseFrom(stored.Memory.Span) : null;
 
         // An operator has deleted it, or a write whose outcome was unknown has succeeded.
-        if (effect?.Effect is null || Bookkeeping.DueOf(key.Name, transaction.Find(key)!.ExpiresMs) > context.NowMs)
+        if (effect?.Effect is null || effect.Attempts != ending.EarlierAttempts)
             return default;
-        var step = EffectStep.After(effect, reply, policy, context);
+        var step = EffectStep.After(effect, ending.Reply, ending.Policy, context);
         if (step.Next is { } next)
             transaction.Store(key, new(next.ToByteArray(), Bookkeeping.ExpiryOf(step.DueMs)));
         else
@@ -129,4 +128,7 @@ internal sealed class EffectWork(
         var name = ValueNames.Of(entity.Type, ValueNames.Parked, Parking.IdOf(id));
         transaction.Store(new(entity.Key, name), new(parked.ToByteArray(), 0));
     }
+
+    /// <summary>How an attempt has ended. Without a reply, the effect was cancelled before it.</summary>
+    private readonly record struct Ending(int EarlierAttempts, EntityReply? Reply, FailurePolicy Policy);
 }

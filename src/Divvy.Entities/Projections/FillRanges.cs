@@ -17,12 +17,12 @@ internal static class FillRanges
         var own = Clip(ranges, shard.First, shard.Last).ToList();
         if (own.Exists(range => range.Generation > shard.Generation))
             return record;
-        var filled = own.Where(range => range.IsFilled && range.Generation + 1 >= shard.Generation).ToList();
+        var filled = own.Where(range => range.IsFilled && Continues(range, shard)).ToList();
         if (report.Filled is { } copied && report.Build == record.Build)
             filled.AddRange(Clip([copied], shard.First, shard.Last));
         ranges = Replace(ranges, new(shard) { IsFilled = false });
         foreach (var range in filled)
-            ranges = Replace(ranges, new(range) { Generation = shard.Generation, IsFilled = true });
+            ranges = Replace(ranges, new(shard) { First = range.First, Last = range.Last, IsFilled = true });
         return new() { Build = record.Build, Cluster = report.Cluster, Ranges = { Merge(ranges) } };
     }
 
@@ -30,6 +30,9 @@ internal static class FillRanges
     public static FillRange? FindUnfilled(FillRecord record, FillRange shard) =>
         Clip(record.Ranges, shard.First, shard.Last)
             .FirstOrDefault(range => !range.IsFilled && range.Generation == shard.Generation);
+
+    private static bool Continues(FillRange known, FillRange shard) =>
+        known.Generation == shard.Generation ? known.Writer == shard.Writer : known.Generation + 1 == shard.Generation;
 
     private static IEnumerable<FillRange> Clip(IEnumerable<FillRange> ranges, ulong first, ulong last) => ranges
         .Where(range => range.First <= last && range.Last >= first)
@@ -52,7 +55,8 @@ internal static class FillRanges
         foreach (var range in ranges)
         {
             var continues = merged is [.., var last] && last.Last + 1 == range.First
-                && last.Generation == range.Generation && last.IsFilled == range.IsFilled;
+                && (last.Generation, last.Writer) == (range.Generation, range.Writer)
+                && last.IsFilled == range.IsFilled;
             if (continues)
                 merged[^1].Last = range.Last;
             else

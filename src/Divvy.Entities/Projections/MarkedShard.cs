@@ -9,32 +9,43 @@ internal sealed class MarkedShard(EntityContext context, OpenShard shard, Hosted
     /// <summary>Half of a batch of the store, so that turns are not crowded out of its queue.</summary>
     private const int KeysAtOnce = 50;
 
-    private readonly long writer = context.Transport.Random.NextInt64();
+    /// <inheritdoc cref="ChangeMark.Writer"/>
+    public long Writer { get; } = context.Transport.Random.NextInt64();
 
     public OpenShard Shard => shard;
 
     /// <summary>Adds the mark to a transaction that changes the state.</summary>
     public void Mark(ShardTransaction transaction, string key, long batch) =>
-        ChangeMark.Ensure(transaction, MarkOf(key), writer, batch, context.Now);
+        ChangeMark.Ensure(transaction, MarkOf(key), Writer, batch, context.Now);
 
     /// <summary>Reads stored states with their versions. It first writes the marks that this owner lacks.</summary>
     /// <param name="keys">The entities.</param>
     /// <param name="batch">The number of the batch.</param>
     /// <param name="needsMark">Whether an entity is left out if its mark has been cleared.</param>
-    /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
-    public async Task<List<EntityChange<StoredValue?>>> ReadAsync(
-        IEnumerable<string> keys, long batch, Func<string, bool> needsMark)
+    public async Task<ShardRead> ReadAsync(IEnumerable<string> keys, long batch, Func<string, bool> needsMark)
     {
-        List<EntityChange<StoredValue?>> states = [];
-        await UseAsync(keys, async some =>
+        var read = new ShardRead();
+        var left = keys.ToHashSet();
+        try
         {
-            var unmarked = Read(some, batch, states);
-            unmarked.RemoveAll(key => needsMark(key) && !ChangeMark.IsDue(shard.Read(MarkOf(key))));
-            await WriteAsync(unmarked, (transaction, key) => Mark(transaction, key, batch)).ConfigureAwait(false);
-            if (Read(unmarked, batch, states).Count > 0)
-                throw new ShardStoreException(ShardStoreFailure.Unavailable, "A mark was changed meanwhile.");
-        }).ConfigureAwait(false);
-        return states;
+            await UseAsync(keys, async some =>
+            {
+                var unmarked = Read(some, batch, read.States);
+                unmarked.RemoveAll(key => needsMark(key) && !ChangeMark.IsDue(shard.Read(MarkOf(key))));
+                left.ExceptWith(some.Except(unmarked));
+                var failure = await WriteAsync(unmarked, (transaction, key) => Mark(transaction, key, batch))
+                    .ConfigureAwait(false);
+                read.Failure ??= failure;
+                left.ExceptWith(unmarked.Except(Read(unmarked, batch, read.States)));
+            }).ConfigureAwait(false);
+        }
+        catch (ShardStoreException failure)
+        {
+            read.Failure = failure;
+        }
+
+        read.Unread.AddRange(keys.Where(left.Contains).Select(key => new MarkedKey(this, key)));
+        return read;
     }
 
     /// <summary>Clears the marks of entities whose last change the target has.</summary>
@@ -63,7 +74,7 @@ internal sealed class MarkedShard(EntityContext context, OpenShard shard, Hosted
         foreach (var key in keys)
         {
             var state = view.Stored(new(key, projection.Type));
-            if (ChangeMark.VersionOf(view.Stored(MarkOf(key)), writer, batch) is { } version)
+            if (ChangeMark.VersionOf(view.Stored(MarkOf(key)), Writer, batch) is { } version)
                 states.Add(new(key, version, state, state is null));
             else
                 unmarked.Add(key);
@@ -90,11 +101,28 @@ internal sealed class MarkedShard(EntityContext context, OpenShard shard, Hosted
         }
     }
 
-    private async Task WriteAsync(IEnumerable<string> keys, Action<ShardTransaction, string> write)
+    /// <summary>Runs a transaction for each key, whatever becomes of the others. Returns the last failure.</summary>
+    private async Task<ShardStoreException?> WriteAsync(
+        IEnumerable<string> keys, Action<ShardTransaction, string> write)
     {
-        var batches = keys.Select(key => (Key: key, Batch: shard.Write(key, transaction => write(transaction, key))))
-            .Where(one => one.Batch is not null).DistinctBy(one => one.Batch).ToList();
-        foreach (var (key, batch) in batches)
-            await shard.ConfirmAsync(batch!, key, default).ConfigureAwait(false);
+        ShardStoreException? last = null;
+        List<WriteBatch> batches = [];
+        foreach (var key in keys)
+        {
+            try
+            {
+                if (shard.Write(key, transaction => write(transaction, key)) is { } batch && !batches.Contains(batch))
+                    batches.Add(batch);
+            }
+            catch (ShardStoreException failure)
+            {
+                last = failure;
+            }
+        }
+
+        var stored = Task.WhenAll(
+            batches.Select(batch => shard.ConfirmAsync(batch, projection.MarkName, default).AsTask()));
+        await stored.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return stored.Exception?.InnerException as ShardStoreException ?? last;
     }
 }

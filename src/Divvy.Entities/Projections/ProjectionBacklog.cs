@@ -29,14 +29,20 @@ internal sealed class ProjectionBacklog<TId>
     private readonly PriorityQueue<BacklogEntry<TId>, long> failing = new();
     private readonly Queue<(BacklogEntry<TId> Entry, long Changes, long AtMs)> applied = [];
     private int limit = MaxBatch;
+
+    /// <summary>The entries that have failed alone. They take no room from the others.</summary>
+    private int failingCount;
+
     private int failuresInARow;
     private long pausedUntilMs;
     private bool hasJustRetried;
 
-    /// <summary>Whether waiting for more changes would not make the next batch larger.</summary>
-    public bool IsBatchFull => ready.Count >= limit;
+    private bool IsCrowded => entries.Count - failingCount > MaxEntries / 2;
 
     public BacklogEntry<TId>? Find(TId id) => entries.GetValueOrDefault(id);
+
+    /// <summary>Whether waiting for more changes would not make the next batch larger.</summary>
+    public bool IsBatchFull(long nowMs) => ready.Count >= limit || (!hasJustRetried && PeekRetry(nowMs) is not null);
 
     public bool IsPaused(long nowMs) => nowMs < pausedUntilMs;
 
@@ -50,7 +56,7 @@ internal sealed class ProjectionBacklog<TId>
     {
         if (!entries.TryGetValue(id, out var entry))
         {
-            if (entries.Count >= MaxEntries && !mustFit)
+            if (entries.Count - failingCount >= MaxEntries && !mustFit)
                 return null;
             entry = new(id);
             entries[id] = entry;
@@ -102,13 +108,13 @@ internal sealed class ProjectionBacklog<TId>
     public void Succeeded(List<BacklogEntry<TId>> batch, long nowMs)
     {
         if (failuresInARow >= FailuresOfOutage)
-            RetryAll(nowMs);
+            RetryAll();
         failuresInARow = 0;
         limit = Math.Min(MaxBatch, 2 * limit);
         foreach (var entry in batch)
         {
             entry.Applied = entry.Taken;
-            entry.Failures = 0;
+            ForgetFailures(entry);
             entry.ChangedAtMs = entry.TakenAtMs;
             if (entry.IsApplied)
                 applied.Enqueue((entry, entry.Changes, nowMs));
@@ -127,11 +133,12 @@ internal sealed class ProjectionBacklog<TId>
             return;
         }
 
+        if (alone.IsRemoved)
+            return;
         // An entity that has failed before says nothing new about the target.
+        if (alone.Failures == 0)
+            NoteFirstFailure(nowMs);
         alone.Failures++;
-        failuresInARow += alone.Failures == 1 ? 1 : 0;
-        if (alone.Failures == 1 && failuresInARow >= FailuresOfOutage)
-            pausedUntilMs = nowMs + ExponentialBackoff.Delay(failuresInARow, FirstPauseMs, LongestPauseMs);
         RetryAt(alone, nowMs + ExponentialBackoff.Delay(alone.Failures, FirstRetryMs, LongestRetryMs));
     }
 
@@ -151,7 +158,7 @@ internal sealed class ProjectionBacklog<TId>
     public List<BacklogEntry<TId>> TakeQuiet(long nowMs)
     {
         List<BacklogEntry<TId>> quiet = [];
-        while (applied.TryPeek(out var first) && (nowMs - first.AtMs >= QuietMs || entries.Count > MaxEntries / 2))
+        while (applied.TryPeek(out var first) && (nowMs - first.AtMs >= QuietMs || IsCrowded))
         {
             applied.Dequeue();
             if (!first.Entry.IsRemoved && first.Entry.Changes == first.Changes)
@@ -171,14 +178,15 @@ internal sealed class ProjectionBacklog<TId>
         entries.Values.Where(entry => predicate(entry.Id)).ToList().ForEach(Remove);
 
     /// <summary>The clock was set back, so nothing waits for the times that it had.</summary>
-    public void Resume(long nowMs)
+    public void Resume()
     {
         pausedUntilMs = 0;
-        RetryAll(nowMs);
+        RetryAll();
     }
 
     private void Remove(BacklogEntry<TId> entry)
     {
+        ForgetFailures(entry);
         entry.IsRemoved = true;
         entries.Remove(entry.Id);
     }
@@ -189,12 +197,27 @@ internal sealed class ProjectionBacklog<TId>
         failing.Enqueue(entry, atMs);
     }
 
-    private void RetryAll(long nowMs)
+    private void NoteFirstFailure(long nowMs)
     {
-        foreach (var (entry, _) in failing.UnorderedItems.ToList())
+        failingCount++;
+        failuresInARow++;
+        if (failuresInARow >= FailuresOfOutage)
+            pausedUntilMs = nowMs + ExponentialBackoff.Delay(failuresInARow, FirstPauseMs, LongestPauseMs);
+    }
+
+    private void ForgetFailures(BacklogEntry<TId> entry)
+    {
+        failingCount -= entry.Failures > 0 ? 1 : 0;
+        entry.Failures = 0;
+    }
+
+    /// <summary>The entries that have failed alone go into ordinary batches again.</summary>
+    private void RetryAll()
+    {
+        while (PeekRetry(long.MaxValue) is { } entry)
         {
-            if (entry.RetryAtMs > nowMs)
-                RetryAt(entry, nowMs);
+            entry.RetryAtMs = null;
+            ready.AddLast(entry);
         }
     }
 

@@ -55,21 +55,34 @@ internal sealed partial class ProjectionTarget(EntityContext context, HostedProj
         return failure is null ? keys : null;
     }
 
+    /// <summary>An entity's state could not be read or marked.</summary>
+    public void Report(ShardStoreException failure, string key)
+    {
+        Count(failure);
+        if (failureLog.IsDue(context.NowMs))
+            LogFailed(context.Log, failure, projection.Name, $"{projection.Type}/{key}", failure.Message);
+    }
+
     public void RecordLag(long lagMs) => lag.Record(lagMs / 1000.0, tags);
+
+    private void Count(Exception failure)
+    {
+        LastError = $"{failure.GetType()}: {failure.Message}";
+        failures.Add(1, tags);
+    }
 
     private async Task<Exception?> RunAsync(Func<object, CancellationToken, Task> call)
     {
         Exception? thrown = null;
         using var late = new CancellationTokenSource(timeout, context.Dates);
-        var running = await TimeLimit.RunAsync(CallInScopeAsync, context.Transport.Time, late.Token)
+        var token = late.Token;
+        var running = await TimeLimit.RunAsync(() => CallInScopeAsync(token), context.Transport.Time, token)
             .ConfigureAwait(false);
         var failure = !running.IsCompleted || (thrown is OperationCanceledException && late.IsCancellationRequested)
             ? new TimeoutException($"It did not return within {timeout.TotalSeconds} s.")
             : thrown;
-        if (failure is null)
-            return null;
-        LastError = $"{failure.GetType()}: {failure.Message}";
-        failures.Add(1, tags);
+        if (failure is not null)
+            Count(failure);
         return failure;
 
         async Task CallInScopeAsync(CancellationToken cancellationToken)

@@ -128,7 +128,7 @@ internal sealed class Projector(EntityContext context, HostedProjection projecti
         {
             var nowMs = context.NowMs;
             if (nowMs < lastNowMs - TimerPolicy.ClockTolerance.TotalMilliseconds)
-                backlog.Resume(nowMs);
+                backlog.Resume();
             lastNowMs = nowMs;
             StartIfDue();
             quiet = isClearing ? [] : backlog.TakeQuiet(nowMs);
@@ -173,7 +173,7 @@ internal sealed class Projector(EntityContext context, HostedProjection projecti
         {
             Task hurry;
             lock (gate)
-                hurry = backlog.IsBatchFull ? Task.CompletedTask : wanted.Task;
+                hurry = backlog.IsBatchFull(context.NowMs) ? Task.CompletedTask : wanted.Task;
             await hurry.WaitAsync(gatherFor, context.Transport.Time)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             List<BacklogEntry<MarkedKey>> batch;
@@ -193,13 +193,12 @@ internal sealed class Projector(EntityContext context, HostedProjection projecti
     private async Task SendBatchAsync(List<BacklogEntry<MarkedKey>> batch)
     {
         var number = Interlocked.Increment(ref batchNumber);
-        var shards = batch.GroupBy(entry => entry.Id.Shard).ToList();
-        var reads = await Task.WhenAll(shards.Select(one => TryReadAsync(one, number))).ConfigureAwait(false);
-        List<BacklogEntry<MarkedKey>> sent = [];
-        List<BacklogEntry<MarkedKey>> unread = [];
-        foreach (var (entries, states) in shards.Zip(reads))
-            (states is null ? unread : sent).AddRange(entries);
-        List<EntityChange<StoredValue?>> changes = [.. reads.SelectMany(states => states ?? [])];
+        var shards = batch.GroupBy(entry => entry.Id.Shard);
+        var reads = await Task.WhenAll(shards.Select(one => ReadAsync(one, number))).ConfigureAwait(false);
+        var failed = reads.SelectMany(read => read.Unread).ToHashSet();
+        var unread = batch.FindAll(entry => failed.Contains(entry.Id));
+        var sent = batch.FindAll(entry => !failed.Contains(entry.Id));
+        List<EntityChange<StoredValue?>> changes = [.. reads.SelectMany(read => read.States)];
         var isApplied = changes.Count == 0 || await Target.ApplyAsync(changes).ConfigureAwait(false);
         var nowMs = context.NowMs;
         lock (gate)
@@ -215,24 +214,19 @@ internal sealed class Projector(EntityContext context, HostedProjection projecti
         }
     }
 
-    /// <summary>Null: the store has failed, and reports that itself.</summary>
-    private async Task<List<EntityChange<StoredValue?>>?> TryReadAsync(
-        IGrouping<MarkedShard, BacklogEntry<MarkedKey>> entries, long number)
+    private async Task<ShardRead> ReadAsync(IGrouping<MarkedShard, BacklogEntry<MarkedKey>> entries, long number)
     {
+        var shard = entries.Key;
         HashSet<string> onlyFound;
         lock (gate)
             onlyFound = [.. entries.Where(entry => entry.IsOnlyFound).Select(entry => entry.Id.Key)];
-        try
-        {
-            var keys = entries.Select(entry => entry.Id.Key);
-            return await entries.Key.ReadAsync(keys, number, onlyFound.Contains).ConfigureAwait(false);
-        }
-        catch (ShardStoreException)
-        {
-            if (!entries.Key.Shard.IsOpen)
-                Forget(entries.Key);
-            return null;
-        }
+        var keys = entries.Select(entry => entry.Id.Key);
+        var read = await shard.ReadAsync(keys, number, onlyFound.Contains).ConfigureAwait(false);
+        if (!shard.Shard.IsOpen)
+            Forget(shard);
+        else if (read is { Failure: { } failure, Unread: [var first, ..] })
+            Target.Report(failure, first.Key);
+        return read;
     }
 
     private async Task ClearAsync(List<BacklogEntry<MarkedKey>> quiet)

@@ -78,9 +78,10 @@ internal sealed partial class ShardFill(EntityContext context, MarkedShard marks
     private async Task<bool> FillAsync()
     {
         var range = Shard.Shard.Range;
+        var generation = Shard.Shard.Generation.Value;
         var report = new FillReport
         {
-            Shard = new() { First = range.Start, Last = range.Last, Generation = Shard.Shard.Generation.Value },
+            Shard = new() { First = range.Start, Last = range.Last, Generation = generation, Writer = marks.Writer },
             Cluster = context.Cluster() ?? "",
         };
         while (await ReportAsync(report).ConfigureAwait(false) is { } record)

@@ -84,7 +84,7 @@ internal sealed class ShardProjections
         {
             try
             {
-                var isBehind = link.Projector.IsBehind(new(link.Marks, key))
+                var isBehind = IsBehind(link, key)
                     ?? await link.Marks.IsMarkedAsync(key, any.Token).ConfigureAwait(false);
                 if (isBehind)
                     await link.Projector.SendAsync(link.Marks, [key], false, any.Token).ConfigureAwait(false);
@@ -98,6 +98,14 @@ internal sealed class ShardProjections
         }
 
         return new();
+    }
+
+    /// <summary>A commit releases its replies before it notes its changes, but holds the shard's lock for both.
+    /// </summary>
+    private bool? IsBehind(Link link, string key)
+    {
+        using var view = shard.View();
+        return link.Projector.IsBehind(new(link.Marks, key));
     }
 
     private Link LinkTo(Projector projector)

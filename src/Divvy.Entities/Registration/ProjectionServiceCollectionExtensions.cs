@@ -31,7 +31,7 @@ public static class ProjectionServiceCollectionExtensions
         if (services.Any(one => Equals(one.ServiceKey, space)
             && (one.KeyedImplementationInstance as ProjectionBuilder)?.Name == name))
             throw new InvalidOperationException($"There is a projection {name} already: give this one another name.");
-        var builder = new ProjectionBuilder<T>(services, name);
+        var builder = new ProjectionBuilder<T>(services, space, name);
         services.AddEntity<T>(space).AddKeyedSingleton<ProjectionBuilder>(space, builder);
         return builder;
     }

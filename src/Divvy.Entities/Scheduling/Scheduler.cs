@@ -15,6 +15,7 @@ internal sealed partial class Scheduler(
     EntityContext context, OpenShard shard, DueWork work, ShardProjections projections)
 {
     private const long ScanEveryMs = 10_000;
+    private const long ScanAtMostEveryMs = 3000;
     private const long WindowMs = 2 * ScanEveryMs;
     private const long RetryMs = 1000;
 
@@ -98,7 +99,8 @@ internal sealed partial class Scheduler(
             }
 
             lastNowMs = nowMs;
-            if (!isScanning && (scanMs <= nowMs || effects.TakeNeedForScan()))
+            var mayScanEarly = scanMs - nowMs <= ScanEveryMs - ScanAtMostEveryMs;
+            if (!isScanning && (scanMs <= nowMs || (mayScanEarly && effects.TakeNeedForScan())))
             {
                 isScanning = true;
                 scanMs = nowMs + ScanEveryMs;

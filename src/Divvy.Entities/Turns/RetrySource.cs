@@ -48,6 +48,7 @@ internal sealed class RetrySource(string id) : ITurnSource
         turn.Changes.Delete(ValueNames.Retry, id);
         turn.Changes.Delete(ValueNames.Parked, id);
         effect.Effect.IsLastAttempt = true;
+        effect.Effect.IsCancelled = false;
         turn.Changes.Set(EffectNames.Of(turn.Type, effect), new(effect.ToByteArray(), Bookkeeping.ExpiryOf(0)));
         return new();
     }

@@ -5,7 +5,7 @@ namespace Microsoft.EntityFrameworkCore;
 /// <summary>Extension methods that prepare a model for projections.</summary>
 public static class ProjectionModelBuilderExtensions
 {
-    private const int MaxTargetLength = 300;
+    private const int MaxNameLength = 300;
 
     /// <summary>Adds the table in which projections record the versions of their rows. Call it in
     /// <c>OnModelCreating</c>, and add a migration.</summary>
@@ -16,8 +16,8 @@ public static class ProjectionModelBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(modelBuilder);
         var versions = modelBuilder.Entity<ProjectionVersion>().ToTable(table);
-        versions.HasKey(one => new { one.Target, one.Hash, one.Digest });
-        versions.Property(one => one.Target).HasMaxLength(MaxTargetLength);
+        versions.HasKey(one => new { one.Projection, one.Hash, one.Digest });
+        versions.Property(one => one.Projection).HasMaxLength(MaxNameLength);
         versions.Property(one => one.Version).IsConcurrencyToken();
         return modelBuilder;
     }

@@ -22,12 +22,13 @@ public static class EntityFrameworkProjectionExtensions
         where TContext : DbContext
         where TRow : class
     {
+        ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(rows);
         ArgumentNullException.ThrowIfNull(update);
         return builder.To(services =>
         {
             var context = services.GetRequiredService<TContext>();
-            return new RowProjection<TState, TRow>(context, new(context, rows(context)), update);
+            return new RowProjection<TState, TRow>(builder.FullName, context, new(context, rows(context)), update);
         });
     }
 }

@@ -7,8 +7,8 @@ using Npgsql;
 namespace Divvy.PostgreSql.Projections;
 
 /// <summary>The application's table of one projection. Thread-safe.</summary>
-internal sealed class ProjectedTable(IPrimarySource source, string table, string keyColumn, List<string> properties)
-    : IDisposable
+internal sealed class ProjectedTable(
+    IPrimarySource source, string projection, string table, string keyColumn, List<string> properties) : IDisposable
 {
     /// <summary>Null: the table's columns are not known, or may have changed.</summary>
     private volatile ProjectionSql? known;
@@ -17,9 +17,9 @@ internal sealed class ProjectedTable(IPrimarySource source, string table, string
         async (connection, sql) =>
         {
             using var batch = new NpgsqlBatch(connection);
-            var write = CommandOf(sql.WriteRows, sql, rows);
+            var write = CommandOf(sql.WriteRows, rows);
             write.Parameters.Add(Parameter(Array.ConvertAll(rows, row => ToColumns(row, sql))));
-            batch.BatchCommands.Add(CommandOf(ProjectionSql.RaiseVersions, sql, rows));
+            batch.BatchCommands.Add(CommandOf(ProjectionSql.RaiseVersions, rows));
             batch.BatchCommands.Add(write);
             return await batch.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
         },
@@ -27,21 +27,21 @@ internal sealed class ProjectedTable(IPrimarySource source, string table, string
 
     public Task<IReadOnlyList<string>> ListKeysAsync(
         long firstHash, long lastHash, CancellationToken cancellationToken) => UseAsync<IReadOnlyList<string>>(
-        async (connection, sql) => await connection.QueryAsync(
+        async (connection, _) => await connection.QueryAsync(
             ProjectionSql.ListKeys,
             row => row.GetString(0),
-            Parameter(sql.Table), Parameter(firstHash), Parameter(lastHash)).ConfigureAwait(false),
+            Parameter(projection), Parameter(firstHash), Parameter(lastHash)).ConfigureAwait(false),
         cancellationToken);
 
     public void Dispose() => source.Dispose();
 
     private static NpgsqlParameter<T> Parameter<T>(T value) => new() { TypedValue = value };
 
-    private static NpgsqlBatchCommand CommandOf(string text, ProjectionSql sql, ProjectedRow[] rows) => new(text)
+    private NpgsqlBatchCommand CommandOf(string text, ProjectedRow[] rows) => new(text)
     {
         Parameters =
         {
-            Parameter(sql.Table),
+            Parameter(projection),
             Parameter(Array.ConvertAll(rows, row => row.Key)),
             Parameter(Array.ConvertAll(rows, row => row.Hash)),
             Parameter(Array.ConvertAll(rows, row => row.Version)),

@@ -13,8 +13,8 @@ internal sealed class ProjectionSql
         DO $$ BEGIN
             PERFORM pg_advisory_xact_lock(hashtext('{Versions}'));
             CREATE TABLE IF NOT EXISTS {Versions} (
-                target text, hash bigint, digest bytea, version bigint NOT NULL, key text,
-                PRIMARY KEY (target, hash, digest)) WITH (fillfactor = 80);
+                projection text, hash bigint, digest bytea, version bigint NOT NULL, key text,
+                PRIMARY KEY (projection, hash, digest)) WITH (fillfactor = 80);
         END $$
         """;
 
@@ -27,14 +27,14 @@ internal sealed class ProjectionSql
         """;
 
     public const string ListKeys =
-        $"SELECT key FROM {Versions} WHERE target = $1 AND hash BETWEEN $2 AND $3 AND key IS NOT NULL";
+        $"SELECT key FROM {Versions} WHERE projection = $1 AND hash BETWEEN $2 AND $3 AND key IS NOT NULL";
 
     /// <summary>All writers lock the versions in the same order.</summary>
     public const string RaiseVersions = $"""
         INSERT INTO {Versions} AS v
         SELECT $1, c.hash, {Digest}, c.version, CASE WHEN NOT c.is_deleted THEN c.key END
         FROM unnest($2, $3, $4, $5) AS c (key, hash, version, is_deleted) ORDER BY 2, 3
-        ON CONFLICT (target, hash, digest) DO UPDATE SET version = excluded.version, key = excluded.key
+        ON CONFLICT (projection, hash, digest) DO UPDATE SET version = excluded.version, key = excluded.key
         WHERE v.version < excluded.version
         """;
 
@@ -48,7 +48,6 @@ internal sealed class ProjectionSql
     /// <exception cref="InvalidOperationException">A column is missing.</exception>
     public ProjectionSql(string table, Dictionary<string, string> columns, string keyColumn, List<string> properties)
     {
-        Table = table;
         var key = Find(keyColumn);
         // A row may repeat the key, which is taken from the entity.
         var mapped = properties.Select(property => (Property: property, Column: Find(property)))
@@ -63,7 +62,7 @@ internal sealed class ProjectionSql
                 FROM unnest($2, $3, $4, $5, $6) AS c (key, hash, version, is_deleted, json),
                     LATERAL jsonb_populate_record(NULL::{table}, c.json::jsonb) AS r
                 WHERE c.version = (
-                    SELECT version FROM {Versions} WHERE target = $1 AND hash = c.hash AND digest = {Digest})),
+                    SELECT version FROM {Versions} WHERE projection = $1 AND hash = c.hash AND digest = {Digest})),
             deleted AS (
                 DELETE FROM {table} WHERE {names[0]} = ANY (ARRAY(
                     SELECT (fields).{names[0]} FROM current WHERE is_deleted)))
@@ -78,9 +77,6 @@ internal sealed class ProjectionSql
                 ?? throw new InvalidOperationException(
                     $"The table {table} has no column for {name}. It has {string.Join(", ", columns.Keys)}.");
     }
-
-    /// <summary>The table's full name, which identifies its versions.</summary>
-    public string Table { get; }
 
     public string KeyColumn { get; }
 

@@ -38,7 +38,7 @@ public static class PostgreSqlProjectionExtensions
         var json = new JsonSerializerOptions(JsonSerializerOptions.Default)
         {
             NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
-            Converters = { new JsonStringEnumConverter() },
+            Converters = { new JsonStringEnumConverter(), new ByteaConverter() },
         };
         List<string> properties = [.. json.GetTypeInfo(typeof(TRow)).Properties.Select(property => property.Name)];
         if (properties.Count == 0)
@@ -50,9 +50,9 @@ public static class PostgreSqlProjectionExtensions
         {
             var source = PostgreSqlEngineFactory.FindSource(services, connection, "projection")
                 ?? throw new InvalidOperationException(
-                    $"The projection {builder.Name} has no database: pass a connection, or register an"
+                    $"The projection {builder.FullName} has no database: pass a connection, or register an"
                         + " NpgsqlDataSource.");
-            return new ProjectedTable(source, table, keyColumn, properties);
+            return new ProjectedTable(source, builder.FullName, table, keyColumn, properties);
         });
         return builder.To(services => new TableProjection<TState>(
             services.GetRequiredKeyedService<ProjectedTable>(serviceKey),

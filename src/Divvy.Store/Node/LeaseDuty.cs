@@ -1,6 +1,7 @@
 using Divvy.Consensus;
 using Divvy.Consensus.Mvcc;
 using Divvy.Consensus.Raft;
+using Divvy.Rpc.Threading;
 using Divvy.Store.Replication;
 
 namespace Divvy.Store.Node;
@@ -128,11 +129,22 @@ internal sealed class LeaseDuty(GuardedState state, LeaseKeeper keeper, Replica 
                 term = keeper.Leads;
             }
 
-            foreach (var (lease, left) in due)
-            {
-                if (replica.ProposeAsLeader(new LeaseCheckpointCommand(lease, left), term) is null)
-                    break;
-            }
+            var proposed = due
+                .TakeWhile(one => replica.ProposeAsLeader(new LeaseCheckpointCommand(one.Id, one.LeftSeconds), term)
+                    is not null)
+                .Count();
+            if (proposed < due.Count)
+                NoteRejected(due[proposed..], term);
+        }
+    }
+
+    /// <summary>A leader also rejects proposals during a transfer of its leadership, which may not happen.</summary>
+    private void NoteRejected(List<(long Id, long LeftSeconds)> checkpoints, Term term)
+    {
+        lock (state.Gate)
+        {
+            if (keeper.Leads == term)
+                checkpoints.ForEach(one => keeper.Extensions.Rejected(one.Id));
         }
     }
 
@@ -140,8 +152,14 @@ internal sealed class LeaseDuty(GuardedState state, LeaseKeeper keeper, Replica 
     {
         IReadOnlyList<long> due;
         var term = replica.Leadership.Term;
+        var patience = options.ElectionTimeout;
         lock (state.Gate)
+        {
             due = keeper.Deadlines.TakeDue(replica.Now, MaxExpiriesPerPoll);
+            // Extensions allow for a slow leader already. Counting them again would keep a dead session for ever.
+            patience += keeper.Extensions.IsOn ? PauseEstimate.Longest : TimeSpan.Zero;
+        }
+
         if (due.Count == 0)
             return;
         var ended = 0;
@@ -149,7 +167,7 @@ internal sealed class LeaseDuty(GuardedState state, LeaseKeeper keeper, Replica 
         try
         {
             await replica.ReadBarrierAsync(isUrgent).ConfigureAwait(false);
-            if (replica.Now - asked > options.ElectionTimeout)
+            if (replica.Now - asked > patience)
             {
                 // It was held up, and so were the renewals that should have come: nobody is to blame for them.
                 CountAnew();

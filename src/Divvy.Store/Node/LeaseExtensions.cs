@@ -48,6 +48,13 @@ internal sealed class LeaseExtensions
         entry.IsProposed = false;
     }
 
+    /// <summary>A checkpoint that was taken has not entered the log.</summary>
+    public void Rejected(long lease)
+    {
+        if (entries.TryGetValue(lease, out var entry))
+            entry.IsProposed = false;
+    }
+
     /// <summary>A lease is being renewed. Returns the seconds to grant, and the time before which it must not end.
     /// </summary>
     /// <param name="lease">The lease.</param>

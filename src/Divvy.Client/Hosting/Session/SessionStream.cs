@@ -147,6 +147,7 @@ internal sealed class SessionStream(
     {
         session = new SessionId(registered.Session);
         ttlMs = registered.TtlMs;
+        shell.RegisteredTtlMs = ttlMs;
         takesReports = registered.TakesReports;
         if (registered.KeepsHistory)
             Reporter.HistoryOffered?.Invoke();
@@ -228,7 +229,7 @@ internal sealed class SessionStream(
         LimitActivation(ack.ActivationTimeoutMs);
         directory.Pause = ack.Pause;
         WasAcknowledged |= shell.Drive((machine, now) =>
-            machine.HeartbeatAcked(new SessionId(ack.Session), ack.Number, ack.TtlMs, now));
+            machine.HeartbeatAcked(new SessionId(ack.Session), ack.Number, shell.Believe(ack.TtlMs), now));
     }
 
     private void OnRoles(long about, long revision, bool isFullSet, IEnumerable<Role> roles)

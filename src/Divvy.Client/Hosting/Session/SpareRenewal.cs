@@ -32,6 +32,9 @@ internal sealed class SpareRenewal(HostShell shell, IBlockingRenewer renewer, IL
     private long usedAtMs = long.MinValue / 2;
     private long reportedBeatMs = long.MinValue;
 
+    /// <summary>An extension of the session does not prolong it.</summary>
+    private long LongestMs => LongestTtls * shell.RegisteredTtlMs;
+
     public void Start()
     {
         var thread = threads[(uint)Interlocked.Increment(ref started) % threads.Length].Value;
@@ -69,7 +72,7 @@ internal sealed class SpareRenewal(HostShell shell, IBlockingRenewer renewer, IL
     {
         var (session, ttlMs, leftMs) = shell.Read(
             machine => (machine.Session, machine.TtlMs, machine.DeadlineMs - shell.NowMs));
-        if (session.IsNone || ttlMs <= 0 || leftMs <= 0 || shell.NowMs - shell.BeatAtMs > LongestTtls * ttlMs)
+        if (session.IsNone || ttlMs <= 0 || leftMs <= 0 || shell.NowMs - shell.BeatAtMs > LongestMs)
             return 500;
         shell.Pace.NoteDelay((long)MachineLoad.ExpectedPause().TotalMilliseconds, ttlMs, shell.NowMs);
 
@@ -92,8 +95,10 @@ internal sealed class SpareRenewal(HostShell shell, IBlockingRenewer renewer, IL
     {
         // Timed before it is sent: the renewal it asks for cannot be older (R18).
         var number = shell.Drive((machine, now) => machine.HeartbeatSent(now));
-        return renewer.Renew(session, timeout, stopped) is { } ttl
-            && shell.Drive((machine, now) => machine.HeartbeatAcked(session, number, (long)ttl.TotalMilliseconds, now));
+        if (renewer.Renew(session, timeout, stopped) is not { } granted)
+            return false;
+        var ttlMs = shell.Believe((long)granted.TotalMilliseconds);
+        return shell.Drive((machine, now) => machine.HeartbeatAcked(session, number, ttlMs, now));
     }
 
     /// <summary>Warns when the session would have been lost without this thread.</summary>
@@ -103,6 +108,6 @@ internal sealed class SpareRenewal(HostShell shell, IBlockingRenewer renewer, IL
         if (shell.NowMs - beatMs < ttlMs || beatMs == reportedBeatMs)
             return;
         reportedBeatMs = beatMs;
-        logger.HeartbeatsLate(shell.Instance.Value, shell.NowMs - beatMs, LongestTtls * ttlMs);
+        logger.HeartbeatsLate(shell.Instance.Value, shell.NowMs - beatMs, LongestMs);
     }
 }

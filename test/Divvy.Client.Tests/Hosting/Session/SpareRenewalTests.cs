@@ -31,7 +31,8 @@ public sealed class SpareRenewalTests
         server.MapPost("/api/v1/sessions/1a/renewals", async context =>
         {
             Interlocked.Increment(ref renewals);
-            await context.Response.WriteAsync($$"""{"ttlMs":{{TtlMs}}}""");
+            // An extension, which an instance with a database must not believe.
+            await context.Response.WriteAsync("""{"ttlMs":3600000}""");
         });
         await server.StartAsync();
         // The first server is gone.
@@ -42,6 +43,8 @@ public sealed class SpareRenewalTests
         {
             RunHandler = (_, _, _) => Task.FromResult(default(Core.Hosting.HandlerResult)),
             Forget = _ => { },
+            RegisteredTtlMs = TtlMs,
+            IgnoresExtensions = true,
         };
         shell.Drive((machine, now) =>
         {

@@ -1,0 +1,14 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Divvy.PostgreSql.Projections;
+
+/// <summary>Writes bytes as PostgreSQL reads them. It would store Base64 as that text, without an error.</summary>
+internal sealed class ByteaConverter : JsonConverter<byte[]>
+{
+    public override byte[] Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+        throw new NotSupportedException("Rows are only written.");
+
+    public override void Write(Utf8JsonWriter writer, byte[] value, JsonSerializerOptions options) =>
+        writer.WriteStringValue($"\\x{Convert.ToHexString(value)}");
+}

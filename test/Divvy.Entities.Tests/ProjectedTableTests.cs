@@ -107,7 +107,8 @@ public sealed class ProjectedTableTests(Postgres postgres) : IClassFixture<Postg
         await WriteAsync(world, version: 1, "orphan");
         await postgres.AskAsync("DELETE FROM rows WHERE id = 'c'");
         await world.ClientFor("a").RebuildProjectionAsync("rows");
-        await world.AdvanceAsync(TimeSpan.FromSeconds(10));
+        // An instance that has not written since the outage first finds its connection broken.
+        await world.AdvanceAsync(TimeSpan.FromSeconds(10), times: 3);
         (await postgres.AskAsync(Rows)).ShouldBe("a=2{x,y} c=1{x}");
     }
 

@@ -300,6 +300,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
         var limits = callers.IsInternal ? options.ClientLimits.ForOwnProcess() : options.ClientLimits;
         new KvService(node, callers, headers, limits).MapTo(services);
         new WatchService(node.Watches, callers, headers, options, timeProvider, stopping.Token).MapTo(services);
-        new LeaseService(node, callers, headers, limits, stopping.Token).MapTo(services);
+        var mayExtend = callers.IsInternal || options.ExtendsLeasesOfAllClients;
+        new LeaseService(node, callers, headers, limits, stopping.Token) { MayExtend = mayExtend }.MapTo(services);
     }
 }

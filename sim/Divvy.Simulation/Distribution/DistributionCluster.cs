@@ -64,6 +64,7 @@ internal sealed class DistributionCluster
         Sightings = new Sightings(world, Records);
         Sightings.Start();
         Store = new StoreCluster(world, Network, settings.Store, report, options.Members);
+        Store.Overloads = new(world, "load", Store.Members.Select(member => member.Name));
         bounds = new SessionBounds(world, LeftOf, report);
         Records.SessionEnded += bounds.Ended;
         bounds.Start();

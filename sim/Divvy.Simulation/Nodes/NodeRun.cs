@@ -21,7 +21,6 @@ internal sealed class NodeRun
     private readonly TimeSpan deadAfter;
     private readonly NamespaceConfig space;
     private readonly bool isPartlyListed;
-    private readonly Dictionary<NodeMachine, (TimeSpan From, TimeSpan Until)> overloads;
     private ulong cluster;
 
     public NodeRun(SimWorld world, int nodes, RunReport report, SharedDatabase? database = null)
@@ -53,10 +52,10 @@ internal sealed class NodeRun
             Layout = Random.Pick([NamespaceLayout.Fixed, NamespaceLayout.Ranges]),
         };
         isPartlyListed = Random.Chance(0.3);
-        var load = world.Fork($"{prefix} load");
-        var hasOverloads = load.Chance(0.25);
-        overloads = Machines.ToDictionary(machine => machine, _ => hasOverloads ? DrawOverload(load) : default);
+        Overloads = new(world, $"{prefix} load", Machines.Select(machine => machine.Name));
     }
+
+    public Overloads Overloads { get; }
 
     public SimWorld World { get; }
 
@@ -179,17 +178,5 @@ internal sealed class NodeRun
     {
         public ValueTask<IReadOnlyList<string>> FindAsync(CancellationToken cancellationToken) =>
             new([.. run.Running.Where(_ => run.Random.Chance(0.8)).Select(node => node.Name)]);
-    }
-
-    /// <summary>In some runs each machine is oversubscribed for a while, so that a leader extends sessions.</summary>
-    public TimeSpan ExpectedPause(NodeMachine machine) =>
-        overloads.GetValueOrDefault(machine) is var (from, until) && World.Now >= from && World.Now < until
-            ? TimeSpan.FromSeconds(2)
-            : TimeSpan.Zero;
-
-    private static (TimeSpan, TimeSpan) DrawOverload(SimRandom random)
-    {
-        var from = TimeSpan.FromSeconds(random.Below(15));
-        return (from, from + TimeSpan.FromSeconds(random.Between(2, 10)));
     }
 }

@@ -128,7 +128,7 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
             Transport = identity => new SimPeerTransport(
                 run.Network, process, new NodeId(identity.MemberId), snapshots, sent),
             Clock = Time,
-            Grace = () => run.ExpectedPause(machine),
+            Grace = () => run.Overloads.ExpectedPause(machine.Name),
             Loops = new SimWorkLoops(
                 process, loop => loop == "divvy log" ? platter.SyncTime() : TimeSpan.FromMicroseconds(20))
             {

@@ -31,6 +31,9 @@ internal sealed class StoreCluster
 
     public RunReport Report { get; }
 
+    /// <summary>Null: the clients are not Divvy's servers, so no lease is extended.</summary>
+    public Overloads? Overloads { get; set; }
+
     public RaftInvariants Raft { get; }
 
     /// <summary>What may befall members right after they were elected.</summary>

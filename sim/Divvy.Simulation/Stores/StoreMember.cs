@@ -133,11 +133,12 @@ internal sealed class StoreMember(StoreCluster cluster, string name)
             Transport = identity => new SimPeerTransport(
                 cluster.Network, process, new NodeId(identity.MemberId), snapshots, Sent),
             Clock = process.Clock,
+            Grace = () => cluster.Overloads?.ExpectedPause(name) ?? TimeSpan.Zero,
             Loops = new SimWorkLoops(process, StepTime) { Hangs = loop => loop == "divvy log" && Platter.Faults.IsHung },
             Salt = random.Next() + cluster.Salt,
             Observer = cluster.Raft.Observe(name),
         };
-        return EmbeddedStore.OpenIn(OptionsOf(), environment);
+        return EmbeddedStore.OpenIn(OptionsOf() with { ExtendsLeasesOfAllClients = cluster.Overloads is not null }, environment);
     }
 
     private EmbeddedStoreOptions OptionsOf() => new()

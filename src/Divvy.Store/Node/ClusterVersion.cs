@@ -60,7 +60,10 @@ internal sealed class ClusterVersion(NodeId self, GuardedState state, Replica re
         if (replica.Now - repeatedAt < interval)
             return;
         repeatedAt = replica.Now;
-        foreach (var member in state.Members().Members.Where(member => !isCurrent.GetValueOrDefault(member.Id, true)))
+
+        // A member that may have to extend leases also asks those that it has not heard from.
+        var isCalm = replica.Grace == TimeSpan.Zero;
+        foreach (var member in state.Members().Members.Where(one => !isCurrent.GetValueOrDefault(one.Id, isCalm)))
             Ask(member.Id);
     }
 

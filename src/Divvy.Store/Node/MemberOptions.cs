@@ -52,6 +52,10 @@ public abstract record MemberOptions
     /// sessions are renewed without the pool. A server's heartbeats would be waiting in the same pool.</summary>
     internal bool ExpiresLeasesOffPool { get; init; }
 
+    /// <summary>Whether clients of other processes also get extended leases, as if they were servers of this one.
+    /// </summary>
+    internal bool ExtendsLeasesOfAllClients { get; init; }
+
     /// <summary>The estimated size of all records above which puts are rejected. Compaction frees superseded records.
     /// Default: 2 GiB, as in etcd.</summary>
     public long QuotaBytes { get; init; } = 2L * 1024 * 1024 * 1024;

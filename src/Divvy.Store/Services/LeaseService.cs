@@ -13,6 +13,9 @@ internal sealed class LeaseService(
     /// <summary>TTL in the answer about a lease that does not exist.</summary>
     private const long NoSuchLease = -1;
 
+    /// <summary>False: its clients get exactly the time to live that they have asked for, as from etcd.</summary>
+    public bool MayExtend { get; init; }
+
     public void MapTo(GatedServices services) => services
         .Unary(EtcdMethods.LeaseGrant, GrantAsync)
         .Unary(EtcdMethods.LeaseRevoke, RevokeAsync)
@@ -54,8 +57,7 @@ internal sealed class LeaseService(
         {
             while (await requests.ReadAsync(linked.Token).ConfigureAwait(false) is { } request)
             {
-                // Clients of etcd's API get exactly the time to live that they have asked for.
-                var (revision, ttl) = await node.Leases.RenewAsync(request.ID, callers.IsInternal, linked.Token)
+                var (revision, ttl) = await node.Leases.RenewAsync(request.ID, MayExtend, linked.Token)
                     .ConfigureAwait(false);
                 var response = new LeaseKeepAliveResponse { Header = headers.At(revision), ID = request.ID, TTL = ttl };
                 await responses.WriteAsync(response, linked.Token).ConfigureAwait(false);

@@ -1,0 +1,28 @@
+using Divvy.Simulation.World;
+
+namespace Divvy.Simulation.Stores;
+
+/// <summary>In a quarter of the runs each machine is oversubscribed for a while. Its member then waits longer for the
+/// others, and extends sessions if it leads.</summary>
+internal sealed class Overloads
+{
+    private readonly SimWorld world;
+    private readonly Dictionary<string, (TimeSpan From, TimeSpan Until)> periods = [];
+
+    public Overloads(SimWorld world, string name, IEnumerable<string> machines)
+    {
+        this.world = world;
+        var random = world.Fork(name);
+        foreach (var machine in random.Chance(0.25) ? machines : [])
+        {
+            var from = TimeSpan.FromSeconds(random.Below(10));
+            periods[machine] = (from, from + TimeSpan.FromSeconds(random.Between(5, 20)));
+        }
+    }
+
+    public TimeSpan ExpectedPause(string machine)
+    {
+        var (from, until) = periods.GetValueOrDefault(machine);
+        return world.Now >= from && world.Now < until ? TimeSpan.FromSeconds(2) : TimeSpan.Zero;
+    }
+}

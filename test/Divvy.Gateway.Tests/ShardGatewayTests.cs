@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Divvy.Gateway.Tests.Cluster;
+using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Http;
 
@@ -25,8 +26,10 @@ public sealed class ShardGatewayTests
     [Fact]
     public async Task IdenticalReads_CacheOn_ReachTheOwnerOnce()
     {
+        // The gateway's clock stands still, so that it waits for an owner's lease however long that takes.
         await using var cluster = await ValueCluster.StartAsync(
-            configure: options => (options.Cache, options.CacheTtl) = (CacheMode.On, TimeSpan.FromHours(1)));
+            configure: options => (options.Cache, options.CacheTtl) = (CacheMode.On, TimeSpan.FromHours(1)),
+            gatewayTime: new ManualTimeProvider());
         for (var round = 0; round < 100; round++)
         {
             cluster.Values[$"k{round}"] = "v";

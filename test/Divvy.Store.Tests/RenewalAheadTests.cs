@@ -50,7 +50,9 @@ public sealed class RenewalAheadTests : IAsyncLifetime
     public async Task Renewal_WhileTheLeaderIsHeldUp_DoesNotWaitForIt(bool isInSync)
     {
         (isInSync ? points[leader].BeforeSync : points[leader].BeforeApply).TrySet("1*sleep(1)").ShouldBeTrue();
-        await new Api(cluster.Channel(follower)).PutAsync("key", "value");
+
+        // The sync that is held can still be that of the grant. Then the write waits for it, and may time out.
+        Task write = new Api(cluster.Channel(follower)).PutAsync("key", "value");
         await held.Task.Within("the leader's stop");
 
         foreach (var name in new[] { leader, follower })
@@ -58,6 +60,9 @@ public sealed class RenewalAheadTests : IAsyncLifetime
             (await RenewAsync(name).Within("the renewal")).ShouldBe(Ttl);
             (await RenewBlockingAsync(name, Eventually.Patience)).ShouldBe(TimeSpan.FromSeconds(Ttl));
         }
+
+        released.SetResult();
+        await Task.WhenAny(write);
     }
 
     /// <summary>Others have seen the lease end, and may have given its holder's shards away.</summary>

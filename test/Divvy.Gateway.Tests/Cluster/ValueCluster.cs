@@ -13,6 +13,8 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+using Yarp.ReverseProxy.Forwarder;
 
 namespace Divvy.Gateway.Tests.Cluster;
 
@@ -61,7 +63,8 @@ internal sealed class ValueCluster() : LocalCluster(Space)
         int readReplicas = 0,
         int standbys = 0,
         Action<IServiceCollection>? services = null,
-        Action<WebApplication>? endpoints = null)
+        Action<WebApplication>? endpoints = null,
+        TimeProvider? gatewayTime = null)
     {
         var options = new ShardServerOptions
         {
@@ -83,7 +86,7 @@ internal sealed class ValueCluster() : LocalCluster(Space)
         cluster.Api = cluster.Own(new HttpClient { BaseAddress = new Uri($"http://{options.Http}/api/v1/namespaces/{Space}/") });
         for (var i = 0; i < instances; i++)
             await cluster.AddInstanceAsync($"i{i}");
-        cluster.gateway = await cluster.StartGatewayAsync(configure);
+        cluster.gateway = await cluster.StartGatewayAsync(configure, gatewayTime);
         cluster.Http = cluster.ClientOf(cluster.gateway);
         await cluster.UntilAsync(table => table.Count == Shards, "every shard");
         return cluster;
@@ -171,10 +174,19 @@ internal sealed class ValueCluster() : LocalCluster(Space)
 
     private HttpClient ClientOf(WebApplication app) => Own(new HttpClient { BaseAddress = new Uri(app.Urls.Single()) });
 
-    private async Task<WebApplication> StartGatewayAsync(Action<ShardGatewayOptions>? configure)
+    private async Task<WebApplication> StartGatewayAsync(Action<ShardGatewayOptions>? configure, TimeProvider? time = null)
     {
         var builder = TestApplication.CreateBuilder();
         builder.Services.AddShardGateway(Space, configure, router => router.Servers = [Address]);
+        if (time is not null)
+        {
+            builder.Services.AddKeyedSingleton(Space, (provider, _) => new ShardGateway(
+                provider.GetRequiredKeyedService<ShardRouter>(Space),
+                provider.GetRequiredService<IOptionsMonitor<ShardGatewayOptions>>().Get(Space),
+                provider.GetRequiredService<IHttpForwarder>(),
+                time));
+        }
+
         var app = await RunAsync(builder, routes =>
         {
             routes.MapShardGateway("/values/{key}", ShardKey.Route("key"));

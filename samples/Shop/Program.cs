@@ -6,7 +6,8 @@ var builder = WebApplication.CreateBuilder(args);
 builder.AddShardNode("shop").Services.AddEntity<Cart>().AddEntity<Stock>().AddEntity<Order>().AddEntity<Subscription>();
 builder.Services.AddEffect<Payments>(payments => payments.Timeout = TimeSpan.FromSeconds(30));
 builder.Services.AddHttpClient<Payments>(http => http.BaseAddress = new(builder.Configuration["Provider"] ?? "http://127.0.0.1:5001"));
-builder.Services.AddDbContext<AdminContext>(db => db.UseSqlite(builder.Configuration.GetConnectionString("Admin")));
+var admin = builder.Configuration.GetConnectionString("Admin") ?? "Data Source=divvy-data/shop-admin.db";
+builder.Services.AddDbContext<AdminContext>(db => db.UseSqlite(admin));
 builder.Services.AddProjection<Order>("orders").ToEntityFramework((AdminContext db) => db.Orders, (row, order) =>
 {
     row.Customer = order.Customer;

@@ -1,5 +1,6 @@
 using Divvy.Rpc;
 using Divvy.Rpc.Etcd;
+using Divvy.Rpc.Threading;
 using Divvy.Store.Node;
 using Divvy.Store.Tests.Conformance;
 using Divvy.TestKit;
@@ -35,7 +36,7 @@ public sealed class LeaseExtensionTests : IAsyncLifetime
     [Fact]
     public async Task Extension_IsGrantedOnlyFromTheLog_AndTheNextLeaderKeepsIt()
     {
-        expectedPause = LeaseExtensions.FromPause;
+        expectedPause = PauseEstimate.ExtendsFrom;
         Renew().ShouldBe(4);
         await PassAsync(0);
         Renew().ShouldBe(12);
@@ -52,7 +53,7 @@ public sealed class LeaseExtensionTests : IAsyncLifetime
     [Fact]
     public async Task Extension_AfterTheOverload_IsTakenBackOnceThePromiseHasRunOut()
     {
-        expectedPause = LeaseExtensions.FromPause;
+        expectedPause = PauseEstimate.ExtendsFrom;
         await PassAsync(0);
         Renew().ShouldBe(12);
         expectedPause = TimeSpan.Zero;
@@ -71,7 +72,7 @@ public sealed class LeaseExtensionTests : IAsyncLifetime
     [Fact]
     public async Task ClientOfEtcdsApi_GetsTheTimeThatItAskedFor()
     {
-        expectedPause = LeaseExtensions.FromPause;
+        expectedPause = PauseEstimate.ExtendsFrom;
         await PassAsync(0);
 
         await using var channel = store.Connect();

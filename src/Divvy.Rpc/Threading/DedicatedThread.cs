@@ -21,7 +21,7 @@ internal static class DedicatedThread
 
     private static void Complete<T>(TaskCompletionSource<T> done, Func<T> work)
     {
-        TimeSlice.Shorten();
+        using var urgent = UrgentThreads.Shared.Join();
         try
         {
             done.SetResult(work());

@@ -6,7 +6,11 @@ namespace Divvy.Rpc.Threading;
 /// <summary>Reads how oversubscribed this machine is. Only Linux reports it. Thread-safe.</summary>
 internal static class MachineLoad
 {
-    private const long SampleIntervalMs = 200;
+    /// <summary>Just under Raft's default heartbeat interval, so that each of its ticks takes a sample.</summary>
+    private const long SampleIntervalMs = 90;
+
+    /// <summary>The expected pause from which <see cref="UrgentThreads"/> get short slices.</summary>
+    private static readonly TimeSpan shortSlicesFrom = TimeSpan.FromSeconds(0.5);
 
     private static readonly Lock sampling = new();
     private static readonly PauseEstimate estimate = new();
@@ -50,6 +54,7 @@ internal static class MachineLoad
         sampledAtMs = nowMs;
         var pause = estimate.Update((double)ReadRunnable(file) / processors, TimeSpan.FromMilliseconds(nowMs));
         Volatile.Write(ref pauseTicks, pause.Ticks);
+        UrgentThreads.Shared.UseShortSlices(pause >= shortSlicesFrom);
     }
 
     private static int ReadRunnable(SafeFileHandle file)

@@ -9,6 +9,9 @@ internal sealed class PauseEstimate
     /// docs/design/handoff.md).</summary>
     public static readonly TimeSpan ExtendedTtl = TimeSpan.FromSeconds(12);
 
+    /// <summary>The expected pause from which sessions are extended.</summary>
+    public static readonly TimeSpan ExtendsFrom = TimeSpan.FromSeconds(1.5);
+
     /// <summary>A leader that really hangs must still be replaced before extended sessions end.</summary>
     public static readonly TimeSpan Longest = ExtendedTtl / 2;
 

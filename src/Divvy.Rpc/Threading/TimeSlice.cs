@@ -11,6 +11,9 @@ internal static class TimeSlice
     /// <summary>The shortest slice that Linux allows.</summary>
     public const ulong ShortNanoseconds = 100_000;
 
+    /// <summary>The identifier that stands for the calling thread.</summary>
+    public const nint CallingThread = 0;
+
     private const uint NormalPolicy = 0;
 
     /// <summary>Threads that this one starts, such as those of the pool, get the default slice.</summary>
@@ -26,28 +29,36 @@ internal static class TimeSlice
             _ => 0,
         };
 
-    /// <summary>The slice of the calling thread; 0 if the system does not report one.</summary>
-    public static ulong CurrentNanoseconds => TryRead(out var attributes) ? attributes.Runtime : 0;
+    /// <summary>The number of <c>gettid</c>.</summary>
+    private static readonly nint getThreadId = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 186 : 178;
 
-    /// <summary>Shortens the slice of the calling thread, unless an operator has chosen a policy or a priority for it.
-    /// </summary>
-    public static void Shorten()
+    /// <summary>The slice of the calling thread; 0 if the system does not report one.</summary>
+    public static ulong CurrentNanoseconds => TryRead(CallingThread, out var attributes) ? attributes.Runtime : 0;
+
+    /// <summary>The system's identifier of the calling thread; null where slices cannot be set.</summary>
+    public static nint? CurrentThreadId() =>
+        TryRead(CallingThread, out var unused) ? SystemCall(getThreadId, 0, ref unused, 0, 0) : null;
+
+    /// <summary>Gives a thread of this process the short slice or the default one, unless an operator has chosen a
+    /// policy or a priority for it.</summary>
+    public static void Set(nint thread, bool isShort)
     {
-        if (!TryRead(out var attributes) || attributes.Policy != NormalPolicy || attributes.Nice < 0)
+        if (!TryRead(thread, out var attributes) || attributes.Policy != NormalPolicy || attributes.Nice < 0)
             return;
-        attributes.Runtime = ShortNanoseconds;
+        attributes.Runtime = isShort ? ShortNanoseconds : 0;
         attributes.Flags = ResetOnFork;
 
         // If a sandbox rejects the call, the thread keeps its slice.
-        _ = SystemCall(setAttributes, 0, ref attributes, 0, 0);
+        _ = SystemCall(setAttributes, thread, ref attributes, 0, 0);
     }
 
-    private static bool TryRead(out Attributes attributes)
+    private static bool TryRead(nint thread, out Attributes attributes)
     {
         attributes = default;
         try
         {
-            return setAttributes != 0 && SystemCall(setAttributes + 1, 0, ref attributes, Attributes.Bytes, 0) == 0;
+            return setAttributes != 0
+                && SystemCall(setAttributes + 1, thread, ref attributes, Attributes.Bytes, 0) == 0;
         }
         catch (Exception missing) when (missing is DllNotFoundException or EntryPointNotFoundException)
         {

@@ -42,7 +42,8 @@ internal sealed class TimerThread : TimeProvider, IDisposable
 
     private void Run()
     {
-        TimeSlice.Shorten();
+        // Always short, because these are the threads that notice a sudden load.
+        TimeSlice.Set(TimeSlice.CallingThread, isShort: true);
         while (WaitForNext() is { } timer)
             timer.Fire();
     }

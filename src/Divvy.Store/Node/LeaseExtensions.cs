@@ -9,16 +9,14 @@ namespace Divvy.Store.Node;
 /// live covers what is left of the promise.</remarks>
 internal sealed class LeaseExtensions
 {
-    /// <summary>The expected pause from which leases are extended.</summary>
-    public static readonly TimeSpan FromPause = TimeSpan.FromSeconds(1.5);
-
     private static readonly long extendedSeconds = (long)PauseEstimate.ExtendedTtl.TotalSeconds;
 
     /// <summary>The leases whose holders accept an extension, or that have one.</summary>
     private readonly SortedDictionary<long, Entry> entries = [];
 
-    /// <summary>False: nothing can be due while the leader expects no long pauses.</summary>
-    private bool hasCheckpoints;
+    /// <summary>False: nothing can be due while the leader expects no long pauses. It is set for each new
+    /// lease, so that the search has been compiled before a load makes compiling a hundred times slower.</summary>
+    private bool mayBeDue;
 
     /// <summary>The leader expects long pauses, and every member knows this rule.</summary>
     public bool IsOn { get; set; }
@@ -34,7 +32,6 @@ internal sealed class LeaseExtensions
         var entry = Track(lease, ttlSeconds);
         entry.IsInLog = true;
         entry.PromisedUntil = promisedUntil;
-        hasCheckpoints = true;
     }
 
     public void Forget(long lease) => entries.Remove(lease);
@@ -77,15 +74,20 @@ internal sealed class LeaseExtensions
     public List<(long Id, long Seconds)> TakeCheckpoints(TimeSpan now, int limit)
     {
         List<(long, long)> due = [];
-        if (!IsOn && !hasCheckpoints)
+        if (!IsOn && !mayBeDue)
             return due;
-        foreach (var (lease, entry) in entries.Where(one => IsDue(one.Value, now)).Take(limit))
+        mayBeDue = false;
+        foreach (var (lease, entry) in entries)
         {
-            entry.IsProposed = true;
-            due.Add((lease, entry.IsInLog ? 0 : extendedSeconds));
+            if (due.Count < limit && IsDue(entry, now))
+            {
+                entry.IsProposed = true;
+                due.Add((lease, entry.IsInLog ? 0 : extendedSeconds));
+            }
+
+            mayBeDue |= entry.IsInLog || entry.IsProposed;
         }
 
-        hasCheckpoints = entries.Values.Any(entry => entry.IsInLog || entry.IsProposed);
         return due;
     }
 
@@ -98,6 +100,7 @@ internal sealed class LeaseExtensions
             return entry;
         entry = new(TimeSpan.FromSeconds(ttlSeconds));
         entries[lease] = entry;
+        mayBeDue = true;
         return entry;
     }
 

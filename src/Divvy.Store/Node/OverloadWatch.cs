@@ -8,17 +8,19 @@ namespace Divvy.Store.Node;
 /// and ends. One caller at a time.</summary>
 internal sealed class OverloadWatch(Replica replica, ClusterVersion version, ILogger logger)
 {
-    private bool extendsLeases;
+    private bool wasExtending;
 
-    public bool ExtendsLeases()
+    /// <summary>The members are looked at first, so that this code has run before it is needed.</summary>
+    public bool ExtendsLeases =>
+        replica.Leadership.IsLeader && version.AllKnowLeaseExtensions && replica.Grace >= PauseEstimate.ExtendsFrom;
+
+    /// <summary>Logs a change. Under load, that can take a second, so the extensions come first.</summary>
+    public void Report(bool isExtending)
     {
-        var before = extendsLeases;
-        extendsLeases = replica.Leadership.IsLeader && replica.Grace >= LeaseExtensions.FromPause
-            && version.AllKnowLeaseExtensions;
-        if (extendsLeases && !before)
+        if (isExtending && !wasExtending)
             logger.LogOversubscribed(PauseEstimate.ExtendedTtl.TotalSeconds);
-        else if (before && !extendsLeases)
+        else if (wasExtending && !isExtending)
             logger.LogNoLongerOversubscribed();
-        return extendsLeases;
+        wasExtending = isExtending;
     }
 }

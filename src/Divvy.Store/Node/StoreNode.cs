@@ -189,10 +189,12 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
     /// <summary>Does the rest of what time asks for: ends leases, sends progress, lets watchers catch up.</summary>
     public void Poll()
     {
+        var extendsLeases = overload.ExtendsLeases;
+        leaseDuty.Poll(extendsLeases);
+        overload.Report(extendsLeases);
         DiskReports.Poll();
         Version.Poll();
         Watches.Poll();
-        leaseDuty.Poll(overload.ExtendsLeases());
         retention.Poll();
         Records.CompactWhenDue();
         Snapshots.WriteWhenDue();

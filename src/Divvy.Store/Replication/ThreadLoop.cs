@@ -39,7 +39,7 @@ internal sealed class ThreadLoop : IWorkLoop
 
     private void Run(Func<bool> step, Action<Exception> failed)
     {
-        TimeSlice.Shorten();
+        using var urgent = UrgentThreads.Shared.Join();
         try
         {
             while (!stopping)

@@ -36,22 +36,41 @@ public sealed class MachineLoadTests
         estimate.Update(1, TimeSpan.FromSeconds(0.4) + PauseEstimate.Hold).ShouldBe(TimeSpan.Zero);
     }
 
-    /// <summary>A kernel that ignores the request reports no slice for either thread.</summary>
+    /// <summary>A kernel that ignores the request reports no slice for any thread.</summary>
     [Fact]
-    public async Task DedicatedThread_HasAShortSlice_AndTheThreadsThatItStartsDoNot()
+    public void UrgentThread_HasAShortSlice_OnlyUnderLoad_AndTheThreadsThatItStartsNever()
     {
         var usual = TimeSlice.CurrentNanoseconds;
+        var threads = new UrgentThreads();
+        List<ulong> slices = [];
+        void Note() => slices.Add(TimeSlice.CurrentNanoseconds);
 
-        var (own, ofChild) = await DedicatedThread.Run("test", () =>
+        OnNewThread(() =>
         {
-            ulong slice = 0;
-            var child = new Thread(() => slice = TimeSlice.CurrentNanoseconds);
-            child.Start();
-            child.Join();
-            return (TimeSlice.CurrentNanoseconds, slice);
+            using (threads.Join())
+            {
+                Note();
+                OnNewThread(() => threads.UseShortSlices(true));
+                Note();
+                OnNewThread(Note);
+                threads.UseShortSlices(false);
+                Note();
+            }
+
+            threads.UseShortSlices(true);
+            Note();
+            using (threads.Join())
+                Note();
         });
 
-        own.ShouldBe(usual == 0 ? 0 : TimeSlice.ShortNanoseconds);
-        ofChild.ShouldBe(usual);
+        var shortened = usual == 0 ? 0 : TimeSlice.ShortNanoseconds;
+        slices.ShouldBe([usual, shortened, usual, usual, usual, shortened]);
+    }
+
+    private static void OnNewThread(ThreadStart work)
+    {
+        var thread = new Thread(work);
+        thread.Start();
+        thread.Join();
     }
 }

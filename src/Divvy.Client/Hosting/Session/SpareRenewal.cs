@@ -20,6 +20,9 @@ internal sealed class SpareRenewal(HostShell shell, IBlockingRenewer renewer, IL
 
     private const long RetryMs = 100;
 
+    /// <summary>How often it looks at the machine's load, and asks for an extension that it expects.</summary>
+    private const long WatchMs = 200;
+
     /// <summary>More hosts than this share threads. A thousand hosts in one process would otherwise answer one pause
     /// with so many threads and requests that they cause the next.</summary>
     private const int MaxThreads = 8;
@@ -28,15 +31,23 @@ internal sealed class SpareRenewal(HostShell shell, IBlockingRenewer renewer, IL
         [.. Enumerable.Range(0, MaxThreads).Select(_ => new Lazy<TimerThread>(() => new("divvy session")))];
 
     private static int started;
+    private static int running;
 
     private long usedAtMs = long.MinValue / 2;
     private long reportedBeatMs = long.MinValue;
 
+    /// <inheritdoc cref="MachineLoad.ExpectedPause"/>
+    public Func<TimeSpan> ExpectedPause { get; init; } = MachineLoad.ExpectedPause;
+
     /// <summary>An extension of the session does not prolong it.</summary>
     private long LongestMs => LongestTtls * shell.RegisteredTtlMs;
 
+    /// <summary>Hosts that share threads look at the load less often.</summary>
+    private static long LongestSleepMs => WatchMs * (1 + (Volatile.Read(ref running) / MaxThreads));
+
     public void Start()
     {
+        Interlocked.Increment(ref running);
         var thread = threads[(uint)Interlocked.Increment(ref started) % threads.Length].Value;
         ITimer? timer = null;
         timer = thread.CreateTimer(_ => Run(timer!), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -51,6 +62,7 @@ internal sealed class SpareRenewal(HostShell shell, IBlockingRenewer renewer, IL
     {
         if (stopped.IsCancellationRequested)
         {
+            Interlocked.Decrement(ref running);
             timer.Dispose();
             renewer.Dispose();
             return;
@@ -74,13 +86,18 @@ internal sealed class SpareRenewal(HostShell shell, IBlockingRenewer renewer, IL
             machine => (machine.Session, machine.TtlMs, machine.DeadlineMs - shell.NowMs));
         if (session.IsNone || ttlMs <= 0 || leftMs <= 0 || shell.NowMs - shell.BeatAtMs > LongestMs)
             return 500;
-        shell.Pace.NoteDelay((long)MachineLoad.ExpectedPause().TotalMilliseconds, ttlMs, shell.NowMs);
+        var pause = ExpectedPause();
+        shell.Pace.NoteDelay((long)pause.TotalMilliseconds, ttlMs, shell.NowMs);
+
+        // A long pause can begin at any moment, so the extension (R33) is not left to the next regular renewal.
+        var extendedMs = shell.Believe((long)PauseEstimate.ExtendedTtl.TotalMilliseconds);
+        var awaitsExtension = pause >= PauseEstimate.ExtendsFrom && ttlMs < extendedMs;
 
         // Heartbeats keep it above that, unless one is late.
         var spareMs = leftMs - (shell.Pace.IsHurried(shell.NowMs) ? 3 * ttlMs / 4 : ttlMs / 2);
         var idleMs = shell.NowMs - usedAtMs;
-        if (spareMs > 0 && idleMs < KeepOpenMs)
-            return Math.Min(spareMs, KeepOpenMs - idleMs);
+        if (spareMs > 0 && idleMs < KeepOpenMs && !awaitsExtension)
+            return Math.Min(spareMs, LongestSleepMs);
         shell.Pace.NoteDelay(shell.NowMs - shell.BeatAtMs - (ttlMs / HeartbeatPace.Calm), ttlMs, shell.NowMs);
         // Giving up costs the connection, and is of use only where another server can be asked.
         var timeout = renewer.HasAlternatives ? TimeoutFor(leftMs, ttlMs) : TimeSpan.FromMilliseconds(leftMs);
@@ -88,7 +105,7 @@ internal sealed class SpareRenewal(HostShell shell, IBlockingRenewer renewer, IL
         if (!TryRenew(session, timeout))
             return RetryMs;
         ReportOnce(ttlMs);
-        return sentMs + (ttlMs / 8) - shell.NowMs;
+        return sentMs + Math.Min(ttlMs / 8, LongestSleepMs) - shell.NowMs;
     }
 
     private bool TryRenew(SessionId session, TimeSpan timeout)

@@ -2,6 +2,7 @@ using Divvy.Client.Hosting;
 using Divvy.Client.Hosting.Session;
 using Divvy.Client.Servers;
 using Divvy.Core.Identity;
+using Divvy.Rpc.Threading;
 using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -38,20 +39,8 @@ public sealed class SpareRenewalTests
         // The first server is gone.
         await using var channels = ServerChannels.Connect([new Uri($"http://127.0.0.1:{FreePort.Probe()}"), new Uri(server.Urls.First())]);
         var clock = new HostClock(BootTimeProvider.Instance);
-        using var shell = new HostShell(
-            new ShardHostOptions { Namespace = "orders", InstanceId = "a" }, clock, NullLogger<ShardHost>.Instance)
-        {
-            RunHandler = (_, _, _) => Task.FromResult(default(Core.Hosting.HandlerResult)),
-            Forget = _ => { },
-            RegisteredTtlMs = TtlMs,
-            IgnoresExtensions = true,
-        };
-        shell.Drive((machine, now) =>
-        {
-            machine.BeginSession(now);
-            machine.RegistrationSent(now);
-            machine.SessionGranted(new SessionId(0x1a), TtlMs, now).ShouldBeTrue();
-        });
+        using var shell = Registered(clock, TtlMs);
+        shell.IgnoresExtensions = true;
         var granted = shell.BeatAtMs = clock.NowMs;
         using var stop = new CancellationTokenSource();
         new SpareRenewal(shell, HttpRenewer.For(channels)!, NullLogger.Instance, stop.Token).Start();
@@ -64,5 +53,61 @@ public sealed class SpareRenewalTests
         (clock.NowMs - granted).ShouldBeGreaterThan(SpareRenewal.LongestTtls * TtlMs);
         renewals.ShouldBeInRange(3, 40);
         await stop.CancelAsync();
+    }
+
+    /// <summary>The host's clock stands still, so no renewal becomes due by itself.</summary>
+    [Fact]
+    public async Task Run_MachineIsOversubscribed_RenewsUntilTheSessionIsExtended()
+    {
+        var clock = new HostClock(new ManualTimeProvider());
+        using var shell = Registered(clock, TtlMs);
+        shell.BeatAtMs = clock.NowMs;
+        var looks = 0;
+        using var renewer = new ExtendingRenewer();
+        using var stop = new CancellationTokenSource();
+
+        new SpareRenewal(shell, renewer, NullLogger.Instance, stop.Token)
+        {
+            ExpectedPause = () => Interlocked.Increment(ref looks) > 1 ? PauseEstimate.Longest : TimeSpan.Zero,
+        }.Start();
+
+        await Eventually.Until(() => Volatile.Read(ref looks) > ExtendingRenewer.ExtendsFrom + 1, "further looks");
+        await stop.CancelAsync();
+        renewer.Renewals.ShouldBe(ExtendingRenewer.ExtendsFrom);
+        shell.Read(machine => machine.TtlMs).ShouldBe((long)PauseEstimate.ExtendedTtl.TotalMilliseconds);
+    }
+
+    private static HostShell Registered(HostClock clock, long ttlMs)
+    {
+        var options = new ShardHostOptions { Namespace = "orders", InstanceId = "a" };
+        var shell = new HostShell(options, clock, NullLogger<ShardHost>.Instance)
+        {
+            RunHandler = (_, _, _) => Task.FromResult(default(Core.Hosting.HandlerResult)),
+            Forget = _ => { },
+            RegisteredTtlMs = ttlMs,
+        };
+        shell.Drive((machine, now) =>
+        {
+            machine.BeginSession(now);
+            machine.RegistrationSent(now);
+            machine.SessionGranted(new SessionId(0x1a), ttlMs, now).ShouldBeTrue();
+        });
+        return shell;
+    }
+
+    private sealed class ExtendingRenewer : IBlockingRenewer
+    {
+        public const int ExtendsFrom = 3;
+
+        public int Renewals { get; private set; }
+
+        public bool HasAlternatives => false;
+
+        public TimeSpan? Renew(SessionId session, TimeSpan timeout, CancellationToken cancellationToken) =>
+            ++Renewals < ExtendsFrom ? TimeSpan.FromMilliseconds(TtlMs) : PauseEstimate.ExtendedTtl;
+
+        public void Dispose()
+        {
+        }
     }
 }

@@ -1,13 +1,25 @@
-/// <summary>The best ten players of a game.</summary>
-public sealed class Leaderboard : Entity<List<Score>>
+/// <summary>The best score of each player of a game, however many there are.</summary>
+public sealed class Leaderboard : Entity
 {
-    public void Submit(string player, long points) =>
-        State = [.. State.Append(new(player, points)).OrderByDescending(one => one.Points).DistinctBy(one => one.Player).Take(10)];
+    private EntityDictionary<string, long?> Best => GetDictionary<string, long?>("best");
 
-    public void Reset() => ClearState();
+    private EntityDictionary<(long Points, string Player), bool> Ranking => GetDictionary<(long, string), bool>("ranking");
+
+    public async Task Submit(string player, long points)
+    {
+        var best = await Best.GetValueOrDefaultAsync(player);
+        if (best >= points)
+            return;
+        await Ranking.RemoveAsync((best ?? 0, player));
+        await Ranking.SetAsync((points, player), true);
+        await Best.SetAsync(player, points);
+    }
+
+    public void Reset() => DeleteEntity();
 
     [ReadOnly]
-    public List<Score> Top() => State;
+    public async Task<List<Score>> Top() =>
+        await Ranking.Reverse().Take(10).Select(one => new Score(one.Key.Player, one.Key.Points)).ToListAsync();
 }
 
 public sealed record Score(string Player, long Points);

@@ -27,6 +27,7 @@ app.MapGet("/carts/{id}", (string id) => entities.Get<Cart>(id).ItemsAsync());
 app.MapPost("/carts/{id}/{item}", (string id, string item) => entities.Get<Cart>(id).AddAsync(item));
 
 app.MapGet("/rooms/{id}", (string id) => entities.Get<Room>(id).ToEventStream());
+app.MapGet("/rooms/{id}/history", (string id, long before = long.MaxValue) => entities.Get<Room>(id).ScrollAsync(before));
 app.MapPost("/rooms/{id}", (string id, Line line) => entities.Get<Room>(id).SayAsync(line.User, line.Text));
 
 app.MapGet("/devices/{id}", (string id) => entities.Get<Tracker>(id).FindAsync());

@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace Divvy.Entities.Generator;
 
-/// <summary>A class of entities or effects as the compiler sees it.</summary>
+/// <summary>A class of entities or effects, or the contract of an entity class, as the compiler sees it.</summary>
 internal sealed class EntityClass
 {
     public const string Library = "Divvy.Entities";
@@ -18,12 +18,12 @@ internal sealed class EntityClass
             .. all.Where(method => method is
                     { MethodKind: MethodKind.Ordinary, IsStatic: false, DeclaredAccessibility: Accessibility.Public }
                 && method.Name is not ("Dispose" or "DisposeAsync")
-                && Declarations(method).Last().ContainingType.SpecialType != SpecialType.System_Object
+                && Overrides(method).Last().ContainingType.SpecialType != SpecialType.System_Object
                 && !all.Any(other => SymbolEqualityComparer.Default.Equals(other.OverriddenMethod, method))),
         ];
     }
 
-    /// <summary>The class, and its base classes below Divvy's.</summary>
+    /// <summary>The class or contract, and what it derives from below Divvy's types.</summary>
     public List<INamedTypeSymbol> Own { get; }
 
     public INamedTypeSymbol Type => Own[0];
@@ -35,11 +35,42 @@ internal sealed class EntityClass
 
     public bool IsEffect => Is(Own[Own.Count - 1].BaseType, Library, "Effect");
 
-    public string Name => GivenName(Type) ?? Type.Name;
+    public bool IsContract => Type.TypeKind == TypeKind.Interface;
 
-    /// <summary>Null: it is neither an entity nor an effect.</summary>
+    public string Name => GivenName(Type) ?? (IsContract ? WithoutPrefix(Type.Name) : Type.Name);
+
+    /// <summary>The contracts that it implements, except those that another of them derives from.</summary>
+    public IEnumerable<EntityClass> Contracts
+    {
+        get
+        {
+            var all = Type.AllInterfaces.Where(IsContractType).ToList();
+            return all.Where(one => !one.IsGenericType && !all.Any(other => other.AllInterfaces.Contains(one)))
+                .Select(Of).OfType<EntityClass>();
+        }
+    }
+
+    /// <summary>The attributes of the class, of its base classes, and then of its contracts.</summary>
+    public IEnumerable<AttributeData> Attributes =>
+        Own.Concat(Type.AllInterfaces.Where(IsContractType)).SelectMany(type => type.GetAttributes());
+
+    /// <summary>Null: it has no state.</summary>
+    public ITypeSymbol? State => Own[Own.Count - 1].BaseType?.TypeArguments.FirstOrDefault();
+
+    /// <summary>Its overrides of <c>OnActivatedAsync</c>.</summary>
+    public IEnumerable<IMethodSymbol> Activations =>
+        Own.SelectMany(type => type.GetMembers("OnActivatedAsync")).OfType<IMethodSymbol>().Where(one => one.IsOverride);
+
+    /// <summary>Null: it is not an entity, an effect or a contract.</summary>
     public static EntityClass? Of(INamedTypeSymbol type)
     {
+        if (IsContractType(type))
+        {
+            var events = type.AllInterfaces.FirstOrDefault(one => one.IsGenericType && Is(one, Library, "IEntity"));
+            var bases = type.AllInterfaces.Where(one => !Is(one, Library, "IEntity"));
+            return new([type, .. bases], events?.TypeArguments[0]);
+        }
+
         List<INamedTypeSymbol> own = [];
         for (var current = type; current is not null; current = current.BaseType)
         {
@@ -69,8 +100,10 @@ internal sealed class EntityClass
     /// <summary>Whether the method, or one that it overrides, has <c>[Authorize]</c> or <c>[AllowAnonymous]</c>.
     /// </summary>
     public static bool HasAuthorization(IMethodSymbol method) =>
-        Declarations(method).SelectMany(one => one.GetAttributes())
-            .SelectMany(attribute => attribute.AttributeClass?.AllInterfaces ?? [])
+        IsAboutAuthorization(Overrides(method).SelectMany(one => one.GetAttributes()));
+
+    public static bool IsAboutAuthorization(IEnumerable<AttributeData> attributes) =>
+        attributes.SelectMany(attribute => attribute.AttributeClass?.AllInterfaces ?? [])
             .Any(one => one.Name is "IAuthorizeData" or "IAllowAnonymous");
 
     public static bool IsTask(ITypeSymbol type) => Is(type, "System.Threading.Tasks", "Task", "ValueTask");
@@ -95,8 +128,24 @@ internal sealed class EntityClass
         Declarations(method).SelectMany(one => one.GetAttributes())
             .Any(attribute => Is(attribute.AttributeClass, Library, "ReadOnlyAttribute"));
 
-    /// <summary>The method, and those that it overrides.</summary>
-    public static IEnumerable<IMethodSymbol> Declarations(IMethodSymbol method)
+    /// <summary>The method, those that it overrides, and those of contracts that they implement.</summary>
+    public static IEnumerable<IMethodSymbol> Declarations(IMethodSymbol method) =>
+        Overrides(method).Concat(Overrides(method).SelectMany(Implemented));
+
+    private static bool IsContractType(INamedTypeSymbol type) => type.TypeKind == TypeKind.Interface
+        && !Is(type, Library, "IEntity") && type.AllInterfaces.Any(one => Is(one, Library, "IEntity"));
+
+    private static string WithoutPrefix(string name) =>
+        name.Length > 1 && name[0] == 'I' && char.IsUpper(name[1]) ? name.Substring(1) : name;
+
+    private static IEnumerable<IMethodSymbol> Implemented(IMethodSymbol method) =>
+        method.ContainingType.AllInterfaces.Where(IsContractType)
+            .SelectMany(contract => contract.AllInterfaces.Insert(0, contract))
+            .SelectMany(type => type.GetMembers(method.Name)).OfType<IMethodSymbol>()
+            .Where(declared => SymbolEqualityComparer.Default.Equals(
+                method.ContainingType.FindImplementationForInterfaceMember(declared), method));
+
+    private static IEnumerable<IMethodSymbol> Overrides(IMethodSymbol method)
     {
         for (var current = method; current is not null; current = current.OverriddenMethod)
             yield return current;

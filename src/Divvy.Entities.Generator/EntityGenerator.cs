@@ -13,7 +13,7 @@ public sealed class EntityGenerator : IIncrementalGenerator
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
         var outputs = context.SyntaxProvider.CreateSyntaxProvider(
-            static (node, _) => node is ClassDeclarationSyntax { BaseList: not null }, Generate);
+            static (node, _) => MayBeEntity(node), Generate);
         context.RegisterSourceOutput(outputs, static (output, result) =>
         {
             foreach (var diagnostic in result.Problems)
@@ -23,15 +23,18 @@ public sealed class EntityGenerator : IIncrementalGenerator
         });
     }
 
+    private static bool MayBeEntity(SyntaxNode node) =>
+        node is ClassDeclarationSyntax { BaseList: not null } or InterfaceDeclarationSyntax { BaseList: not null };
+
     private static (string File, string? Source, ImmutableArray<Diagnostic> Problems) Generate(
         GeneratorSyntaxContext context, CancellationToken cancellationToken)
     {
-        if (context.SemanticModel.GetDeclaredSymbol((ClassDeclarationSyntax)context.Node, cancellationToken)
-                is not { IsAbstract: false } type
+        if (context.SemanticModel.GetDeclaredSymbol((TypeDeclarationSyntax)context.Node, cancellationToken)
+                is not (({ IsAbstract: false } or { TypeKind: TypeKind.Interface, Arity: 0 }) and { } type)
             || EntityClass.Of(type) is not { } entity
             // A partial class is generated once.
             || context.Node != type.DeclaringSyntaxReferences.Select(part => part.GetSyntax(cancellationToken))
-                .First(part => part is ClassDeclarationSyntax { BaseList: not null }))
+                .First(MayBeEntity))
             return ("", null, ImmutableArray<Diagnostic>.Empty);
         var uses = new StateUse(context.SemanticModel, cancellationToken);
         var problems = EntityRules.Check(entity, uses).ToImmutableArray();

@@ -1,4 +1,5 @@
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Divvy.Entities.Generator;
 
@@ -29,6 +30,12 @@ internal static class EntityRules
     private static readonly DiagnosticDescriptor invalidFailures =
         Rule("DIVVY008", "The retry policy or declared exception is invalid", "'{0}' {1}");
 
+    private static readonly DiagnosticDescriptor invalidContract =
+        Rule("DIVVY009", "The contract and its class do not match", "'{0}' {1}");
+
+    private static readonly DiagnosticDescriptor invalidTrait =
+        Rule("DIVVY010", "The type of the keys or the expiry is invalid", "'{0}' {1}");
+
     public static IEnumerable<Diagnostic> Check(EntityClass entity, StateUse uses)
     {
         var type = entity.Type;
@@ -49,6 +56,19 @@ internal static class EntityRules
 
         if (entity.IsEffect)
             yield break;
+        foreach (var (symbol, mistake) in ContractRules.Check(entity))
+            yield return Report(invalidContract, symbol, mistake);
+        foreach (var mistake in new TraitDeclaration(entity).Problems)
+            yield return Report(invalidTrait, type, mistake);
+        if (LacksInitialState(entity))
+        {
+            yield return Report(
+                unsupportedClass,
+                type,
+                $"an entity, because {entity.State!.Name} has no constructor without parameters: pass its initial"
+                    + $" value, as in {type.Name}() : Entity<{entity.State.Name}>(() => new(...))");
+        }
+
         foreach (var method in entity.Own.SelectMany(own => own.GetMembers()).OfType<IMethodSymbol>())
         {
             if (uses.FindFlushAfterChange(method) is { } flush)
@@ -56,7 +76,10 @@ internal static class EntityRules
         }
 
         foreach (var field in entity.Own.SelectMany(own => own.GetMembers()).OfType<IFieldSymbol>().Where(IsMutable))
-            yield return Report(notStored, field.AssociatedSymbol ?? field);
+        {
+            if (!IsPreparedByActivation(entity, field.AssociatedSymbol ?? field))
+                yield return Report(notStored, field.AssociatedSymbol ?? field);
+        }
     }
 
     private static string NameRule =>
@@ -70,16 +93,34 @@ internal static class EntityRules
         for (var current = type; current is not null; current = current.ContainingType)
         {
             if (current.IsGenericType)
-                return "is generic";
+                return "is generic: make it abstract, and derive a class for each type argument";
             if (current.IsFileLocal
                 || current.DeclaredAccessibility is not (Accessibility.Public or Accessibility.Internal))
                 return "is neither public nor internal";
         }
 
-        return type.InstanceConstructors.Count(one => one.DeclaredAccessibility == Accessibility.Public) == 1
+        var constructors = type.InstanceConstructors.Count(one => one.DeclaredAccessibility == Accessibility.Public);
+        return constructors == 1 || type.TypeKind == TypeKind.Interface
             ? null
             : "does not have exactly one public constructor";
     }
+
+    /// <summary>A base class in another assembly is assumed to pass the initial value.</summary>
+    private static bool LacksInitialState(EntityClass entity)
+    {
+        var isCreatable = entity.State is null or { IsValueType: true } or { TypeKind: TypeKind.Error }
+            || (entity.State is INamedTypeSymbol { IsAbstract: false } state && state.InstanceConstructors
+                .Any(one => one is { Parameters.Length: 0, DeclaredAccessibility: Accessibility.Public }));
+        var parts = entity.Own[entity.Own.Count - 1].DeclaringSyntaxReferences;
+        return !isCreatable && parts.Length > 0 && !parts.SelectMany(part => part.GetSyntax().DescendantNodes()).Any(
+            node => node is PrimaryConstructorBaseTypeSyntax { ArgumentList.Arguments.Count: > 0 }
+                or ConstructorInitializerSyntax { ArgumentList.Arguments.Count: > 0 });
+    }
+
+    /// <summary>Such a member is filled again for each object, so it is not lost.</summary>
+    private static bool IsPreparedByActivation(EntityClass entity, ISymbol member) => entity.Activations
+        .SelectMany(method => method.DeclaringSyntaxReferences)
+        .Any(part => part.GetSyntax().DescendantTokens().Any(token => token.ValueText == member.Name));
 
     private static string? ProblemOf(IMethodSymbol method)
     {
@@ -101,7 +142,8 @@ internal static class EntityRules
         && (type.IsRefLikeType || type.TypeKind is TypeKind.Delegate or TypeKind.Pointer or TypeKind.FunctionPointer
             || EntityClass.IsTask(type) || EntityClass.IsToken(type) || EntityClass.Is(type, "System.IO", "Stream")
             || EntityClass.Is(type, "System.Collections.Generic", "IAsyncEnumerable")
-            || EntityClass.Is(type, "Divvy.Entities", "EntityRef", "EntitySender", "EffectSender", "PendingEffect"));
+            || EntityClass.Is(type, "Divvy.Entities", "EntityRef", "EntitySender", "EffectSender", "PendingEffect")
+            || EntityClass.Is(type, "Divvy.Entities", "EntityDictionary", "EntityList", "EntityItems", "EntityRange"));
 
     private static string? NameProblemOf(EntityClass entity, IMethodSymbol method)
     {
@@ -110,10 +152,15 @@ internal static class EntityRules
             return NameRule;
         if (entity.Events is not null && stem == EntitySource.ReadEvents)
             return "has the name of the generated method that subscribes to events";
-        return entity.Methods.Count(other => EntityClass.NameOf(other) == name || EntityClass.StemOf(other) == stem) > 1
-            ? "has the name of another method: the methods of an entity or effect cannot be overloaded"
-            : null;
+        if (entity.Methods.Count(other => EntityClass.NameOf(other) == name) > 1)
+            return "is overloaded, but a call names only the method: rename it, or give it its own [EntityName]";
+        var isAmbiguous = entity.Methods.Count(other => EntityClass.StemOf(other) == stem && TakeSame(method, other)) > 1;
+        return isAmbiguous ? "differs from another method only by Async, its services or its token: rename it" : null;
     }
+
+    private static bool TakeSame(IMethodSymbol one, IMethodSymbol other) =>
+        EntityClass.ArgumentsOf(one).Select(parameter => parameter.Type).SequenceEqual<ISymbol>(
+            EntityClass.ArgumentsOf(other).Select(parameter => parameter.Type), SymbolEqualityComparer.Default);
 
     /// <summary>The parameters of a primary constructor are services.</summary>
     private static bool IsMutable(IFieldSymbol field) =>

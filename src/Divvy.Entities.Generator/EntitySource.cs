@@ -26,6 +26,7 @@ internal static class EntitySource
         var access = path.All(one => one.DeclaredAccessibility == Accessibility.Public) ? "public" : "internal";
         var kind = entity.IsEffect ? "Effect" : "Entity";
         var methods = entity.Methods.Select(method => Dispatch(entity, method) + Facts(entity, method, uses));
+        var traits = entity.IsEffect ? "" : $", {new TraitDeclaration(entity).ToSource()}";
         var members = entity.Methods.Select(
             method => entity.IsEffect ? Start(type, method) : Call(type, method) + Message(type, method));
         return $$"""
@@ -42,7 +43,7 @@ internal static class EntitySource
             {{(entity.Events is null ? "" : Events(type, Name(entity.Events)))}}
                 [global::System.Runtime.CompilerServices.ModuleInitializer]
                 internal static void __Describe() => {{Library}}.{{kind}}Type.Describe<{{type}}>(
-                    {{Literal(entity.Name)}}{{string.Concat(methods)}});
+                    {{Literal(entity.Name)}}{{traits}}{{string.Concat(methods)}});
             }
 
             """;
@@ -146,6 +147,12 @@ internal static class EntitySource
         List<string> facts = [$"ArgumentCount = {Arguments(method).Count}", $"DeclaredName = {Literal(method.Name)}"];
         if (new FailureDeclaration(entity, method).ToSource() is { } failures)
             facts.Add($"Failures = {failures}");
+        if (!entity.IsEffect && Arguments(method) is { Count: > 0 } arguments)
+        {
+            var values = string.Join(", ", arguments.Select(ValueOf));
+            facts.Add($"ReadArguments = static turn => new object?[] {{ {values} }}");
+        }
+
         if (!entity.IsEffect && EntityClass.IsReadOnly(method) && uses.IsPure(method))
             facts.Add("IsPure = true");
         if (!entity.IsEffect && EntityClass.HasAuthorization(method))

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
 
 namespace Divvy.Entities.Generator;
@@ -7,14 +6,6 @@ namespace Divvy.Entities.Generator;
 /// <summary>The <c>[RetryPolicy]</c> and <c>[Throws]</c> attributes of one method.</summary>
 internal sealed class FailureDeclaration
 {
-    private const double DayMs = 86_400_000;
-    private const double LongestMs = 3650 * DayMs;
-
-    private static readonly Regex duration = new(@"^\s*(?:([0-9]+(?:\.[0-9]+)?)\s*(ms|s|m|h|d)\s*)+$");
-
-    private static readonly Dictionary<string, double> unitMs =
-        new() { ["ms"] = 1, ["s"] = 1000, ["m"] = 60_000, ["h"] = 3_600_000, ["d"] = DayMs };
-
     private readonly Dictionary<string, TypedConstant> settings;
     private readonly List<ExceptionShape> declared;
     private readonly List<ITypeSymbol> final;
@@ -73,19 +64,11 @@ internal sealed class FailureDeclaration
     {
         if (!settings.TryGetValue(name, out var setting) || setting.Value is not string text)
             return 0;
-        var parts = duration.Match(text).Groups;
-        var totalMs = parts[1].Captures.Cast<Capture>()
-            .Select((number, index) => ToMilliseconds(number.Value, parts[2].Captures[index].Value)).Sum();
-        if (totalMs is >= 1 and <= LongestMs)
-            return (long)totalMs;
-        Problems.Add($"has a retry policy whose {name} is not a duration from 1ms to 3650d, such as 30s, 1h30m or 7d");
+        if (Durations.ToMilliseconds(text) is { } totalMs)
+            return totalMs;
+        Problems.Add($"has a retry policy whose {name} {Durations.Rule}");
         return 0;
     }
-
-    private static double ToMilliseconds(string number, string unit) =>
-        double.TryParse(number, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var value)
-            ? value * unitMs[unit]
-            : double.NaN;
 
     private List<ITypeSymbol> ReadFinal()
     {

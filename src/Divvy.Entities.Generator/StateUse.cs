@@ -9,7 +9,7 @@ namespace Divvy.Entities.Generator;
 internal sealed class StateUse(SemanticModel model, CancellationToken cancellationToken)
 {
     private static readonly string[] changingMembers =
-        ["Send", "Schedule", "CancelTimer", "Run", "CancelEffect", "Publish", "ClearState"];
+        ["Send", "Schedule", "CancelTimer", "Run", "CancelEffect", "Publish", "ClearState", "DeleteEntity"];
 
     /// <summary>Whether a read-only method certainly leaves the state alone, so that it needs no check when it runs.
     /// That holds if only simple values leave the state, or if the method runs no code that could change it.</summary>

@@ -17,4 +17,7 @@ public abstract class Effect
 
     /// <summary>The key of the entity that has started the effect.</summary>
     protected string EntityKey => EffectRun.Of(this).Entity.Key;
+
+    /// <summary>The context of the turn that has started the effect. Its calls to entities pass it on.</summary>
+    protected EntityCallContext CallContext => EntityCallContext.Read(EffectRun.Of(this).Context);
 }

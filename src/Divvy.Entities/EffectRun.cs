@@ -23,7 +23,12 @@ public sealed class EffectRun
 
     public CancellationToken CancellationToken { get; private set; }
 
+    /// <summary>The attempt that the current code runs in, if any.</summary>
+    internal static EffectRun? Current => ambient.Value;
+
     internal Address Entity { get; }
+
+    internal CallerContext? Context => message.Invocation.Context;
 
     internal Guid Id => Guid.Parse(message.Effect.Id);
 

@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using Divvy.Client.Storage;
 using Divvy.Records;
 
@@ -10,10 +12,27 @@ namespace Divvy.Entities;
 /// <remarks>The constructor can take services, and so can a parameter that is marked <c>[FromServices]</c>. Each turn
 /// has a scope of its own, and sees nothing ambient of its caller. The object can be discarded after any turn, so keep
 /// all data in <see cref="Entity{TState}.State"/>.</remarks>
-public abstract class Entity
+public abstract class Entity : IEntity
 {
+    private const DynamicallyAccessedMemberTypes TupleFields = DynamicallyAccessedMemberTypes.PublicFields;
+
+    /// <summary>Null: no turn has begun to activate this object.</summary>
+    private Task? activation;
+
     /// <summary>The entity's key.</summary>
     protected string Key => Turn.Key;
+
+    /// <summary>The key of an entity that is called with a <see cref="Guid"/>.</summary>
+    /// <exception cref="FormatException">The key is other text.</exception>
+    protected Guid KeyAsGuid => Guid.Parse(Key);
+
+    /// <summary>The key of an entity that is called with a number.</summary>
+    /// <exception cref="FormatException">The key is other text.</exception>
+    protected long KeyAsLong => long.Parse(Key, CultureInfo.InvariantCulture);
+
+    /// <summary>On whose behalf this turn runs. A message, a timer and an effect's handler have the context of the turn
+    /// that has caused them.</summary>
+    protected EntityCallContext CallContext => Turn.CallContext;
 
     /// <summary>The time of the clock that timers use. A test can replace it.</summary>
     protected DateTimeOffset Now => Turn.Context.Now;
@@ -40,20 +59,28 @@ public abstract class Entity
     /// <summary>Sends a message: <c>Send&lt;Account&gt;(to).Deposit(5)</c>. It is stored with this turn and applied
     /// exactly once, after the earlier messages from this entity to the same one.</summary>
     protected EntitySender<T> Send<T>(string key)
-        where T : Entity
+        where T : IEntity
     {
         var (turn, receiver) = (Turn, EntityType.AddressOf<T>(key));
         if (!turn.Context.Types.ContainsKey(receiver.Type))
-            throw new InvalidOperationException($"{receiver.Type} is not hosted: call AddEntity<{typeof(T).Name}>().");
+            throw new InvalidOperationException($"{receiver.Type} is not hosted: call AddEntity<{receiver.Type}>().");
         return turn.Changes.Begin<T>(message => turn.Changes.Send(new() { Receiver = receiver, Message = message }));
     }
+
+    /// <inheritdoc cref="Send{T}(string)"/>
+    protected EntitySender<T> Send<T>(Guid key)
+        where T : IEntity => Send<T>(KeyText.Of(key));
+
+    /// <inheritdoc cref="Send{T}(string)"/>
+    protected EntitySender<T> Send<T>(long key)
+        where T : IEntity => Send<T>(KeyText.Of(key));
 
     /// <summary>Sets a timer that calls a method of this entity once: <c>Schedule&lt;Cart&gt;("expire",
     /// TimeSpan.FromDays(1)).Clear()</c>. It replaces the timer with the same name. With
     /// <see cref="Timeout.InfiniteTimeSpan"/> it never fires, so it only cancels that timer.</summary>
     /// <typeparam name="T">This entity's class.</typeparam>
     protected EntitySender<T> Schedule<T>(string name, TimeSpan dueIn)
-        where T : Entity => dueIn == Timeout.InfiniteTimeSpan
+        where T : IEntity => dueIn == Timeout.InfiniteTimeSpan
             ? Turn.Changes.Begin<T>(_ => CancelTimer(name))
             : Schedule<T>(name, Now + dueIn);
 
@@ -61,13 +88,13 @@ public abstract class Entity
     /// same name.</summary>
     /// <typeparam name="T">This entity's class.</typeparam>
     protected EntitySender<T> Schedule<T>(string name, DateTimeOffset dueAt)
-        where T : Entity => Schedule<T>(name, dueAt, null);
+        where T : IEntity => Schedule<T>(name, dueAt, null);
 
     /// <summary>Sets a timer that calls a method of this entity until it is cancelled. It replaces the timer with the
     /// same name.</summary>
     /// <typeparam name="T">This entity's class.</typeparam>
     protected EntitySender<T> Schedule<T>(string name, Recurrence recurrence)
-        where T : Entity
+        where T : IEntity
     {
         ArgumentNullException.ThrowIfNull(recurrence);
         return Schedule<T>(name, TimerPolicy.First(recurrence.Schedule, Now), recurrence.Schedule);
@@ -75,6 +102,34 @@ public abstract class Entity
 
     /// <summary>Cancels a timer, even if it is due and waits for its turn. An unknown name has no effect.</summary>
     protected void CancelTimer(string name) => Turn.Changes.CancelTimer(CheckName(name));
+
+    /// <summary>Lists this entity's timers, the earliest first. It includes the changes of this turn.</summary>
+    protected IReadOnlyList<EntityTimer> GetTimers() => EntityTimer.ListOf(Turn);
+
+    /// <summary>Gets a sorted dictionary that is stored beside the state. It needs no creation.</summary>
+    /// <param name="name">Up to 100 letters, digits, dots, hyphens and underscores.</param>
+    /// <param name="former">A member of the state that the collection replaces. Its items count as part of the
+    /// collection, and the first turn that uses the collection and may write moves them.</param>
+    protected EntityDictionary<TKey, TValue> GetDictionary<[DynamicallyAccessedMembers(TupleFields)] TKey, TValue>(
+        string name, IDictionary<TKey, TValue>? former = null)
+        where TKey : notnull => new(this, name, former);
+
+    /// <summary>Gets a list or queue that is stored beside the state. It needs no creation.</summary>
+    /// <inheritdoc cref="GetDictionary" path="/param"/>
+    protected EntityList<T> GetList<T>(string name, ICollection<T>? former = null) => new(this, name, former);
+
+    /// <summary>Deletes this entity when the turn ends: its state, collections, timers, parked messages, earlier events,
+    /// and the results that it keeps for repeated calls. Its messages are still delivered and its effects still run,
+    /// including those of this turn. A later call or message finds a new entity.</summary>
+    protected void DeleteEntity() => Turn.Changes.DeletesEntity = true;
+
+    /// <summary>Runs before the first method of each object, with the state loaded. Use it to prepare fields. It counts
+    /// as <see cref="ReadOnlyAttribute"/>, and if it throws, the turn fails and the next one gets a new object.
+    /// </summary>
+    /// <remarks>A class whose constructor takes a service that is not a singleton has an object for each turn.
+    /// </remarks>
+    /// <param name="cancellationToken">That of the turn, whose time limit includes this method.</param>
+    protected virtual Task OnActivatedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Starts an effect: <c>Run&lt;Payments&gt;().Charge(total).Then(Paid, Declined)</c>. It is stored with
     /// this turn, and runs after the commit and outside of any turn, until it succeeds or its retries end.</summary>
@@ -105,6 +160,18 @@ public abstract class Entity
         return turn.FlushAsync();
     }
 
+    /// <summary>Activates the object unless a turn has. Read-only turns that share it wait for the first.</summary>
+    internal async Task ActivateAsync(EntityTurn turn)
+    {
+        if (activation is not { IsCompletedSuccessfully: true })
+        {
+            var own = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
+            if (Interlocked.CompareExchange(ref activation, own.Task.Unwrap(), null) is null)
+                own.SetResult(RunActivationAsync(turn));
+            await activation.ConfigureAwait(false);
+        }
+    }
+
     /// <summary>An object without services that holds the state between turns; null: there is no state.</summary>
     internal virtual Entity? NewStateHolder() => null;
 
@@ -131,11 +198,23 @@ public abstract class Entity
         return name;
     }
 
+    private async Task RunActivationAsync(EntityTurn turn)
+    {
+        turn.IsActivating = true;
+        await OnActivatedAsync(turn.CancellationToken).ConfigureAwait(false);
+        if (turn.Collections is { } read)
+            await read.CompleteAsync().ConfigureAwait(false);
+        if (HasChanged(turn.StartState, turn.Context.Store))
+            turn.ThrowIfReadOnly();
+        turn.CloseCollections();
+        turn.IsActivating = false;
+    }
+
     private bool HasChangedIn(EntityTurn turn) =>
-        !turn.IsReadOnly && (turn.Changes.HasOwnChanges || HasChanged(turn.StartState, turn.Context.Store));
+        turn.MayWrite && (turn.Changes.HasOwnChanges || HasChanged(turn.StartState, turn.Context.Store));
 
     private EntitySender<T> Schedule<T>(string name, DateTimeOffset dueAt, Schedule? schedule)
-        where T : Entity
+        where T : IEntity
     {
         CheckName(name);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(dueAt, TimerPolicy.Latest);

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Security.Claims;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
 
@@ -7,7 +8,16 @@ namespace Divvy.Entities;
 /// <summary>Reaches the entities of a namespace, whichever instance owns them. A thread-safe singleton.</summary>
 public sealed class EntityClient
 {
-    internal EntityClient(EntityTransport transport) => Transport = transport;
+    private const int MaxPageSize = 1000;
+
+    /// <summary>Null: calls have the context of the turn or effect that makes them.</summary>
+    private readonly CallerContext? context;
+
+    internal EntityClient(EntityTransport transport, CallerContext? context = null)
+    {
+        Transport = transport;
+        this.context = context;
+    }
 
     internal EntityTransport Transport { get; }
 
@@ -25,26 +35,84 @@ public sealed class EntityClient
     /// <summary>Gets a reference to an entity. Every key has one; it needs no creation.</summary>
     /// <param name="key">Case-sensitive, and at most 1,024 bytes as UTF-8.</param>
     public EntityRef<T> Get<T>(string key)
-        where T : Entity => new(Transport, EntityType.CheckKey(key));
+        where T : IEntity => new(Transport, EntityType.Of<T>().CheckKey(key)) { Context = context };
 
-    /// <summary>Lists the keys of the entities of a class that have a stored state. It reads all values of the
-    /// namespace, and may or may not see concurrent changes.</summary>
+    /// <summary>Gets a reference to the entity whose key is an identifier in lower case with hyphens.</summary>
+    public EntityRef<T> Get<T>(Guid key)
+        where T : IEntity => Get<T>(KeyText.Of(key));
+
+    /// <summary>Gets a reference to the entity whose key is a number in decimal digits.</summary>
+    public EntityRef<T> Get<T>(long key)
+        where T : IEntity => Get<T>(KeyText.Of(key));
+
+    /// <summary>A client whose calls have the tenant and the user of an authenticated caller, such as
+    /// <c>HttpContext.User</c>. See <see cref="EntityCallContext.Of"/>.</summary>
+    /// <exception cref="ArgumentException">The claims are too long.</exception>
+    public EntityClient For(ClaimsPrincipal user) => For(EntityCallContext.Of(user));
+
+    /// <summary>A client whose calls have a context. Their idempotency keys belong to its tenant and user.</summary>
+    /// <exception cref="ArgumentException">The context is too large.</exception>
+    public EntityClient For(EntityCallContext callContext)
+    {
+        ArgumentNullException.ThrowIfNull(callContext);
+        var message = callContext.ToMessage();
+        return message.CalculateSize() is var size && size <= EntityCallContext.MaxBytes
+            ? new(Transport, message)
+            : throw new ArgumentException(
+                $"The context has {size} bytes; the limit is {EntityCallContext.MaxBytes}.", nameof(callContext));
+    }
+
+    /// <summary>Whether an entity has a stored state, which it also gets with its first item. It runs no method and no
+    /// filter, and creates nothing.</summary>
+    /// <exception cref="EntityException">The owner did not respond.</exception>
+    public async Task<bool> ExistsAsync<T>(EntityRef<T> entity, CancellationToken cancellationToken = default)
+        where T : IEntity
+    {
+        ArgumentNullException.ThrowIfNull(entity);
+        var request = new EntityRequest { Type = EntityType.Of<T>().Name, Exists = true };
+        var reply = await entity.Transport.SendAsync(entity.Key, request, cancellationToken).ConfigureAwait(false);
+        return reply.IsDone ? reply.Exists : throw new EntityException($"{entity}: {reply.Cause}", reply, false);
+    }
+
+    /// <summary>Lists the keys of the entities of a class that exist. It may or may not see concurrent changes.
+    /// </summary>
     /// <exception cref="EntityException">An owner did not respond.</exception>
     public async IAsyncEnumerable<string> ListAsync<T>(
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
-        where T : Entity
+        where T : IEntity
     {
-        var (type, from) = (EntityType.Of<T>().Name, "");
+        var from = "";
         do
         {
-            var page = await Transport.ListAsync(type, from, cancellationToken).ConfigureAwait(false);
-            if (!page.IsDone)
-                throw new EntityException($"Listing {type}: {page.Error}", page, mayHaveRun: false);
+            var page = await ReadKeysAsync<T>(from, MaxPageSize, cancellationToken).ConfigureAwait(false);
             foreach (var key in page.Keys)
                 yield return key;
             from = page.Next;
         }
         while (from.Length > 0);
+    }
+
+    /// <summary>Gets one page of what <see cref="ListAsync"/> lists. A cursor stays valid, in any process.</summary>
+    /// <param name="cursor">The <see cref="EntityPage.Next"/> of a page. Default: the first page.</param>
+    /// <param name="size">How many keys the page has unless it is the last, from 1 to 1,000.</param>
+    /// <param name="cancellationToken">Stops the wait.</param>
+    /// <exception cref="ArgumentException">The cursor or the size is invalid.</exception>
+    /// <exception cref="EntityException">An owner did not respond.</exception>
+    public async Task<EntityPage> ListPageAsync<T>(
+        string? cursor = null, int size = 100, CancellationToken cancellationToken = default)
+        where T : IEntity
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(size, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(size, MaxPageSize);
+        List<string> keys = [];
+        do
+        {
+            var page = await ReadKeysAsync<T>(cursor ?? "", size - keys.Count, cancellationToken).ConfigureAwait(false);
+            keys.AddRange(page.Keys);
+            cursor = page.Next is "" ? null : page.Next;
+        }
+        while (cursor is not null && keys.Count < size);
+        return new(keys, cursor);
     }
 
     /// <summary>Gets how far a projection has copied the existing entities.</summary>
@@ -58,6 +126,14 @@ public sealed class EntityClient
     /// <exception cref="EntityException">There is no such projection, or an owner did not respond.</exception>
     public Task RebuildProjectionAsync(string name, CancellationToken cancellationToken = default) =>
         AskAboutProjectionAsync(new() { Projection = name, Rebuild = true }, cancellationToken);
+
+    private async Task<EntityReply> ReadKeysAsync<T>(string from, int limit, CancellationToken cancellation)
+        where T : IEntity
+    {
+        var type = EntityType.Of<T>().Name;
+        var page = await Transport.ListAsync(type, from, limit, cancellation).ConfigureAwait(false);
+        return page.IsDone ? page : throw new EntityException($"Listing {type}: {page.Error}", page, mayHaveRun: false);
+    }
 
     private async Task<ProjectionStatus> AskAboutProjectionAsync(
         FillOperation operation, CancellationToken cancellation)

@@ -4,6 +4,7 @@ using Divvy.Client.Framing;
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
 using Divvy.Records;
+using Divvy.Rpc;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Entities;
@@ -30,6 +31,9 @@ internal sealed class EntityContext
     public IReadOnlyDictionary<string, HostedEffect> Effects { get; init; } = new Dictionary<string, HostedEffect>();
 
     public IReadOnlyList<HostedProjection> Projections { get; init; } = [];
+
+    /// <summary>The classes of the filters, outermost first.</summary>
+    public IReadOnlyList<Type> Filters { get; init; } = [];
 
     /// <summary>Null: the application is not under test.</summary>
     public IEffectInterceptor? EffectInterceptor { get; init; }
@@ -58,6 +62,9 @@ internal sealed class EntityContext
 
     public Pacer Timers => LazyInitializer.EnsureInitialized(ref field, () => new(Transport.Time));
 
+    /// <summary>One shard of the instance at a time deletes idle entities.</summary>
+    public Pacer Expiries => LazyInitializer.EnsureInitialized(ref field, () => new(Transport.Time, places: 1));
+
     public IShardCallSerializer Serializer => Transport.Serializer;
 
     /// <summary>The size limit of a message's arguments. What is stored must also be deliverable, and parkable.
@@ -77,6 +84,11 @@ internal sealed class EntityContext
     /// <summary>Whether the message for a handler can be stored. It may use half of the reserve, so that a failure
     /// fits beside arguments of the largest size.</summary>
     public bool CanStore(Message message) => message.CalculateSize() <= (MaxPayloadBytes + MaxMessageBytes) / 2;
+
+    /// <summary>How many more values a transaction of an entity can change. The marks of projections and of its expiry
+    /// follow.</summary>
+    public int RoomIn(ShardTransaction transaction) =>
+        ValueMethods.MaxChanges - transaction.Changes.Count - Projections.Count - 1;
 
     /// <summary>Counts the memory of entities' objects, and returns the sum.</summary>
     public long AddIdleBytes(long change) => Interlocked.Add(ref idleBytes, change);

@@ -28,6 +28,7 @@ public sealed class EntityException : Exception, IHttpFailure
         EntityFailure.OutcomeUnknown => StatusCodes.Status504GatewayTimeout,
         EntityFailure.KeyReused when !MayHaveRun => StatusCodes.Status422UnprocessableEntity,
         EntityFailure.TooLarge when !MayHaveRun => StatusCodes.Status413PayloadTooLarge,
+        EntityFailure.Forbidden when !MayHaveRun && Is<UnauthorizedAccessException>() => StatusCodes.Status403Forbidden,
         _ when Reply.IsFault => 0,
         _ when MayHaveRun => StatusCodes.Status504GatewayTimeout,
         EntityFailure.Full => StatusCodes.Status507InsufficientStorage,

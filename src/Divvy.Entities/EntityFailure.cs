@@ -39,6 +39,7 @@ public enum EntityFailure
     /// run has made. Those calls may have taken effect.</summary>
     OutcomeUnknown,
 
-    /// <summary>The calling process does not meet the <c>[Authorize]</c> policy of the class or method.</summary>
+    /// <summary>The calling process does not meet the <c>[Authorize]</c> policy of the class or method, or an
+    /// <see cref="IEntityFilter"/> has denied the turn.</summary>
     Forbidden,
 }

@@ -22,6 +22,9 @@ public sealed class EntityMethod(string name, bool isReadOnly, Func<Entity, Enti
     /// <summary>Its name in the source code.</summary>
     public string DeclaredName { get; init; } = name;
 
+    /// <summary>Deserializes the arguments for a filter; null: it has none.</summary>
+    public Func<EntityTurn, object?[]>? ReadArguments { get; init; }
+
     public FailurePolicy Failures { get; init; } = FailurePolicy.None;
 
     internal string Name { get; } = name;

@@ -1,11 +1,12 @@
 using Divvy.Entities.Protocol;
+using Divvy.Records;
 
 namespace Divvy.Entities;
 
 /// <summary>A reference to an entity. It has an asynchronous method for each public method of <typeparamref name="T"/>,
 /// which throws <see cref="EntityException"/> on failure. Immutable.</summary>
 public sealed class EntityRef<T>
-    where T : Entity
+    where T : IEntity
 {
     internal EntityRef(EntityTransport transport, string key, string? idempotencyKey = null) =>
         (Transport, Key, IdempotencyKey) = (transport, key, idempotencyKey);
@@ -16,13 +17,16 @@ public sealed class EntityRef<T>
 
     internal string? IdempotencyKey { get; }
 
+    /// <summary>Null: its calls have the context of the turn or effect that makes them.</summary>
+    internal CallerContext? Context { get; init; }
+
     /// <summary>A reference for a call that you may repeat. Within <see cref="EntityOptions.IdempotencyRetention"/> it
     /// takes effect once, and returns the first result. For the <c>Idempotency-Key</c> header of HTTP, call
     /// <c>WithIdempotencyKey</c> on the endpoint.</summary>
     public EntityRef<T> WithIdempotencyKey(string key)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
-        return new(Transport, Key, key);
+        return new(Transport, Key, key) { Context = Context };
     }
 
     /// <summary>Waits until all projections of the class have the changes that this entity has made so far. Call it

@@ -182,7 +182,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     }
 
     /// <summary>Asks the owner of a cursor's shard for a page of keys.</summary>
-    public async Task<EntityReply> ListAsync(string type, string from, CancellationToken cancellation)
+    public async Task<EntityReply> ListAsync(string type, string from, int limit, CancellationToken cancellation)
     {
         var (start, hash) = (Time.GetTimestamp(), ShardScans.HashOf(from));
         var reply = EntityReply.Failed(Outcome.Retry, "No server has sent the routing table.");
@@ -192,7 +192,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
             {
                 if (calls.Router.Table.Find(hash)?.Shard is { } shard)
                 {
-                    reply = await SendListAsync(shard, type, from, cancellation).ConfigureAwait(false);
+                    reply = await SendListAsync(shard, type, from, limit, cancellation).ConfigureAwait(false);
                 }
             }
             catch (ShardCallException failure)
@@ -229,9 +229,10 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     };
 
     private ValueTask<EntityReply> SendListAsync(
-        ShardId shard, string type, string from, CancellationToken cancellation)
+        ShardId shard, string type, string from, int limit, CancellationToken cancellation)
     {
-        var request = new EntityRequest { Type = type, ListFrom = from, Protocol = EntityRequest.CurrentProtocol };
+        var request = new EntityRequest { Type = type, ListFrom = from, ListLimit = limit };
+        request.Protocol = EntityRequest.CurrentProtocol;
         return caller.CallShardAsync<EntityRequest, EntityReply>(shard, request, cancellation);
     }
 
@@ -241,7 +242,8 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         using var patience = new CancellationTokenSource(greetFor, Time);
         try
         {
-            var reply = await SendListAsync(shard, "", $"{ulong.MaxValue:x16}", patience.Token).ConfigureAwait(false);
+            var reply = await SendListAsync(shard, "", $"{ulong.MaxValue:x16}", 1, patience.Token)
+                .ConfigureAwait(false);
             OlderInstances.Observe(reply.Protocol);
         }
         catch (Exception silent) when (silent is ShardCallException or OperationCanceledException)

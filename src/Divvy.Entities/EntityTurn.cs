@@ -18,6 +18,7 @@ public sealed class EntityTurn
     private TurnCancellation? cancellation;
     private TurnCalls? calls;
     private TurnChanges? changes;
+    private TurnCollections? collections;
     private volatile Entity? entity;
     private int createdIds;
 
@@ -61,6 +62,16 @@ public sealed class EntityTurn
 
     internal bool IsReadOnly { get; set; }
 
+    /// <summary>It runs <c>OnActivatedAsync</c>, which belongs to whatever turn comes first.</summary>
+    internal bool IsActivating { get; set; }
+
+    internal bool MayWrite => !IsReadOnly && !IsActivating;
+
+    internal EntityCallContext CallContext => field ??= EntityCallContext.Read(Source.Invocation.Context);
+
+    /// <summary>Null: it has used none.</summary>
+    internal TurnCollections? Collections => collections;
+
     internal bool IsRunning => entity is not null;
 
     internal bool HasTimedOut { get; set; }
@@ -91,16 +102,21 @@ public sealed class EntityTurn
     internal ByteString? Result { get; private set; }
 
     /// <summary>The same in every run of the turn.</summary>
-    internal Guid Id => IsReadOnly
-        ? throw new InvalidOperationException($"{this} is marked [ReadOnly], so it has no identifier.")
+    internal Guid Id => !MayWrite
+        ? throw ReadOnly("has no identifier")
         : DerivedIds.Of(Encoding.UTF8.GetBytes($"{Key.Length}/{Address}/{Source.Identity.Lane}/{Source.Identity.Id}"));
 
     /// <summary>Null: it has changed nothing.</summary>
     internal TurnChanges? Staged => changes is { IsEmpty: false } ? changes : null;
 
-    internal TurnChanges Changes => IsReadOnly
-        ? throw new InvalidOperationException($"{this} is marked [ReadOnly], so it must not change anything.")
-        : changes ?? LazyInitializer.EnsureInitialized(ref changes, NewChanges);
+    internal TurnChanges Changes
+    {
+        get
+        {
+            ThrowIfReadOnly();
+            return changes ?? LazyInitializer.EnsureInitialized(ref changes, NewChanges);
+        }
+    }
 
     public T Argument<T>(int index, string name) => Context.Serializer.ReadArgument<T>(Source.Invocation, index, name);
 
@@ -123,6 +139,21 @@ public sealed class EntityTurn
 
     internal StateKey KeyOf(string kind, string rest = "") => new(Key, ValueNames.Of(Type, kind, rest));
 
+    internal TurnCollections UseCollections() => LazyInitializer.EnsureInitialized(ref collections, () => new(this));
+
+    /// <summary>Releases the pages that its collections have kept in memory.</summary>
+    internal void CloseCollections()
+    {
+        if (collections is not null)
+            Interlocked.Exchange(ref collections, null)?.Dispose();
+    }
+
+    internal void ThrowIfReadOnly()
+    {
+        if (!MayWrite)
+            throw ReadOnly("must not change anything");
+    }
+
     internal Guid NewId() => DerivedIds.Of(Id, Interlocked.Increment(ref createdIds));
 
     /// <summary>Names the method of this entity that a delegate refers to.</summary>
@@ -130,12 +161,12 @@ public sealed class EntityTurn
     internal Handler HandlerOf(Delegate handler)
     {
         var name = handler.Method.Name;
-        var method = Hosted!.Type.Methods.Values.FirstOrDefault(one => one.DeclaredName == name);
-        if (handler.Target != entity || method is not { IsReadOnly: false })
+        var named = Hosted!.Type.Methods.Values.Where(one => one.DeclaredName == name).ToList();
+        if (handler.Target != entity || named is not [{ IsReadOnly: false } method])
         {
             throw new ArgumentException(
                 $"A handler runs in a later turn, so it must be a public method of {Type} that is not read-only."
-                    + " It cannot be a lambda.",
+                    + " It cannot be a lambda, and cannot be overloaded.",
                 nameof(handler));
         }
 
@@ -161,6 +192,7 @@ public sealed class EntityTurn
     internal void Leave()
     {
         entity = null;
+        IsActivating = false;
         // A method that has timed out may still be running, and needs its token.
         if (HasTimedOut)
             cancellation?.Detach();
@@ -187,15 +219,16 @@ public sealed class EntityTurn
     internal async ValueTask<EntityReply> CallAsync(OutgoingCall call, CancellationToken cancellationToken)
     {
         ThrowIfTimedOut();
-        if (IsReadOnly && !call.IsReadOnly)
-            throw new InvalidOperationException($"{this} is marked [ReadOnly], so it can call only such methods.");
+        var mayWrite = MayWrite;
+        if (!mayWrite && !call.IsReadOnly)
+            throw ReadOnly("can call only such methods");
         AddChain(call);
 
         // The call reveals what earlier turns have changed (E3).
         await FlushAsync().ConfigureAwait(false);
         ThrowIfTimedOut();
         // A call that the method has not awaited can get here after the turn.
-        if (IsReadOnly || !IsRunning)
+        if (!mayWrite || !IsRunning)
             return await call.Transport.CallAsync(call, cancellationToken).ConfigureAwait(false);
         var journaled = LazyInitializer.EnsureInitialized(ref calls, () => TurnCalls.Begin(this));
         return await journaled.CallAsync(call, cancellationToken).ConfigureAwait(false);
@@ -223,6 +256,10 @@ public sealed class EntityTurn
                     + $" are more than {MaxChain}. Use Send, or call a method of the same object directly.");
         }
     }
+
+    private InvalidOperationException ReadOnly(string rule) => new(IsActivating
+        ? $"OnActivatedAsync of {Type} counts as [ReadOnly], so it {rule}."
+        : $"{this} is marked [ReadOnly], so it {rule}.");
 
     private TurnChanges NewChanges() => new(Context, Type, Key);
 }

@@ -9,18 +9,27 @@ namespace Divvy.Entities;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EntityType
 {
-    private EntityType(string name, EntityMethod[] methods) =>
-        (Name, Methods) = (name, methods.ToFrozenDictionary(method => method.Name));
+    private EntityType(string name, EntityTraits traits, EntityMethod[] methods)
+    {
+        Name = name;
+        Traits = traits;
+        Methods = methods.ToFrozenDictionary(method => method.Name);
+    }
+
+    internal EntityTraits Traits { get; }
 
     internal string Name { get; }
 
     internal FrozenDictionary<string, EntityMethod> Methods { get; }
 
     public static void Describe<T>(string name, params EntityMethod[] methods)
-        where T : Entity => Known<T>.Type = new(name, methods);
+        where T : IEntity => Describe<T>(name, new EntityTraits(), methods);
+
+    public static void Describe<T>(string name, EntityTraits traits, params EntityMethod[] methods)
+        where T : IEntity => Known<T>.Type = new(name, traits, methods);
 
     internal static EntityType Of<T>()
-        where T : Entity
+        where T : IEntity
     {
         if (Known<T>.Type is null)
             RuntimeHelpers.RunModuleConstructor(typeof(T).Module.ModuleHandle);
@@ -28,16 +37,19 @@ public sealed class EntityType
     }
 
     internal static InvalidOperationException NotGenerated(Type type) => new(
-        $"No code was generated for {type}. It must not be abstract, and its project must reference the"
+        $"No code was generated for {type}. It must not be abstract or generic, and its project must reference the"
             + " package Divvy.Entities or Divvy.Sdk.");
 
     internal static Address AddressOf<T>(string key)
-        where T : Entity => new() { Type = Of<T>().Name, Key = CheckKey(key) };
+        where T : IEntity => new() { Type = Of<T>().Name, Key = Of<T>().CheckKey(key) };
 
-    internal static string CheckKey(string key)
+    /// <summary>Returns the key as the class spells it.</summary>
+    /// <exception cref="ArgumentException">It cannot be a key of the class.</exception>
+    internal string CheckKey(string key)
     {
         ShardTransaction.CheckText(key);
-        return key;
+        return Traits.KeyType is not { } type ? key : KeyText.Normalize(key, type) ?? throw new ArgumentException(
+            LogText.Escape($"The keys of {Name} are of the type {type.Name}, and '{key}' is not."), nameof(key));
     }
 
     private static class Known<T>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Divvy.Client.Storage;
 using Divvy.Records;
@@ -8,10 +9,23 @@ namespace Divvy.Entities;
 /// <summary>An <see cref="Entity"/> with a durable state.</summary>
 /// <typeparam name="TState">It is stored as a value of the <see cref="ShardStore"/>, with the entity's key and the name
 /// of its class. The store's serializer, size limit and migrations apply.</typeparam>
-public abstract class Entity<TState> : Entity
-    where TState : new()
+public abstract class Entity<
+    [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TState> : Entity
 {
+    private readonly Func<TState> createState;
     private TState state = default!;
+
+    /// <summary>For a state with a public constructor without parameters.</summary>
+    protected Entity() => createState = Activator.CreateInstance<TState>;
+
+    /// <summary>For a state that needs an initial value, such as a positional record:
+    /// <c>class Cart() : Entity&lt;CartState&gt;(() =&gt; new(Total: 0))</c>.</summary>
+    /// <param name="initialState">Creates the state of an entity that has none yet.</param>
+    protected Entity(Func<TState> initialState)
+    {
+        ArgumentNullException.ThrowIfNull(initialState);
+        createState = initialState;
+    }
 
     /// <summary>The state; a new object for a key that has none yet. Changes are stored when the turn ends.</summary>
     protected TState State
@@ -33,10 +47,11 @@ public abstract class Entity<TState> : Entity
 
     internal override bool HasMutableState => RuntimeHelpers.IsReferenceOrContainsReferences<TState>();
 
-    /// <summary>Deletes the stored state, and resets <see cref="State"/>. Timers and messages stay.</summary>
+    /// <summary>Deletes the stored state, and resets <see cref="State"/>. Collections, timers and messages
+    /// stay; <see cref="Entity.DeleteEntity"/> removes more.</summary>
     protected void ClearState()
     {
-        State = new();
+        State = createState();
         KeptMembers.Forget(this);
         Turn.Changes.ClearedState = Turn.Context.Save(this);
     }
@@ -44,7 +59,7 @@ public abstract class Entity<TState> : Entity
     internal override void Load(StateKey key, StoredValue? stored, ShardStoreOptions options)
     {
         KeptMembers.Forget(this);
-        state = stored is null ? new() : KeptMembers.Read<TState>(this, key, stored, options)!;
+        state = stored is null ? createState() : KeptMembers.Read<TState>(this, key, stored, options)!;
     }
 
     internal override bool Save(IBufferWriter<byte> output, ShardStoreOptions options)
@@ -59,7 +74,7 @@ public abstract class Entity<TState> : Entity
         && options.Serializer.ToBytes(options.Serializer.Read<TState>(loaded)) != current
         && options.Serializer.ToBytes(state) == current;
 
-    internal override Entity NewStateHolder() => new StateHolder();
+    internal override Entity NewStateHolder() => new StateHolder(createState);
 
     internal override void TakeStateOf(Entity other)
     {
@@ -67,15 +82,27 @@ public abstract class Entity<TState> : Entity
         KeptMembers.Continue(this, other);
     }
 
-    private sealed class StateHolder : Entity<TState>;
+    private sealed class StateHolder(Func<TState> createState) : Entity<TState>(createState);
 }
 
 /// <summary>An <see cref="Entity{TState}"/> that publishes events to live subscribers.</summary>
 /// <typeparam name="TState">The state.</typeparam>
 /// <typeparam name="TEvent">The events. They are serialized like the arguments of a call.</typeparam>
-public abstract class Entity<TState, TEvent> : Entity<TState>
-    where TState : new()
+public abstract class Entity<
+    [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TState, TEvent>
+    : Entity<TState>, IEntity<TEvent>
 {
+    /// <inheritdoc cref="Entity{TState}()"/>
+    protected Entity()
+    {
+    }
+
+    /// <inheritdoc cref="Entity{TState}(Func{TState})"/>
+    protected Entity(Func<TState> initialState)
+        : base(initialState)
+    {
+    }
+
     /// <summary>The sequence number of the last event that earlier turns have published; 0 if there is none. Return it
     /// with a copy of the state, so that a subscriber can continue after it.</summary>
     protected long LastEvent => Math.Max(Turn.ReadCounter(ValueNames.Event), Turn.Context.EventFloor());

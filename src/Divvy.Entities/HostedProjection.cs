@@ -8,17 +8,12 @@ namespace Divvy.Entities;
 /// <param name="type">The entity class, which is also the name of its states.</param>
 internal abstract class HostedProjection(string name, string type)
 {
-    public const int MaxNameLength = 100;
-
     public string Name => name;
 
     public string Type => type;
 
     /// <summary>The name of the value that marks an entity as changed.</summary>
     public string MarkName { get; } = ValueNames.Of(type, ValueNames.Change, name);
-
-    public static bool IsName(string name) => name.Length is > 0 and <= MaxNameLength
-        && name.All(letter => char.IsLetterOrDigit(letter) || letter is '.' or '-' or '_');
 
     /// <summary>Creates the application's object, which reports mistakes in its configuration.</summary>
     public abstract object Create(IServiceProvider services);

@@ -2,7 +2,7 @@ namespace Divvy.Entities;
 
 /// <summary>Limits the timers that all shards of an instance run at once, so that a backlog leaves the processors and
 /// the store to calls. A timer that waits for something slow stops counting. Thread-safe.</summary>
-internal sealed class Pacer(TimeProvider time)
+internal sealed class Pacer(TimeProvider time, int places = Pacer.Places)
 {
     /// <summary>Enough to fill the store's batches.</summary>
     public const int Places = 64;
@@ -34,7 +34,7 @@ internal sealed class Pacer(TimeProvider time)
     {
         lock (gate)
         {
-            if (++taken <= Places)
+            if (++taken <= places)
                 return Task.CompletedTask;
             var next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             waiting.Enqueue(next);
@@ -46,7 +46,7 @@ internal sealed class Pacer(TimeProvider time)
     {
         lock (gate)
         {
-            if (taken-- > Places)
+            if (taken-- > places)
                 waiting.Dequeue().SetResult();
         }
     }

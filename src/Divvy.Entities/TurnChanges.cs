@@ -4,6 +4,7 @@ using Divvy.Client.Storage;
 using Divvy.Entities.Journals;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
+using Divvy.Rpc;
 using Google.Protobuf;
 
 namespace Divvy.Entities;
@@ -12,26 +13,30 @@ namespace Divvy.Entities;
 /// docs/design/entities.md). Thread-safe.</summary>
 internal sealed class TurnChanges(EntityContext context, string type, string key)
 {
-    /// <summary>Positions follow the clock, so a later one is higher even after this counter has expired.</summary>
-    private static readonly TimeSpan positionLasts = TimeSpan.FromDays(1);
-
     private readonly Lock gate = new();
     private readonly Dictionary<string, StoredValue?> values = [];
     private List<Envelope>? messages;
     private StagedEffects? effects;
     private List<ByteString>? events;
     private List<string>? replacedTimers;
+    private MessageBundles? bundles;
     private int unfinished;
 
-    public bool IsEmpty => values.Count == 0 && messages is null && events is null && effects is null;
+    public bool IsEmpty => values.Count == 0 && !HasOwnChanges;
 
     public bool HasMessages => messages is not null;
 
     public bool HasEffects => effects?.HasNew == true;
 
-    /// <summary>The method has sent a message, published an event, or started or cancelled a timer or effect.</summary>
-    public bool HasOwnChanges =>
-        messages is not null || events is not null || replacedTimers is not null || effects is not null;
+    /// <summary>The method has changed something other than the state.</summary>
+    public bool HasOwnChanges => messages is not null || events is not null || replacedTimers is not null
+        || effects is not null || Collections is not null || DeletesEntity;
+
+    /// <summary>Null: the turn has changed none.</summary>
+    public TurnCollections? Collections { get; set; }
+
+    /// <summary>The entity is deleted after the other changes.</summary>
+    public bool DeletesEntity { get; set; }
 
     /// <summary>A <c>Send</c>, <c>Schedule</c> or <c>Run</c> was not followed by a method.</summary>
     public bool IsUnfinished => Volatile.Read(ref unfinished) > 0;
@@ -39,11 +44,13 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     /// <summary>The state right after it was cleared.</summary>
     public byte[]? ClearedState { get; set; }
 
+    private Address Entity => new() { Type = type, Key = key };
+
     public static long CountOf(StoredValue? counter) =>
         counter is null ? 0 : Counter.Parser.ParseFrom(counter.Bytes).Value;
 
     public EntitySender<T> Begin<T>(Action<Message> add)
-        where T : Entity
+        where T : IEntity
     {
         Interlocked.Increment(ref unfinished);
         return new(context.Serializer, message =>
@@ -78,7 +85,14 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     public void Send(Envelope envelope)
     {
         lock (gate)
+        {
             (messages ??= []).Add(envelope);
+            if (messages.Count > MessageBundles.MaxWaiting)
+            {
+                throw new ShardStoreException(
+                    ShardStoreFailure.TooLarge, $"A turn can send at most {MessageBundles.MaxWaiting} messages.");
+            }
+        }
     }
 
     public void Publish(ByteString value)
@@ -118,31 +132,66 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     public void SetTimer(string name, StoredTimer timer, DateTimeOffset wake) =>
         Set(ValueNames.Timer, name, timer, Bookkeeping.ExpiryOf(wake.ToUnixTimeMilliseconds()));
 
+    /// <summary>The values that the turn has set or deleted so far, whose names have a prefix.</summary>
+    public List<KeyValuePair<string, StoredValue?>> List(string prefix)
+    {
+        lock (gate)
+            return [.. values.Where(one => one.Key.StartsWith(prefix, StringComparison.Ordinal))];
+    }
+
+    /// <summary>Bundles the messages if the transaction has no room for them, or if earlier bundles wait.</summary>
+    public void BundleIfNeeded(bool hasBundles)
+    {
+        // An event also deletes an old one, and a timer its journal. The rest is for counters and marks.
+        var others = values.Count + (2 * (events?.Count ?? 0)) + (replacedTimers?.Count ?? 0)
+            + (effects?.Added.Count ?? 0) + (Collections?.ChangeCount ?? 0) + context.Projections.Count + 4;
+        if (messages is not null && (hasBundles || messages.Count + others > ValueMethods.MaxChanges))
+            bundles = new(messages, context);
+    }
+
     /// <summary>Returns the size of the changes.</summary>
     public int WriteTo(ShardTransaction transaction)
     {
         lock (gate)
         {
-            if (messages is not null || HasEffects)
-                NumberMessages(Last(ValueNames.Outbox));
+            var erasure = DeletesEntity ? BeginErasure(transaction) : null;
+            bundles?.WriteTo(transaction, Entity);
+            var single = bundles is null ? messages : null;
+            if (single is not null || HasEffects)
+                Outbox.Append(context, transaction, Entity, single ?? [], effects?.Added ?? []);
             effects?.WriteTo(transaction, Set);
             if (events is not null)
-                EventLog.Append(context, transaction, new() { Type = type, Key = key }, events, Set);
+                EventLog.Append(context, transaction, Entity, events, Set);
             replacedTimers?.ForEach(name => DeleteJournalOfTimer(name, transaction));
-            var bytes = 0;
-            foreach (var (name, value) in values)
-            {
-                if (value is null)
-                    transaction.Remove(new(key, name));
-                else
-                    transaction.Store(new(key, name), value);
-                bytes += StoredValue.SizeOf(new(key, name), value);
-            }
-
-            return bytes;
+            WriteValues(transaction);
+            if (erasure is not null)
+                new Erasure(context, transaction, Entity).Continue(erasure);
+            else
+                Collections?.WriteTo(transaction, context.RoomIn(transaction));
         }
 
-        long Last(string kind) => CountOf(transaction.Find(new(key, ValueNames.Of(type, ValueNames.Last, kind))));
+        var bytes = 0;
+        foreach (var (changed, value) in transaction.Changes)
+            bytes += StoredValue.SizeOf(changed, value);
+        return bytes;
+    }
+
+    /// <summary>The events of this turn are kept, so that subscribers can learn of the deletion.</summary>
+    private ErasureState BeginErasure(ShardTransaction transaction)
+    {
+        SetState(null);
+        return new() { LastEvent = CountOf(transaction.Find(EventLog.CounterKeyOf(Entity))) };
+    }
+
+    private void WriteValues(ShardTransaction transaction)
+    {
+        foreach (var (name, value) in values)
+        {
+            if (value is null)
+                transaction.Remove(new(key, name));
+            else
+                transaction.Store(new(key, name), value);
+        }
     }
 
     /// <summary>The method of a <c>Send</c>, <c>Schedule</c> or <c>Run</c> has been chosen.</summary>
@@ -151,6 +200,7 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
         // It throws if the sender was kept for a later turn.
         if (EntityTurn.Current is not { IsRunning: true } turn || turn.Changes != this)
             throw new InvalidOperationException("The turn that called Send, Schedule or Run has ended.");
+        message.Invocation.Context = turn.Source.Invocation.Context;
         CheckSize(message.Invocation.CalculateSize());
         message.Trace = Activity.Current?.Id ?? "";
         Interlocked.Decrement(ref unfinished);
@@ -175,19 +225,5 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
             return;
         var identity = TurnIdentity.OfTimer(name, StoredTimer.Parser.ParseFrom(stored.Bytes));
         transaction.Remove(new StoredJournal(key, identity.JournalName(type)).PageAt(0));
-    }
-
-    private void NumberMessages(long last)
-    {
-        last = Math.Max(last, context.Now.UtcTicks);
-        foreach (var envelope in messages ?? [])
-        {
-            var position = envelope.Message.Position = ValueNames.Position(++last);
-            Set(ValueNames.Outbox, $"{envelope.Receiver.Digest}/{position}", envelope, Bookkeeping.ExpiryOf(0));
-        }
-
-        foreach (var effect in effects?.Added ?? [])
-            effect.Position = ValueNames.Position(++last);
-        Set(ValueNames.Last, ValueNames.Outbox, new Counter { Value = last }, context.ExpiryAfter(positionLasts, key));
     }
 }

@@ -39,7 +39,7 @@ internal sealed class CommitTrip(Statements sql, Guid writer) : IRoundTrip<Commi
             foreach (var (key, value, expiresMs) in group[index].Batch.Changes)
             {
                 (batches[row], hashes[row], expiries[row]) = (index + 1, RowCodec.HashOf(key.Key), expiresMs);
-                (keys[row], names[row]) = (RowCodec.Escape(key.Key), RowCodec.Escape(key.Name));
+                (keys[row], names[row]) = (RowCodec.KeyColumnOf(key), RowCodec.Escape(key.Name));
                 if (value is { } bytes)
                     (values[row], isJson[row]) = (ArrayOf(bytes), RowCodec.IsQueryableJson(bytes.Span));
                 row++;

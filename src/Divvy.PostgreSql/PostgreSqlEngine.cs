@@ -12,7 +12,7 @@ namespace Divvy.PostgreSql;
 /// it ends before the next owner's claim or sees that claim. A claim cuts the fences that it overlaps, so splits and
 /// merges move no values. A fence also names its writer, so that a new epoch can fence every owner at once.
 /// </remarks>
-internal sealed class PostgreSqlEngine : IStateEngine, ILeasedEngine, IDisposable
+internal sealed class PostgreSqlEngine : IStateEngine, ISelectiveEngine, ILeasedEngine, IDisposable
 {
     /// <summary>Connections for each kind of statement. A second one keeps working while the first waits for a lock.
     /// </summary>
@@ -64,7 +64,22 @@ internal sealed class PostgreSqlEngine : IStateEngine, ILeasedEngine, IDisposabl
 
     public ValueTask<StatePage> ReadAsync(
         ShardClaim claim, IReadOnlyList<string> keys, CancellationToken cancellationToken) =>
-        new(reads.RunAsync(new(claim, keys), cancellationToken));
+        new(reads.RunAsync(new(claim, keys, []), cancellationToken));
+
+    public ValueTask<StatePage> ReadPartsAsync(
+        ShardClaim claim, IReadOnlyList<StateKey> parts, CancellationToken cancellationToken) =>
+        new(reads.RunAsync(new(claim, [], parts), cancellationToken));
+
+    public async ValueTask<StatePage> ListAsync(
+        ShardClaim claim, string name, ulong firstHash, int count, CancellationToken cancellationToken)
+    {
+        var rows = await scans.RunAsync(
+            connection => connection.QueryAsync(
+                sql.List, Row.Read, Of(claim.Namespace), Of(RowCodec.Signed(firstHash)), Last(claim),
+                Of(RowCodec.Escape(name)), Of((long)count)),
+            cancellationToken).ConfigureAwait(false);
+        return new([.. Row.EntriesOf(rows)], "", null);
+    }
 
     public async ValueTask<StatePage> ScanAsync(ShardClaim claim, string from, CancellationToken cancellationToken)
     {
@@ -72,7 +87,7 @@ internal sealed class PostgreSqlEngine : IStateEngine, ILeasedEngine, IDisposabl
         var rows = await scans.RunAsync(
             connection => connection.QueryAsync(
                 sql.Scan, Row.Read, Of(claim.Namespace), First(claim), Last(claim), Of(RowCodec.Signed(hash)),
-                Of(RowCodec.Escape(key.Key)), Of(RowCodec.Escape(key.Name))),
+                Of(RowCodec.KeyColumnOf(key)), Of(RowCodec.Escape(key.Name))),
             cancellationToken).ConfigureAwait(false);
         var (entries, stamp) = (Row.EntriesOf(rows).ToList(), Row.StampOf(rows, claim.Range));
         var isFull = entries.Count == Statements.PageRows
@@ -90,7 +105,7 @@ internal sealed class PostgreSqlEngine : IStateEngine, ILeasedEngine, IDisposabl
         var rows = await scans.RunAsync(
             connection => connection.QueryAsync(
                 sql.FindDue, Row.Read, Of(claim.Namespace), First(claim), Last(claim), Of(untilMs), Of(firstMs),
-                Of(RowCodec.Signed(hash)), Of(RowCodec.Escape(key.Key)), Of(RowCodec.Escape(key.Name))),
+                Of(RowCodec.Signed(hash)), Of(RowCodec.KeyColumnOf(key)), Of(RowCodec.Escape(key.Name))),
             cancellationToken).ConfigureAwait(false);
         var entries = Row.EntriesOf(rows).ToList();
         return entries is { Count: Statements.PageRows } and [.., var next]

@@ -16,25 +16,41 @@ internal sealed class ReadTrip(Statements sql) : IRoundTrip<ReadTrip.Request, St
 
     public bool CanJoin(List<Request> group, Request next) =>
         group.Count < MaxRequests && group[0].Claim.Namespace == next.Claim.Namespace
-        && Math.Max(group[0].Keys.Count, next.Keys.Count) <= MaxKeysToJoin;
+        && Math.Max(group[0].Count, next.Count) <= MaxKeysToJoin;
 
     public async Task<StatePage[]> RunAsync(NpgsqlConnection connection, List<Request> group)
     {
+        var parts = group.SelectMany(one => one.Parts).Distinct().ToLookup(part => part.Name is not "");
         var rows = await connection.QueryAsync(
             sql.Read,
             Row.Read,
             Of(group[0].Claim.Namespace),
+            Of(group.Select(one => RowCodec.Signed(one.Claim.Range.Start)).Distinct().ToArray()),
             Of(group.SelectMany(one => one.Keys).Select(RowCodec.HashOf).Distinct().ToArray()),
-            Of(group.Select(one => RowCodec.Signed(one.Claim.Range.Start)).Distinct().ToArray())).ConfigureAwait(false);
-        var entries = Row.EntriesOf(rows).ToLookup(one => one.Key.Key);
+            Of(parts[false].Select(key => RowCodec.HashOf(key.Key)).ToArray()),
+            Of(parts[false].Select(RowCodec.KeyColumnOf).ToArray()),
+            Of(parts[true].Select(page => RowCodec.HashOf(page.Key)).ToArray()),
+            Of(parts[true].Select(RowCodec.KeyColumnOf).ToArray()),
+            Of(parts[true].Select(page => RowCodec.Escape(page.Name)).ToArray())).ConfigureAwait(false);
+        var entries = Row.EntriesOf(rows).DistinctBy(one => one.Key).ToList();
+        var ofKey = entries.ToLookup(one => one.Key.Key);
+        var ofPart = entries.ToLookup(one => KeyCache.PartOf(one.Key));
         var fences = rows.FindAll(row => row.Entry is null);
         return
         [
             .. group.Select(one => new StatePage(
-                [.. one.Keys.SelectMany(key => entries[key])], "", Row.StampOf(fences, one.Claim.Range))),
+                [.. one.Keys.SelectMany(key => ofKey[key]), .. one.Parts.SelectMany(part => ofPart[part])],
+                "",
+                Row.StampOf(fences, one.Claim.Range))),
         ];
     }
 
-    /// <summary>Keys of one shard.</summary>
-    public sealed record Request(ShardClaim Claim, IReadOnlyList<string> Keys);
+    /// <summary>What one shard reads.</summary>
+    /// <param name="Claim">The shard.</param>
+    /// <param name="Keys">Keys with all their values.</param>
+    /// <param name="Parts">Keys without their pages, and single pages.</param>
+    public sealed record Request(ShardClaim Claim, IReadOnlyList<string> Keys, IReadOnlyList<StateKey> Parts)
+    {
+        public int Count => Keys.Count + Parts.Count;
+    }
 }

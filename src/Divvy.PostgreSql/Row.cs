@@ -11,7 +11,7 @@ internal readonly record struct Row(StateEntry? Entry, long First, long Last, Wr
     {
         if (row.IsDBNull(1))
             return new(null, row.GetInt64(0), row.GetInt64(5), new(row.GetInt64(6), row.GetInt64(7)));
-        var key = new StateKey(RowCodec.Unescape(row.GetString(1)), RowCodec.Unescape(row.GetString(2)));
+        var key = new StateKey(RowCodec.KeyOfColumn(row.GetString(1)), RowCodec.Unescape(row.GetString(2)));
         var value = !row.IsDBNull(3) ? row.GetFieldValue<byte[]>(3)
             : !row.IsDBNull(4) ? row.GetFieldValue<byte[]>(4)
             : [];

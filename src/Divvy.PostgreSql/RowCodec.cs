@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Unicode;
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
+using Divvy.Records;
 
 namespace Divvy.PostgreSql;
 
@@ -18,6 +19,9 @@ internal static class RowCodec
     /// <summary>A sign and three digits.</summary>
     private const int MaxExponentLength = 4;
 
+    /// <summary>Follows the key of a collection's page. No escaped key ends like this.</summary>
+    private const string PageSuffix = "\u00012";
+
     /// <summary>Keeps the order of hashes in a signed number.</summary>
     public static long Signed(ulong hash) => unchecked((long)hash) ^ long.MinValue;
 
@@ -29,6 +33,14 @@ internal static class RowCodec
 
     public static string Unescape(string text) => text.Replace("\u00010", "\0", StringComparison.Ordinal)
         .Replace("\u00011", "\u0001", StringComparison.Ordinal);
+
+    /// <summary>The column <c>key</c> of a value. Pages have another one than the other values of their key, so that
+    /// the index finds those without passing the pages, in any collation.</summary>
+    public static string KeyColumnOf(StateKey value) =>
+        Bookkeeping.IsPage(value.Name) ? Escape(value.Key) + PageSuffix : Escape(value.Key);
+
+    public static string KeyOfColumn(string column) =>
+        Unescape(column.EndsWith(PageSuffix, StringComparison.Ordinal) ? column[..^PageSuffix.Length] : column);
 
     /// <summary>Whether <c>jsonb</c> accepts a value. A single one that it rejects would fail every query.</summary>
     public static bool IsQueryableJson(ReadOnlySpan<byte> value)

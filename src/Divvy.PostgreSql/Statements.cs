@@ -25,7 +25,10 @@ internal sealed class Statements
         const string Entry = "hash, key, name, json_text, raw, expires_ms, 0::bigint, 0::bigint";
         Claim = $"SELECT {Schema}.claim_in_epoch($1, $2, $3, $4, $5, $6, $7, $8)";
         Commit = $"SELECT {Schema}.commit_batches($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)";
-        Read = $"SELECT * FROM {Schema}.read_keys($1, $2, $3)";
+        Read = $"SELECT * FROM {Schema}.read_values($1, $2, $3, $4, $5, $6, $7, $8)";
+        List = $"SELECT hash, key, name, NULL::text, NULL::bytea, 0::bigint FROM {Schema}.entries"
+            + " WHERE namespace = $1 AND hash BETWEEN $2 AND $3 AND name = $4"
+            + " ORDER BY hash FETCH FIRST ($5) ROWS WITH TIES";
         Scan = $"""
             SELECT {Entry} FROM (
                 SELECT *, sum(size) OVER (ORDER BY hash, key, name) - size AS size_before FROM (
@@ -52,6 +55,8 @@ internal sealed class Statements
     public string Commit { get; }
 
     public string Read { get; }
+
+    public string List { get; }
 
     public string Scan { get; }
 

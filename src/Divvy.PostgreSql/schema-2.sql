@@ -201,6 +201,43 @@ BEGIN
 END
 $$;
 
+-- Like "read_keys", and also reads the values of some keys, and single values. The pages of an entity's collections
+-- have its hash, and its key with a suffix, so that the entity can be read without them.
+CREATE FUNCTION {schema}.read_values(
+    p_namespace text, p_firsts bigint[], p_hashes bigint[], p_key_hashes bigint[], p_keys text[],
+    p_value_hashes bigint[], p_value_keys text[], p_value_names text[])
+RETURNS TABLE (
+    hash bigint, key text, name text, json_text text, raw bytea, expires_ms bigint, generation bigint, sequence bigint)
+LANGUAGE plpgsql AS $$
+DECLARE
+    v_setting text := set_config('enable_seqscan', 'off', true) || set_config('enable_bitmapscan', 'off', true)
+        || set_config('jit', 'off', true);
+BEGIN
+    RETURN QUERY
+    SELECT found.* FROM unnest((SELECT p_hashes)::bigint[]) AS wanted (hash), LATERAL (
+        SELECT e.hash, e.key, e.name, e.json_text, e.raw, e.expires_ms, 0::bigint, 0::bigint FROM {schema}.entries AS e
+        WHERE e.namespace = p_namespace AND e.hash = wanted.hash OFFSET 0) AS found
+    UNION ALL
+    SELECT found.* FROM unnest((SELECT p_key_hashes)::bigint[], (SELECT p_keys)::text[])
+        AS wanted (hash, key), LATERAL (
+        SELECT e.hash, e.key, e.name, e.json_text, e.raw, e.expires_ms, 0::bigint, 0::bigint FROM {schema}.entries AS e
+        WHERE e.namespace = p_namespace AND e.hash = wanted.hash AND e.key = wanted.key OFFSET 0) AS found
+    UNION ALL
+    SELECT found.* FROM unnest(
+        (SELECT p_value_hashes)::bigint[], (SELECT p_value_keys)::text[], (SELECT p_value_names)::text[])
+        AS wanted (hash, key, name), LATERAL (
+        SELECT e.hash, e.key, e.name, e.json_text, e.raw, e.expires_ms, 0::bigint, 0::bigint FROM {schema}.entries AS e
+        WHERE e.namespace = p_namespace AND e.hash = wanted.hash AND e.key = wanted.key AND e.name = wanted.name
+        OFFSET 0) AS found
+    UNION ALL
+    SELECT found.* FROM unnest((SELECT p_firsts)::bigint[]) AS wanted (hash), LATERAL (
+        SELECT f.first_hash, NULL::text, NULL::text, NULL::text, NULL::bytea, f.last_hash, f.generation, f.sequence
+        FROM {schema}.fences AS f WHERE f.namespace = p_namespace AND f.first_hash <= wanted.hash
+        ORDER BY f.first_hash DESC LIMIT 1) AS found
+    WHERE found.first_hash = wanted.hash;
+END
+$$;
+
 -- The next four functions compute XXH64 on unsigned 64-bit numbers, which are held in "numeric".
 
 CREATE FUNCTION {schema}.xxh_xor(a numeric, b numeric) RETURNS numeric LANGUAGE sql IMMUTABLE AS $$

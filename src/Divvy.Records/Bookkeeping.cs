@@ -9,6 +9,13 @@ internal static class Bookkeeping
     /// nor changes them.</summary>
     public const string Prefix = "~divvy/";
 
+    /// <summary>Begins the names of the pages of collections.</summary>
+    public const string PagePrefix = $"{Prefix}/page:";
+
+    /// <summary>Like <see cref="DueBaseMs"/>, for the times at which idle entities expire. They have a period of their
+    /// own, so that a backlog of them hides no timer.</summary>
+    public const long IdleBaseMs = DueBaseMs / 2;
+
     /// <summary>In the year 8307.</summary>
     public const long DueBaseMs = 200_000_000_000_000;
 
@@ -29,7 +36,16 @@ internal static class Bookkeeping
 
     /// <summary>Whether a colon follows the kind, and the rest has no slash. A version that lacks these kinds would
     /// take a due value with a third slash for a timer, and fire it without end. It leaves these alone.</summary>
-    public static bool HasColon(ReadOnlySpan<char> kind) => kind is "effect" or "change" or "fill";
+    public static bool HasColon(ReadOnlySpan<char> kind) => kind
+        is "effect" or "change" or "fill" or "items" or "page" or "trash" or "bundle" or "erase" or "idle";
+
+    /// <summary>Whether a value is a page of a collection. It is not loaded with its key, but only when it is used.
+    /// </summary>
+    public static bool IsPage(string name) => name.StartsWith(PagePrefix, StringComparison.Ordinal);
+
+    /// <summary>Whether a value holds what the application stores, and not what Divvy needs to run it.</summary>
+    public static bool IsData(string name) =>
+        !Includes(name) || IsPage(name) || name.Contains("/items:", StringComparison.Ordinal);
 
     public static long ExpiryOf(long dueMs) => DueBaseMs + Math.Max(1, dueMs);
 

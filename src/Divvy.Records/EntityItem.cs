@@ -61,6 +61,8 @@ internal sealed record EntityItem(
                     Describe(kind, IdOfEffect(name), effect, due, NoteOf(effect.Effect)),
                 ValueNames.Parked when Parked.Parser.ParseFrom(bytes) is var parked =>
                     Describe(kind, rest, parked.Message, parked.ParkedMs, $"from {parked.Origin}"),
+                ValueNames.Bundle when rest is "" && BundleQueue.Parser.ParseFrom(bytes) is var queue =>
+                    new(type, key, "message", "", $"{queue.Count} more", null, 0, "wait for room in the outbox", ""),
                 _ => null,
             };
         }

@@ -11,7 +11,8 @@ internal sealed partial class Invocation
     public ByteString ToReceiptHash()
     {
         // Stored receipts have hashed only these two fields.
-        var hashed = DefaultArguments == 0 ? this : new() { Method = Method, Arguments = { Arguments } };
+        var hasMore = DefaultArguments != 0 || Context is not null;
+        var hashed = hasMore ? new() { Method = Method, Arguments = { Arguments } } : this;
         return ByteString.CopyFrom(ValueNames.Digest(hashed.ToByteArray()));
     }
 }

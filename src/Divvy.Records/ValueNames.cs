@@ -64,7 +64,29 @@ internal static class ValueNames
     /// <summary>A <see cref="FillRecord"/> for each projection. It has no type.</summary>
     public const string Fill = "fill";
 
+    /// <summary>A <c>CollectionRoot</c> for each collection. Its pages have names without a type.</summary>
+    public const string Items = "items";
+
+    /// <summary>A <c>Trash</c> for each collection that was cleared while it had pages. Due at once.</summary>
+    public const string Trash = "trash";
+
+    /// <summary>A <see cref="BundleQueue"/> without a rest, which is due at once, and a <c>Bundle</c> for each of its
+    /// positions.</summary>
+    public const string Bundle = "bundle";
+
+    /// <summary>An <c>ErasureState</c> while a deletion is incomplete. Due at once.</summary>
+    public const string Erase = "erase";
+
+    /// <summary>A <c>Counter</c> with the Unix time until which an entity that can expire counts as used.</summary>
+    public const string Idle = "idle";
+
+    public const int MaxNameLength = 100;
+
     private const int DigestBytes = 16;
+
+    /// <summary>Whether the application can give this name to a projection or a collection.</summary>
+    public static bool IsName(string name) => name.Length is > 0 and <= MaxNameLength
+        && name.All(letter => char.IsLetterOrDigit(letter) || letter is '.' or '-' or '_');
 
     public static string Of(string type, string kind, string rest = "") =>
         string.Concat(Bookkeeping.Prefix, type, "/", kind, Bookkeeping.HasColon(kind) ? ":" : "/", rest);
@@ -82,6 +104,8 @@ internal static class ValueNames
             _ => null,
         };
     }
+
+    public static string Page(long tree, long number) => $"{Bookkeeping.PagePrefix}{tree:x16}.{number:x}";
 
     /// <summary>Sorts as the number does.</summary>
     public static string Position(long number) => $"{number:x16}";

@@ -48,6 +48,20 @@ public sealed class GeneratorTests
     [InlineData("DIVVY008", "not an exception", "public class E : Effect { [RetryPolicy(Final = new[] { typeof(string) })] public void M() { } }")]
     [InlineData("DIVVY008", "needs a public constructor", "public class X(int n) : Exception($\"{n}\"); public class A : Entity { [Throws<X>] public void M() { } }")]
     [InlineData("DIVVY008", "Code would be lost", "public class X : Exception { public int Code { get; } } public class A : Entity { [Throws<X>] public void M() { } }")]
+    [InlineData("DIVVY001", "derive a class for each type argument", "public class A<T> : Entity<List<T>> { }")]
+    [InlineData("DIVVY001", "pass its initial value", "public record S(int N); public class A : Entity<S> { }")]
+    [InlineData("DIVVY002", "cannot be serialized", "public class A : Entity { public EntityList<int> M() => GetList<int>(\"a\"); }")]
+    [InlineData("DIVVY003", "its own [EntityName]", "public class A : Entity { public void M() { } public void M(int x) { } }")]
+    [InlineData("DIVVY003", "only by Async", "public class A : Entity { public void M() { } [EntityName(\"N\")] public Task MAsync() => null!; }")]
+    [InlineData("DIVVY009", "is not named like IB", "public interface IB : IEntity; public class A : Entity, IB { }")]
+    [InlineData("DIVVY009", "as a public method", "public interface IA : IEntity { void M(); } public class A : Entity, IA { void IA.M() { } }")]
+    [InlineData("DIVVY009", "another [EntityName]", "public interface IA : IEntity { void M(); } public class A : Entity, IA { [EntityName(\"N\")] public void M() { } }")]
+    [InlineData("DIVVY009", "other keys", "public interface IA : IEntity; [EntityKey<Guid>] public class A : Entity, IA { }")]
+    [InlineData("DIVVY009", "Entity<TState, Int32>", "public interface IA : IEntity<int>; public class A : Entity<int>, IA { }")]
+    [InlineData("DIVVY009", "is not a method", "public interface IA : IEntity { int Count { get; } }")]
+    [InlineData("DIVVY009", "only on the class", "public interface IA : IEntity { [Microsoft.AspNetCore.Authorization.Authorize] void M(); }")]
+    [InlineData("DIVVY010", "use Guid, long or int", "[EntityKey<double>] public class A : Entity { }")]
+    [InlineData("DIVVY010", "is not a duration", "[ExpiresAfter(\"30 days\")] public class A : Entity { }")]
     public void Mistake_IsADiagnostic(string id, string text, string source) =>
         Compile(source).Select(one => $"{one.Id}: {one.GetMessage()}").Distinct().ShouldAllBe(one => one.StartsWith(id, StringComparison.Ordinal) && one.Contains(text));
 
@@ -163,6 +177,22 @@ public sealed class GeneratorTests
                     sender.Find("x");
                 }
             }
+        }
+        """,
+        isValid: true).ShouldBeEmpty();
+
+    [Fact]
+    public void GenericBase_AndContractsThatShareABase_Compile() => Compile(
+        """
+        public interface IBox<T> : IEntity { void Put(T item); }
+        public interface IBooks : IBox<string> { [ReadOnly] int Count(); }
+        [EntityName("Books")] public interface ILibrarian : IEntity { void Close(); }
+        public abstract class Box<T> : Entity<List<T>> { public void Put(T item) => State.Add(item); }
+        public sealed class Books : Box<string>, IBooks, ILibrarian { public int Count() => State.Count; public void Close() => DeleteEntity(); }
+        public static class Use
+        {
+            public static Task RunAsync(EntityClient entities) => Task.WhenAll(
+                entities.Get<IBooks>(1).PutAsync(""), entities.Get<Books>(1).PutAsync(""), entities.Get<ILibrarian>(1).CloseAsync());
         }
         """,
         isValid: true).ShouldBeEmpty();

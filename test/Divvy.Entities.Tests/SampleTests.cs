@@ -76,6 +76,18 @@ public sealed class SampleTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Room_PagesThroughItsHistory()
+    {
+        for (var number = 0; number < 60; number++)
+            await http.PostAsJsonAsync("/rooms/lobby", new Line("ann", $"{number}"));
+
+        var newest = (await http.GetFromJsonAsync<KeyValuePair<long, Line>[]>("/rooms/lobby/history"))!;
+        var older = (await http.GetFromJsonAsync<KeyValuePair<long, Line>[]>($"/rooms/lobby/history?before={newest[^1].Key}"))!;
+
+        newest.Concat(older).Select(one => one.Value.Text).ShouldBe(Enumerable.Range(0, 60).Reverse().Select(number => $"{number}"));
+    }
+
+    [Fact]
     public async Task Leaderboard_KeepsTheBestUntilItsWeeklyJob()
     {
         await Task.WhenAll(Enumerable.Range(0, 30).Select(points => http.PostAsJsonAsync("/boards/weekly", new Score($"p{points % 15}", points))));

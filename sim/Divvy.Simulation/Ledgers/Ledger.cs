@@ -67,6 +67,8 @@ internal sealed class Ledger(LedgerProcess process) : Entity<LedgerState, int>
 
     public void AskLater(string to, int operation) => Schedule<Ledger>($"ask-{operation}", TimeSpan.Zero).Ask(to, operation, false);
 
+    public void Complain(string fault) => State.Faults.Add(fault);
+
     public void Note(int operation, string note) => State.Noted.Add((operation, note));
 
     [ReadOnly]

@@ -27,10 +27,11 @@ internal sealed class LedgerCaller(NodeRun run, LedgerProcess process, LedgerBoo
             if (book.IsOver || inFlight >= 4)
                 continue;
             var key = run.Random.Pick(LedgerBook.Keys);
-            process.Node.Watch(CountAsync(run.Random.Below(10) switch
+            process.Node.Watch(CountAsync(run.Random.Below(11) switch
             {
                 < 2 => () => RerunAsync(key),
                 < 4 => () => ReachOutAsync(key),
+                4 => ArchiveAsync,
                 _ => () => CallAsync(key),
             }));
         }
@@ -101,6 +102,32 @@ internal sealed class LedgerCaller(NodeRun run, LedgerProcess process, LedgerBoo
         catch (EntityException failure)
         {
             run.Report.Count($"calls failed: {failure.Failure}");
+        }
+    }
+
+    /// <summary>Changes a collection or deletes its entity, or sends more messages than a transaction has values.</summary>
+    private async Task ArchiveAsync()
+    {
+        var random = run.Random;
+        var archive = process.Client.Get<Archive>(random.Pick(Archive.Keys));
+        int[] keys = [.. Enumerable.Range(0, random.Between(1, 6)).Select(_ => random.Below(16))];
+        try
+        {
+            await (random.Below(40) switch
+            {
+                0 => process.Client.Get<Ledger>(random.Pick(LedgerBook.Keys)).TellAsync(random.Pick(LedgerBook.Keys), 100),
+                < 3 => archive.ClearAsync(),
+                < 7 => archive.DropAsync(),
+                < 19 => archive.ArmAsync(),
+                < 25 => archive.RemoveAsync(keys),
+                _ => archive.PutAsync(keys, book.NextOperation(), fails: random.Chance(0.1)),
+            });
+        }
+        catch (EntityException failure)
+        {
+            run.Report.Count($"calls failed: {failure.Failure}");
+            if (failure.Failure is EntityFailure.Unreadable or EntityFailure.TooLarge)
+                run.Report.Violated("collections", failure.Message);
         }
     }
 

@@ -54,7 +54,8 @@ internal sealed class LedgerProcess
             Options = options,
             Store = node.Shards.Options,
             Transport = transport,
-            Types = new[] { type, TypeOf(() => new Till(this)), TypeOf(() => new Tally()) }.ToDictionary(one => one.Type.Name),
+            Types = new[] { type, TypeOf(() => new Till(this)), TypeOf(() => new Tally()), TypeOf(() => new Archive()) }
+                .ToDictionary(one => one.Type.Name),
             Effects = new Dictionary<string, HostedEffect>
             {
                 [nameof(Provider)] = new(EffectType.Of<Provider>(), typeof(Provider), new() { MaxConcurrency = 12, Timeout = TimeSpan.FromSeconds(2) }),

@@ -1,11 +1,15 @@
 namespace Divvy.Client.Storage;
 
-/// <summary>A key whose values are in memory or are being loaded. Guarded by its shard's lock.</summary>
-internal sealed class CachedKey(string key)
+/// <summary>A key whose values are in memory or are being loaded, or one page of a collection. Guarded by its
+/// shard's lock.</summary>
+internal sealed class CachedKey(StateKey part)
 {
     private NamedValues values;
 
-    public string Key => key;
+    /// <inheritdoc cref="KeyCache.PartOf"/>
+    public StateKey Part => part;
+
+    public string Key => part.Key;
 
     public ref NamedValues Values => ref values;
 

@@ -1,3 +1,5 @@
+using Divvy.Records;
+
 namespace Divvy.Client.Storage;
 
 /// <summary>Which keys of a shard are in memory, and which to evict next, by the CLOCK algorithm. A key without values
@@ -13,16 +15,27 @@ internal sealed class KeyCache(CacheBudget budget)
     /// <summary>About what a key needs in memory besides its text and its values.</summary>
     private const int Overhead = 160;
 
-    private readonly Dictionary<string, CachedKey> keys = [];
+    private readonly Dictionary<StateKey, CachedKey> keys = [];
     private readonly Queue<CachedKey> loaded = [];
     private long bytes;
 
     public int LoadingCount => keys.Count - loaded.Count;
 
-    public CachedKey? Find(string key) => keys.GetValueOrDefault(key);
+    /// <summary>What is loaded to read a value: the value alone if it is a page, and otherwise its key without a name,
+    /// which stands for all other values of that key.</summary>
+    public static StateKey PartOf(StateKey value) => Bookkeeping.IsPage(value.Name) ? value : new(value.Key);
 
-    public CachedKey BeginLoad(string key) =>
-        keys[key] = new CachedKey(key) { Loading = new(TaskCreationOptions.RunContinuationsAsynchronously) };
+    public CachedKey? Find(StateKey value) => keys.GetValueOrDefault(PartOf(value));
+
+    /// <summary>Adds a page that the engine does not have, unless it is here.</summary>
+    public void AddNewPage(StateKey page)
+    {
+        if (!keys.ContainsKey(page))
+            EndLoad(BeginLoad(page), failure: null);
+    }
+
+    public CachedKey BeginLoad(StateKey part) =>
+        keys[part] = new CachedKey(part) { Loading = new(TaskCreationOptions.RunContinuationsAsynchronously) };
 
     /// <summary>After a failure, the next use loads the key again.</summary>
     public void EndLoad(CachedKey key, Exception? failure)
@@ -34,22 +47,22 @@ internal sealed class KeyCache(CacheBudget budget)
         }
         else
         {
-            keys.Remove(key.Key);
+            keys.Remove(key.Part);
         }
 
         key.Loading!.SetResult(failure);
         key.Loading = null;
     }
 
-    public void Resize(string key, long change)
+    public void Resize(StateKey value, long change)
     {
-        keys[key].Bytes += change;
+        Find(value)!.Bytes += change;
         Count(change);
     }
 
     /// <summary>Evicts some of the keys that were not used lately.</summary>
     /// <param name="removeValues">Removes a key's values from memory.</param>
-    public void Sweep(Action<string> removeValues)
+    public void Sweep(Action<StateKey> removeValues)
     {
         var count = (loaded.Count + SweepsPerRound - 1) / SweepsPerRound;
         for (var seen = 0; seen < count; seen++)
@@ -62,8 +75,8 @@ internal sealed class KeyCache(CacheBudget budget)
                 continue;
             }
 
-            removeValues(key.Key);
-            keys.Remove(key.Key);
+            removeValues(key.Part);
+            keys.Remove(key.Part);
             Count(-SizeOf(key));
         }
     }
@@ -71,7 +84,7 @@ internal sealed class KeyCache(CacheBudget budget)
     /// <summary>The keys in memory, those that would be evicted last first.</summary>
     public IEnumerable<string> Warmest()
     {
-        var all = loaded.ToArray();
+        var all = loaded.Where(key => key.Part.Name is "").ToArray();
         Array.Reverse(all);
         return all.Where(key => key.IsReferenced).Concat(all.Where(key => !key.IsReferenced)).Select(key => key.Key);
     }
@@ -83,7 +96,7 @@ internal sealed class KeyCache(CacheBudget budget)
         Count(-bytes);
     }
 
-    private static int SizeOf(CachedKey key) => Overhead + (sizeof(char) * key.Key.Length);
+    private static int SizeOf(CachedKey key) => Overhead + (sizeof(char) * (key.Key.Length + key.Part.Name.Length));
 
     private void Count(long change)
     {

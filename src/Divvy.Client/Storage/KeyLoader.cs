@@ -12,7 +12,7 @@ internal sealed class KeyLoader(
     Lock gate,
     ShardValues values,
     KeyCache cache,
-    Func<IReadOnlyList<string>, ValueTask<StatePage>> read,
+    Func<IReadOnlyList<StateKey>, ValueTask<StatePage>> read,
     Action trim)
 {
     public const int MaxLoads = 4096;
@@ -36,12 +36,12 @@ internal sealed class KeyLoader(
     }
 
     /// <summary>Keeps keys in memory until <see cref="Release"/>, and loads the missing ones in one read.</summary>
-    /// <param name="keys">The keys.</param>
+    /// <param name="keys">The keys, or pages (<see cref="KeyCache.PartOf"/>).</param>
     /// <param name="isUse">False for background work, which does not protect a key from eviction later.</param>
-    public Hold Take(ReadOnlySpan<string> keys, bool isUse = true)
+    public Hold Take(ReadOnlySpan<StateKey> keys, bool isUse = true)
     {
         foreach (var key in keys)
-            ShardTransaction.CheckText(key);
+            ShardTransaction.CheckText(key.Key);
         var held = new CachedKey[keys.Length];
         List<CachedKey>? missing = null;
         List<Task<Exception?>>? loads = null;
@@ -61,7 +61,7 @@ internal sealed class KeyLoader(
                 if (cache.Find(keys[index]) is { } key)
                     key.IsReferenced |= isUse;
                 else
-                    (missing ??= []).Add(key = cache.BeginLoad(keys[index]));
+                    (missing ??= []).Add(key = cache.BeginLoad(KeyCache.PartOf(keys[index])));
                 key.Users++;
                 if ((held[index] = key).Loading is { } loading)
                     (loads ??= []).Add(loading.Task);
@@ -131,7 +131,7 @@ internal sealed class KeyLoader(
             {
                 await Task.Delay(rest, time).ConfigureAwait(false);
                 var start = time.GetTimestamp();
-                var hold = Take(some, isUse: false);
+                var hold = Take([.. some], isUse: false);
                 Release(hold);
                 await hold.Loaded.ConfigureAwait(false);
                 rest = 2 * time.GetElapsedTime(start);
@@ -176,7 +176,7 @@ internal sealed class KeyLoader(
         (StatePage? Page, Exception? Failure) result = default;
         try
         {
-            result.Page = await read(keys.ConvertAll(key => key.Key)).ConfigureAwait(false);
+            result.Page = await read(keys.ConvertAll(key => key.Part)).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -190,7 +190,7 @@ internal sealed class KeyLoader(
             {
                 // All values of a key share its text.
                 foreach (var entry in result.Page!.Entries)
-                    values.Store(entry with { Key = new(cache.Find(entry.Key.Key)!.Key, entry.Key.Name) });
+                    values.Store(entry with { Key = new(cache.Find(entry.Key)!.Key, entry.Key.Name) });
             }
 
             keys.ForEach(key => cache.EndLoad(key, failure));

@@ -30,9 +30,7 @@ internal sealed class OpenShard
         Reader = new FencedReader(this, sender, services);
         if (values.Cache is not { } cache)
             return;
-        Loader = new KeyLoader(
-            gate, values, cache, keys => Reader.ReadAsync((engine, own, token) => engine.ReadAsync(own, keys, token)),
-            services.Trim);
+        Loader = new KeyLoader(gate, values, cache, this.ReadPartsAsync, services.Trim);
         sweep = new ExpirySweep(this, Loader, services.Time);
     }
 
@@ -52,6 +50,8 @@ internal sealed class OpenShard
 
     /// <summary>The worker, if it follows the changes of all values.</summary>
     public IShardWorker? Follower => Worker is { FollowsChanges: true } worker ? worker : null;
+
+    public IStateEngine Engine => services.Client.Engine;
 
     public TimeProvider Time => services.Time;
 
@@ -88,9 +88,9 @@ internal sealed class OpenShard
             return values.List(key, NowMs);
     }
 
-    /// <summary>Looks at a key's values, after loading them if need be.</summary>
+    /// <summary>Looks at a key's values, or at a page, after loading them if need be.</summary>
     public async ValueTask<T> UseAsync<TState, T>(
-        string key, TState state, Func<OpenShard, TState, T> look, CancellationToken cancellationToken)
+        StateKey key, TState state, Func<OpenShard, TState, T> look, CancellationToken cancellationToken)
     {
         if (Loader is null)
             return look(this, state);

@@ -9,18 +9,33 @@ internal sealed class RawValues(OpenShards shards)
 {
     public ValueTask<StoredValue?> GetAsync(StateKey key, CancellationToken cancellationToken) =>
         shards.Require(KeyHash.Of(key.Key))
-            .UseAsync(key.Key, key, static (shard, key) => shard.Read(key), cancellationToken);
+            .UseAsync(key, key, static (shard, key) => shard.Read(key), cancellationToken);
 
     /// <summary>Stores a value, or deletes it for null. Returns whether there was one before.</summary>
-    public Task<bool> WriteAsync(StateKey key, StoredValue? value, CancellationToken cancellationToken) =>
-        shards.Require(KeyHash.Of(key.Key)).TransactAsync(key.Key, transaction =>
+    public async Task<bool> WriteAsync(StateKey key, StoredValue? value, CancellationToken cancellationToken)
+    {
+        var shard = shards.Require(KeyHash.Of(key.Key));
+        var page = Bookkeeping.IsPage(key.Name) ? shard.Loader?.Take([key], isUse: false) : null;
+        try
+        {
+            await (page?.Loaded ?? Task.CompletedTask).ConfigureAwait(false);
+            return await shard.TransactAsync(key.Key, Replace, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (page is { } held)
+                shard.Loader!.Release(held);
+        }
+
+        bool Replace(ShardTransaction transaction)
         {
             transaction.IsOfOperator = true;
             var existed = transaction.Remove(key);
             if (value is not null)
                 transaction.Store(key, value);
             return existed;
-        }, cancellationToken);
+        }
+    }
 
     /// <summary>Throws if an operator must not write a value. An imported timer or message would run while other values
     /// are still being replaced. An order to retry has no bytes.</summary>

@@ -107,7 +107,7 @@ internal sealed class ShardArrival(EngineClient client, ShardStoreOptions option
                 .ConfigureAwait(false);
             if (!IsCurrent(page, own))
                 return false;
-            Array.ForEach(some, values.Forget);
+            Array.ForEach(some, key => values.Forget(key));
             foreach (var entry in page.Entries)
                 values.Store(entry);
             shard.ReportProgress();

@@ -3,7 +3,7 @@ using Divvy.Records;
 
 namespace Divvy.Client.Storage;
 
-/// <summary>Reads a whole shard, page by page.</summary>
+/// <summary>Reads a shard's values from its engine.</summary>
 internal static class ShardScans
 {
     private const int HashDigits = 16;
@@ -33,12 +33,31 @@ internal static class ShardScans
         return page with { Entries = [.. page.Entries.Where(one => one.ExpiresMs == 0 || nowMs < one.ExpiresMs)] };
     }
 
-    /// <summary>The stored values that are due until a time. It can miss those that are written meanwhile.</summary>
-    public static async IAsyncEnumerable<List<(StateKey Key, long DueMs)>> FindDueAsync(
-        this OpenShard shard, long untilMs)
+    /// <inheritdoc cref="ISelectiveEngine.ReadPartsAsync"/>
+    public static async ValueTask<StatePage> ReadPartsAsync(this OpenShard shard, IReadOnlyList<StateKey> parts)
     {
-        var after = (AtMs: Bookkeeping.DueBaseMs, Key: new StateKey(""));
-        var (until, from) = (Bookkeeping.ExpiryOf(untilMs), "");
+        if (shard.Engine is ISelectiveEngine selective)
+        {
+            return await shard.Reader.ReadAsync((_, claim, token) => selective.ReadPartsAsync(claim, parts, token))
+                .ConfigureAwait(false);
+        }
+
+        List<string> keys = [.. parts.Select(part => part.Key).Distinct()];
+        var page = await shard.Reader.ReadAsync((engine, claim, token) => engine.ReadAsync(claim, keys, token))
+            .ConfigureAwait(false);
+        var wanted = parts.ToHashSet();
+        return page with { Entries = [.. page.Entries.Where(entry => wanted.Contains(KeyCache.PartOf(entry.Key)))] };
+    }
+
+    /// <summary>The stored values that are due until a time. It can miss those that are written meanwhile.</summary>
+    /// <param name="shard">The shard.</param>
+    /// <param name="untilMs">Unix time.</param>
+    /// <param name="baseMs">What their expiries add to their due times.</param>
+    public static async IAsyncEnumerable<List<(StateKey Key, long DueMs)>> FindDueAsync(
+        this OpenShard shard, long untilMs, long baseMs = Bookkeeping.DueBaseMs)
+    {
+        var after = (AtMs: baseMs, Key: new StateKey(""));
+        var (until, from) = (baseMs + Math.Max(1, untilMs), "");
         for (var hasMore = true; hasMore;)
         {
             List<(long AtMs, StateKey Key)> found;
@@ -51,7 +70,7 @@ internal static class ShardScans
             else
             {
                 var page = await shard.Reader.ReadAsync(
-                    (engine, claim, token) => engine.FindDueAsync(claim, Bookkeeping.DueBaseMs, until, from, token))
+                    (engine, claim, token) => engine.FindDueAsync(claim, baseMs, until, from, token))
                     .ConfigureAwait(false);
                 found = [.. page.Entries.Select(entry => (entry.ExpiresMs, entry.Key))];
                 (hasMore, from) = (page.Next.Length > 0, page.Next);
@@ -60,7 +79,7 @@ internal static class ShardScans
             yield return
             [
                 .. found.Where(one => Bookkeeping.Includes(one.Key.Name))
-                    .Select(one => (one.Key, one.AtMs - Bookkeeping.DueBaseMs)),
+                    .Select(one => (one.Key, one.AtMs - baseMs)),
             ];
         }
     }

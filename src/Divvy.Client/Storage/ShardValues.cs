@@ -33,6 +33,9 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
 
     public long Bytes => storedBytes;
 
+    /// <summary>The keys that have values, if all are resident.</summary>
+    public IEnumerable<string> ResidentKeys => resident.Keys;
+
     public WriteBatch? Newest => batches.Count > 0 ? batches[^1] : null;
 
     /// <summary>Takes a reading of the wall clock and returns it. If the clock was set back, what had expired by the
@@ -42,7 +45,7 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
         if (nowMs < lastNowMs)
         {
             foreach (var (_, key) in expiries.TakeWhile(expiry => expiry.AtMs <= lastNowMs).ToList())
-                Store(key, Of(key.Key).Find(key.Name)! with { ExpiresMs = 1 });
+                Store(key, Of(key).Find(key.Name)! with { ExpiresMs = 1 });
             var queued = batches.SelectMany(batch => batch.Writes.Select(one => one.Changes).Append(batch.Changes));
             foreach (var changes in queued)
             {
@@ -55,7 +58,7 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     }
 
     public StoredValue? Read(StateKey key, long nowMs) =>
-        Of(key.Key).Find(key.Name) is { } value && value.IsLive(nowMs) ? value : null;
+        Of(key).Find(key.Name) is { } value && value.IsLive(nowMs) ? value : null;
 
     /// <summary>The value as it will be, expired or not.</summary>
     public StoredValue? ReadAhead(StateKey key)
@@ -66,7 +69,7 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
                 return value;
         }
 
-        return Of(key.Key).Find(key.Name);
+        return Of(key).Find(key.Name);
     }
 
     /// <summary>Whether a write of the value is queued or in flight.</summary>
@@ -92,7 +95,7 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
 
     /// <summary>The stored values of a key whose names have a prefix, in order, from one of them on.</summary>
     public IEnumerable<(StateKey Key, StoredValue Value)> From(StateKey first, string prefix, long nowMs) =>
-        Of(first.Key).Between(first.Name, prefix + char.MaxValue).Where(one => one.Value.IsLive(nowMs))
+        Of(first).Between(first.Name, prefix + char.MaxValue).Where(one => one.Value.IsLive(nowMs))
             .Select(one => (first with { Name = one.Name }, one.Value));
 
     /// <summary>The stored values that expire in a period, in order.</summary>
@@ -240,22 +243,22 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
         Store(entry.Key, StoredValue.Of(entry.Value.GetValueOrDefault(), entry.ExpiresMs));
 
     /// <summary>Removes the values of a key from memory. No batch may change them.</summary>
-    public void Forget(string key)
+    public void Forget(StateKey part)
     {
-        foreach (var (name, _) in Of(key).All.ToList())
-            Store(new(key, name), null);
+        foreach (var (name, _) in Of(part).All.ToList())
+            Store(part with { Name = name }, null);
     }
 
-    private NamedValues Of(string key) =>
-        cache is null ? resident.Of(key) : cache.Find(key)?.Values ?? default;
+    private NamedValues Of(StateKey value) =>
+        cache is null ? resident.Of(value.Key) : cache.Find(value)?.Values ?? default;
 
     private void Store(StateKey key, StoredValue? value)
     {
-        var former = cache is null ? resident.Set(key, value) : cache.Find(key.Key)!.Values.Set(key.Name, value);
+        var former = cache is null ? resident.Set(key, value) : cache.Find(key)!.Values.Set(key.Name, value);
         Count += (value is null ? 0 : 1) - (former is null ? 0 : 1);
         var growth = SpaceUse.RoomOf(key, value) - SpaceUse.RoomOf(key, former);
         storedBytes += growth;
-        cache?.Resize(key.Key, growth);
+        cache?.Resize(key, growth);
         if (former?.ExpiresMs == value?.ExpiresMs)
             return;
         if (former is { ExpiresMs: not 0 })
@@ -284,7 +287,10 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
         foreach (var (key, value) in write.Changes)
         {
             batch.Changes[key] = value;
-            cache?.Find(key.Key)!.Written = batch.Outcome.Task;
+            // The writer holds the pages that exist already.
+            if (Bookkeeping.IsPage(key.Name))
+                cache?.AddNewPage(key);
+            cache?.Find(key)!.Written = batch.Outcome.Task;
         }
 
         batch.Writes.Add(write);

@@ -18,6 +18,12 @@ internal ref struct ShardView(Lock.Scope held, ShardValues values, long nowMs)
     public readonly IEnumerable<(StateKey Key, StoredValue Value)> From(StateKey first, string prefix) =>
         values.From(first, prefix, nowMs);
 
+    /// <inheritdoc cref="ShardValues.ListAhead"/>
+    public readonly List<StateKey> ListAhead(StateKey prefix) => values.ListAhead(prefix, nowMs);
+
+    /// <inheritdoc cref="ShardValues.ResidentKeys"/>
+    public readonly string[] CopyKeys() => [.. values.ResidentKeys];
+
     /// <inheritdoc cref="ShardValues.Expiring"/>
     public readonly IEnumerable<(long AtMs, StateKey Key)> Expiring((long AtMs, StateKey Key) after, long untilMs) =>
         values.Expiring(after, untilMs);

@@ -45,7 +45,7 @@ internal struct SpaceUse
     /// <summary>Counts one change. Null stands for no value.</summary>
     public void Add(StateKey key, StoredValue? before, StoredValue? after)
     {
-        var isApplicationValue = !Bookkeeping.Includes(key.Name);
+        var isApplicationValue = Bookkeeping.IsData(key.Name);
         var growth = RoomOf(key, after) - RoomOf(key, before);
         Bytes += StoredValue.SizeOf(key, after);
         Growth += growth;

@@ -9,7 +9,7 @@ public static class EntityEvents
 {
     public static async IAsyncEnumerable<EntityEvent<TEvent>> ReadAsync<T, TEvent>(
         EntityRef<T> entity, long? after, [EnumeratorCancellation] CancellationToken cancellationToken)
-        where T : Entity
+        where T : IEntity
     {
         ArgumentOutOfRangeException.ThrowIfNegative(after ?? 0, nameof(after));
         await foreach (var page in FeedOf(entity).ReadAsync(after, cancellationToken).ConfigureAwait(false))
@@ -23,9 +23,9 @@ public static class EntityEvents
     }
 
     public static IResult ToStream<T>(EntityRef<T> entity)
-        where T : Entity => new EventStreamResult(
+        where T : IEntity => new EventStreamResult(
             FeedOf(entity).ReadAsync, entity.Transport.Serializer, entity.Transport.Time);
 
     private static EventFeed FeedOf<T>(EntityRef<T> entity)
-        where T : Entity => new(entity.Transport, EntityType.Of<T>().Name, entity.Key);
+        where T : IEntity => new(entity.Transport, EntityType.Of<T>().Name, entity.Key);
 }

@@ -24,7 +24,7 @@ internal sealed class EntityGuards : IRequestGuards<EntityRequest>
     public IReadOnlyList<CallGuard> All { get; }
 
     /// <summary>The instances of the namespace deliver the messages that its entities have sent, so those are not
-    /// checked. Events and lists have the policy of the class.</summary>
+    /// checked. Events, lists and existence have the policy of the class.</summary>
     public IEnumerable<CallGuard> Of(EntityRequest request, bool isFromHost)
     {
         var methods = request switch
@@ -32,7 +32,7 @@ internal sealed class EntityGuards : IRequestGuards<EntityRequest>
             { Call: { } call } => [call.Invocation?.Method ?? ""],
             { Delivery: { } delivery } when !isFromHost =>
                 delivery.Messages.Select(one => one.Invocation?.Method ?? ""),
-            { HasEventsAfter: true } or { HasListFrom: true } => [""],
+            { HasEventsAfter: true } or { HasListFrom: true } or { Exists: true } => [""],
             _ => [],
         };
         return methods.Select(method => guards.GetValueOrDefault((request.Type, method))).OfType<CallGuard>();

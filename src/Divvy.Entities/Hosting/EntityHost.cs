@@ -77,6 +77,12 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
 
     private static EntityShard EntitiesOf(OpenShard shard) => (EntityShard)shard.Worker!;
 
+    private static EntityReply Exists(OpenShard shard, StateKey state)
+    {
+        using var view = shard.View();
+        return new() { Exists = view.Stored(state) is not null };
+    }
+
     private static ValueTask<EntityReply> CallAsync(TurnRunner turns, EntityTurn turn, Call call)
     {
         turn.IsReadOnly = turn.Method?.IsReadOnly ?? call.Page is "";
@@ -135,6 +141,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             { HasFire: true } => FireAsync(EntitiesOf(open).Turns, key, request.Fire, caller),
             { Record: { } operation } => new(EntitiesOf(open).Records.HandleAsync(key, operation, caller.Token)),
             { Probe: not null } => open.UseAsync(key, (key, request), Probes.Answer, caller.Token),
+            { Exists: true } => open.UseAsync(key, new StateKey(key, request.Type), Exists, caller.Token),
             { HasEventsAfter: true } => new(polls.ReadAsync(open, shard, request, caller.Token)),
             { AwaitProjections: true } => new(EntitiesOf(open).Projections.WaitAsync(request.Type, key, caller)),
             { Fill: { } fill } => new(FillRecords.HandleAsync(context, open, fill, caller.Token)),
@@ -142,15 +149,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         };
     }
 
-    private async Task<EntityReply> ListAsync(EntityRequest request, CancellationToken cancellationToken)
-    {
-        var open = shards.Require(ShardScans.HashOf(request.ListFrom));
-        var page = await open.ScanAsync(request.ListFrom, cancellationToken).ConfigureAwait(false);
-        var end = open.Shard.Range.End;
-        return new()
-        {
-            Keys = { page.Entries.Where(entry => entry.Key.Name == request.Type).Select(entry => entry.Key.Key) },
-            Next = page.Next is not "" || end == 0 ? page.Next : $"{end:x16}",
-        };
-    }
+    private Task<EntityReply> ListAsync(EntityRequest request, CancellationToken cancellationToken) =>
+        EntitiesOf(shards.Require(ShardScans.HashOf(request.ListFrom))).Listing
+            .ReadAsync(request.Type, request.ListFrom, request.ListLimit, cancellationToken);
 }

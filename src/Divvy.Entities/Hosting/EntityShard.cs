@@ -11,6 +11,7 @@ namespace Divvy.Entities.Hosting;
 internal sealed class EntityShard : IShardWorker
 {
     private readonly IReadOnlyDictionary<string, EffectLimiter> limiters;
+    private readonly IdleSweep idle;
 
     public EntityShard(
         EntityContext context,
@@ -20,6 +21,8 @@ internal sealed class EntityShard : IShardWorker
     {
         this.limiters = limiters;
         Turns = new(context, shard);
+        idle = new(context, shard, Turns);
+        Listing = new(shard);
         Records = new(context, shard);
         Projections = new(context, shard, projectors);
         Scheduler = new(context, shard, new DueWork(context, shard, Turns, new(context, shard, limiters)), Projections);
@@ -32,6 +35,8 @@ internal sealed class EntityShard : IShardWorker
 
     public TurnRunner Turns { get; }
 
+    public ClassListing Listing { get; }
+
     public RequestRecords Records { get; }
 
     public ShardProjections Projections { get; }
@@ -39,7 +44,7 @@ internal sealed class EntityShard : IShardWorker
     public Scheduler Scheduler { get; }
 
     /// <summary>How much background work it has started; null: some is running or due.</summary>
-    public long? StartedIfIdle => Scheduler.StartedIfIdle + Projections.StartedIfIdle;
+    public long? StartedIfIdle => Scheduler.StartedIfIdle + Projections.StartedIfIdle + idle.StartedIfIdle;
 
     public void Start()
     {
@@ -59,6 +64,7 @@ internal sealed class EntityShard : IShardWorker
         // The alarm does not notice a step of the clock.
         Scheduler.Run();
         Projections.Tick();
+        idle.StartIfDue();
         foreach (var limiter in limiters.Values)
             limiter.Admit();
     }

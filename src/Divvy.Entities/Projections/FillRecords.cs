@@ -17,7 +17,7 @@ internal static class FillRecords
     private static EntityReply Apply(EntityContext context, ShardTransaction transaction, FillOperation operation)
     {
         var key = new StateKey(FillRecord.Key, FillRecord.NameOf(operation.Projection));
-        var stored = HostedProjection.IsName(operation.Projection) ? transaction.Find(key) : null;
+        var stored = ValueNames.IsName(operation.Projection) ? transaction.Find(key) : null;
         var isKnown = stored is not null || context.Projections.Any(one => one.Name == operation.Projection);
         if (!isKnown && operation.Report is null)
             return EntityReply.Failed(Outcome.UnknownMethod, "The namespace has no projection with this name.");

@@ -87,7 +87,7 @@ internal sealed class MarkedShard(EntityContext context, OpenShard shard, Hosted
     {
         foreach (var some in keys.Chunk(KeysAtOnce))
         {
-            var hold = shard.Loader?.Take(some, isUse: false);
+            var hold = shard.Loader?.Take([.. some], isUse: false);
             try
             {
                 await (hold?.Loaded ?? Task.CompletedTask).ConfigureAwait(false);

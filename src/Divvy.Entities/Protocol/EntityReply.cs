@@ -27,6 +27,20 @@ internal sealed partial class EntityReply : IProtocolMessage
     /// <summary>The failure of a turn or request that has had effects, but cannot be completed.</summary>
     public static EntityReply Unknown(string error) => new(Failed(Outcome.IsUnknown, error)) { MayHaveRun = true };
 
+    /// <summary>Reads the reply of a receipt.</summary>
+    public static EntityReply Recall(EntityReply stored) => !stored.IsErased ? stored : new(stored)
+    {
+        Error = "This is a repeated call, and its outcome was removed when the entity was deleted.",
+    };
+
+    /// <summary>What a receipt keeps of the reply after its entity is deleted; null: all of it.</summary>
+    public EntityReply? WithoutData()
+    {
+        if (HasDeleted || IsErased || (IsDone && !HasResult))
+            return null;
+        return new() { Outcome = IsDone ? Outcome.IsUnknown : Outcome, MayHaveRun = MayHaveEffect, IsErased = true };
+    }
+
     public static EntityReply Of(ShardStoreException failure) => Failed(
         failure.Failure switch
         {

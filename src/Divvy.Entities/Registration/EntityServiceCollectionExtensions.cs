@@ -77,6 +77,18 @@ public static class EntityServiceCollectionExtensions
             space, new EntityJob(address, recurrence.Schedule, serializer => EntitySender<T>.Capture(serializer, run)));
     }
 
+    /// <summary>Runs a filter around every turn of a namespace's entities. The first one that is added is the outermost.
+    /// It is a scoped service, unless you have registered it otherwise.</summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="space">The namespace. Default: the only one that the application hosts.</param>
+    public static IServiceCollection AddEntityFilter<[DynamicallyAccessedMembers(Constructors)] T>(
+        this IServiceCollection services, string? space = null)
+        where T : class, IEntityFilter
+    {
+        services.TryAddScoped<T>();
+        return services.AddKeyedSingleton(NamespaceOf(services, space), new FilterRegistration(typeof(T)));
+    }
+
     /// <summary>Registers an <see cref="EntityClient"/> as a service keyed by the namespace name, and also without a
     /// key if there is only one. A process that does not host the namespace also needs <c>AddShardRouter</c>.</summary>
     /// <param name="services">The application's services.</param>
@@ -162,6 +174,7 @@ public static class EntityServiceCollectionExtensions
             Jobs = [.. provider.GetKeyedServices<EntityJob>(space)],
             Effects = provider.GetKeyedServices<HostedEffect>(space).ToFrozenDictionary(one => one.Type.Name),
             Projections = [.. provider.GetKeyedServices<ProjectionBuilder>(space).Select(one => one.Build(provider))],
+            Filters = [.. provider.GetKeyedServices<FilterRegistration>(space).Select(one => one.Class).Distinct()],
             EffectInterceptor = provider.GetService<IEffectInterceptor>(),
             Services = provider,
             Dates = shards.Time is ExpiryClock ? provider.GetRequiredService<TimeProvider>() : shards.Time,
@@ -179,6 +192,8 @@ public static class EntityServiceCollectionExtensions
 
     /// <summary>A hosted class, with the parameters of its constructor.</summary>
     private sealed record Registration(HostedType Hosted, ParameterInfo[] Parameters);
+
+    private sealed record FilterRegistration(Type Class);
 
     /// <summary>A namespace whose entities the application calls.</summary>
     private sealed record ClientRegistration(string Namespace);

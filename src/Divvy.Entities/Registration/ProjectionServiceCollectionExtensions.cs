@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Divvy.Entities;
+using Divvy.Records;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -19,10 +20,10 @@ public static class ProjectionServiceCollectionExtensions
         where T : Entity
     {
         ArgumentNullException.ThrowIfNull(name);
-        if (!HostedProjection.IsName(name))
+        if (!ValueNames.IsName(name))
         {
             throw new ArgumentException(
-                $"The name of a projection has 1 to {HostedProjection.MaxNameLength} letters, digits, dots, hyphens and"
+                $"The name of a projection has 1 to {ValueNames.MaxNameLength} letters, digits, dots, hyphens and"
                     + " underscores.",
                 nameof(name));
         }
@@ -40,9 +41,9 @@ public static class ProjectionServiceCollectionExtensions
     /// <param name="builder">The projection.</param>
     /// <param name="create">Creates the target from the services of a scope. It is also called once when the
     /// application starts, so it must not need a connection.</param>
-    public static IServiceCollection To<TState>(
+    public static IServiceCollection To<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TState>(
         this IProjectionBuilder<Entity<TState>> builder, Func<IServiceProvider, IProjection<TState>> create)
-        where TState : new()
     {
         ArgumentNullException.ThrowIfNull(create);
         var own = builder as ProjectionBuilder

@@ -1,5 +1,6 @@
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
+using Divvy.Entities.Collections;
 using Divvy.Entities.Effects;
 using Divvy.Entities.Projections;
 using Divvy.Entities.Protocol;
@@ -34,17 +35,7 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
                 return null;
             if (dueMs > context.NowMs)
                 return dueMs;
-            if (kind == ValueNames.Change)
-            {
-                await WriteAsync(own.Key, transaction => ChangeMark.Clear(transaction, value, context.NowMs))
-                    .ConfigureAwait(false);
-                return null;
-            }
-
-            if (kind != ValueNames.Mark)
-                return await FireAsync(own, value, stored).ConfigureAwait(false);
-            await new MarkProbe(context, shard, value, stored).RunAsync(own).ConfigureAwait(false);
-            return null;
+            return await DoAsync(own, kind, value, stored).ConfigureAwait(false);
         }
         finally
         {
@@ -102,6 +93,31 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
         }
     }
 
+    private async Task<long?> DoAsync(Address own, string kind, StateKey value, StoredValue stored)
+    {
+        switch (kind)
+        {
+            case ValueNames.Change:
+                await WriteAsync(own.Key, transaction => ChangeMark.Clear(transaction, value, context.NowMs))
+                    .ConfigureAwait(false);
+                return null;
+            case ValueNames.Mark:
+                await new MarkProbe(context, shard, value, stored).RunAsync(own).ConfigureAwait(false);
+                return null;
+            case ValueNames.Bundle:
+                var hasMoved = await new BundleWork(context, shard, own).StepAsync(stored).ConfigureAwait(false);
+                return hasMoved ? 0 : context.NowMs + PauseMs;
+            case ValueNames.Trash:
+                await TrashSweep.StepAsync(shard, value).ConfigureAwait(false);
+                return 0;
+            case ValueNames.Erase:
+                await Erasure.StepAsync(context, shard, own, default).ConfigureAwait(false);
+                return 0;
+            default:
+                return await FireAsync(own, value, stored).ConfigureAwait(false);
+        }
+    }
+
     private bool NeedsShift(OpenShard _, StateKey timer) =>
         Read(timer) is { } stored
         && TimerPolicy.Shifted(StoredTimer.Parser.ParseFrom(stored.Memory.Span), context.Now) is not null;
@@ -152,6 +168,8 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
             var retryMs = (context.Now + Parking.DelayOf(failed.Message, reply)).ToUnixTimeMilliseconds();
             transaction.Store(queued[reply.Delivered].Key, new(failed.ToByteArray(), Bookkeeping.ExpiryOf(retryMs)));
         }).ConfigureAwait(false);
+        if (reply.Delivered > 0 && Read(MessageBundles.QueueKeyOf(own)) is not null)
+            shard.Worker!.NoteDue(MessageBundles.QueueKeyOf(own), 0);
         return reply.IsDone || reply.WasAttempted
             ? 0
             : await DelayAsync($"{own.Text} to {receiver.Text}", reply, delivery.SentMs).ConfigureAwait(false);

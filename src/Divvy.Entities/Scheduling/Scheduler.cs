@@ -137,8 +137,10 @@ internal sealed partial class Scheduler(
         // The messages for one receiver are one piece of work.
         if (kind == ValueNames.Outbox)
             messages.Add(value with { Name = value.Name[..(value.Name.LastIndexOf('/') + 1)] }, dueMs);
+        else if (kind is ValueNames.Mark or ValueNames.Bundle)
+            messages.Add(value, dueMs);
         else
-            (kind == ValueNames.Mark ? messages : timers).Add(value, dueMs);
+            timers.Add(value, dueMs);
     }
 
     private void Start(WakeQueue queue, long nowMs)

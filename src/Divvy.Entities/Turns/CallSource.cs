@@ -64,18 +64,21 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         if (last.Number >= call.Number)
         {
             var reply = last.Reply?.ToArray() ?? view.Ahead(turn.KeyOf(ValueNames.Reply, SlotName))?.Bytes;
-            return last.Number == call.Number && reply is not null ? EntityReply.Parser.ParseFrom(reply) : Obsolete();
+            return last.Number == call.Number && reply is not null
+                ? EntityReply.Recall(EntityReply.Parser.ParseFrom(reply))
+                : Obsolete();
         }
 
         if (call.Once is not { } once || FindReceipt(turn, view, once) is not { } first)
             return null;
         if (first.Once.Id != once.Id || first.Reply is null)
             return IsBefore(once, first.Once) ? Obsolete() : null;
-        return first.RequestHash == Hash ? first.Reply : Reused(once);
+        return first.RequestHash == Hash ? EntityReply.Recall(first.Reply) : Reused(once);
     }
 
     public void End(EntityTurn turn, EntityReply reply)
     {
+        reply.HasDeleted = turn.Staged?.DeletesEntity == true;
         if (call.Once is { } once)
             AddReceipt(turn, once, reply);
         if (reply.IsDone && IsOrderedByItsLane(turn))

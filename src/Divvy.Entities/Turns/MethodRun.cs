@@ -32,6 +32,7 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
 
     private Action? resume;
     private ValueTask run;
+    private FilteredCall? filtered;
     private bool hasEnteredMethod;
 
     public bool IsCompleted => turn.IsReadOnly && !Method.IsSlow;
@@ -53,6 +54,11 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
                 Outcome.Unreadable,
                 $"The owner's version of {turn.Type}.{invocation.Method} takes {known} arguments, but has got"
                     + $" {invocation.RequiredArguments}."),
+            { Hosted.Type.Traits.KeyType: { } type } when KeyText.Normalize(turn.Key, type) != turn.Key =>
+                EntityReply.Failed(
+                    Outcome.Unreadable, $"The owner's version of {turn.Type} takes only keys of the type {type.Name}."),
+            _ when invocation.Context?.CalculateSize() > EntityCallContext.MaxBytes => EntityReply.Failed(
+                Outcome.TooLarge, $"The context of the call has more than {EntityCallContext.MaxBytes} bytes."),
             _ => null,
         };
         if (reply is not null)
@@ -147,7 +153,10 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
             var entity = objects.Prepare();
             turn.Enter(entity);
             hasEnteredMethod = true;
-            await Method.Invoke(entity, turn).ConfigureAwait(false);
+            filtered = FilteredCall.IsNeeded(turn) ? new(turn, entity) : null;
+            await (filtered is null ? Method.Invoke(entity, turn) : new(filtered.RunAsync())).ConfigureAwait(false);
+            if (turn.Collections is { } collections)
+                await collections.CompleteAsync().ConfigureAwait(false);
         }
         finally
         {
@@ -184,14 +193,17 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
         objects.Discard();
         if (turn.IsCalledOff)
             throw new OperationCanceledException("The turn was called off.", thrown, turn.Caller.Token);
-        var failure = turn.Calls?.Stopped ?? thrown;
-        // Divvy's own writes are no fault of the method.
-        var isOwnWrite = !hasEnteredMethod || failure == turn.Calls?.Stopped;
-        if (isOwnWrite && failure is ShardStoreException store && !EntityReply.Of(store).IsFault)
+        var stopped = turn.Calls?.Stopped ?? turn.Collections?.Stopped as ShardStoreException;
+        var failure = stopped ?? thrown;
+        // Divvy's own reads and writes are no fault of the method.
+        var isOwn = !hasEnteredMethod || stopped is not null;
+        if (isOwn && failure is ShardStoreException store && !EntityReply.Of(store).IsFault)
             ExceptionDispatchInfo.Throw(store);
         var reply = ReplyOf(turn, failure);
         if (reply.Outcome == Outcome.MethodFailed)
             Method.Failures.Classify(failure, reply, turn.Context.Serializer, turn.Context.MaxExceptionBytes);
+        if (filtered?.IsDenial(failure) == true)
+            reply.Outcome = Outcome.Forbidden;
         // A declared exception is an expected outcome.
         if (reply.Declared is null)
             EntityTelemetry.LogFailed(turn.Context.Log, failure, turn, reply.Cause);

@@ -1,3 +1,4 @@
+using Divvy.Client.Calls;
 using Divvy.Client.Storage;
 
 namespace Divvy.Entities.Turns;
@@ -64,6 +65,8 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
             throw new InvalidOperationException("Send, Schedule and Run must be followed by the method to run.");
         else if (resident!.Holder is { } holder && turn.Context.Save(holder) is { } state)
             CompleteWrite(resident, state);
+        else if (NeedsState(resident))
+            CompleteWrite(resident, turn.Context.Store.Serializer is JsonCallSerializer ? [.. "{}"u8] : []);
     }
 
     /// <summary>The turn has failed, so nothing of it may stay in memory.</summary>
@@ -123,7 +126,7 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
     private void CompleteWrite(Resident written, byte[] state)
     {
         var isCleared = Resident.AreEqual(state, turn.Changes.ClearedState);
-        var isUnchanged = Resident.AreEqual(state, written.Unchanged);
+        var isUnchanged = Resident.AreEqual(state, written.Unchanged) && !NeedsState(written);
         var next = isUnchanged ? written.Stored : state;
         next = isCleared ? null : next;
         if (next != written.Stored)
@@ -133,6 +136,10 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
         if (isCleared && !Resident.AreEqual(state, turn.Hosted!.Initial))
             Discard();
     }
+
+    /// <summary>An entity with items has a stored state, even if its class has none, so that it exists and is listed.
+    /// </summary>
+    private bool NeedsState(Resident written) => written.Stored is null && turn.Changes.Collections is not null;
 
     private void GiveBack(bool isCurrent)
     {

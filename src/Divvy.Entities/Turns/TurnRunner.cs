@@ -72,6 +72,12 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
                 await shard.ConfirmAsync(backlog, turn.Key, cancellationToken).ConfigureAwait(false);
             }
 
+            while (IsBeingErased(turn, activation))
+            {
+                var entity = new Address { Type = turn.Type, Key = turn.Key };
+                await Erasure.StepAsync(context, shard, entity, cancellationToken).ConfigureAwait(false);
+            }
+
             if (Begin(turn, activation, out var stored) is { } known)
                 return Commit(turn, activation, stored, known);
             if (MethodRun.Reject(turn) is not { } reply)
@@ -81,10 +87,11 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
                 reply = await ticket.Run.EndAsync().ConfigureAwait(false);
             }
 
-            return turn.IsReadOnly ? reply : Finish(turn, activation, stored, reply);
+            return turn.IsReadOnly ? Commit(turn, activation, stored, reply) : Finish(turn, activation, stored, reply);
         }
         finally
         {
+            turn.CloseCollections();
             Activations.Leave(activation, ticket);
             if (hold is { } held)
                 shard.Loader!.Release(held);
@@ -97,6 +104,15 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
     {
         lock (activation)
             activation.Retire();
+    }
+
+    /// <summary>A deletion retires the entity's object, so one that has a current object needs no look.</summary>
+    private bool IsBeingErased(EntityTurn turn, Activation activation)
+    {
+        if (activation.Resident is not null && !HasFailed(activation.Pending))
+            return false;
+        using var view = shard.View();
+        return view.Ahead(Erasure.KeyOf(turn.Type, turn.Key)) is not null;
     }
 
     private EntityReply? Begin(EntityTurn turn, Activation activation, out StoredValue? stored)
@@ -156,9 +172,15 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
     private EntityReply Commit(EntityTurn turn, Activation activation, StoredValue? stored, EntityReply reply)
     {
         if (turn.Staged is not { } changes)
+        {
+            IdleMark.Touch(turn);
             return reply;
+        }
+
+        if (changes.DeletesEntity)
+            Retire(activation);
         if (changes.HasMessages)
-            RejectIfOutboxIsFull(turn, ValueNames.Outbox, "undelivered messages");
+            PrepareMessages(turn, changes);
         if (changes.HasEffects)
             RejectIfOutboxIsFull(turn, ValueNames.Effect, "unfinished effects");
         turn.Dependency = activation.Pending = shard.Write(turn.Key, transaction =>
@@ -171,6 +193,8 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
             }
 
             activation.PendingBytes += changes.WriteTo(transaction);
+            if (!changes.DeletesEntity)
+                IdleMark.Keep(turn, transaction);
         });
         if (turn.Calls is { PageCount: > 1 } calls)
             _ = DeleteJournalAsync(turn, calls);
@@ -194,6 +218,17 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
             if (hold is { } held)
                 shard.Loader!.Release(held);
         }
+    }
+
+    /// <summary>Messages that queue behind bundles have the limit of those.</summary>
+    private void PrepareMessages(EntityTurn turn, TurnChanges changes)
+    {
+        bool hasBundles;
+        using (var view = shard.View())
+            hasBundles = view.Ahead(turn.KeyOf(ValueNames.Bundle)) is not null;
+        if (!hasBundles)
+            RejectIfOutboxIsFull(turn, ValueNames.Outbox, "undelivered messages");
+        changes.BundleIfNeeded(hasBundles);
     }
 
     private void RejectIfOutboxIsFull(EntityTurn turn, string kind, string entries)

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Divvy.Entities;
 using Divvy.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
@@ -14,11 +15,13 @@ public static class EntityFrameworkProjectionExtensions
     /// <param name="rows">Selects the table, with an <c>Include</c> for each navigation that you set. Its primary key
     /// gets the entity's key, and must be one <c>string</c>, <c>Guid</c>, <c>int</c> or <c>long</c>.</param>
     /// <param name="update">Copies a state into its row, which is new or has the values of an earlier state.</param>
-    public static IServiceCollection ToEntityFramework<TState, TContext, TRow>(
+    public static IServiceCollection ToEntityFramework<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TState,
+        TContext,
+        TRow>(
         this IProjectionBuilder<Entity<TState>> builder,
         Func<TContext, IQueryable<TRow>> rows,
         Action<TRow, TState> update)
-        where TState : new()
         where TContext : DbContext
         where TRow : class
     {

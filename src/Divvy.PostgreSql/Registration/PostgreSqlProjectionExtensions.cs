@@ -22,13 +22,13 @@ public static class PostgreSqlProjectionExtensions
     /// <param name="keyColumn">The column that gets the entity's key. It must be unique.</param>
     [RequiresUnreferencedCode("The rows are serialized by reflection.")]
     [RequiresDynamicCode("The rows are serialized by reflection.")]
-    public static IServiceCollection ToPostgreSql<TState, TRow>(
+    public static IServiceCollection ToPostgreSql<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TState, TRow>(
         this IProjectionBuilder<Entity<TState>> builder,
         string table,
         Func<string, TState, TRow> map,
         string? connection = null,
         string keyColumn = "id")
-        where TState : new()
         where TRow : notnull
     {
         ArgumentNullException.ThrowIfNull(builder);

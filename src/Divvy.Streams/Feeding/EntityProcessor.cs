@@ -29,7 +29,7 @@ internal sealed class EntityProcessor<T>(RecordRoute<T> route, TimeProvider time
         {
             try
             {
-                messages.Add((EntityType.CheckKey(route.KeyOf(record)), MessageOf(record)));
+                messages.Add((EntityType.Of<T>().CheckKey(route.KeyOf(record)), MessageOf(record)));
             }
             catch (Exception failure) when (failure is not OutOfMemoryException)
             {

@@ -23,6 +23,8 @@ internal sealed class World : IAsyncDisposable
 
     public Programs Programs { get; } = new();
 
+    public ShelfCode ShelfCode { get; } = new();
+
     public CollectedLog Log { get; } = new(LogLevel.Warning);
 
     public static async Task<World> StartAsync(
@@ -38,7 +40,7 @@ internal sealed class World : IAsyncDisposable
             (cluster.TimeProvider, cluster.Shards, cluster.UseDatabase) = (world.Clock, 4, database is not null);
             cluster.ConfigureWebHost = host => host.ConfigureServices(services =>
             {
-                services.AddSingleton(world.Programs).AddEntity<Scripted>();
+                services.AddSingleton(world.Programs).AddEntity<Scripted>().AddSingleton(world.ShelfCode).AddEntity<Shelf>();
                 services.AddEntityClient(Space, entities => entities.RerunPatience = TimeSpan.FromMilliseconds(50));
                 services.AddSingleton(world.Script).AddScoped<Scoped>().AddEntity<Probe>().AddEntityClient(Space, options);
                 services.AddSingleton(world.Attempts).AddEntity<Clerk>().AddEffect<Outside>().AddEffect<Feed>(feed => feed.IsOrdered = true);

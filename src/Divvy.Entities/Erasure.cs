@@ -1,0 +1,136 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Collections;
+using Divvy.Entities.Protocol;
+using Divvy.Records;
+using Google.Protobuf;
+
+namespace Divvy.Entities;
+
+/// <summary>Removes the values of a deleted entity, and the application's data from its receipts (E20 in
+/// docs/design/entities.md). One object serves one transaction.</summary>
+/// <remarks>What does not fit into the transaction of the deleting turn follows in later ones, and a stored
+/// <see cref="ErasureState"/> says how far they are. No turn of the entity begins before they are done.</remarks>
+internal sealed class Erasure(EntityContext context, ShardTransaction transaction, Address entity)
+{
+    /// <summary>The changes that one value can need, and one for the progress.</summary>
+    private const int Reserve = 3;
+
+    private bool HasRoom => context.RoomIn(transaction) >= Reserve;
+
+    public static StateKey KeyOf(string type, string key) => new(key, ValueNames.Of(type, ValueNames.Erase));
+
+    /// <summary>Does the next part of an incomplete deletion, if there is one. The entity's key must be in memory.
+    /// </summary>
+    /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
+    public static async Task StepAsync(
+        EntityContext context, OpenShard shard, Address entity, CancellationToken cancellationToken)
+    {
+        var batch = shard.Write(entity.Key, transaction =>
+        {
+            if (transaction.Find(KeyOf(entity.Type, entity.Key)) is { } stored)
+                new Erasure(context, transaction, entity).Continue(ErasureState.Parser.ParseFrom(stored.Bytes));
+        });
+        if (batch is not null)
+            await shard.ConfirmAsync(batch, entity.Key, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Handles as many values as the transaction has room for, including those that it has set itself.
+    /// </summary>
+    public void Continue(ErasureState state)
+    {
+        var prefix = $"{Bookkeeping.Prefix}{entity.Type}/";
+        var names = transaction.ListAhead(new(entity.Key, prefix)).Union(transaction.Changes.Keys)
+            .Select(value => value.Name).Where(name => name.StartsWith(prefix, StringComparison.Ordinal))
+            .Order(StringComparer.Ordinal).ToList();
+        foreach (var name in names.Where(name => string.CompareOrdinal(name, state.After) > 0))
+        {
+            if (!HasRoom || !TryErase(new(entity.Key, name), state, names))
+            {
+                transaction.Store(KeyOf(entity.Type, entity.Key), new(state.ToByteArray(), Bookkeeping.ExpiryOf(0)));
+                return;
+            }
+
+            state.After = name;
+        }
+
+        transaction.Remove(KeyOf(entity.Type, entity.Key));
+    }
+
+    private static byte[] EraseReceipts(byte[] page, int maxValueBytes)
+    {
+        for (var slot = 0; slot < ReceiptPage.Slots; slot++)
+        {
+            var (number, reply) = ReceiptPage.Find(page, slot);
+            if (reply is { } bytes && EntityReply.Parser.ParseFrom(bytes.AsSpan()).WithoutData() is { } erased)
+                page = ReceiptPage.With(page, new() { Slot = slot, Number = number }, erased, maxValueBytes).Page;
+        }
+
+        return page;
+    }
+
+    private static byte[] EraseReceipt(byte[] bytes)
+    {
+        var receipt = Receipt.Parser.ParseFrom(bytes);
+        return receipt.Reply?.WithoutData() is { } erased ? new Receipt(receipt) { Reply = erased }.ToByteArray() : bytes;
+    }
+
+    /// <summary>False: the transaction is full. Messages, effects, marks and the journals of turns that can run again
+    /// stay, because without them something would be lost or happen twice.</summary>
+    private bool TryErase(StateKey value, ErasureState state, List<string> names)
+    {
+        if (transaction.Find(value) is not { } stored || ValueNames.Parse(value.Name) is not var (_, kind, rest))
+            return true;
+        switch (kind)
+        {
+            case ValueNames.Timer when rest != EntityJob.TimerName:
+                return TryRemoveTurn(value, TurnIdentity.OfTimer(rest, StoredTimer.Parser.ParseFrom(stored.Bytes)), names);
+            case ValueNames.Parked:
+                return TryRemoveTurn(value, TurnIdentity.Of(Parked.Parser.ParseFrom(stored.Bytes)), names);
+            case ValueNames.Event when string.CompareOrdinal(rest, ValueNames.Position(state.LastEvent)) <= 0:
+            case ValueNames.Retry or ValueNames.Draft or ValueNames.Idle:
+                transaction.Remove(value);
+                break;
+            case ValueNames.Items:
+                TrashSweep.Discard(transaction, entity.Type, value);
+                break;
+            case ValueNames.Last when rest == ValueNames.Event:
+                // Subscribers can still resume for a while, and must not see a number twice.
+                var expiresMs = context.ExpiryAfter(context.Options.EventRetention, entity.Key);
+                transaction.Store(value, stored with { ExpiresMs = expiresMs });
+                break;
+            case ValueNames.Slot:
+                Replace(value, stored, EraseReceipts(stored.Bytes, context.Store.MaxValueBytes));
+                break;
+            case ValueNames.Reply:
+                Replace(value, stored, EntityReply.Parser.ParseFrom(stored.Bytes).WithoutData()?.ToByteArray());
+                break;
+            case ValueNames.Once:
+                Replace(value, stored, EraseReceipt(stored.Bytes));
+                break;
+        }
+
+        return true;
+    }
+
+    /// <summary>Removes a timer or a parked message, which will never run again, after its journal.</summary>
+    private bool TryRemoveTurn(StateKey value, TurnIdentity turn, List<string> names)
+    {
+        var journal = turn.JournalName(entity.Type);
+        var index = ~names.BinarySearch(journal, StringComparer.Ordinal);
+        for (; index < names.Count && names[index].StartsWith(journal, StringComparison.Ordinal); index++)
+        {
+            if (!HasRoom)
+                return false;
+            transaction.Remove(value with { Name = names[index] });
+        }
+
+        transaction.Remove(value);
+        return true;
+    }
+
+    private void Replace(StateKey value, StoredValue stored, byte[]? erased)
+    {
+        if (erased is not null && erased != stored.Bytes)
+            transaction.Store(value, new(erased, stored.ExpiresMs));
+    }
+}

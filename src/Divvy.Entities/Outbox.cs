@@ -1,0 +1,42 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+using Divvy.Records;
+using Google.Protobuf;
+
+namespace Divvy.Entities;
+
+/// <summary>Numbers the messages and effects of an entity, and stores its messages for delivery (E6 in
+/// docs/design/entities.md).</summary>
+internal static class Outbox
+{
+    /// <summary>Positions follow the clock, so a later one is higher even after this counter has expired.</summary>
+    private static readonly TimeSpan positionLasts = TimeSpan.FromDays(1);
+
+    /// <param name="context">The namespace.</param>
+    /// <param name="transaction">Gets the messages and the counter.</param>
+    /// <param name="sender">The entity.</param>
+    /// <param name="messages">The messages, in the order in which they were sent.</param>
+    /// <param name="effects">They only get their positions.</param>
+    public static void Append(
+        EntityContext context,
+        ShardTransaction transaction,
+        Address sender,
+        IEnumerable<Envelope> messages,
+        IEnumerable<Message> effects)
+    {
+        var counterKey = new StateKey(sender.Key, ValueNames.Of(sender.Type, ValueNames.Last, ValueNames.Outbox));
+        var last = Math.Max(TurnChanges.CountOf(transaction.Find(counterKey)), context.Now.UtcTicks);
+        foreach (var envelope in messages)
+        {
+            envelope.Message.Position = ValueNames.Position(++last);
+            var rest = $"{envelope.Receiver.Digest}/{envelope.Message.Position}";
+            var key = new StateKey(sender.Key, ValueNames.Of(sender.Type, ValueNames.Outbox, rest));
+            transaction.Store(key, new(envelope.ToByteArray(), Bookkeeping.ExpiryOf(0)));
+        }
+
+        foreach (var effect in effects)
+            effect.Position = ValueNames.Position(++last);
+        var counter = new Counter { Value = last };
+        transaction.Store(counterKey, new(counter.ToByteArray(), context.ExpiryAfter(positionLasts, sender.Key)));
+    }
+}

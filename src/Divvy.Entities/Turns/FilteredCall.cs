@@ -1,0 +1,52 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Divvy.Entities.Turns;
+
+/// <summary>Runs a method inside the filters, and after the activation of its object.</summary>
+internal sealed class FilteredCall(EntityTurn turn, Entity entity)
+{
+    private readonly EntityFilterContext context = new(turn);
+    private Exception? ofMethod;
+
+    /// <summary>Whether a turn needs more than its method.</summary>
+    public static bool IsNeeded(EntityTurn turn) =>
+        turn.Context.Filters.Count > 0 || turn.Hosted!.Type.Traits.HasActivation;
+
+    /// <summary>Whether a filter has denied the turn.</summary>
+    public bool IsDenial(Exception failure) => failure is UnauthorizedAccessException && failure != ofMethod;
+
+    public Task RunAsync() => RunFromAsync(0);
+
+    private async Task RunFromAsync(int index)
+    {
+        if (index == turn.Context.Filters.Count)
+        {
+            await InvokeAsync().ConfigureAwait(false);
+            return;
+        }
+
+        var filter = (IEntityFilter)turn.Services.GetRequiredService(turn.Context.Filters[index]);
+        Task? inner = null;
+        await filter.InvokeAsync(context, () => inner = inner is null ? RunFromAsync(index + 1) : throw Misused(filter))
+            .ConfigureAwait(false);
+        await (inner ?? throw Misused(filter)).ConfigureAwait(false);
+    }
+
+    private async Task InvokeAsync()
+    {
+        try
+        {
+            if (turn.Hosted!.Type.Traits.HasActivation)
+                await entity.ActivateAsync(turn).ConfigureAwait(false);
+            await turn.Method!.Invoke(entity, turn).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            ofMethod = failure;
+            throw;
+        }
+    }
+
+    private static InvalidOperationException Misused(IEntityFilter filter) =>
+        new($"The filter {filter.GetType().Name} must run the turn exactly once, or throw.");
+}

@@ -1,0 +1,61 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+using Divvy.Records;
+using Google.Protobuf;
+
+namespace Divvy.Entities.Turns;
+
+/// <summary>The value that says when an entity with an <see cref="ExpiresAfterAttribute"/> was last used (E20 in
+/// docs/design/entities.md).</summary>
+/// <remarks>It runs ahead of the clock by a tenth of the idle time, so that most turns need not write it.</remarks>
+internal static class IdleMark
+{
+    public static long StepOf(long idleMs) => Math.Max(1, idleMs / 10);
+
+    /// <param name="usedUntilMs">The Unix time until which the entity counts as used.</param>
+    /// <param name="checkMs">When to look at it again.</param>
+    public static StoredValue Of(long usedUntilMs, long checkMs) =>
+        new(new Counter { Value = usedUntilMs }.ToByteArray(), Bookkeeping.IdleBaseMs + checkMs);
+
+    /// <summary>Adds the mark to the transaction of a turn, if it is missing or behind.</summary>
+    public static void Keep(EntityTurn turn, ShardTransaction transaction)
+    {
+        if (IdleMsOf(turn) is not (> 0 and var idleMs))
+            return;
+        var key = turn.KeyOf(ValueNames.Idle);
+        var hasData = transaction.Contains(new(turn.Key, turn.Type)) || turn.Staged?.HasOwnChanges == true;
+        if (IsBehind(turn, transaction.Find(key), hasData))
+        {
+            var usedUntilMs = turn.Context.NowMs + StepOf(idleMs);
+            transaction.Store(key, Of(usedUntilMs, usedUntilMs + idleMs));
+        }
+    }
+
+    /// <summary>Does the same for a turn without a transaction. Its reply does not wait for that.</summary>
+    public static void Touch(EntityTurn turn)
+    {
+        if (IdleMsOf(turn) == 0)
+            return;
+        try
+        {
+            using (var view = turn.Shard.View())
+            {
+                var hasState = view.Ahead(new(turn.Key, turn.Type)) is not null;
+                if (!IsBehind(turn, view.Ahead(turn.KeyOf(ValueNames.Idle)), hasState))
+                    return;
+            }
+
+            turn.Shard.Write(turn.Key, transaction => Keep(turn, transaction));
+        }
+        catch (ShardStoreException)
+        {
+            // A read must work while writes do not. The next turn tries again.
+        }
+    }
+
+    private static long IdleMsOf(EntityTurn turn) => turn.Hosted?.Type.Traits.IdleMs ?? 0;
+
+    private static bool IsBehind(EntityTurn turn, StoredValue? mark, bool hasData) => mark is null
+        ? hasData
+        : turn.Source is CallSource or MessageSource && TurnChanges.CountOf(mark) < turn.Context.NowMs;
+}

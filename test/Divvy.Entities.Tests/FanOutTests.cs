@@ -1,0 +1,80 @@
+using Divvy.Entities.Tests.Fixtures;
+using Divvy.Records;
+
+namespace Divvy.Entities.Tests;
+
+/// <summary>Turns that send more messages than a transaction has values (E6).</summary>
+[Trait("Category", "Slow")]
+public sealed class FanOutTests
+{
+    [Fact]
+    public async Task TenThousandMessages_ThroughACrash_AreAppliedOnce_AndBeforeLaterOnes()
+    {
+        await using var world = await World.StartAsync(3);
+        var receivers = Enumerable.Range(0, 200).Select(number => $"r{number}").ToList();
+        var expected = Enumerable.Range(0, 50).Select(round => $"{round}").Append("later").ToList();
+
+        await world.DoAsync("a", shelf => expected[..^1].ForEach(text => receivers.ForEach(to => shelf.To(to).Note(text))));
+        await Task.WhenAll(receivers.Select(to => world.DoAsync("a", shelf => shelf.To(to).Note("later"))));
+        await world.Cluster.OwnerOf("a").CrashAsync();
+        await world.AdvanceAsync(TimeSpan.FromSeconds(1), times: 2);
+
+        foreach (var receiver in receivers)
+            (await world.Shelf(receiver).NotesAsync()).ShouldBe(expected);
+        (await world.ValuesAsync("a", ValueNames.Bundle, nameof(Shelf))).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(90)]
+    [InlineData(95)]
+    [InlineData(100)]
+    public async Task MessagesBesideOtherChanges_AroundTheSizeOfATransaction_Fit(int count)
+    {
+        await using var world = await World.StartAsync(1);
+
+        await world.ChangeAsync("a", shelf =>
+        {
+            shelf.Announce("sent");
+            shelf.In("timer", TimeSpan.FromDays(1)).Note("");
+            for (var number = 0; number < count; number++)
+                shelf.To("b").Note("");
+            return shelf.Lines.AddAsync("");
+        });
+        await world.Cluster.WaitForEntitiesAsync();
+
+        (await world.Shelf("b").NotesAsync()).Count.ShouldBe(count);
+    }
+
+    [Theory]
+    [InlineData(10_000, 200, "when compressed")]
+    [InlineData(100_001, 0, "at most 100000 messages")]
+    public async Task TooMuchForOneTurn_IsRejected_AndSendsNothing(int count, int randomBytes, string text)
+    {
+        await using var world = await World.StartAsync(1);
+        var random = new Random(1);
+
+        var failure = await Should.ThrowAsync<EntityException>(world.DoAsync("a", shelf =>
+        {
+            for (var number = 0; number < count; number++)
+                shelf.To("b").Note(random.GetHexString(2 * randomBytes));
+        }));
+        await world.Cluster.WaitForEntitiesAsync();
+
+        failure.Failure.ShouldBe(EntityFailure.TooLarge);
+        failure.Message.ShouldContain(text);
+        (await world.Shelf("b").NotesAsync()).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task TooManyWaitingMessages_RejectFurtherOnes()
+    {
+        await using var world = await World.StartAsync(1, entities => entities.IsPaused = true);
+        Task SendAsync() => world.DoAsync("a", shelf => Enumerable.Repeat("b", 60_000).ToList().ForEach(to => shelf.To(to).Note("")));
+        await SendAsync();
+
+        (await Should.ThrowAsync<EntityException>(SendAsync())).Failure.ShouldBe(EntityFailure.Overloaded);
+
+        var (rest, queue) = (await world.ValuesAsync("a", ValueNames.Bundle, nameof(Shelf))).First();
+        EntityItem.Of("a", ValueNames.Of(nameof(Shelf), ValueNames.Bundle, rest), queue.Bytes, queue.ExpiresMs, _ => "")!.Call.ShouldBe("60000 more");
+    }
+}

@@ -10,29 +10,18 @@ usage: bench/effects/run.py build [FEED]                             builds it, 
 
 Exits with 1 if something is lost or happens twice. Needs PostgreSQL's programs. LOG names a directory for the logs.
 """
-import collections, contextlib, http.client, itertools, json, os, pathlib, random, signal, statistics, sys, tempfile, threading, time
+import collections, itertools, os, pathlib, random, signal, statistics, sys, tempfile, threading, time
 from concurrent.futures import ThreadPoolExecutor
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
 sys.path.append(str(HERE.parent / "platform"))
 os.environ.setdefault("APP", f"{tempfile.gettempdir()}/divvy-effects/app")
-from cluster import Cluster, build_app, now, until
+from cluster import Cluster, build_app, call, now, until
 from outside import Postgres, Provider
 
 SHARDS = "/api/v1/namespaces/platform/shards"
 ITEMS = "CREATE TABLE items (id text PRIMARY KEY, value bigint, changed_at timestamptz);"
-
-
-def call(port, method, path, body=None, headers={}, timeout=300):
-    """Returns the parsed response, or None if the request has failed."""
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)) as connection:
-        with contextlib.suppress(OSError, http.client.HTTPException):
-            connection.request(method, path, None if body is None else json.dumps(body), {"Content-Type": "application/json", **headers})
-            response = connection.getresponse()
-            text = response.read().decode()
-            if response.status < 300:
-                return json.loads(text) if "json" in response.getheader("Content-Type", "") else text
 
 
 def configure(cluster, *flags):

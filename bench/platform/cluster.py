@@ -1,5 +1,5 @@
 """Nodes of an application that is built from packages, on loopback."""
-import collections, contextlib, http.client, os, pathlib, re, shutil, socket, subprocess, tempfile, threading, time
+import collections, contextlib, http.client, json, os, pathlib, re, shutil, socket, subprocess, tempfile, threading, time
 
 APP = pathlib.Path(os.environ.get("APP", f"{tempfile.gettempdir()}/divvy-platform/app"))
 KEYS = [f"k{number}" for number in range(60)]
@@ -39,6 +39,17 @@ def ask(port, method, path, timeout=40):
             return response.status, response.read().decode()
         except (OSError, http.client.HTTPException) as failure:
             return 0, repr(failure)
+
+
+def call(port, method, path, body=None, headers={}, timeout=300):
+    """Returns the parsed response, or None if the request has failed."""
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)) as connection:
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            connection.request(method, path, None if body is None else json.dumps(body), {"Content-Type": "application/json", **headers})
+            response = connection.getresponse()
+            text = response.read().decode()
+            if response.status < 300:
+                return json.loads(text) if "json" in response.getheader("Content-Type", "") else text
 
 
 def until(condition, what, seconds=120):
@@ -82,14 +93,14 @@ class Cluster(contextlib.ExitStack):
         self.callback(lambda: (process.kill(), process.wait()))
         return process
 
-    def start(self, node):
+    def start(self, node, program=APP / "app.dll"):
         settings = {
             "Name": node.name, "Address": f"127.0.0.1:{node.raft}",
             "Peers": ",".join(f"127.0.0.1:{one.raft}" for one in self.members),
             **({"Admin": f"127.0.0.1:{node.admin}", "DataDirectory": self.directory / node.name}
                if node in self.members else {"Memberless": "true"})}
         node.process = self.spawn(
-            node.name, *node.prefix, "dotnet", APP / "app.dll", f"--urls=http://127.0.0.1:{node.port}{node.urls}",
+            node.name, *node.prefix, "dotnet", program, f"--urls=http://127.0.0.1:{node.port}{node.urls}",
             *(f"--Divvy:Node:{name}={value}" for name, value in settings.items()), "--Logging:LogLevel:Microsoft=Warning",
             "--Logging:Console:FormatterName=simple", "--Logging:Console:FormatterOptions:SingleLine=true",
             "--Logging:Console:FormatterOptions:TimestampFormat=HH:mm:ss.fff ", *node.flags,

@@ -38,12 +38,29 @@ internal static class ContractRules
                 yield return (entity.Type, $"must implement {name}.{declared.Name} as a public method");
             else if (method is not null && !AreCalledAlike(method, declared))
                 yield return (method, $"has another [EntityName] or other services than in {name}: declare them there");
+            else if (method is not null && FindLostPart(method, declared) is { } lost)
+                yield return (method, $"lacks {lost}, which it has in {name}: repeat that in the class");
         }
     }
 
     private static bool AreCalledAlike(IMethodSymbol method, IMethodSymbol declared) =>
         EntityClass.NameOf(method) == EntityClass.NameOf(declared)
         && EntityClass.ArgumentsOf(method).Count == EntityClass.ArgumentsOf(declared).Count;
+
+    /// <summary>The class's method decides about a missing argument. One that is inherited from a class without the
+    /// contract does not get the contract's attributes.</summary>
+    private static string? FindLostPart(IMethodSymbol method, IMethodSymbol declared)
+    {
+        var differing = declared.Parameters.FirstOrDefault(one => one.HasExplicitDefaultValue
+            && !(method.Parameters[one.Ordinal] is { HasExplicitDefaultValue: true } own
+                && Equals(own.ExplicitDefaultValue, one.ExplicitDefaultValue)));
+        if (differing is not null)
+            return $"the default value of '{differing.Name}'";
+        var known = EntityClass.Declarations(method).SelectMany(one => one.GetAttributes()).ToList();
+        return declared.GetAttributes().Select(one => one.AttributeClass)
+            .Where(type => type?.ContainingNamespace?.ToDisplayString() == EntityClass.Library)
+            .FirstOrDefault(type => !known.Exists(one => AreEqual(one.AttributeClass, type)))?.Name;
+    }
 
     private static bool AreEqual(ISymbol? one, ISymbol? other) => SymbolEqualityComparer.Default.Equals(one, other);
 }

@@ -7,6 +7,7 @@ internal sealed class EntityClass
 {
     public const string Library = "Divvy.Entities";
 
+    private const string Marker = "IEntityContract";
     private const string Suffix = "Async";
 
     private EntityClass(List<INamedTypeSymbol> own, ITypeSymbol? events)
@@ -58,16 +59,16 @@ internal sealed class EntityClass
     public ITypeSymbol? State => Own[Own.Count - 1].BaseType?.TypeArguments.FirstOrDefault();
 
     /// <summary>Its overrides of <c>OnActivatedAsync</c>.</summary>
-    public IEnumerable<IMethodSymbol> Activations =>
-        Own.SelectMany(type => type.GetMembers("OnActivatedAsync")).OfType<IMethodSymbol>().Where(one => one.IsOverride);
+    public IEnumerable<IMethodSymbol> Activations => Own.SelectMany(type => type.GetMembers("OnActivatedAsync"))
+        .OfType<IMethodSymbol>().Where(one => one.IsOverride);
 
     /// <summary>Null: it is not an entity, an effect or a contract.</summary>
     public static EntityClass? Of(INamedTypeSymbol type)
     {
         if (IsContractType(type))
         {
-            var events = type.AllInterfaces.FirstOrDefault(one => one.IsGenericType && Is(one, Library, "IEntity"));
-            var bases = type.AllInterfaces.Where(one => !Is(one, Library, "IEntity"));
+            var events = type.AllInterfaces.FirstOrDefault(one => one.IsGenericType && Is(one, Library, Marker));
+            var bases = type.AllInterfaces.Where(one => !Is(one, Library, Marker));
             return new([type, .. bases], events?.TypeArguments[0]);
         }
 
@@ -133,7 +134,7 @@ internal sealed class EntityClass
         Overrides(method).Concat(Overrides(method).SelectMany(Implemented));
 
     private static bool IsContractType(INamedTypeSymbol type) => type.TypeKind == TypeKind.Interface
-        && !Is(type, Library, "IEntity") && type.AllInterfaces.Any(one => Is(one, Library, "IEntity"));
+        && !Is(type, Library, Marker) && type.AllInterfaces.Any(one => Is(one, Library, Marker));
 
     private static string WithoutPrefix(string name) =>
         name.Length > 1 && name[0] == 'I' && char.IsUpper(name[1]) ? name.Substring(1) : name;

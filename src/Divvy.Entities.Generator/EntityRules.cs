@@ -154,8 +154,8 @@ internal static class EntityRules
             return "has the name of the generated method that subscribes to events";
         if (entity.Methods.Count(other => EntityClass.NameOf(other) == name) > 1)
             return "is overloaded, but a call names only the method: rename it, or give it its own [EntityName]";
-        var isAmbiguous = entity.Methods.Count(other => EntityClass.StemOf(other) == stem && TakeSame(method, other)) > 1;
-        return isAmbiguous ? "differs from another method only by Async, its services or its token: rename it" : null;
+        var alike = entity.Methods.Count(other => EntityClass.StemOf(other) == stem && TakeSame(method, other));
+        return alike > 1 ? "differs from another method only by Async, its services or its token: rename it" : null;
     }
 
     private static bool TakeSame(IMethodSymbol one, IMethodSymbol other) =>

@@ -13,6 +13,7 @@ public sealed class EffectRun
     private readonly EntityContext context;
     private readonly Message message;
     private IServiceProvider? services;
+    private volatile bool hasEnded;
 
     internal EffectRun(EntityContext context, Address entity, Message message)
     {
@@ -23,8 +24,8 @@ public sealed class EffectRun
 
     public CancellationToken CancellationToken { get; private set; }
 
-    /// <summary>The attempt that the current code runs in, if any.</summary>
-    internal static EffectRun? Current => ambient.Value;
+    /// <summary>The attempt that the current code runs in; null also if it has ended.</summary>
+    internal static EffectRun? Current => ambient.Value is { hasEnded: false } run ? run : null;
 
     internal Address Entity { get; }
 
@@ -89,4 +90,6 @@ public sealed class EffectRun
         CancellationToken = cancellationToken;
         ambient.Value = this;
     }
+
+    internal void Leave() => hasEnded = true;
 }

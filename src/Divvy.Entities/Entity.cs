@@ -12,7 +12,7 @@ namespace Divvy.Entities;
 /// <remarks>The constructor can take services, and so can a parameter that is marked <c>[FromServices]</c>. Each turn
 /// has a scope of its own, and sees nothing ambient of its caller. The object can be discarded after any turn, so keep
 /// all data in <see cref="Entity{TState}.State"/>.</remarks>
-public abstract class Entity : IEntity
+public abstract class Entity : IEntityContract
 {
     private const DynamicallyAccessedMemberTypes TupleFields = DynamicallyAccessedMemberTypes.PublicFields;
 
@@ -59,7 +59,7 @@ public abstract class Entity : IEntity
     /// <summary>Sends a message: <c>Send&lt;Account&gt;(to).Deposit(5)</c>. It is stored with this turn and applied
     /// exactly once, after the earlier messages from this entity to the same one.</summary>
     protected EntitySender<T> Send<T>(string key)
-        where T : IEntity
+        where T : class, IEntityContract
     {
         var (turn, receiver) = (Turn, EntityType.AddressOf<T>(key));
         if (!turn.Context.Types.ContainsKey(receiver.Type))
@@ -69,18 +69,18 @@ public abstract class Entity : IEntity
 
     /// <inheritdoc cref="Send{T}(string)"/>
     protected EntitySender<T> Send<T>(Guid key)
-        where T : IEntity => Send<T>(KeyText.Of(key));
+        where T : class, IEntityContract => Send<T>(KeyText.Of(key));
 
     /// <inheritdoc cref="Send{T}(string)"/>
     protected EntitySender<T> Send<T>(long key)
-        where T : IEntity => Send<T>(KeyText.Of(key));
+        where T : class, IEntityContract => Send<T>(KeyText.Of(key));
 
     /// <summary>Sets a timer that calls a method of this entity once: <c>Schedule&lt;Cart&gt;("expire",
     /// TimeSpan.FromDays(1)).Clear()</c>. It replaces the timer with the same name. With
     /// <see cref="Timeout.InfiniteTimeSpan"/> it never fires, so it only cancels that timer.</summary>
     /// <typeparam name="T">This entity's class.</typeparam>
     protected EntitySender<T> Schedule<T>(string name, TimeSpan dueIn)
-        where T : IEntity => dueIn == Timeout.InfiniteTimeSpan
+        where T : class, IEntityContract => dueIn == Timeout.InfiniteTimeSpan
             ? Turn.Changes.Begin<T>(_ => CancelTimer(name))
             : Schedule<T>(name, Now + dueIn);
 
@@ -88,13 +88,13 @@ public abstract class Entity : IEntity
     /// same name.</summary>
     /// <typeparam name="T">This entity's class.</typeparam>
     protected EntitySender<T> Schedule<T>(string name, DateTimeOffset dueAt)
-        where T : IEntity => Schedule<T>(name, dueAt, null);
+        where T : class, IEntityContract => Schedule<T>(name, dueAt, null);
 
     /// <summary>Sets a timer that calls a method of this entity until it is cancelled. It replaces the timer with the
     /// same name.</summary>
     /// <typeparam name="T">This entity's class.</typeparam>
     protected EntitySender<T> Schedule<T>(string name, Recurrence recurrence)
-        where T : IEntity
+        where T : class, IEntityContract
     {
         ArgumentNullException.ThrowIfNull(recurrence);
         return Schedule<T>(name, TimerPolicy.First(recurrence.Schedule, Now), recurrence.Schedule);
@@ -118,14 +118,16 @@ public abstract class Entity : IEntity
     /// <inheritdoc cref="GetDictionary" path="/param"/>
     protected EntityList<T> GetList<T>(string name, ICollection<T>? former = null) => new(this, name, former);
 
-    /// <summary>Deletes this entity when the turn ends: its state, collections, timers, parked messages, earlier events,
-    /// and the results that it keeps for repeated calls. Its messages are still delivered and its effects still run,
-    /// including those of this turn. A later call or message finds a new entity.</summary>
+    /// <summary>Deletes this entity when the turn ends: its state, collections, timers, parked messages, earlier
+    /// events, and the results that it keeps for repeated calls. Its messages are still delivered and its effects still
+    /// run, including those of this turn. A later call, message or handler finds a new entity.</summary>
+    /// <remarks>Some copies remain for a while, such as the responses to requests with an idempotency key. See
+    /// docs/guides/deletion.md.</remarks>
     protected void DeleteEntity() => Turn.Changes.DeletesEntity = true;
 
     /// <summary>Runs before the first method of each object, with the state loaded. Use it to prepare fields. It counts
-    /// as <see cref="ReadOnlyAttribute"/>, and if it throws, the turn fails and the next one gets a new object.
-    /// </summary>
+    /// as <see cref="ReadOnlyAttribute"/>, and has no <see cref="CallContext"/>. If it throws, the turn fails and the
+    /// next one gets a new object.</summary>
     /// <remarks>A class whose constructor takes a service that is not a singleton has an object for each turn.
     /// </remarks>
     /// <param name="cancellationToken">That of the turn, whose time limit includes this method.</param>
@@ -214,7 +216,7 @@ public abstract class Entity : IEntity
         turn.MayWrite && (turn.Changes.HasOwnChanges || HasChanged(turn.StartState, turn.Context.Store));
 
     private EntitySender<T> Schedule<T>(string name, DateTimeOffset dueAt, Schedule? schedule)
-        where T : IEntity
+        where T : class, IEntityContract
     {
         CheckName(name);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(dueAt, TimerPolicy.Latest);

@@ -54,6 +54,18 @@ public sealed record EntityCallContext
 
     public override int GetHashCode() => HashCode.Combine(Tenant, User, CorrelationId);
 
+    /// <summary>A caller that passes a context relies on the filters, so it must not be ignored.</summary>
+    /// <exception cref="InvalidOperationException">There is a context.</exception>
+    internal static void RejectOutsideOfTurn(CallerContext? context, string operation)
+    {
+        if (context is not null)
+        {
+            throw new InvalidOperationException(
+                $"{operation} is not a turn, so no filter would check its context. Authorize the caller first, for"
+                    + " example with a [ReadOnly] call, and then use a client without For.");
+        }
+    }
+
     internal static EntityCallContext Read(CallerContext? message) => message is null ? Empty : new()
     {
         Tenant = message.HasTenant ? message.Tenant : null,

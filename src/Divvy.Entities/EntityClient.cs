@@ -35,15 +35,15 @@ public sealed class EntityClient
     /// <summary>Gets a reference to an entity. Every key has one; it needs no creation.</summary>
     /// <param name="key">Case-sensitive, and at most 1,024 bytes as UTF-8.</param>
     public EntityRef<T> Get<T>(string key)
-        where T : IEntity => new(Transport, EntityType.Of<T>().CheckKey(key)) { Context = context };
+        where T : class, IEntityContract => new(Transport, EntityType.Of<T>().CheckKey(key)) { Context = context };
 
     /// <summary>Gets a reference to the entity whose key is an identifier in lower case with hyphens.</summary>
     public EntityRef<T> Get<T>(Guid key)
-        where T : IEntity => Get<T>(KeyText.Of(key));
+        where T : class, IEntityContract => Get<T>(KeyText.Of(key));
 
     /// <summary>Gets a reference to the entity whose key is a number in decimal digits.</summary>
     public EntityRef<T> Get<T>(long key)
-        where T : IEntity => Get<T>(KeyText.Of(key));
+        where T : class, IEntityContract => Get<T>(KeyText.Of(key));
 
     /// <summary>A client whose calls have the tenant and the user of an authenticated caller, such as
     /// <c>HttpContext.User</c>. See <see cref="EntityCallContext.Of"/>.</summary>
@@ -66,9 +66,10 @@ public sealed class EntityClient
     /// filter, and creates nothing.</summary>
     /// <exception cref="EntityException">The owner did not respond.</exception>
     public async Task<bool> ExistsAsync<T>(EntityRef<T> entity, CancellationToken cancellationToken = default)
-        where T : IEntity
+        where T : class, IEntityContract
     {
         ArgumentNullException.ThrowIfNull(entity);
+        EntityCallContext.RejectOutsideOfTurn(entity.Context ?? context, nameof(ExistsAsync));
         var request = new EntityRequest { Type = EntityType.Of<T>().Name, Exists = true };
         var reply = await entity.Transport.SendAsync(entity.Key, request, cancellationToken).ConfigureAwait(false);
         return reply.IsDone ? reply.Exists : throw new EntityException($"{entity}: {reply.Cause}", reply, false);
@@ -79,7 +80,7 @@ public sealed class EntityClient
     /// <exception cref="EntityException">An owner did not respond.</exception>
     public async IAsyncEnumerable<string> ListAsync<T>(
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
-        where T : IEntity
+        where T : class, IEntityContract
     {
         var from = "";
         do
@@ -100,7 +101,7 @@ public sealed class EntityClient
     /// <exception cref="EntityException">An owner did not respond.</exception>
     public async Task<EntityPage> ListPageAsync<T>(
         string? cursor = null, int size = 100, CancellationToken cancellationToken = default)
-        where T : IEntity
+        where T : class, IEntityContract
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(size, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(size, MaxPageSize);
@@ -128,8 +129,9 @@ public sealed class EntityClient
         AskAboutProjectionAsync(new() { Projection = name, Rebuild = true }, cancellationToken);
 
     private async Task<EntityReply> ReadKeysAsync<T>(string from, int limit, CancellationToken cancellation)
-        where T : IEntity
+        where T : class, IEntityContract
     {
+        EntityCallContext.RejectOutsideOfTurn(context, "Listing");
         var type = EntityType.Of<T>().Name;
         var page = await Transport.ListAsync(type, from, limit, cancellation).ConfigureAwait(false);
         return page.IsDone ? page : throw new EntityException($"Listing {type}: {page.Error}", page, mayHaveRun: false);

@@ -40,6 +40,6 @@ public enum EntityFailure
     OutcomeUnknown,
 
     /// <summary>The calling process does not meet the <c>[Authorize]</c> policy of the class or method, or an
-    /// <see cref="IEntityFilter"/> has denied the turn.</summary>
+    /// <see cref="ITurnFilter"/> has denied the turn.</summary>
     Forbidden,
 }

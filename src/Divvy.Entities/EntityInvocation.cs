@@ -18,10 +18,10 @@ public readonly struct EntityInvocation
     }
 
     public static EntityInvocation Of<T>(EntityRef<T> entity, string method)
-        where T : IEntity => new(entity.Transport.Serializer, method);
+        where T : class, IEntityContract => new(entity.Transport.Serializer, method);
 
     public static EntityInvocation Of<T>(EntitySender<T> entity, string method)
-        where T : IEntity => new(entity.Serializer, method);
+        where T : class, IEntityContract => new(entity.Serializer, method);
 
     public static EntityInvocation Of<T>(EffectSender<T> effect, string method)
         where T : Effect => new(effect.Serializer, EffectNames.Qualify(EffectType.Of<T>().Name, method));
@@ -43,13 +43,13 @@ public readonly struct EntityInvocation
     }
 
     public void Send<T>(EntitySender<T> entity)
-        where T : IEntity => entity.Add(invocation);
+        where T : class, IEntityContract => entity.Add(invocation);
 
     public PendingEffect<TResult> Run<T, TResult>(EffectSender<T> effect)
         where T : Effect => effect.Add<TResult>(invocation);
 
     public async Task CallAsync<T>(EntityRef<T> entity, bool isReadOnly, CancellationToken cancellationToken)
-        where T : IEntity
+        where T : class, IEntityContract
     {
         var call = CallOf(entity, isReadOnly);
         ThrowIfFailed<T>(call, await SendAsync(call, cancellationToken).ConfigureAwait(false));
@@ -57,7 +57,7 @@ public readonly struct EntityInvocation
 
     public async Task<TResult> QueryAsync<T, TResult>(
         EntityRef<T> entity, bool isReadOnly, CancellationToken cancellationToken)
-        where T : IEntity
+        where T : class, IEntityContract
     {
         var call = CallOf(entity, isReadOnly);
         var reply = await SendAsync(call, cancellationToken).ConfigureAwait(false);
@@ -88,13 +88,18 @@ public readonly struct EntityInvocation
             : call.Transport.CallAsync(call, cancellation);
     }
 
-    /// <summary>A repeated call gets its result without passing the filters, so callers must not share keys.</summary>
+    /// <summary>Work that has outlived its turn or effect may serve any caller, so it inherits nothing.</summary>
+    private static CallerContext? InheritedContext() =>
+        EntityTurn.Current is { IsRunning: true } turn ? turn.CallerContext : EffectRun.Current?.Context;
+
+    /// <summary>A repeated call gets its result without passing the filters, so callers must not share keys. An
+    /// inherited context does not count: an entity's own key must mean the same whoever has caused its turn.</summary>
     private static string ScopeOf(CallerContext? context) => context is { HasTenant: true } or { HasUser: true }
         ? $"{context.Tenant.Length}/{context.Tenant}/{context.User.Length}/{context.User}/"
         : "";
 
     private void ThrowIfFailed<T>(OutgoingCall call, EntityReply reply)
-        where T : IEntity
+        where T : class, IEntityContract
     {
         if (reply.IsDone)
             return;
@@ -104,13 +109,12 @@ public readonly struct EntityInvocation
     }
 
     private OutgoingCall CallOf<T>(EntityRef<T> entity, bool isReadOnly)
-        where T : IEntity
+        where T : class, IEntityContract
     {
         var call = new Call { Invocation = invocation };
-        invocation.Context =
-            entity.Context ?? EntityTurn.Current?.Source.Invocation.Context ?? EffectRun.Current?.Context;
+        invocation.Context = entity.Context ?? InheritedContext();
         if (!isReadOnly && entity.IdempotencyKey is { } key)
-            call.Once = new() { Name = ValueNames.Digest($"{ScopeOf(invocation.Context)}key/{key}") };
+            call.Once = new() { Name = ValueNames.Digest($"{ScopeOf(entity.Context)}key/{key}") };
         return new(entity.Transport, EntityType.Of<T>().Name, entity.Key, call, isReadOnly);
     }
 }

@@ -17,8 +17,7 @@ public sealed class EntityList<T> : EntityItems<long, T>
     /// <summary>Adds an item at the end, and returns its position.</summary>
     public Task<long> AddAsync(T item) => Source.WriteAsync(collection => AppendAsync(collection, item)).AsTask();
 
-    /// <summary>Replaces an item.</summary>
-    /// <exception cref="KeyNotFoundException">There is none at the position.</exception>
+    /// <summary>Replaces an item. If there is none at the position, the turn fails.</summary>
     public Task SetAsync(long position, T item) => Source.WriteAsync(async collection =>
     {
         var key = Keys.ToBytes(position);

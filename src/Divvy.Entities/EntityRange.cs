@@ -7,7 +7,8 @@ namespace Divvy.Entities;
 /// <summary>Items of an entity's collection, in the order of their keys. They are read as they are enumerated, so
 /// <c>Take</c> makes a page. Use it only in a turn of that entity. Immutable.</summary>
 /// <remarks>The collection can be changed during the enumeration, which then continues after its last key.</remarks>
-public class EntityRange<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicFields)] TKey, TValue>
+public abstract class EntityRange<
+    [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicFields)] TKey, TValue>
     : IAsyncEnumerable<KeyValuePair<TKey, TValue>>
     where TKey : notnull
 {
@@ -26,21 +27,24 @@ public class EntityRange<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTy
     private protected CollectionSource Source { get; }
 
     /// <summary>Sets the lower end: the items with this key or a higher one.</summary>
-    public EntityRange<TKey, TValue> From(TKey key) => new(Source, bounds with { Low = new(Keys.ToBytes(key), true) });
+    public EntityRange<TKey, TValue> From(TKey key) =>
+        new Part(Source, bounds with { Low = new(Keys.ToBytes(key), true) });
 
     /// <summary>Sets the lower end: the items with a higher key.</summary>
     public EntityRange<TKey, TValue> After(TKey key) =>
-        new(Source, bounds with { Low = new(Keys.ToBytes(key), false) });
+        new Part(Source, bounds with { Low = new(Keys.ToBytes(key), false) });
 
     /// <summary>Sets the upper end: the items with this key or a lower one.</summary>
-    public EntityRange<TKey, TValue> UpTo(TKey key) => new(Source, bounds with { High = new(Keys.ToBytes(key), true) });
+    public EntityRange<TKey, TValue> UpTo(TKey key) =>
+        new Part(Source, bounds with { High = new(Keys.ToBytes(key), true) });
 
     /// <summary>Sets the upper end: the items with a lower key.</summary>
     public EntityRange<TKey, TValue> Before(TKey key) =>
-        new(Source, bounds with { High = new(Keys.ToBytes(key), false) });
+        new Part(Source, bounds with { High = new(Keys.ToBytes(key), false) });
 
     /// <summary>The same items in the opposite order.</summary>
-    public EntityRange<TKey, TValue> Reverse() => new(Source, bounds with { IsReversed = !bounds.IsReversed });
+    public EntityRange<TKey, TValue> Reverse() =>
+        new Part(Source, bounds with { IsReversed = !bounds.IsReversed });
 
     public async IAsyncEnumerator<KeyValuePair<TKey, TValue>> GetAsyncEnumerator(
         CancellationToken cancellationToken = default)
@@ -54,6 +58,8 @@ public class EntityRange<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTy
     }
 
     private readonly record struct Bounds(KeyBound? Low, KeyBound? High, bool IsReversed);
+
+    private sealed class Part(CollectionSource source, Bounds bounds) : EntityRange<TKey, TValue>(source, bounds);
 
     /// <summary>Reads ahead by a few items, for as long as the collection does not change.</summary>
     private sealed class Cursor(Bounds bounds)

@@ -6,7 +6,7 @@ namespace Divvy.Entities;
 /// <summary>A reference to an entity. It has an asynchronous method for each public method of <typeparamref name="T"/>,
 /// which throws <see cref="EntityException"/> on failure. Immutable.</summary>
 public sealed class EntityRef<T>
-    where T : IEntity
+    where T : class, IEntityContract
 {
     internal EntityRef(EntityTransport transport, string key, string? idempotencyKey = null) =>
         (Transport, Key, IdempotencyKey) = (transport, key, idempotencyKey);

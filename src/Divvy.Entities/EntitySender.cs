@@ -6,7 +6,7 @@ namespace Divvy.Entities;
 /// <summary>Has the methods of <typeparamref name="T"/>, without results. Call one to choose what a message or timer
 /// runs.</summary>
 public sealed class EntitySender<T>
-    where T : IEntity
+    where T : class, IEntityContract
 {
     private readonly Action<Message> add;
     private readonly Handler? onFailure;

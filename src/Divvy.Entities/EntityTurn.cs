@@ -67,7 +67,11 @@ public sealed class EntityTurn
 
     internal bool MayWrite => !IsReadOnly && !IsActivating;
 
-    internal EntityCallContext CallContext => field ??= EntityCallContext.Read(Source.Invocation.Context);
+    /// <summary>What an object prepares when it is activated serves all later callers, so that has none.</summary>
+    internal CallerContext? CallerContext => IsActivating ? null : Source.Invocation.Context;
+
+    internal EntityCallContext CallContext =>
+        IsActivating ? EntityCallContext.Empty : field ??= EntityCallContext.Read(CallerContext);
 
     /// <summary>Null: it has used none.</summary>
     internal TurnCollections? Collections => collections;
@@ -78,6 +82,9 @@ public sealed class EntityTurn
 
     /// <summary>It only reads, but has to store the draft of a new state.</summary>
     internal bool HasDraft { get; set; }
+
+    /// <summary>Another version has marked the entity for expiry, and would not see that this one uses it.</summary>
+    internal bool HasForeignIdleMark { get; set; }
 
     /// <summary>Nobody wants its result any more, so its failure is not the method's.</summary>
     internal bool IsCalledOff => Caller.HasLostShard || (Source.IsCall && Caller.HasCancelled);

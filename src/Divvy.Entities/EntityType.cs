@@ -23,13 +23,13 @@ public sealed class EntityType
     internal FrozenDictionary<string, EntityMethod> Methods { get; }
 
     public static void Describe<T>(string name, params EntityMethod[] methods)
-        where T : IEntity => Describe<T>(name, new EntityTraits(), methods);
+        where T : class, IEntityContract => Describe<T>(name, new EntityTraits(), methods);
 
     public static void Describe<T>(string name, EntityTraits traits, params EntityMethod[] methods)
-        where T : IEntity => Known<T>.Type = new(name, traits, methods);
+        where T : class, IEntityContract => Known<T>.Type = new(name, traits, methods);
 
     internal static EntityType Of<T>()
-        where T : IEntity
+        where T : class, IEntityContract
     {
         if (Known<T>.Type is null)
             RuntimeHelpers.RunModuleConstructor(typeof(T).Module.ModuleHandle);
@@ -41,7 +41,7 @@ public sealed class EntityType
             + " package Divvy.Entities or Divvy.Sdk.");
 
     internal static Address AddressOf<T>(string key)
-        where T : IEntity => new() { Type = Of<T>().Name, Key = Of<T>().CheckKey(key) };
+        where T : class, IEntityContract => new() { Type = Of<T>().Name, Key = Of<T>().CheckKey(key) };
 
     /// <summary>Returns the key as the class spells it.</summary>
     /// <exception cref="ArgumentException">It cannot be a key of the class.</exception>

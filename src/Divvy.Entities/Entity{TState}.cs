@@ -90,7 +90,7 @@ public abstract class Entity<
 /// <typeparam name="TEvent">The events. They are serialized like the arguments of a call.</typeparam>
 public abstract class Entity<
     [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TState, TEvent>
-    : Entity<TState>, IEntity<TEvent>
+    : Entity<TState>, IEntityContract<TEvent>
 {
     /// <inheritdoc cref="Entity{TState}()"/>
     protected Entity()

@@ -15,6 +15,9 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
     /// <summary>The changes that one value can need, and one for the progress.</summary>
     private const int Reserve = 3;
 
+    /// <summary>How many values it looks at, which bounds the time for which it holds the shard's lock.</summary>
+    private const int MaxValues = 500;
+
     private bool HasRoom => context.RoomIn(transaction) >= Reserve;
 
     public static StateKey KeyOf(string type, string key) => new(key, ValueNames.Of(type, ValueNames.Erase));
@@ -39,18 +42,17 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
     public void Continue(ErasureState state)
     {
         var prefix = $"{Bookkeeping.Prefix}{entity.Type}/";
-        var names = transaction.ListAhead(new(entity.Key, prefix)).Union(transaction.Changes.Keys)
+        var first = state.Next is "" ? prefix : state.Next;
+        var names = transaction.ListAhead(new(entity.Key, prefix), first, MaxValues + 1).Union(transaction.Changes.Keys)
             .Select(value => value.Name).Where(name => name.StartsWith(prefix, StringComparison.Ordinal))
-            .Order(StringComparer.Ordinal).ToList();
-        foreach (var name in names.Where(name => string.CompareOrdinal(name, state.After) > 0))
+            .Where(name => string.CompareOrdinal(name, first) >= 0).Order(StringComparer.Ordinal).ToList();
+        foreach (var (index, name) in names.Index())
         {
-            if (!HasRoom || !TryErase(new(entity.Key, name), state, names))
-            {
-                transaction.Store(KeyOf(entity.Type, entity.Key), new(state.ToByteArray(), Bookkeeping.ExpiryOf(0)));
-                return;
-            }
-
-            state.After = name;
+            if (index < MaxValues && HasRoom && TryErase(new(entity.Key, name), state))
+                continue;
+            state.Next = name;
+            transaction.Store(KeyOf(entity.Type, entity.Key), new(state.ToByteArray(), Bookkeeping.ExpiryOf(0)));
+            return;
         }
 
         transaction.Remove(KeyOf(entity.Type, entity.Key));
@@ -71,21 +73,22 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
     private static byte[] EraseReceipt(byte[] bytes)
     {
         var receipt = Receipt.Parser.ParseFrom(bytes);
-        return receipt.Reply?.WithoutData() is { } erased ? new Receipt(receipt) { Reply = erased }.ToByteArray() : bytes;
+        var erased = receipt.Reply?.WithoutData();
+        return erased is null ? bytes : new Receipt(receipt) { Reply = erased }.ToByteArray();
     }
 
     /// <summary>False: the transaction is full. Messages, effects, marks and the journals of turns that can run again
     /// stay, because without them something would be lost or happen twice.</summary>
-    private bool TryErase(StateKey value, ErasureState state, List<string> names)
+    private bool TryErase(StateKey value, ErasureState state)
     {
         if (transaction.Find(value) is not { } stored || ValueNames.Parse(value.Name) is not var (_, kind, rest))
             return true;
         switch (kind)
         {
             case ValueNames.Timer when rest != EntityJob.TimerName:
-                return TryRemoveTurn(value, TurnIdentity.OfTimer(rest, StoredTimer.Parser.ParseFrom(stored.Bytes)), names);
+                return TryRemoveTurn(value, TurnIdentity.OfTimer(rest, StoredTimer.Parser.ParseFrom(stored.Bytes)));
             case ValueNames.Parked:
-                return TryRemoveTurn(value, TurnIdentity.Of(Parked.Parser.ParseFrom(stored.Bytes)), names);
+                return TryRemoveTurn(value, TurnIdentity.Of(Parked.Parser.ParseFrom(stored.Bytes)));
             case ValueNames.Event when string.CompareOrdinal(rest, ValueNames.Position(state.LastEvent)) <= 0:
             case ValueNames.Retry or ValueNames.Draft or ValueNames.Idle:
                 transaction.Remove(value);
@@ -113,15 +116,13 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
     }
 
     /// <summary>Removes a timer or a parked message, which will never run again, after its journal.</summary>
-    private bool TryRemoveTurn(StateKey value, TurnIdentity turn, List<string> names)
+    private bool TryRemoveTurn(StateKey value, TurnIdentity turn)
     {
-        var journal = turn.JournalName(entity.Type);
-        var index = ~names.BinarySearch(journal, StringComparer.Ordinal);
-        for (; index < names.Count && names[index].StartsWith(journal, StringComparison.Ordinal); index++)
+        foreach (var page in transaction.ListAhead(value with { Name = turn.JournalName(entity.Type) }))
         {
             if (!HasRoom)
                 return false;
-            transaction.Remove(value with { Name = names[index] });
+            transaction.Remove(page);
         }
 
         transaction.Remove(value);

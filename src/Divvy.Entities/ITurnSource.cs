@@ -17,6 +17,10 @@ internal interface ITurnSource
     /// <summary>Whether the application waits for the turn. Otherwise Divvy retries it until it has run.</summary>
     bool IsCall => false;
 
+    /// <summary>Whether the turn empties an outbox or ends an effect, which other entities may be waiting for.
+    /// </summary>
+    bool IsMessage => false;
+
     /// <summary>The request, if its caller keeps the journal of its first attempt; otherwise null.</summary>
     EntityRequest? JournalHolder => null;
 

@@ -16,6 +16,10 @@ internal sealed class MessageBundles
     /// <summary>The most messages in the bundles of an entity.</summary>
     public const int MaxWaiting = 100_000;
 
+    /// <summary>The most space for the bundles of an entity. It leaves its outbox room in the key and in the shard.
+    /// </summary>
+    private const int MaxWaitingBytes = 4 << 20;
+
     private const int MaxBundleBytes = 256 * 1024;
 
     /// <summary>Leaves a third of a transaction's values to the turn's other changes.</summary>
@@ -76,22 +80,33 @@ internal sealed class MessageBundles
         return Bundle.Parser.ParseFrom(input);
     }
 
+    /// <param name="transaction">The turn's transaction.</param>
+    /// <param name="sender">The entity.</param>
+    /// <param name="isMessage">A message has caused the turn. Entities that send to each other would wait for ever, so
+    /// it has twice the room, and beyond that it fails.</param>
     /// <exception cref="ShardStoreException">Too many messages wait.</exception>
-    public void WriteTo(ShardTransaction transaction, Address sender)
+    public void WriteTo(ShardTransaction transaction, Address sender, bool isMessage)
     {
         var queue = ReadQueue(transaction.Find(QueueKeyOf(sender)));
         if (queue.Next == 0)
             queue = new() { First = firstPosition, Next = firstPosition };
-        queue.Count += count;
-        if (queue.Count > MaxWaiting)
+        foreach (var bundle in bundles)
         {
-            throw new ShardStoreException(
-                ShardStoreFailure.Overloaded,
-                $"The entity would have more than {MaxWaiting} messages that wait for its outbox; retry later.");
+            var (key, value) = (KeyOf(sender, queue.Next++), new StoredValue(bundle, 0));
+            transaction.Store(key, value);
+            queue.Bytes += StoredValue.SizeOf(key, value);
         }
 
-        foreach (var bundle in bundles)
-            transaction.Store(KeyOf(sender, queue.Next++), new(bundle, 0));
+        queue.Count += count;
+        var factor = isMessage ? 2 : 1;
+        if (queue.Count > factor * MaxWaiting || queue.Bytes > factor * MaxWaitingBytes)
+        {
+            throw new ShardStoreException(
+                isMessage ? ShardStoreFailure.TooLarge : ShardStoreFailure.Overloaded,
+                $"The entity would have {queue.Count} messages with {queue.Bytes} bytes that wait for its outbox; the"
+                    + $" limits are {factor * MaxWaiting} and {factor * MaxWaitingBytes}.");
+        }
+
         WriteQueue(transaction, sender, queue);
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Divvy.Client.Framing;
 using Divvy.Client.Storage;
 using Divvy.Entities.Collections;
@@ -13,11 +14,15 @@ namespace Divvy.Entities;
 /// does not know (E21).</remarks>
 internal sealed class OpenCollection
 {
+    /// <summary>The most that a turn keeps of the items that it has read, as they are serialized.</summary>
+    private const int MaxTrackedBytes = 16 << 20;
+
     private readonly EntityTurn turn;
     private readonly StateKey rootKey;
     private readonly StoredValue? stored;
     private readonly IPageReader pages;
     private readonly Dictionary<ByteString, TrackedItem> tracked = [];
+    private long trackedBytes;
     private bool isCleared;
 
     public OpenCollection(EntityTurn turn, string name, string keyFormat, IPageReader pages)
@@ -53,17 +58,22 @@ internal sealed class OpenCollection
         item.Value = KeptMembers.Read<T>(item, rootKey, bytes, options)!;
         item.Saved = item.Serialize(options);
         tracked[key] = item;
-        return item.Value;
+        trackedBytes += key.Length + value.Length;
+        return trackedBytes <= MaxTrackedBytes ? item.Value : throw new ShardStoreException(
+            ShardStoreFailure.TooLarge,
+            $"The turn has read more than {MaxTrackedBytes} bytes of items that it could change. Scan a large"
+                + " collection in a [ReadOnly] method.");
     }
 
-    public ValueTask SetAsync<T>(ByteString key, T value)
+    public async ValueTask SetAsync<T>(ByteString key, T value)
     {
-        var item = tracked.GetValueOrDefault(key) as TrackedItem<T> ?? new();
+        var item = tracked.GetValueOrDefault(key) as TrackedItem<T>
+            ?? Replacing<T>(HasMembers<T>() ? await Tree.FindAsync(key).ConfigureAwait(false) : null);
         item.Value = value;
         item.Saved = CheckSize(item.Serialize(turn.Context.Store));
         if (IsTracked<T>())
             tracked[key] = item;
-        return Tree.SetAsync(key, item.Saved);
+        await Tree.SetAsync(key, item.Saved).ConfigureAwait(false);
     }
 
     public ValueTask<bool> RemoveAsync(ByteString key)
@@ -116,7 +126,27 @@ internal sealed class OpenCollection
             transaction.Store(rootKey, new(Tree.Root.ToByteArray(), 0));
     }
 
-    private bool IsTracked<T>() => turn.MayWrite && !typeof(T).IsPrimitive && typeof(T) != typeof(string);
+    private static bool HasMembers<T>() => !typeof(T).IsPrimitive && typeof(T) != typeof(string);
+
+    private bool IsTracked<T>() =>
+        turn.MayWrite && HasMembers<T>() && RuntimeHelpers.IsReferenceOrContainsReferences<T>();
+
+    /// <summary>An item that keeps the unknown members of the one that it replaces, if there is one.</summary>
+    private TrackedItem<T> Replacing<T>(ByteString? former)
+    {
+        var item = new TrackedItem<T>();
+        try
+        {
+            if (former is not null)
+                KeptMembers.Read<T>(item, rootKey, new(former.ToByteArray(), 0), turn.Context.Store);
+        }
+        catch (ShardStoreException)
+        {
+            // Replacing an item is the way to repair an unreadable one.
+        }
+
+        return item;
+    }
 
     private CollectionRoot NewRoot(string keyFormat) =>
         new() { Tree = turn.Context.Transport.Random.NextInt64(), KeyFormat = keyFormat };
@@ -125,7 +155,8 @@ internal sealed class OpenCollection
         ? item
         : throw new ShardStoreException(
             ShardStoreFailure.TooLarge,
-            $"An item has {item.Length} bytes. MaxValueBytes and MaxMessageBytes allow {turn.Context.MaxPayloadBytes}.");
+            $"An item has {item.Length} bytes. MaxValueBytes and MaxMessageBytes allow"
+                + $" {turn.Context.MaxPayloadBytes}.");
 
     private abstract class TrackedItem
     {

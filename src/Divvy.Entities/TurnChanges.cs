@@ -50,7 +50,7 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
         counter is null ? 0 : Counter.Parser.ParseFrom(counter.Bytes).Value;
 
     public EntitySender<T> Begin<T>(Action<Message> add)
-        where T : IEntity
+        where T : class, IEntityContract
     {
         Interlocked.Increment(ref unfinished);
         return new(context.Serializer, message =>
@@ -150,13 +150,15 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     }
 
     /// <summary>Returns the size of the changes.</summary>
-    public int WriteTo(ShardTransaction transaction)
+    public int WriteTo(ShardTransaction transaction, ITurnSource source)
     {
         lock (gate)
         {
             var erasure = DeletesEntity ? BeginErasure(transaction) : null;
-            bundles?.WriteTo(transaction, Entity);
+            bundles?.WriteTo(transaction, Entity, source.IsMessage);
             var single = bundles is null ? messages : null;
+            if (single is not null && transaction.Contains(MessageBundles.QueueKeyOf(Entity)))
+                throw new ShardStoreException(ShardStoreFailure.Unavailable, "The move of a bundle has failed.");
             if (single is not null || HasEffects)
                 Outbox.Append(context, transaction, Entity, single ?? [], effects?.Added ?? []);
             effects?.WriteTo(transaction, Set);

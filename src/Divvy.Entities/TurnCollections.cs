@@ -57,14 +57,16 @@ internal sealed class TurnCollections(EntityTurn turn) : IDisposable
     /// <param name="room">How many values it can still write.</param>
     public void WriteTo(ShardTransaction transaction, int room)
     {
-        var splitter = new PageSplitter(Math.Min(PageBytes, turn.Context.Store.MaxValueBytes / 4), room - ChangeCount);
-        foreach (var collection in open.Values.Where(one => one.IsChanged))
-        {
-            if (collection.IsOutdated(transaction))
-                throw new ShardStoreException(ShardStoreFailure.Unavailable, "An operator has changed a collection.");
-            splitter.Split(collection.Tree);
-            collection.WriteTo(transaction);
-        }
+        var changed = open.Values.Where(one => one.IsChanged).ToList();
+        if (changed.Exists(collection => collection.IsOutdated(transaction)))
+            throw new ShardStoreException(ShardStoreFailure.Unavailable, "An operator has changed a collection.");
+
+        // The pages that a value cannot hold get the room first.
+        var splitter = new PageSplitter(room - ChangeCount);
+        var maxValueBytes = turn.Context.Store.MaxValueBytes;
+        changed.ForEach(collection => splitter.Split(collection.Tree, maxValueBytes / 2));
+        changed.ForEach(collection => splitter.Split(collection.Tree, Math.Min(PageBytes, maxValueBytes / 4)));
+        changed.ForEach(collection => collection.WriteTo(transaction));
     }
 
     public void Dispose()

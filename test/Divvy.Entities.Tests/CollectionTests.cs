@@ -28,6 +28,7 @@ public sealed class CollectionTests(Postgres postgres) : IClassFixture<Postgres>
             await foreach (var (_, item) in shelf.Open<long, Older>("items"))
                 item.Count++;
         });
+        await world.ChangeAsync("a", shelf => shelf.Open<int, Older>("items").SetAsync(2, new() { Count = 11 }));
 
         (await world.AskAsync("a", shelf => shelf.Open<int, Newer>("items").Select(one => $"{one.Value.Count} {one.Value.Note}").ToListAsync().AsTask()))
             .ShouldBe(["4 kept", "11 too"]);
@@ -142,6 +143,22 @@ public sealed class CollectionTests(Postgres postgres) : IClassFixture<Postgres>
             await world.ChangeAsync("a", shelf => Task.WhenAll(Enumerable.Repeat(large, 4).Select(shelf.Lines.AddAsync)));
 
         (await world.AskAsync("a", shelf => shelf.Lines.Where(one => one.Value == large).CountAsync().AsTask())).ShouldBe(12);
+    }
+
+    [Theory]
+    [InlineData(150)]
+    [InlineData(180)]
+    public async Task ManyItemsInOneTurn_LeaveRoomForTheLargeOnesOfAnotherCollection(int count)
+    {
+        await using var world = await World.StartAsync(1);
+
+        await world.ChangeAsync("a", async shelf =>
+        {
+            await Task.WhenAll(Enumerable.Repeat(new string('x', 4000), count).Select(shelf.Lines.AddAsync));
+            await Task.WhenAll("abc".Select(key => shelf.Texts.SetAsync($"{key}", new(key, 90_000))));
+        });
+
+        (await world.AskAsync("a", async shelf => await shelf.Lines.ToListAsync())).Count.ShouldBe(count);
     }
 
     /// <summary>Its pages are more than one key may load, and the key needs escaping.</summary>

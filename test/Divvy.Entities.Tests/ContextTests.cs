@@ -67,10 +67,38 @@ public sealed class ContextTests
     }
 
     [Fact]
-    public async Task Context_AboveItsLimit_IsRejected()
+    public async Task InheritedContext_DoesNotChangeAKey_AndDoesNotOutliveItsTurn()
     {
         await using var world = await World.StartAsync(1);
+        var (ended, leaked) = (new TaskCompletionSource(), Task.CompletedTask);
+        var charge = world.ShelfCode.Add(async shelf =>
+        {
+            await shelf.Entities.Get<Shelf>("b").WithIdempotencyKey("once").NoteContextAsync();
+            leaked = Task.Run(async () =>
+            {
+                await ended.Task;
+                await shelf.Entities.Get<Shelf>("b").WithIdempotencyKey("later").NoteContextAsync();
+            });
+            return "";
+        });
 
+        foreach (var context in new[] { Ann, Ann with { User = "support" } })
+            await world.ClientFor("a").For(context).Get<Shelf>("a").WriteAsync(charge);
+        ended.SetResult();
+        await leaked;
+
+        (await world.Shelf("b").NotesAsync()).ShouldBe(["acme/ann", "/"]);
+    }
+
+    [Fact]
+    public async Task Context_ThatIsTooLargeOrWouldBeIgnored_IsRejected()
+    {
+        await using var world = await World.StartAsync(1);
+        var client = world.ClientFor("a").For(Ann);
+
+        Should.Throw<InvalidOperationException>(() => client.Get<Shelf>("a").ToEventStream()).Message.ShouldContain("no filter would check");
+        await Should.ThrowAsync<InvalidOperationException>(client.ListPageAsync<Shelf>());
+        await Should.ThrowAsync<InvalidOperationException>(client.ExistsAsync(client.Get<Shelf>("a")));
         Should.Throw<ArgumentException>(() => world.ClientFor("a").For(Ann.With("note", new('x', 1024)))).Message.ShouldContain("the limit is 1024");
     }
 
@@ -120,24 +148,24 @@ public sealed class ContextTests
         }
     }
 
-    public sealed class OwnTenant : IEntityFilter
+    public sealed class OwnTenant : ITurnFilter
     {
-        public Task InvokeAsync(EntityFilterContext turn, Func<Task> run) =>
+        public Task InvokeAsync(TurnFilterContext turn, Func<Task> run) =>
             turn.Key.StartsWith($"{turn.CallContext.Tenant}-", StringComparison.Ordinal) ? run() : throw new UnauthorizedAccessException();
     }
 
-    public sealed class Logging(ConcurrentQueue<string> log) : IEntityFilter
+    public sealed class Logging(ConcurrentQueue<string> log) : ITurnFilter
     {
-        public Task InvokeAsync(EntityFilterContext turn, Func<Task> run)
+        public Task InvokeAsync(TurnFilterContext turn, Func<Task> run)
         {
             log.Enqueue($"{turn.EntityClass.Name} {turn.Key} {turn.MethodName}({string.Join(", ", turn.Arguments)}) {(turn.IsCall ? "call" : "")}");
             return run();
         }
     }
 
-    public sealed class Misbehaving : IEntityFilter
+    public sealed class Misbehaving : ITurnFilter
     {
-        public async Task InvokeAsync(EntityFilterContext turn, Func<Task> run)
+        public async Task InvokeAsync(TurnFilterContext turn, Func<Task> run)
         {
             if (turn.Key != "skips")
                 await Task.WhenAny(run());

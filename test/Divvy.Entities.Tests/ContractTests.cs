@@ -11,7 +11,7 @@ namespace Divvy.Entities.Tests;
 public sealed class ContractTests(Postgres postgres) : IClassFixture<Postgres>
 {
     [EntityKey<Guid>]
-    public interface IBasket : IEntity<int>
+    public interface IBasket : IEntityContract<int>
     {
         [Throws<ArithmeticException>]
         int Add(int count);

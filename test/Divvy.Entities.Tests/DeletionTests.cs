@@ -137,6 +137,33 @@ public sealed class DeletionTests
         (await world.ExportAsync()).Where(one => one.Key.Name.Contains(nameof(Visit))).Select(one => one.Key.Key).Distinct().ShouldBe(["parked"]);
     }
 
+    /// <summary>After a rollback, the version with the expiry would otherwise take a used entity for idle.</summary>
+    [Fact]
+    public async Task MarkOfAnotherVersion_IsRemovedByARead()
+    {
+        await using var world = await World.StartAsync(1);
+        await world.WriteAsync("a", ValueNames.Of(nameof(Shelf), ValueNames.Idle), Turns.IdleMark.Of(1, long.MaxValue / 1_000_000));
+
+        await world.Shelf("a").NotesAsync();
+        await world.Shelf("a").NoteAsync("after the write in flight");
+
+        (await world.ValuesAsync("a", ValueNames.Idle, nameof(Shelf))).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Deletion_OfMoreReceiptsThanAStepLooksAt_ErasesThemAll()
+    {
+        await using var world = await World.StartAsync(1);
+        var answers = world.ShelfCode.Add(_ => Task.FromResult(Address));
+        foreach (var keys in Enumerable.Range(0, 1500).Chunk(250))
+            await Task.WhenAll(keys.Select(key => world.Shelf("a").WithIdempotencyKey($"{key}") is var shelf && key % 50 == 0 ? shelf.WriteAsync(answers) : shelf.NoteAsync("")));
+
+        await world.DoAsync("a", shelf => shelf.Delete());
+        await world.Cluster.WaitForEntitiesAsync();
+
+        (await world.SearchAsync(Address)).ShouldBeEmpty();
+    }
+
     private static Task FillAsync(Shelf shelf, string? fails)
     {
         shelf.Data.Notes.Add(Address);

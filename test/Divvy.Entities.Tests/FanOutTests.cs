@@ -1,5 +1,8 @@
+using Divvy.Client.Storage;
+using Divvy.Core.Keys;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.Records;
+using Divvy.TestKit;
 
 namespace Divvy.Entities.Tests;
 
@@ -63,6 +66,49 @@ public sealed class FanOutTests
         failure.Failure.ShouldBe(EntityFailure.TooLarge);
         failure.Message.ShouldContain(text);
         (await world.Shelf("b").NotesAsync()).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task ReceiverThatFails_HoldsUpNoOther()
+    {
+        await using var world = await World.StartAsync(1);
+        var fails = world.ShelfCode.Add(_ => throw new FormatException());
+
+        await world.DoAsync("a", shelf => Enumerable.Repeat("failing", 1000).ToList().ForEach(to => shelf.To(to).Write(fails)));
+        await world.DoAsync("a", shelf => shelf.To("b").Note(""));
+        await world.Cluster.WaitForEntitiesAsync();
+
+        (await world.Shelf("b").NotesAsync()).ShouldHaveSingleItem();
+    }
+
+    /// <summary>The shard is filled while the receiver holds up the outbox.</summary>
+    [Fact]
+    public async Task Bundles_InAFullShard_AreStillDelivered()
+    {
+        await using var world = await World.StartAsync(1, entities => entities.MaxOutbox = 4, more: services =>
+            services.AddShardStore(World.Space, store => store.MaxBytes = 1 << 20));
+        var receiver = Enumerable.Range(0, 100).Select(number => $"{number}").First(key => world.ShardsOf(key).Find(KeyHash.Of(key)) != world.ShardsOf("a").Find(KeyHash.Of("a")));
+        var release = new TaskCompletionSource<string>();
+        var waits = world.ShelfCode.Add(_ => release.Task);
+        await world.DoAsync("a", shelf =>
+        {
+            // The first move frees less than the second one needs.
+            shelf.To(receiver).Write(waits);
+            for (var number = 0; number < 150; number++)
+                shelf.To(receiver).Note(new('x', number < 89 ? 0 : 1000));
+        });
+        await Eventually.Until(async () => (await world.ValuesAsync("a", ValueNames.Outbox, nameof(Shelf))).Count > 0, "the first move");
+        var filled = 0;
+        await Should.ThrowAsync<ShardStoreException>(async () =>
+        {
+            while (true)
+                await world.WriteAsync("a", $"filler {filled++}", new(new byte[2000], 0));
+        });
+
+        release.SetResult("");
+        await world.AdvanceAsync(TimeSpan.FromSeconds(1), times: 3);
+
+        (await world.Shelf(receiver).NotesAsync()).Count.ShouldBe(150);
     }
 
     [Fact]

@@ -53,13 +53,15 @@ public sealed class GeneratorTests
     [InlineData("DIVVY002", "cannot be serialized", "public class A : Entity { public EntityList<int> M() => GetList<int>(\"a\"); }")]
     [InlineData("DIVVY003", "its own [EntityName]", "public class A : Entity { public void M() { } public void M(int x) { } }")]
     [InlineData("DIVVY003", "only by Async", "public class A : Entity { public void M() { } [EntityName(\"N\")] public Task MAsync() => null!; }")]
-    [InlineData("DIVVY009", "is not named like IB", "public interface IB : IEntity; public class A : Entity, IB { }")]
-    [InlineData("DIVVY009", "as a public method", "public interface IA : IEntity { void M(); } public class A : Entity, IA { void IA.M() { } }")]
-    [InlineData("DIVVY009", "another [EntityName]", "public interface IA : IEntity { void M(); } public class A : Entity, IA { [EntityName(\"N\")] public void M() { } }")]
-    [InlineData("DIVVY009", "other keys", "public interface IA : IEntity; [EntityKey<Guid>] public class A : Entity, IA { }")]
-    [InlineData("DIVVY009", "Entity<TState, Int32>", "public interface IA : IEntity<int>; public class A : Entity<int>, IA { }")]
-    [InlineData("DIVVY009", "is not a method", "public interface IA : IEntity { int Count { get; } }")]
-    [InlineData("DIVVY009", "only on the class", "public interface IA : IEntity { [Microsoft.AspNetCore.Authorization.Authorize] void M(); }")]
+    [InlineData("DIVVY009", "is not named like IB", "public interface IB : IEntityContract; public class A : Entity, IB { }")]
+    [InlineData("DIVVY009", "as a public method", "public interface IA : IEntityContract { void M(); } public class A : Entity, IA { void IA.M() { } }")]
+    [InlineData("DIVVY009", "another [EntityName]", "public interface IA : IEntityContract { void M(); } public class A : Entity, IA { [EntityName(\"N\")] public void M() { } }")]
+    [InlineData("DIVVY009", "other keys", "public interface IA : IEntityContract; [EntityKey<Guid>] public class A : Entity, IA { }")]
+    [InlineData("DIVVY009", "Entity<TState, Int32>", "public interface IA : IEntityContract<int>; public class A : Entity<int>, IA { }")]
+    [InlineData("DIVVY009", "is not a method", "public interface IA : IEntityContract { int Count { get; } }")]
+    [InlineData("DIVVY009", "only on the class", "public interface IA : IEntityContract { [Microsoft.AspNetCore.Authorization.Authorize] void M(); }")]
+    [InlineData("DIVVY009", "default value of 'n'", "public interface IA : IEntityContract { void M(int n = 1); } public class A : Entity, IA { public void M(int n) { } }")]
+    [InlineData("DIVVY009", "lacks ReadOnlyAttribute", "public interface IA : IEntityContract { [ReadOnly] void M(); } public abstract class B : Entity { public void M() { } } public class A : B, IA { }")]
     [InlineData("DIVVY010", "use Guid, long or int", "[EntityKey<double>] public class A : Entity { }")]
     [InlineData("DIVVY010", "is not a duration", "[ExpiresAfter(\"30 days\")] public class A : Entity { }")]
     public void Mistake_IsADiagnostic(string id, string text, string source) =>
@@ -184,9 +186,9 @@ public sealed class GeneratorTests
     [Fact]
     public void GenericBase_AndContractsThatShareABase_Compile() => Compile(
         """
-        public interface IBox<T> : IEntity { void Put(T item); }
+        public interface IBox<T> : IEntityContract { void Put(T item); }
         public interface IBooks : IBox<string> { [ReadOnly] int Count(); }
-        [EntityName("Books")] public interface ILibrarian : IEntity { void Close(); }
+        [EntityName("Books")] public interface ILibrarian : IEntityContract { void Close(); }
         public abstract class Box<T> : Entity<List<T>> { public void Put(T item) => State.Add(item); }
         public sealed class Books : Box<string>, IBooks, ILibrarian { public int Count() => State.Count; public void Close() => DeleteEntity(); }
         public static class Use

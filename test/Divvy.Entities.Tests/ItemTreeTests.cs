@@ -121,7 +121,7 @@ public sealed class ItemTreeTests
         public void Commit(ItemTree tree, int pageBytes, int room)
         {
             var before = tree.PageChanges;
-            new PageSplitter(pageBytes, room).Split(tree);
+            new PageSplitter(room).Split(tree, pageBytes);
             tree.Changes.Count().ShouldBeInRange(before, before + room);
             foreach (var (number, page) in tree.Changes)
             {

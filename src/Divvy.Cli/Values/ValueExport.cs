@@ -5,6 +5,7 @@ using Divvy.Cli.Files;
 using Divvy.Commands.Output;
 using Divvy.Commands.Processes;
 using Divvy.Coordination.Admin;
+using Divvy.Records;
 
 namespace Divvy.Cli.Values;
 
@@ -50,7 +51,7 @@ internal sealed class ValueExport(AdminCall call, TransferRun run, bool isConsis
     {
         var before = await run.RetryAsync(() => client.GetVersionAsync(cancel), cancel);
         await using var pause = isConsistent ? await ExportPause.BeginAsync(call, TimeProvider.System, cancel) : null;
-        await WritePagesAsync(writer, pause, cancel);
+        var hasCollections = await WritePagesAsync(writer, pause, cancel);
         if (pause is not null)
             await pause.RenewAsync(cancel);
         if (before.IsStranded)
@@ -60,13 +61,22 @@ internal sealed class ValueExport(AdminCall call, TransferRun run, bool isConsis
         }
         else if (pause is null && await FindDoubtAsync(before, cancel) is { } doubt)
         {
+            if (hasCollections)
+            {
+                throw new CommandException(
+                    ExitCode.Failed, $"{doubt}, so its collections might be damaged. Export with --consistent");
+            }
+
             await call.Console.Error.WriteLineAsync(
                 $"Warning: {doubt}, so it might not show one moment. Use --consistent for an exact copy.");
         }
     }
 
-    private async Task WritePagesAsync(TextWriter writer, ExportPause? pause, CancellationToken cancel)
+    /// <summary>Returns whether it has written a collection's page, which must be of the same moment as its root.
+    /// </summary>
+    private async Task<bool> WritePagesAsync(TextWriter writer, ExportPause? pause, CancellationToken cancel)
     {
+        var hasCollections = false;
         var isAscii = ValueLine.NeedsAscii(writer);
         string? from = null;
         using (run)
@@ -80,11 +90,14 @@ internal sealed class ValueExport(AdminCall call, TransferRun run, bool isConsis
                 }, cancel);
                 foreach (var value in page.Values)
                     writer.Write($"{ValueLine.Format(value, isAscii)}\n");
+                hasCollections |= page.Values.Any(value => Bookkeeping.IsPage(value.Name));
                 from = page.Next;
                 run.Advance(page.Values.Count, from is null ? 1 : ShareBefore(from));
             }
             while (from is not null);
         }
+
+        return hasCollections;
     }
 
     /// <summary>Null: no value has changed.</summary>

@@ -145,7 +145,8 @@ public sealed class ShardTransaction
     internal bool IsChanging(StateKey key) => values.IsChanging(key);
 
     /// <inheritdoc cref="ShardValues.ListAhead"/>
-    internal List<StateKey> ListAhead(StateKey prefix) => values.ListAhead(prefix, nowMs);
+    internal List<StateKey> ListAhead(StateKey prefix, string? first = null, int count = int.MaxValue) =>
+        values.ListAhead(prefix, nowMs, first, count);
 
     private void Check(StateKey key)
     {

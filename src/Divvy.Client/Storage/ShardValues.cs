@@ -76,11 +76,16 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     public bool IsChanging(StateKey key) => batches.Exists(batch => batch.Changes.ContainsKey(key));
 
     /// <summary>The values of a key whose names have a prefix, and that are stored or being changed.</summary>
-    public List<StateKey> ListAhead(StateKey prefix, long nowMs)
+    /// <param name="prefix">The key and the prefix.</param>
+    /// <param name="nowMs">The time by which values expire.</param>
+    /// <param name="first">The name of the first stored value to include. Default: the prefix.</param>
+    /// <param name="count">How many stored values to include at most.</param>
+    public List<StateKey> ListAhead(StateKey prefix, long nowMs, string? first = null, int count = int.MaxValue)
     {
         var changing = batches.SelectMany(batch => batch.Changes.Keys)
             .Where(one => one.Key == prefix.Key && one.Name.StartsWith(prefix.Name, StringComparison.Ordinal));
-        return [.. From(prefix, prefix.Name, nowMs).Select(one => one.Key).Union(changing)];
+        var stored = From(prefix with { Name = first ?? prefix.Name }, prefix.Name, nowMs).Take(count);
+        return [.. stored.Select(one => one.Key).Union(changing)];
     }
 
     /// <summary>The application's values of a key, or of all for null, in order.</summary>

@@ -17,6 +17,8 @@ internal struct SpaceUse
     private bool creates;
     private bool deletes;
     private bool deletesApplicationValue;
+    private bool continuesCleanup;
+    private bool addsBundle;
 
     /// <summary>The size of the changes, which counts towards the size of a batch.</summary>
     public long Bytes { get; private set; }
@@ -33,7 +35,7 @@ internal struct SpaceUse
             if (Growth < 0 || (Growth == 0 && !setsApplicationValue))
                 return SpaceDemand.FreesSpace;
             // A timer that ends by sending a message also deletes a value, but must not use up the reserve.
-            var cleansUp = deletesApplicationValue || (deletes && !creates);
+            var cleansUp = deletesApplicationValue || (deletes && !creates) || (continuesCleanup && !addsBundle);
             var fitsReserve = applicationGrowth <= 0 && Growth <= MaxReserveBytes;
             return cleansUp && fitsReserve ? SpaceDemand.UsesReserve : SpaceDemand.NeedsRoom;
         }
@@ -51,6 +53,8 @@ internal struct SpaceUse
         Growth += growth;
         if (isApplicationValue)
             applicationGrowth += growth;
+        if (!isApplicationValue)
+            NoteCleanup(key.Name, before, after);
         if (after is not null)
         {
             sets = true;
@@ -70,5 +74,14 @@ internal struct SpaceUse
     {
         var reserve = Demand == SpaceDemand.UsesReserve ? limit / ReserveDivisor : 0;
         return Growth > 0 && usedBytes + Growth - reserve > limit;
+    }
+
+    /// <summary>A step of a deletion, or a move of bundled messages towards their delivery, frees space only later.
+    /// </summary>
+    private void NoteCleanup(string name, StoredValue? before, StoredValue? after)
+    {
+        continuesCleanup |= name.EndsWith("/erase:", StringComparison.Ordinal)
+            || name.EndsWith("/bundle:", StringComparison.Ordinal);
+        addsBundle |= before is null && after is not null && name.Contains("/bundle:", StringComparison.Ordinal);
     }
 }

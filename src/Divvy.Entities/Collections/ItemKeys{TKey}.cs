@@ -45,8 +45,9 @@ internal sealed class ItemKeys<[DynamicallyAccessedMembers(DynamicallyAccessedMe
             ItemKeys.Write(output, key);
         }
 
-        return output.WrittenCount <= MaxBytes ? ByteString.CopyFrom(output.WrittenSpan) : throw new ShardStoreException(
-            ShardStoreFailure.TooLarge, $"The key of an item has {output.WrittenCount} bytes; the limit is {MaxBytes}.");
+        var bytes = output.WrittenSpan;
+        return bytes.Length <= MaxBytes ? ByteString.CopyFrom(bytes) : throw new ShardStoreException(
+            ShardStoreFailure.TooLarge, $"The key of an item has {bytes.Length} bytes; the limit is {MaxBytes}.");
     }
 
     public TKey FromBytes(ByteString bytes)

@@ -6,15 +6,18 @@ namespace Divvy.Entities.Collections;
 /// <summary>Cuts the pages that a turn has made too large, as far as its transaction has room. What is left is cut by
 /// the next turn that changes it, so whether a turn fits does not depend on how full its pages were. Not thread-safe.
 /// </summary>
-/// <param name="pageBytes">The size above which a page is cut.</param>
 /// <param name="room">How many more values the transaction can write.</param>
-internal sealed class PageSplitter(int pageBytes, int room)
+internal sealed class PageSplitter(int room)
 {
     /// <summary>About what an entry needs besides its key and value.</summary>
     private const int EntryOverhead = 4;
 
-    public void Split(ItemTree tree)
+    private int pageBytes;
+
+    /// <summary>Cuts the changed pages that are larger than a size.</summary>
+    public void Split(ItemTree tree, int maxBytes)
     {
+        pageBytes = maxBytes;
         SplitChildren(tree, tree.Top);
         while (tree.Top.IsChanged && Cut(tree.Top, maxPieces: room) is { Count: > 1 } pieces)
         {
@@ -81,7 +84,7 @@ internal sealed class PageSplitter(int pageBytes, int room)
         if (total <= pageBytes || maxPieces < 2)
             return null;
         var even = total / ((total + pageBytes - 1) / pageBytes);
-        var target = Math.Max(node.IsAppended ? pageBytes : even, total / maxPieces);
+        var preferred = node.IsAppended ? pageBytes : even;
 
         // With one child each, the tree would grow for ever.
         var leastEntries = node.IsLeaf ? 1 : 2;
@@ -91,11 +94,13 @@ internal sealed class PageSplitter(int pageBytes, int room)
         for (var index = 0; index < count; index++)
         {
             var entry = SizeOfEntry(node, index);
+            var target = Math.Max(preferred, total / (maxPieces - pieces.Count));
             var isFull = size >= target || size + entry > Math.Max(pageBytes, target);
             if (isFull && index - start >= leastEntries && pieces.Count < maxPieces - 1)
             {
                 pieces.Add(Slice(node, start, index));
                 start = index;
+                total -= size;
                 size = 0;
             }
 

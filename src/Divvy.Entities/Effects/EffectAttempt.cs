@@ -102,6 +102,7 @@ internal sealed class EffectAttempt
             Volatile.Write(ref thrown, failure);
         }
 
+        run.Leave();
         await Resident.DisposeAsync(scope, context.Log).ConfigureAwait(false);
     }
 

@@ -9,7 +9,7 @@ public static class EntityEvents
 {
     public static async IAsyncEnumerable<EntityEvent<TEvent>> ReadAsync<T, TEvent>(
         EntityRef<T> entity, long? after, [EnumeratorCancellation] CancellationToken cancellationToken)
-        where T : IEntity
+        where T : class, IEntityContract
     {
         ArgumentOutOfRangeException.ThrowIfNegative(after ?? 0, nameof(after));
         await foreach (var page in FeedOf(entity).ReadAsync(after, cancellationToken).ConfigureAwait(false))
@@ -23,9 +23,13 @@ public static class EntityEvents
     }
 
     public static IResult ToStream<T>(EntityRef<T> entity)
-        where T : IEntity => new EventStreamResult(
+        where T : class, IEntityContract => new EventStreamResult(
             FeedOf(entity).ReadAsync, entity.Transport.Serializer, entity.Transport.Time);
 
     private static EventFeed FeedOf<T>(EntityRef<T> entity)
-        where T : IEntity => new(entity.Transport, EntityType.Of<T>().Name, entity.Key);
+        where T : class, IEntityContract
+    {
+        EntityCallContext.RejectOutsideOfTurn(entity.Context, "Subscribing to events");
+        return new(entity.Transport, EntityType.Of<T>().Name, entity.Key);
+    }
 }

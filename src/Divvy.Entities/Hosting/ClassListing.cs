@@ -5,8 +5,8 @@ using Divvy.Entities.Protocol;
 
 namespace Divvy.Entities.Hosting;
 
-/// <summary>Lists the keys of a class in one shard, page by page, in the order of their hashes. It reads no value unless
-/// the engine has no other way. Thread-safe.</summary>
+/// <summary>Lists the keys of a class in one shard, page by page, in the order of their hashes. It reads no value
+/// unless the engine has no other way. Thread-safe.</summary>
 internal sealed class ClassListing(OpenShard shard)
 {
     public const int MaxPageSize = 1000;

@@ -30,15 +30,18 @@ internal sealed partial class EntityReply : IProtocolMessage
     /// <summary>Reads the reply of a receipt.</summary>
     public static EntityReply Recall(EntityReply stored) => !stored.IsErased ? stored : new(stored)
     {
+        Outcome = stored.IsDone ? Outcome.IsUnknown : stored.Outcome,
+        MayHaveRun = stored.MayHaveEffect,
         Error = "This is a repeated call, and its outcome was removed when the entity was deleted.",
     };
 
-    /// <summary>What a receipt keeps of the reply after its entity is deleted; null: all of it.</summary>
+    /// <summary>What a receipt keeps of the reply after its entity is deleted; null: all of it. It takes no more
+    /// space than the shortest JSON result, so it fits where the reply did.</summary>
     public EntityReply? WithoutData()
     {
         if (HasDeleted || IsErased || (IsDone && !HasResult))
             return null;
-        return new() { Outcome = IsDone ? Outcome.IsUnknown : Outcome, MayHaveRun = MayHaveEffect, IsErased = true };
+        return new() { Outcome = Outcome, MayHaveRun = MayHaveRun, IsErased = true };
     }
 
     public static EntityReply Of(ShardStoreException failure) => Failed(

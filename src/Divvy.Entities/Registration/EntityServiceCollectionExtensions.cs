@@ -77,13 +77,13 @@ public static class EntityServiceCollectionExtensions
             space, new EntityJob(address, recurrence.Schedule, serializer => EntitySender<T>.Capture(serializer, run)));
     }
 
-    /// <summary>Runs a filter around every turn of a namespace's entities. The first one that is added is the outermost.
-    /// It is a scoped service, unless you have registered it otherwise.</summary>
+    /// <summary>Runs a filter around every turn of a namespace's entities. The first one that is added is the
+    /// outermost. It is a scoped service, unless you have registered it otherwise.</summary>
     /// <param name="services">The application's services.</param>
     /// <param name="space">The namespace. Default: the only one that the application hosts.</param>
     public static IServiceCollection AddEntityFilter<[DynamicallyAccessedMembers(Constructors)] T>(
         this IServiceCollection services, string? space = null)
-        where T : class, IEntityFilter
+        where T : class, ITurnFilter
     {
         services.TryAddScoped<T>();
         return services.AddKeyedSingleton(NamespaceOf(services, space), new FilterRegistration(typeof(T)));

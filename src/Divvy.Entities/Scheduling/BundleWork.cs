@@ -8,12 +8,15 @@ namespace Divvy.Entities.Scheduling;
 internal sealed class BundleWork(EntityContext context, OpenShard shard, Address sender)
 {
     /// <summary>Enough to keep the deliveries of a shard busy, and little of the shard's space.</summary>
-    private const int MaxInOutbox = 512;
+    private const int MaxReady = 512;
 
-    /// <summary>Messages and emptied bundles in one transaction.</summary>
-    private const int MaxChanges = 90;
+    /// <summary>About what one delivery takes. More messages for one receiver keep nothing busy.</summary>
+    private const int MaxReadyForOne = 64;
 
-    private const int MaxBytes = 512 * 1024;
+    private static readonly StepSize usual = new(Changes: 90, Bytes: 512 * 1024);
+
+    /// <summary>Fits into the reserve of a full store (<see cref="SpaceUse.MaxReserveBytes"/>).</summary>
+    private static readonly StepSize small = new(Changes: 6, Bytes: 4 * 1024);
 
     /// <summary>Moves some messages. False: the outbox has no room.</summary>
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
@@ -21,27 +24,56 @@ internal sealed class BundleWork(EntityContext context, OpenShard shard, Address
     {
         if (!HasRoom())
             return false;
-        var before = MessageBundles.ReadQueue(storedQueue);
-        var after = before.Clone();
-        var messages = Take(after);
-        if (shard.Write(sender.Key, transaction => Move(transaction, messages, before, after)) is { } batch)
-            await shard.ConfirmAsync(batch, sender.Key, default).ConfigureAwait(false);
+        try
+        {
+            await MoveAsync(MessageBundles.ReadQueue(storedQueue), usual).ConfigureAwait(false);
+        }
+        catch (ShardStoreException failure) when (failure.Failure == ShardStoreFailure.Full)
+        {
+            await MoveAsync(MessageBundles.ReadQueue(storedQueue), small).ConfigureAwait(false);
+        }
+
         return true;
     }
 
+    private async Task MoveAsync(BundleQueue before, StepSize size)
+    {
+        var after = before.Clone();
+        var messages = Take(after, size);
+        if (shard.Write(sender.Key, transaction => Move(transaction, messages, before, after)) is { } batch)
+            await shard.ConfirmAsync(batch, sender.Key, default).ConfigureAwait(false);
+    }
+
+    /// <summary>Messages that wait for a retry count only towards the outbox's own limit, so that their receivers do
+    /// not hold up the others.</summary>
     private bool HasRoom()
     {
         var outbox = new StateKey(sender.Key, ValueNames.Of(sender.Type, ValueNames.Outbox));
+        var (all, ready, nowMs) = (0, 0, context.NowMs);
+        var (receiver, placesLeft) = ((string?)null, 0);
         using var view = shard.View();
-        return !view.From(outbox, outbox.Name).Skip(Math.Min(MaxInOutbox, context.Options.MaxOutbox / 2)).Any();
+        foreach (var (key, value) in view.From(outbox, outbox.Name))
+        {
+            if (receiver is null || !key.Name.StartsWith(receiver, StringComparison.Ordinal))
+            {
+                receiver = key.Name[..key.Name.LastIndexOf('/')];
+                placesLeft = value.ExpiresMs > Bookkeeping.ExpiryOf(nowMs) ? 0 : MaxReadyForOne;
+            }
+
+            ready += placesLeft-- > 0 ? 1 : 0;
+            if (++all > context.Options.MaxOutbox * 3L / 4 || ready > MaxReady)
+                return false;
+        }
+
+        return true;
     }
 
     /// <summary>Reads the oldest messages, and moves the start of the queue behind them.</summary>
-    private List<Envelope> Take(BundleQueue queue)
+    private List<Envelope> Take(BundleQueue queue, StepSize size)
     {
         List<Envelope> messages = [];
         var (changes, bytes) = (0, 0);
-        for (; queue.First < queue.Next && changes < MaxChanges; changes++)
+        for (; queue.First < queue.Next && changes < size.Changes; changes++)
         {
             // An operator can have deleted it.
             var stored = shard.Read(MessageBundles.KeyOf(sender, queue.First));
@@ -49,7 +81,7 @@ internal sealed class BundleWork(EntityContext context, OpenShard shard, Address
             for (; queue.Taken < envelopes.Count; queue.Taken++)
             {
                 bytes += envelopes[queue.Taken].Length;
-                if (changes++ == MaxChanges || (bytes > MaxBytes && messages.Count > 0))
+                if (changes++ == size.Changes || (bytes > size.Bytes && messages.Count > 0))
                     return messages;
                 messages.Add(Envelope.Parser.ParseFrom(envelopes[queue.Taken]));
             }
@@ -70,9 +102,18 @@ internal sealed class BundleWork(EntityContext context, OpenShard shard, Address
             return;
         Outbox.Append(context, transaction, sender, messages, []);
         for (; queue.First < after.First; queue.First++)
-            transaction.Remove(MessageBundles.KeyOf(sender, queue.First));
+        {
+            var emptied = MessageBundles.KeyOf(sender, queue.First);
+            queue.Bytes -= SpaceUse.RoomOf(emptied, transaction.Find(emptied));
+            transaction.Remove(emptied);
+        }
+
         queue.Taken = after.Taken;
         queue.Count -= messages.Count;
         MessageBundles.WriteQueue(transaction, sender, queue);
     }
+
+    /// <param name="Changes">Messages and emptied bundles in one transaction.</param>
+    /// <param name="Bytes">The size of the messages, unless there is only one.</param>
+    private readonly record struct StepSize(int Changes, int Bytes);
 }

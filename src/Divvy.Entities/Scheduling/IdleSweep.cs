@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Divvy.Entities.Scheduling;
 
-/// <summary>Finds the entities of one shard that have been idle for too long, and deletes them at a pace that leaves the
-/// processors and the store to calls (E20 in docs/design/entities.md). Thread-safe.</summary>
+/// <summary>Finds the entities of one shard that have been idle for too long, and deletes them at a pace that leaves
+/// the processors and the store to calls (E20 in docs/design/entities.md). Thread-safe.</summary>
 internal sealed partial class IdleSweep(EntityContext context, OpenShard shard, TurnRunner turns)
 {
     private const long EveryMs = 10_000;

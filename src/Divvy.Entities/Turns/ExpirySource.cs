@@ -7,6 +7,13 @@ namespace Divvy.Entities.Turns;
 /// <summary>Deletes an entity if it is still idle by the rule of this version. It runs no method.</summary>
 internal sealed class ExpirySource : ITurnSource
 {
+    /// <summary>When to look again at an entity whose class this version lacks.</summary>
+    private const long UnhostedCheckMs = 24 * 60 * 60 * 1000;
+
+    /// <summary>Values whose handlers, or whose retry by an operator, would need the state.</summary>
+    private static readonly string[] workKinds =
+        [ValueNames.Effect, ValueNames.Parked, ValueNames.Outbox, ValueNames.Bundle];
+
     public Invocation Invocation { get; } = new();
 
     public TurnIdentity Identity => new(ValueNames.Idle, "");
@@ -16,14 +23,16 @@ internal sealed class ExpirySource : ITurnSource
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
         var key = turn.KeyOf(ValueNames.Idle);
-        if (view.Ahead(key) is not { } mark || turn.Hosted is not { Type.Traits.IdleMs: var idleMs })
+        if (view.Ahead(key) is not { } mark)
             return new();
         var (usedUntilMs, nowMs) = (TurnChanges.CountOf(mark), turn.Context.NowMs);
-        if (idleMs == 0)
+        if (turn.Hosted?.Type.Traits.IdleMs is not { } idleMs)
+            turn.Changes.Set(key.Name, IdleMark.Of(usedUntilMs, nowMs + UnhostedCheckMs));
+        else if (idleMs == 0)
             turn.Changes.Set(key.Name, null);
         else if (nowMs < usedUntilMs + idleMs)
             turn.Changes.Set(key.Name, IdleMark.Of(usedUntilMs, usedUntilMs + idleMs));
-        else if (Has(ValueNames.Effect, turn, view) || Has(ValueNames.Parked, turn, view))
+        else if (HasWork(turn, view))
             turn.Changes.Set(key.Name, IdleMark.Of(usedUntilMs, nowMs + IdleMark.StepOf(idleMs)));
         else
             turn.Changes.DeletesEntity = true;
@@ -34,6 +43,14 @@ internal sealed class ExpirySource : ITurnSource
     {
     }
 
-    private static bool Has(string kind, EntityTurn turn, scoped in ShardView view) =>
-        view.ListAhead(turn.KeyOf(kind)).Count > 0;
+    private static bool HasWork(EntityTurn turn, scoped in ShardView view)
+    {
+        foreach (var kind in workKinds)
+        {
+            if (view.ListAhead(turn.KeyOf(kind)).Count > 0)
+                return true;
+        }
+
+        return false;
+    }
 }

@@ -5,7 +5,7 @@ namespace Divvy.Entities.Turns;
 /// <summary>Runs a method inside the filters, and after the activation of its object.</summary>
 internal sealed class FilteredCall(EntityTurn turn, Entity entity)
 {
-    private readonly EntityFilterContext context = new(turn);
+    private readonly TurnFilterContext context = new(turn);
     private Exception? ofMethod;
 
     /// <summary>Whether a turn needs more than its method.</summary>
@@ -25,7 +25,7 @@ internal sealed class FilteredCall(EntityTurn turn, Entity entity)
             return;
         }
 
-        var filter = (IEntityFilter)turn.Services.GetRequiredService(turn.Context.Filters[index]);
+        var filter = (ITurnFilter)turn.Services.GetRequiredService(turn.Context.Filters[index]);
         Task? inner = null;
         await filter.InvokeAsync(context, () => inner = inner is null ? RunFromAsync(index + 1) : throw Misused(filter))
             .ConfigureAwait(false);
@@ -47,6 +47,6 @@ internal sealed class FilteredCall(EntityTurn turn, Entity entity)
         }
     }
 
-    private static InvalidOperationException Misused(IEntityFilter filter) =>
+    private static InvalidOperationException Misused(ITurnFilter filter) =>
         new($"The filter {filter.GetType().Name} must run the turn exactly once, or throw.");
 }

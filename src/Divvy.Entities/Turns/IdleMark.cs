@@ -17,9 +17,16 @@ internal static class IdleMark
     public static StoredValue Of(long usedUntilMs, long checkMs) =>
         new(new Counter { Value = usedUntilMs }.ToByteArray(), Bookkeeping.IdleBaseMs + checkMs);
 
-    /// <summary>Adds the mark to the transaction of a turn, if it is missing or behind.</summary>
+    /// <summary>Whether the entity has a mark although this version of its class does not expire.</summary>
+    public static bool IsForeign(EntityTurn turn, scoped in ShardView view) =>
+        turn.Hosted?.Type.Traits.IdleMs == 0 && view.Ahead(turn.KeyOf(ValueNames.Idle)) is not null;
+
+    /// <summary>Adds the mark to the transaction of a turn if it is missing or behind, and removes a foreign one.
+    /// </summary>
     public static void Keep(EntityTurn turn, ShardTransaction transaction)
     {
+        if (turn.HasForeignIdleMark)
+            transaction.Remove(turn.KeyOf(ValueNames.Idle));
         if (IdleMsOf(turn) is not (> 0 and var idleMs))
             return;
         var key = turn.KeyOf(ValueNames.Idle);
@@ -34,14 +41,14 @@ internal static class IdleMark
     /// <summary>Does the same for a turn without a transaction. Its reply does not wait for that.</summary>
     public static void Touch(EntityTurn turn)
     {
-        if (IdleMsOf(turn) == 0)
+        if (IdleMsOf(turn) == 0 && !turn.HasForeignIdleMark)
             return;
         try
         {
             using (var view = turn.Shard.View())
             {
                 var hasState = view.Ahead(new(turn.Key, turn.Type)) is not null;
-                if (!IsBehind(turn, view.Ahead(turn.KeyOf(ValueNames.Idle)), hasState))
+                if (!turn.HasForeignIdleMark && !IsBehind(turn, view.Ahead(turn.KeyOf(ValueNames.Idle)), hasState))
                     return;
             }
 

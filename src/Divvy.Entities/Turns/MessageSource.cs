@@ -25,6 +25,8 @@ internal sealed class MessageSource(Delivery delivery, int index) : ITurnSource
 
     public TurnIdentity Identity => new(sender, message.Position);
 
+    public bool IsMessage => true;
+
     public string? Trace => message.Trace is "" ? null : message.Trace;
 
     /// <summary>It has failed its last attempt, and is parked or handed to its sender's handler.</summary>

@@ -15,6 +15,8 @@ internal sealed class OutcomeSource(string rest) : ITurnSource
 
     public TurnIdentity Identity => new($"{ValueNames.Effect}:{EffectNames.LaneOf(rest)}", message.Position);
 
+    public bool IsMessage => true;
+
     public string? Trace => message.Trace is "" ? null : message.Trace;
 
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)

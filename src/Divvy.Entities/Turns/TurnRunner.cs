@@ -72,13 +72,15 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
                 await shard.ConfirmAsync(backlog, turn.Key, cancellationToken).ConfigureAwait(false);
             }
 
-            while (IsBeingErased(turn, activation))
+            StoredValue? stored;
+            EntityReply? known;
+            while (!TryBegin(turn, activation, out stored, out known))
             {
                 var entity = new Address { Type = turn.Type, Key = turn.Key };
                 await Erasure.StepAsync(context, shard, entity, cancellationToken).ConfigureAwait(false);
             }
 
-            if (Begin(turn, activation, out var stored) is { } known)
+            if (known is not null)
                 return Commit(turn, activation, stored, known);
             if (MethodRun.Reject(turn) is not { } reply)
             {
@@ -106,20 +108,23 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
             activation.Retire();
     }
 
-    /// <summary>A deletion retires the entity's object, so one that has a current object needs no look.</summary>
-    private bool IsBeingErased(EntityTurn turn, Activation activation)
-    {
-        if (activation.Resident is not null && !HasFailed(activation.Pending))
-            return false;
-        using var view = shard.View();
-        return view.Ahead(Erasure.KeyOf(turn.Type, turn.Key)) is not null;
-    }
-
-    private EntityReply? Begin(EntityTurn turn, Activation activation, out StoredValue? stored)
+    /// <summary>False: a deletion of the entity is incomplete.</summary>
+    /// <param name="turn">The turn.</param>
+    /// <param name="activation">Its entity.</param>
+    /// <param name="stored">The state that it starts from.</param>
+    /// <param name="known">Its reply, if no method needs to run.</param>
+    private bool TryBegin(EntityTurn turn, Activation activation, out StoredValue? stored, out EntityReply? known)
     {
         using var view = shard.View();
         stored = view.Ahead(new(turn.Key, turn.Type));
-        var known = turn.Source.Begin(turn, view);
+        known = null;
+
+        // A deletion retires the object, so the turns of a current one need not look.
+        var isNew = activation.Resident is null || HasFailed(activation.Pending);
+        if (isNew && view.Ahead(Erasure.KeyOf(turn.Type, turn.Key)) is not null)
+            return false;
+        turn.HasForeignIdleMark = isNew && IdleMark.IsForeign(turn, view);
+        known = turn.Source.Begin(turn, view);
         if (known is null)
         {
             if (!turn.IsReadOnly)
@@ -139,7 +144,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
             turn.Dependency = activation.Pending;
         }
 
-        return known;
+        return true;
     }
 
     private EntityReply Finish(EntityTurn turn, Activation activation, StoredValue? stored, EntityReply reply)
@@ -192,7 +197,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
                     ShardStoreFailure.Unavailable, "An earlier write failed, or an operator changed the state.");
             }
 
-            activation.PendingBytes += changes.WriteTo(transaction);
+            activation.PendingBytes += changes.WriteTo(transaction, turn.Source);
             if (!changes.DeletesEntity)
                 IdleMark.Keep(turn, transaction);
         });
@@ -235,7 +240,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
     {
         // Two full outboxes would wait for each other. So a message has more room, and beyond that it fails.
         var outbox = turn.KeyOf(kind);
-        var isMessage = turn.Source is MessageSource or OutcomeSource;
+        var isMessage = turn.Source.IsMessage;
         var most = (int)Math.Min(int.MaxValue, (isMessage ? 2L : 1) * context.Options.MaxOutbox);
         using var view = shard.View();
         if (view.From(outbox, outbox.Name).Skip(most - 1).Any())

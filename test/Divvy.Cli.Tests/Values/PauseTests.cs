@@ -85,6 +85,30 @@ public sealed class PauseTests
     }
 
     [Fact]
+    public async Task Export_OfACollectionThatChanges_FailsUnlessItIsConsistent()
+    {
+        await using var source = await StartAsync();
+        var purse = EntitiesOf(await source.AddInstanceAsync("a")).Get<Purse>("0");
+        await purse.RecordAsync(500);
+        source.Intercept = async (http, next) =>
+        {
+            await purse.RecordAsync(50);
+            await next(http);
+        };
+
+        (await source.RunAsync(["values", "export", source.Folder.File("moving.jsonl")], ExitCode.Failed)).ShouldContain("Export with --consistent");
+        File.Exists(source.Folder.File("moving.jsonl")).ShouldBeFalse();
+
+        source.Intercept = (http, next) => next(http);
+        await source.RunAsync(["values", "export", source.Folder.File("still.jsonl"), "--consistent"]);
+        var lines = await purse.RecordAsync(0);
+        await using var target = await StartAsync();
+        var copy = EntitiesOf(await target.AddInstanceAsync("a")).Get<Purse>("0");
+        await target.ImportAsync(await File.ReadAllLinesAsync(source.Folder.File("still.jsonl")));
+        (await copy.RecordAsync(0)).ShouldBe(lines);
+    }
+
+    [Fact]
     public async Task Export_OfValuesThatDoNotChange_DoesNotWarn()
     {
         await using var cluster = await ValueCluster.StartAsync("--shards 4", "a");
@@ -131,6 +155,14 @@ public sealed class Purse : Entity<int>
     }
 
     public void Take(int amount) => State += amount;
+
+    /// <summary>Adds lines, and returns how many it can read.</summary>
+    public async Task<int> Record(int count)
+    {
+        var lines = GetList<string>("lines");
+        await Task.WhenAll(Enumerable.Repeat("a line", count).Select(lines.AddAsync));
+        return (await lines.ToListAsync()).Count;
+    }
 
     [ReadOnly]
     public int Count() => State;

@@ -1,11 +1,11 @@
 namespace Divvy.Entities;
 
-/// <summary>The turn that an <see cref="IEntityFilter"/> runs around.</summary>
-public sealed class EntityFilterContext
+/// <summary>The turn that an <see cref="ITurnFilter"/> runs around.</summary>
+public sealed class TurnFilterContext
 {
     private readonly EntityTurn turn;
 
-    internal EntityFilterContext(EntityTurn turn) => this.turn = turn;
+    internal TurnFilterContext(EntityTurn turn) => this.turn = turn;
 
     /// <summary>The entity's class.</summary>
     public Type EntityClass => turn.Hosted!.Class;

@@ -1,0 +1,182 @@
+#!/usr/bin/env python3
+"""Collections, fan-out, deletion and expiry in an application that is built from packages, on three nodes.
+
+usage: bench/collections/run.py build [FEED]                builds it, by default from this checkout
+       bench/collections/run.py items ENGINE [ROUNDS]       changes one item of collections of several sizes
+       bench/collections/run.py samples [PLAYERS [LINES]]   fills the leaderboard and the chat room of samples/Entities
+       bench/collections/run.py fanout ENGINE [MESSAGES]    one turn sends them all; then again while nodes are killed
+       bench/collections/run.py erase                       deletes a customer, and searches the database and an export
+       bench/collections/run.py expire [ENTITIES]           calls while that many entities expire
+       bench/collections/run.py upgrade FEED                upgrades both services of samples/Notebooks under load
+
+ENGINE is embedded or postgres; the other commands but the last use PostgreSQL, and need its programs. `erase` needs the
+command in DIVVY. Exits with 1 if something is lost, stays or happens twice. LOG names a directory for the logs.
+"""
+import base64, contextlib, os, pathlib, statistics, subprocess, sys, tempfile, time
+from concurrent.futures import ThreadPoolExecutor
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.dont_write_bytecode = True
+sys.path += [str(HERE.parent / "platform"), str(HERE.parent / "effects")]
+os.environ.setdefault("APP", f"{tempfile.gettempdir()}/divvy-collections/app")
+from cluster import Cluster, ask, build_app, call, now, until
+from outside import Postgres
+from upgrade import upgrade
+
+
+@contextlib.contextmanager
+def running(engine, *flags):
+    """Yields the cluster, and its database if it has one."""
+    with contextlib.ExitStack() as stack:
+        postgres = stack.enter_context(Postgres()) if engine == "postgres" else None
+        cluster = stack.enter_context(Cluster())
+        for node in cluster.nodes:
+            node.flags += flags
+            if postgres:
+                node.flags += [f"--Divvy:Store:ConnectionString={postgres.connection}", "--Divvy:Node:Diskless=false", "--Divvy:Store:Loading=OnDemand"]
+        cluster.start_all()
+        yield cluster, postgres
+
+
+def owner_of(cluster, key):
+    pid = call(cluster.nodes[0].port, "POST", f"/owner/{key}")
+    return next(node for node in cluster.nodes if str(node.process.pid) == pid)
+
+
+def number(postgres, sql):
+    return int(postgres.ask(sql)[0][0] or 0)
+
+
+def items(engine, rounds=11):
+    """Each collection is called at its owner. The sizes take turns, so a slow minute affects them alike."""
+    counts = [10, 10_000] + [1_000_000] * (engine == "postgres")
+    with running(engine, "--Divvy:Store:CacheBytes=16777216") as (cluster, postgres):
+        heaps = lambda: max(call(node.port, "GET", "/heap") for node in cluster.nodes) >> 20
+        change = lambda count, seconds: call(owner_of(cluster, count).port, "POST", f"/catalogs/{count}/change?seconds={seconds}")
+        for count in counts:
+            assert call(cluster.nodes[0].port, "POST", f"/catalogs/{count}/fill") is not None
+            change(count, 12)
+            print(f"{count} items: the largest heap has {heaps()} MiB")
+        medians = [[change(count, 1)["median"] for count in counts] for _ in range(rounds)]
+        for index, count in enumerate(counts):
+            written = ""
+            if postgres:
+                position = lambda: number(postgres, "SELECT pg_current_wal_insert_lsn() - '0/0'")
+                before, calls = position(), change(count, 2)["calls"]
+                written = f"; {(position() - before) // calls} bytes of WAL each"
+            print(f"{count} items: a change takes {statistics.median(row[index] for row in medians):.2f} ms,"
+                  f" {statistics.median(row[index] / row[0] for row in medians):.2f} x that of {counts[0]}{written}")
+        return True
+
+
+def samples(players=100_000, lines=1_000_000):
+    with running("postgres") as (cluster, _):
+        def timed(key, method, path):
+            port, began = owner_of(cluster, key).port, now()
+            return call(port, method, path, timeout=900), now() - began
+        _, filled = timed("board", "POST", f"/board?players={players}")
+        reads = [timed("board", "GET", "/board") for _ in range(21)]
+        print(f"{players} players in {filled:.0f} s; the top ten in {1000 * statistics.median(read[1] for read in reads):.1f} ms")
+        is_right = [score["points"] for score in reads[0][0]] == list(range(players - 1, players - 11, -1))
+        _, filled = timed("room", "POST", f"/room?lines={lines}")
+        reads = [timed("room", "GET", f"/room?before={before}") for before in range(lines, 0, -lines // 20)]
+        print(f"{lines} lines in {filled:.0f} s; 50 of them in {1000 * statistics.median(read[1] for read in reads):.1f} ms")
+        return is_right and [line["key"] for line in reads[0][0]] == list(range(lines - 1, lines - 51, -1))
+
+
+def fanout(engine, count=10_000):
+    with running(engine) as (cluster, _), ThreadPoolExecutor() as pool:
+        shard_of = lambda key: call(cluster.nodes[0].port, "POST", f"/shard/{key}")
+        neighbor = next(key for key in map(str, range(10_000)) if shard_of(key) == shard_of("sender"))
+        send = lambda: call(cluster.nodes[0].port, "POST", f"/counters/sender/broadcast?count={count}")
+        received = lambda: call(cluster.nodes[0].port, "GET", f"/received?count={count}")
+
+        def await_round(round):
+            until(lambda: min(map(int, received() or [0])) >= round, "all messages")
+        call(cluster.nodes[0].port, "POST", "/calls?seconds=15")
+        for round in range(1, 5):
+            calls = pool.submit(call, owner_of(cluster, neighbor).port, "POST", f"/counters/{neighbor}/calls?seconds=8")
+            time.sleep(0.5)
+            began = now()
+            send()
+            print(f"the turn takes {1000 * (now() - began):.0f} ms; writes to another key of its shard meanwhile:",
+                  "median {median:.1f} ms, p99 {p99:.0f} ms, longest {longest:.0f} ms".format(**calls.result()))
+            await_round(round)
+        send()
+        for _ in range(3):
+            time.sleep(0.3)
+            node = owner_of(cluster, "sender")
+            node.process.kill()
+            node.process.wait()
+            cluster.start(node)
+            until(lambda: cluster.owners(node), f"{node.name} again")
+        await_round(5)
+        time.sleep(3)
+        print(f"after 5 rounds, with 3 kills in the last, receivers by their number of messages: {received()}")
+        return received() == {"5": count}
+
+
+def erase():
+    address = "12-Rose-Street"
+    with running("postgres") as (cluster, postgres):
+        port = cluster.nodes[0].port
+        order = lambda once: ask(port, "POST", f"/customers/ann/orders?address={address}&once={once}")
+        in_database = lambda: number(
+            postgres, f"SELECT count(*) FROM divvy.entries WHERE position('{address}' IN coalesce(raw, convert_to(json_text, 'UTF8'))) > 0")
+
+        def in_export():
+            file = cluster.directory / f"export-{now()}.jsonl"
+            subprocess.run([os.environ["DIVVY"], "values", "export", file, "--namespace", "platform", "--server",
+                            f"http://127.0.0.1:{cluster.nodes[0].admin}"], check=True, capture_output=True)
+            return sum(address in line or any(text in line for text in base64_forms(address)) for line in file.open())
+        assert all(order(once)[0] == 200 for once in range(120))
+        print(f"the address is in {in_database()} rows and {in_export()} lines of an export")
+        assert call(port, "DELETE", "/customers/ann") is not None
+        time.sleep(1)
+        status, _ = order(7)
+        found = in_database(), in_export(), call(port, "GET", "/customers/ann")
+        print("a second after the deletion it is in {} rows and {} lines; the customer exists: {};".format(*found), f"a repeated order gets {status}")
+        return found == (0, 0, False)
+
+
+def base64_forms(text):
+    """What Base64 makes of a text at each of its three alignments."""
+    return [base64.b64encode(text.encode()[skip:][:9]).decode() for skip in range(3)]
+
+
+def expire(count=1_000_000):
+    """The namespace is paused while the entities are created, so that they all become due at once."""
+    with running("postgres") as (cluster, postgres):
+        port, admin = cluster.nodes[0].port, cluster.nodes[0].admin
+        rate = lambda: call(port, "POST", "/calls?seconds=2")["calls"] / 2
+        marks = lambda: number(postgres, "SELECT count(*) FROM divvy.entries WHERE name = 'Visit'")
+        pause = lambda method: call(admin, method, "/api/v1/namespaces/platform/pause", {}) is not None or sys.exit("cannot pause")
+        pause("POST")
+        assert call(port, "POST", f"/visits?count={count}", timeout=1800) is not None
+        print(f"{marks()} entities")
+        call(port, "POST", "/calls?seconds=25")
+        pairs = []
+        for _ in range(8):
+            before = rate()
+            pause("DELETE")
+            time.sleep(11)
+            pairs.append((before, rate()))
+            pause("POST")
+            time.sleep(1)
+        left, began = marks(), now()
+        print(f"calls per second: {statistics.median(pair[0] for pair in pairs):.0f} while paused, {statistics.median(pair[1] for pair in pairs):.0f}"
+              f" while entities expire; ratio {statistics.median(new / old for old, new in pairs):.2f}; {left} are left")
+        pause("DELETE")
+        until(lambda: time.sleep(5) or marks() == 0, "the end of the entities", 3600)
+        print(f"the rest expire in {now() - began:.0f} s")
+        until(lambda: time.sleep(5) or number(postgres, "SELECT count(*) FROM divvy.entries WHERE name LIKE '%Visit%'") == 0, "their receipts", 600)
+        print(f"no row of them is left after {now() - began:.0f} s")
+        return True
+
+
+COMMANDS = {"build": lambda feed=None: build_app(HERE, feed), "items": items, "samples": samples, "fanout": fanout, "erase": erase,
+            "expire": expire, "upgrade": upgrade}
+
+if __name__ == "__main__":
+    command = COMMANDS.get(sys.argv[1] if len(sys.argv) > 1 else "") or sys.exit(__doc__)
+    sys.exit(0 if command(*(int(word) if word.isdigit() else word for word in sys.argv[2:])) else 1)

@@ -15,8 +15,8 @@ app.MapPost("/catalogs/{count}/fill", async (int count) =>
     for (var first = 0; first < count; first += 1000)
         await entities.Get<Catalog>(count).FillAsync(first, Math.Min(1000, count - first));
 });
-app.MapPost("/catalogs/{count}/change", (int count, double seconds) =>
-    MeasureAsync(callers: 1, seconds, () => entities.Get<Catalog>(count).RepriceAsync(Random.Shared.Next(count))));
+app.MapPost("/catalogs/{count}/change", (int count, int among, double seconds) =>
+    MeasureAsync(callers: 1, seconds, () => entities.Get<Catalog>(count).RepriceAsync(Random.Shared.Next(among) * (count / among))));
 app.MapPost("/board", (int players) =>
     ForEachAsync(players, number => entities.Get<Leaderboard>("board").SubmitAsync($"player-{number}", number * 7919L % players)));
 app.MapGet("/board", () => entities.Get<Leaderboard>("board").TopAsync());

@@ -52,19 +52,22 @@ def items(engine, rounds=11):
     counts = [10, 10_000] + [1_000_000] * (engine == "postgres")
     with running(engine, "--Divvy:Store:CacheBytes=16777216") as (cluster, postgres):
         heaps = lambda: max(call(node.port, "GET", "/heap") for node in cluster.nodes) >> 20
-        change = lambda count, seconds: call(owner_of(cluster, count).port, "POST", f"/catalogs/{count}/change?seconds={seconds}")
+        def change(count, seconds, among=None):
+            return call(owner_of(cluster, count).port, "POST", f"/catalogs/{count}/change?seconds={seconds}&among={among or count}")
         for count in counts:
             assert call(cluster.nodes[0].port, "POST", f"/catalogs/{count}/fill") is not None
             change(count, 12)
             print(f"{count} items: the largest heap has {heaps()} MiB")
-        medians = [[change(count, 1)["median"] for count in counts] for _ in range(rounds)]
-        for index, count in enumerate(counts):
+        # The cache holds a twentieth of the million, so the last load also has 1,000 items that stay in it.
+        loads = [(count, count) for count in counts] + [(count, 1000) for count in counts[2:]]
+        medians = [[change(count, 1, among)["median"] for count, among in loads] for _ in range(rounds)]
+        for index, (count, among) in enumerate(loads):
             written = ""
             if postgres:
                 position = lambda: number(postgres, "SELECT pg_current_wal_insert_lsn() - '0/0'")
-                before, calls = position(), change(count, 2)["calls"]
+                before, calls = position(), change(count, 2, among)["calls"]
                 written = f"; {(position() - before) // calls} bytes of WAL each"
-            print(f"{count} items: a change takes {statistics.median(row[index] for row in medians):.2f} ms,"
+            print(f"{count} items, {among} of them in use: a change takes {statistics.median(row[index] for row in medians):.2f} ms,"
                   f" {statistics.median(row[index] / row[0] for row in medians):.2f} x that of {counts[0]}{written}")
         return True
 
@@ -148,15 +151,17 @@ def expire(count=1_000_000):
     """The namespace is paused while the entities are created, so that they all become due at once."""
     with running("postgres") as (cluster, postgres):
         port, admin = cluster.nodes[0].port, cluster.nodes[0].admin
-        rate = lambda: call(port, "POST", "/calls?seconds=2")["calls"] / 2
+        rate = lambda: call(port, "POST", "/calls?seconds=4")["calls"] / 4
         marks = lambda: number(postgres, "SELECT count(*) FROM divvy.entries WHERE name = 'Visit'")
         pause = lambda method: call(admin, method, "/api/v1/namespaces/platform/pause", {}) is not None or sys.exit("cannot pause")
         pause("POST")
         assert call(port, "POST", f"/visits?count={count}", timeout=1800) is not None
         print(f"{marks()} entities")
+        rows = lambda name: time.sleep(5) or number(postgres, f"SELECT count(*) FROM divvy.entries WHERE name LIKE '{name}'")
+        until(lambda: rows("%Visit/slot%") == 0, "the end of the receipts of those calls", 600)
         call(port, "POST", "/calls?seconds=25")
         pairs = []
-        for _ in range(8):
+        for _ in range(7):
             before = rate()
             pause("DELETE")
             time.sleep(11)
@@ -164,12 +169,11 @@ def expire(count=1_000_000):
             pause("POST")
             time.sleep(1)
         left, began = marks(), now()
+        ratios = sorted(new / old for old, new in pairs)
         print(f"calls per second: {statistics.median(pair[0] for pair in pairs):.0f} while paused, {statistics.median(pair[1] for pair in pairs):.0f}"
-              f" while entities expire; ratio {statistics.median(new / old for old, new in pairs):.2f}; {left} are left")
+              f" while entities expire; ratio {statistics.median(ratios):.2f} ({ratios[0]:.2f} to {ratios[-1]:.2f}); {left} are left", flush=True)
         pause("DELETE")
-        until(lambda: time.sleep(5) or marks() == 0, "the end of the entities", 3600)
-        print(f"the rest expire in {now() - began:.0f} s")
-        until(lambda: time.sleep(5) or number(postgres, "SELECT count(*) FROM divvy.entries WHERE name LIKE '%Visit%'") == 0, "their receipts", 600)
+        until(lambda: rows("%Visit%") == 0, "the end of the entities", 3600)
         print(f"no row of them is left after {now() - began:.0f} s")
         return True
 

@@ -15,8 +15,9 @@ internal sealed partial class IdleSweep(EntityContext context, OpenShard shard, 
     private const int EntitiesAtOnce = 32;
 
     /// <summary>The instance rests this many times as long as it has worked.</summary>
-    private const int RestFactor = 3;
+    private const int RestFactor = 7;
 
+    /// <summary>After <see cref="Pacer.CountsFor"/>, another shard would begin anyway.</summary>
     private static readonly TimeSpan longestRest = TimeSpan.FromMilliseconds(80);
 
     private readonly Lock gate = new();
@@ -63,6 +64,8 @@ internal sealed partial class IdleSweep(EntityContext context, OpenShard shard, 
             {
                 foreach (var marks in page.Select(one => one.Key).Chunk(EntitiesAtOnce).TakeWhile(_ => MayRun))
                     await context.Expiries.RunAsync(() => ExpireAndRestAsync(marks)).ConfigureAwait(false);
+                if (!MayRun)
+                    break;
             }
         }
         catch (ShardStoreException)

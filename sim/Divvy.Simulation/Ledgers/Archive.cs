@@ -40,7 +40,7 @@ internal sealed class Archive : Entity<ArchiveState>
     /// <summary>Its timers take more than one transaction to delete.</summary>
     public void Arm()
     {
-        for (var count = 0; count < 40 && State.Timers < 120; count++)
+        for (var count = 0; count < 60 && State.Timers < 120; count++)
             Schedule<Archive>($"{State.Timers++}", TimeSpan.FromDays(1)).Arm();
     }
 

@@ -110,16 +110,18 @@ internal sealed class LedgerCaller(NodeRun run, LedgerProcess process, LedgerBoo
     {
         var random = run.Random;
         var archive = process.Client.Get<Archive>(random.Pick(Archive.Keys));
+        var sender = process.Client.Get<Ledger>(random.Pick(LedgerBook.Keys));
+        var receiver = random.Pick(LedgerBook.Keys);
         int[] keys = [.. Enumerable.Range(0, random.Between(1, 6)).Select(_ => random.Below(16))];
         try
         {
             await (random.Below(40) switch
             {
-                0 => process.Client.Get<Ledger>(random.Pick(LedgerBook.Keys)).TellAsync(random.Pick(LedgerBook.Keys), 100),
+                0 => Task.WhenAll(sender.TellAsync(receiver, 100), sender.TellAsync(receiver, 1)),
                 < 3 => archive.ClearAsync(),
-                < 7 => archive.DropAsync(),
-                < 19 => archive.ArmAsync(),
-                < 25 => archive.RemoveAsync(keys),
+                < 6 => Task.WhenAll(archive.ArmAsync(), archive.ArmAsync(), archive.DropAsync(), archive.RemoveAsync(keys)),
+                < 8 => archive.DropAsync(),
+                < 16 => archive.RemoveAsync(keys),
                 _ => archive.PutAsync(keys, book.NextOperation(), fails: random.Chance(0.1)),
             });
         }

@@ -41,7 +41,8 @@ internal static class Bookkeeping
 
     /// <summary>Whether a value is a page of a collection. It is not loaded with its key, but only when it is used.
     /// </summary>
-    public static bool IsPage(string name) => name.StartsWith(PagePrefix, StringComparison.Ordinal);
+    public static bool IsPage(string name) =>
+        name.StartsWith(PagePrefix, StringComparison.Ordinal) && name.IndexOf('/', PagePrefix.Length) < 0;
 
     /// <summary>Whether a value holds what the application stores, and not what Divvy needs to run it.</summary>
     public static bool IsData(string name) =>

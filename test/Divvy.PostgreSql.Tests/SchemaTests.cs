@@ -40,7 +40,8 @@ public sealed class SchemaTests(Postgres postgres) : IClassFixture<Postgres>, IA
         await StartAsync(postgres.Connection, schema);
         const string Writer = "'00000000-0000-0000-0000-000000000001'";
         var sql = new Statements(schema);
-        var calls = $"EXECUTE load('game', '{{1,2}}', '{{0}}'); EXECUTE store('game', {Writer}, '{{0}}', '{{0}}', '{{1}}', '{{0}}', '{{0}}',"
+        var calls = "EXECUTE load('game', '{0}', '{1,2}', '{4}', '{k}', '{5}', '{k}', '{n}');"
+            + $" EXECUTE store('game', {Writer}, '{{0}}', '{{0}}', '{{1}}', '{{0}}', '{{0}}',"
             + " '{1}', '{3}', '{k}', '{n}', '{NULL}', '{f}', '{0}', true);";
 
         var output = await postgres.AskAsync($"""

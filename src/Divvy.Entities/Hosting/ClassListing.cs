@@ -20,6 +20,9 @@ internal sealed class ClassListing(OpenShard shard)
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
     public async Task<EntityReply> ReadAsync(string type, string from, int limit, CancellationToken cancellationToken)
     {
+        // A process that only asks for the owner's protocol names no class.
+        if (type is "")
+            return new();
         var range = shard.Shard.Range;
         var first = Math.Max(ShardScans.HashOf(from), range.Start);
         var count = limit is > 0 and < MaxPageSize ? limit : MaxPageSize;

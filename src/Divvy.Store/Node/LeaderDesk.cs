@@ -28,22 +28,16 @@ internal sealed class LeaderDesk(
         }
     }
 
-    /// <summary>Makes one attempt to renew a lease without the thread pool, here and at the leader. Blocks. Returns the
-    /// time to live, or null if the lease was not renewed. It gives up early if the leader changes.</summary>
+    /// <summary>Renews a lease without the thread pool, here and at the leader. Blocks. Returns the time to live,
+    /// or null if the lease was not renewed. It gives up early if the leader changes.</summary>
     public TimeSpan? RenewBlocking(long lease, TimeSpan timeout)
     {
         var deadline = replica.Now + timeout;
         var leadership = replica.Leadership;
-        var renewal = RenewUrgentlyAsync(new LeaderQuestion(LeaderQuestionKind.Renew) { Lease = lease, Flag = true });
-        while (!renewal.Wait(Retry))
-        {
-            if (replica.Now >= deadline || replica.Leadership != leadership)
-                return null;
-        }
-
-        return renewal.Result is { IsFromLeader: true, TtlSeconds: > 0 and var seconds }
-            ? TimeSpan.FromSeconds(seconds)
-            : null;
+        var question = new LeaderQuestion(LeaderQuestionKind.Renew) { Lease = lease, Flag = true };
+        var answer = OverlappingAttempts.WaitForFirst(
+            () => RenewUrgentlyAsync(question), () => replica.Now >= deadline || replica.Leadership != leadership);
+        return answer is { IsFromLeader: true, TtlSeconds: > 0 and var seconds } ? TimeSpan.FromSeconds(seconds) : null;
     }
 
     /// <summary>Answers what another member asks.</summary>

@@ -11,6 +11,7 @@ usage: bench/collections/run.py build [FEED]                builds it, by defaul
 
 ENGINE is embedded or postgres; the other commands but the last use PostgreSQL, and need its programs. `erase` needs the
 command in DIVVY. Exits with 1 if something is lost, stays or happens twice. LOG names a directory for the logs.
+Further settings come from the environment, such as Divvy__Store__CacheBytes.
 """
 import base64, contextlib, os, pathlib, statistics, subprocess, sys, tempfile, time
 from concurrent.futures import ThreadPoolExecutor
@@ -25,13 +26,12 @@ from upgrade import upgrade
 
 
 @contextlib.contextmanager
-def running(engine, *flags):
+def running(engine):
     """Yields the cluster, and its database if it has one."""
     with contextlib.ExitStack() as stack:
         postgres = stack.enter_context(Postgres()) if engine == "postgres" else None
         cluster = stack.enter_context(Cluster())
         for node in cluster.nodes:
-            node.flags += flags
             if postgres:
                 node.flags += [f"--Divvy:Store:ConnectionString={postgres.connection}", "--Divvy:Node:Diskless=false", "--Divvy:Store:Loading=OnDemand"]
         cluster.start_all()
@@ -50,15 +50,15 @@ def number(postgres, sql):
 def items(engine, rounds=11):
     """Each collection is called at its owner. The sizes take turns, so a slow minute affects them alike."""
     counts = [10, 10_000] + [1_000_000] * (engine == "postgres")
-    with running(engine, "--Divvy:Store:CacheBytes=16777216") as (cluster, postgres):
+    with running(engine) as (cluster, postgres):
         heaps = lambda: max(call(node.port, "GET", "/heap") for node in cluster.nodes) >> 20
         def change(count, seconds, among=None):
             return call(owner_of(cluster, count).port, "POST", f"/catalogs/{count}/change?seconds={seconds}&among={among or count}")
         for count in counts:
             assert call(cluster.nodes[0].port, "POST", f"/catalogs/{count}/fill") is not None
-            change(count, 12)
+            change(count, 10 if count < 1_000_000 else 30)
             print(f"{count} items: the largest heap has {heaps()} MiB")
-        # The cache holds a twentieth of the million, so the last load also has 1,000 items that stay in it.
+        # The million does not fit into the cache, so it has a second load with items that stay there.
         loads = [(count, count) for count in counts] + [(count, 1000) for count in counts[2:]]
         medians = [[change(count, 1, among)["median"] for count, among in loads] for _ in range(rounds)]
         for index, (count, among) in enumerate(loads):

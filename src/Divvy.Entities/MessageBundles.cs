@@ -92,7 +92,8 @@ internal sealed class MessageBundles
             queue = new() { First = firstPosition, Next = firstPosition };
         foreach (var bundle in bundles)
         {
-            var (key, value) = (KeyOf(sender, queue.Next++), new StoredValue(bundle, 0));
+            var key = KeyOf(sender, queue.Next++);
+            var value = new StoredValue(bundle, 0);
             transaction.Store(key, value);
             queue.Bytes += StoredValue.SizeOf(key, value);
         }

@@ -57,7 +57,8 @@ internal static class ShardScans
         this OpenShard shard, long untilMs, long baseMs = Bookkeeping.DueBaseMs)
     {
         var after = (AtMs: baseMs, Key: new StateKey(""));
-        var (until, from) = (baseMs + Math.Max(1, untilMs), "");
+        var until = baseMs + Math.Max(1, untilMs);
+        var from = "";
         for (var hasMore = true; hasMore;)
         {
             List<(long AtMs, StateKey Key)> found;

@@ -40,7 +40,8 @@ internal sealed class PageSplitter(int room)
 
     private static (ByteString Separator, ItemPage Page) Slice(TreeNode node, int start, int end)
     {
-        var (keys, piece) = (node.Page.Keys, new ItemPage());
+        var keys = node.Page.Keys;
+        var piece = new ItemPage();
         if (node.IsLeaf)
         {
             piece.Keys.AddRange(keys.Take(start..end));

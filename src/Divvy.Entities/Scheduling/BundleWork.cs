@@ -49,8 +49,11 @@ internal sealed class BundleWork(EntityContext context, OpenShard shard, Address
     private bool HasRoom()
     {
         var outbox = new StateKey(sender.Key, ValueNames.Of(sender.Type, ValueNames.Outbox));
-        var (all, ready, nowMs) = (0, 0, context.NowMs);
-        var (receiver, placesLeft) = ((string?)null, 0);
+        var all = 0;
+        var ready = 0;
+        var nowMs = context.NowMs;
+        string? receiver = null;
+        var placesLeft = 0;
         using var view = shard.View();
         foreach (var (key, value) in view.From(outbox, outbox.Name))
         {
@@ -72,7 +75,8 @@ internal sealed class BundleWork(EntityContext context, OpenShard shard, Address
     private List<Envelope> Take(BundleQueue queue, StepSize size)
     {
         List<Envelope> messages = [];
-        var (changes, bytes) = (0, 0);
+        var changes = 0;
+        var bytes = 0;
         for (; queue.First < queue.Next && changes < size.Changes; changes++)
         {
             // An operator can have deleted it.

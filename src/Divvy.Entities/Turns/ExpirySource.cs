@@ -25,7 +25,8 @@ internal sealed class ExpirySource : ITurnSource
         var key = turn.KeyOf(ValueNames.Idle);
         if (view.Ahead(key) is not { } mark)
             return new();
-        var (usedUntilMs, nowMs) = (TurnChanges.CountOf(mark), turn.Context.NowMs);
+        var usedUntilMs = TurnChanges.CountOf(mark);
+        var nowMs = turn.Context.NowMs;
         if (turn.Hosted?.Type.Traits.IdleMs is not { } idleMs)
             turn.Changes.Set(key.Name, IdleMark.Of(usedUntilMs, nowMs + UnhostedCheckMs));
         else if (idleMs == 0)

@@ -1,10 +1,12 @@
 """Nodes of an application that is built from packages, on loopback."""
-import collections, contextlib, http.client, json, os, pathlib, re, shutil, socket, subprocess, tempfile, threading, time
+import collections, contextlib, http.client, json, os, pathlib, random, re, shutil, socket, subprocess, tempfile, threading, time
 
 APP = pathlib.Path(os.environ.get("APP", f"{tempfile.gettempdir()}/divvy-platform/app"))
 KEYS = [f"k{number}" for number in range(60)]
 now = time.monotonic
-taken = set()
+reservations = []
+reserved_ports = []
+port_lock = threading.Lock()
 
 
 def build_app(source, feed=None):
@@ -19,14 +21,33 @@ def build_app(source, feed=None):
          f"-p:RestoreAdditionalProjectSources={feed}", f"-p:RestorePackagesPath={work / 'packages'}"]).returncode == 0
 
 
+def try_listen(port):
+    listener = socket.socket()
+    try:
+        listener.bind(("127.0.0.1", port))
+        listener.listen()
+        return listener
+    except OSError:
+        listener.close()
+        return None
+
+
+def reserve_block():
+    """Holds the first port of a block until the process exits, as test/Divvy.TestKit/FreePort.cs does."""
+    first = 10100 + 100 * random.SystemRandom().randrange(219)
+    if reservation := try_listen(first):
+        reservations.append(reservation)
+        reserved_ports.extend(range(first + 1, first + 100))
+
+
 def free_port():
-    """Below the ports that the system gives to outgoing connections, and apart from those of other runs."""
-    while True:
-        port = 10000 + int.from_bytes(os.urandom(2), "big") % 9000
-        with contextlib.suppress(OSError), socket.socket() as probe:
-            probe.bind(("127.0.0.1", port))
-            if port not in taken:
-                taken.add(port)
+    """Below the ports that the system gives to outgoing connections, and apart from those of other runs and of tests."""
+    with port_lock:
+        while True:
+            if not reserved_ports:
+                reserve_block()
+            elif probe := try_listen(port := reserved_ports.pop()):
+                probe.close()
                 return port
 
 

@@ -133,8 +133,9 @@ internal sealed class RequestDesk(
             return DecideAsOwnerToBe(shard, request);
         }
 
+        // A forwarded request can be ahead too: an owner that cannot serve yields to an instance that has not prepared.
         var known = shard is not null && shard.Highest > Seen ? shard.Highest : Seen;
-        if (!request.Forwarded && request.Revision > known)
+        if (request.Revision > known)
         {
             return new AdmitResult { Kind = AdmitKind.Hold };
         }
@@ -214,7 +215,7 @@ internal sealed class RequestDesk(
             return new AdmitResult { Kind = AdmitKind.Queue };
         }
 
-        return newer && !request.Forwarded ? new AdmitResult { Kind = AdmitKind.Hold } : Misdirected(shard);
+        return newer ? new AdmitResult { Kind = AdmitKind.Hold } : Misdirected(shard);
     }
 
     /// <summary>One forward at most, and never a nested request: whom it waits for may be waiting for it (R13,

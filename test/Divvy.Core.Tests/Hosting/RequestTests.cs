@@ -81,6 +81,26 @@ public sealed class RequestTests
         host.Ask(revision: 6).Kind.ShouldBe(AdmitKind.Queue);
     }
 
+    /// <summary>An owner that cannot serve yields without a preparation, and may hear of that before the next owner.</summary>
+    [Fact]
+    public void Forwarded_BeforeTheNextOwnerHasItsRole_WaitsAndIsServed()
+    {
+        var held = host.Ask(revision: 5, forwarded: true);
+        held.Kind.ShouldBe(AdmitKind.Hold);
+        host.Give(ShardRole.Prepared, 5);
+        host.FinishNext(HandlerKind.PrepareAdd);
+        host.Give(ShardRole.Active, 6);
+        host.FinishNext(HandlerKind.Add);
+        host.Released.Select(released => (released.Ticket, released.Result.Kind)).ShouldBe([(held.Ticket, AdmitKind.Serve)]);
+    }
+
+    [Fact]
+    public void Forwarded_AheadOfAnInstanceThatStillPrepares_IsHeld()
+    {
+        host.Give(ShardRole.Preparing, 5);
+        host.Ask(revision: 6, forwarded: true).Kind.ShouldBe(AdmitKind.Hold);
+    }
+
     [Fact]
     public void Forwarding_AfterTheFlip_EndsByTime()
     {

@@ -20,6 +20,8 @@ internal sealed class ReadTrip(Statements sql) : IRoundTrip<ReadTrip.Request, St
 
     public async Task<StatePage[]> RunAsync(NpgsqlConnection connection, List<Request> group)
     {
+        if (group is [{ Keys: [], Parts: [{ Name: not "" } only] } single])
+            return [await ReadPageAsync(connection, single.Claim, only).ConfigureAwait(false)];
         var parts = group.SelectMany(one => one.Parts).Distinct().ToLookup(part => part.Name is not "");
         var rows = await connection.QueryAsync(
             sql.Read,
@@ -43,6 +45,19 @@ internal sealed class ReadTrip(Statements sql) : IRoundTrip<ReadTrip.Request, St
                 "",
                 Row.StampOf(fences, one.Claim.Range))),
         ];
+    }
+
+    private async Task<StatePage> ReadPageAsync(NpgsqlConnection connection, ShardClaim claim, StateKey page)
+    {
+        var rows = await connection.QueryAsync(
+            sql.ReadPage,
+            Row.Read,
+            Of(claim.Namespace),
+            Of(RowCodec.Signed(claim.Range.Start)),
+            Of(RowCodec.HashOf(page.Key)),
+            Of(RowCodec.KeyColumnOf(page)),
+            Of(RowCodec.Escape(page.Name))).ConfigureAwait(false);
+        return new([.. Row.EntriesOf(rows)], "", Row.StampOf(rows, claim.Range));
     }
 
     /// <summary>What one shard reads.</summary>

@@ -26,6 +26,7 @@ internal sealed class Statements
         Claim = $"SELECT {Schema}.claim_in_epoch($1, $2, $3, $4, $5, $6, $7, $8)";
         Commit = $"SELECT {Schema}.commit_batches($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)";
         Read = $"SELECT * FROM {Schema}.read_values($1, $2, $3, $4, $5, $6, $7, $8)";
+        ReadPage = $"SELECT * FROM {Schema}.read_page($1, $2, $3, $4, $5)";
         List = $"SELECT hash, key, name, NULL::text, NULL::bytea, 0::bigint FROM {Schema}.entries"
             + " WHERE namespace = $1 AND hash BETWEEN $2 AND $3 AND name = $4"
             + " ORDER BY hash FETCH FIRST ($5) ROWS WITH TIES";
@@ -55,6 +56,8 @@ internal sealed class Statements
     public string Commit { get; }
 
     public string Read { get; }
+
+    public string ReadPage { get; }
 
     public string List { get; }
 

@@ -238,6 +238,25 @@ BEGIN
 END
 $$;
 
+-- Like "read_values" for one page of a collection, which a turn waits for. Its plan is much cheaper to start.
+CREATE FUNCTION {schema}.read_page(p_namespace text, p_first bigint, p_hash bigint, p_key text, p_name text)
+RETURNS TABLE (
+    hash bigint, key text, name text, json_text text, raw bytea, expires_ms bigint, generation bigint, sequence bigint)
+LANGUAGE plpgsql AS $$
+DECLARE
+    v_setting text := set_config('enable_seqscan', 'off', true) || set_config('enable_bitmapscan', 'off', true)
+        || set_config('plan_cache_mode', 'force_generic_plan', true) || set_config('jit', 'off', true);
+BEGIN
+    RETURN QUERY
+    SELECT e.hash, e.key, e.name, e.json_text, e.raw, e.expires_ms, 0::bigint, 0::bigint FROM {schema}.entries AS e
+    WHERE e.namespace = p_namespace AND e.hash = p_hash AND e.key = p_key AND e.name = p_name
+    UNION ALL (
+    SELECT f.first_hash, NULL::text, NULL::text, NULL::text, NULL::bytea, f.last_hash, f.generation, f.sequence
+    FROM {schema}.fences AS f WHERE f.namespace = p_namespace AND f.first_hash <= p_first
+    ORDER BY f.first_hash DESC LIMIT 1);
+END
+$$;
+
 -- The next four functions compute XXH64 on unsigned 64-bit numbers, which are held in "numeric".
 
 CREATE FUNCTION {schema}.xxh_xor(a numeric, b numeric) RETURNS numeric LANGUAGE sql IMMUTABLE AS $$

@@ -167,6 +167,7 @@ public sealed class SchemaTests(Postgres postgres) : IClassFixture<Postgres>, IA
             $"SELECT {schema}.commit_batches('game', NULL, '{{0}}', '{{0}}', '{{1}}', '{{0}}', '{{0}}', '{{1}}', '{{0}}', '{{k}}', '{{n}}', '{{1}}', '{{t}}', '{{0}}', false)",
             $"SELECT count(*) FROM {schema}.read_keys('game', '{{1}}', '{{0}}')",
             $"SELECT count(*) FROM {schema}.read_values('game', '{{0}}', '{{1}}', '{{1}}', '{{k}}', '{{1}}', '{{k}}', '{{n}}')",
+            $"SELECT count(*) FROM {schema}.read_page('game', 0, 1, 'k', 'n')",
         ];
 
         foreach (var statement in statements)

@@ -48,7 +48,7 @@ public abstract class Entity<
     internal override bool HasMutableState => RuntimeHelpers.IsReferenceOrContainsReferences<TState>();
 
     /// <summary>Deletes the stored state, and resets <see cref="State"/>. Collections, timers and messages
-    /// stay; <see cref="Entity.DeleteEntity"/> removes more.</summary>
+    /// stay, and an entity with items stores the new state. <see cref="Entity.DeleteEntity"/> removes more.</summary>
     protected void ClearState()
     {
         State = createState();

@@ -1,6 +1,8 @@
 using System.Runtime.ExceptionServices;
 using Divvy.Client.Storage;
 using Divvy.Entities.Collections;
+using Divvy.Entities.Protocol;
+using Divvy.Records;
 
 namespace Divvy.Entities;
 
@@ -24,6 +26,23 @@ internal sealed class TurnCollections(EntityTurn turn) : IDisposable
     public Exception? Stopped { get; private set; }
 
     public int ChangeCount => open.Values.Sum(collection => collection.ChangeCount);
+
+    /// <summary>Whether the entity has an item in any collection after this turn. Call it when the method has returned.
+    /// </summary>
+    public bool HasItems()
+    {
+        if (open.Values.Any(collection => collection.Tree.Root.Count > 0))
+            return true;
+        var used = open.Keys.Select(name => turn.KeyOf(ValueNames.Items, name)).ToHashSet();
+        using var view = turn.Shard.View();
+        foreach (var root in view.ListAhead(turn.KeyOf(ValueNames.Items)).Where(root => !used.Contains(root)))
+        {
+            if (view.Ahead(root) is { } stored && CollectionRoot.Parser.ParseFrom(stored.Memory.Span).Count > 0)
+                return true;
+        }
+
+        return false;
+    }
 
     /// <summary>Runs an operation on a collection.</summary>
     /// <param name="source">The collection.</param>

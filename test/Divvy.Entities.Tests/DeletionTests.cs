@@ -137,6 +137,49 @@ public sealed class DeletionTests
         (await world.ExportAsync()).Where(one => one.Key.Name.Contains(nameof(Visit))).Select(one => one.Key.Key).Distinct().ShouldBe(["parked"]);
     }
 
+    /// <summary>The states are written without marks, as a version without the attribute writes them.</summary>
+    [Theory]
+    [InlineData(ValueLoading.Resident)]
+    [InlineData(ValueLoading.OnDemand)]
+    public async Task Entities_StoredBeforeTheirClassCouldExpire_ExpireWithoutATurn(ValueLoading loading)
+    {
+        await using var world = await World.StartAsync(2, null, loading, services => services.AddEntity<Visit>());
+        async Task<List<string>> ListAsync() => await world.ClientFor("").ListAsync<Visit>().Order().ToListAsync();
+        var keys = Enumerable.Range(0, 200).Select(number => $"{number}").ToList();
+        await world.Cluster.WaitForEntitiesAsync();
+        await Task.WhenAll(keys[..150].Select(key => world.WriteAsync(key, nameof(Visit), new([.. "1"u8], 0))));
+        await Task.WhenAll(keys[150..].Select(key => world.ClientFor(key).Get<Visit>(key).AddAsync()));
+        await world.Shelf("other").NoteAsync("of a class that does not expire");
+
+        await world.AdvanceAsync(TimeSpan.FromDays(1), times: 1);
+        await world.AdvanceAsync(TimeSpan.FromMinutes(59), times: 1);
+        (await ListAsync()).ShouldBe(keys[..150], ignoreOrder: true);
+
+        await world.AdvanceAsync(TimeSpan.FromMinutes(8));
+        (await ListAsync()).ShouldBeEmpty();
+        (await world.Shelf("other").NotesAsync()).ShouldHaveSingleItem();
+    }
+
+    [Fact]
+    public async Task ClearedState_OfAnEntityWithItems_LeavesItExisting_UntilTheItemsAreGone()
+    {
+        await using var world = await World.StartAsync(1);
+        Task<bool> ExistsAsync() => world.ClientFor("a").ExistsAsync(world.Shelf("a"));
+        await world.Shelf("a").NoteAsync("first");
+        await world.ChangeAsync("a", shelf => shelf.Lines.AddAsync("line"));
+
+        await world.DoAsync("a", shelf => shelf.Reset());
+        (await ExistsAsync()).ShouldBeTrue();
+        (await world.Shelf("a").NotesAsync()).ShouldBeEmpty();
+
+        await world.ChangeAsync("a", shelf =>
+        {
+            shelf.Reset();
+            return shelf.Lines.ClearAsync();
+        });
+        (await ExistsAsync()).ShouldBeFalse();
+    }
+
     /// <summary>After a rollback, the version with the expiry would otherwise take a used entity for idle.</summary>
     [Fact]
     public async Task MarkOfAnotherVersion_IsRemovedByARead()

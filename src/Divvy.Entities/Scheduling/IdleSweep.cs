@@ -6,10 +6,14 @@ using Microsoft.Extensions.Logging;
 namespace Divvy.Entities.Scheduling;
 
 /// <summary>Finds the entities of one shard that have been idle for too long, and deletes them at a pace that leaves
-/// the processors and the store to calls (E20 in docs/design/entities.md). Thread-safe.</summary>
+/// the processors and the store to calls (E20 in docs/design/entities.md). It also starts the idle time of entities
+/// that were stored without one. Thread-safe.</summary>
 internal sealed partial class IdleSweep(EntityContext context, OpenShard shard, TurnRunner turns)
 {
     private const long EveryMs = 10_000;
+
+    /// <summary>While this instance owns the shard, only an import adds entities without a mark.</summary>
+    private const long MarkEveryMs = 24 * 60 * 60 * 1000;
 
     /// <summary>Their deletions fit into one or two batches.</summary>
     private const int EntitiesAtOnce = 32;
@@ -21,8 +25,11 @@ internal sealed partial class IdleSweep(EntityContext context, OpenShard shard, 
     private static readonly TimeSpan longestRest = TimeSpan.FromMilliseconds(80);
 
     private readonly Lock gate = new();
-    private readonly bool isNeeded = context.Types.Values.Any(hosted => hosted.Type.Traits.IdleMs > 0);
+    private readonly string[] expiringTypes =
+        [.. context.Types.Where(one => one.Value.Type.Traits.IdleMs > 0).Select(one => one.Key)];
+
     private long sweptMs = long.MinValue / 2;
+    private long markedMs = long.MinValue / 2;
     private long started;
     private bool isRunning;
 
@@ -43,7 +50,7 @@ internal sealed partial class IdleSweep(EntityContext context, OpenShard shard, 
     {
         lock (gate)
         {
-            if (!isNeeded || isRunning || Math.Abs(context.NowMs - sweptMs) < EveryMs || !MayRun)
+            if (expiringTypes is [] || isRunning || Math.Abs(context.NowMs - sweptMs) < EveryMs || !MayRun)
                 return;
             isRunning = true;
             sweptMs = context.NowMs;
@@ -60,13 +67,9 @@ internal sealed partial class IdleSweep(EntityContext context, OpenShard shard, 
     {
         try
         {
-            await foreach (var page in shard.FindDueAsync(context.NowMs, Bookkeeping.IdleBaseMs).ConfigureAwait(false))
-            {
-                foreach (var marks in page.Select(one => one.Key).Chunk(EntitiesAtOnce).TakeWhile(_ => MayRun))
-                    await context.Expiries.RunAsync(() => ExpireAndRestAsync(marks)).ConfigureAwait(false);
-                if (!MayRun)
-                    break;
-            }
+            await ExpireDueAsync().ConfigureAwait(false);
+            if (Math.Abs(context.NowMs - markedMs) >= MarkEveryMs && await TryMarkAsync().ConfigureAwait(false))
+                markedMs = context.NowMs;
         }
         catch (ShardStoreException)
         {
@@ -81,39 +84,77 @@ internal sealed partial class IdleSweep(EntityContext context, OpenShard shard, 
             isRunning = false;
     }
 
-    private async Task<bool> ExpireAndRestAsync(StateKey[] marks)
+    private async Task ExpireDueAsync()
+    {
+        await foreach (var page in shard.FindDueAsync(context.NowMs, Bookkeeping.IdleBaseMs).ConfigureAwait(false))
+        {
+            foreach (var marks in page.Select(one => one.Key).Chunk(EntitiesAtOnce).TakeWhile(_ => MayRun))
+                await PaceAsync(() => CheckAllAsync(marks)).ConfigureAwait(false);
+            if (!MayRun)
+                break;
+        }
+    }
+
+    /// <summary>False: some entities may still lack their marks.</summary>
+    private async Task<bool> TryMarkAsync()
+    {
+        var unmarked = new UnmarkedEntities(shard, PaceAsync);
+        var isComplete = true;
+        foreach (var type in expiringTypes)
+        {
+            await foreach (var marks in unmarked.FindAsync(type).Chunk(EntitiesAtOnce).ConfigureAwait(false))
+            {
+                if (!MayRun)
+                    return false;
+                isComplete &= await PaceAsync(() => CheckAllAsync(marks)).ConfigureAwait(false);
+            }
+        }
+
+        return isComplete;
+    }
+
+    /// <summary>Runs work when no other shard of the instance does, and then rests.</summary>
+    private Task<T> PaceAsync<T>(Func<Task<T>> work) => context.Expiries.RunAsync(async () =>
     {
         var start = shard.Time.GetTimestamp();
+        var result = await work().ConfigureAwait(false);
+        var rest = RestFactor * shard.Time.GetElapsedTime(start);
+        await Task.Delay(rest < longestRest ? rest : longestRest, context.Transport.Time).ConfigureAwait(false);
+        return result;
+    });
+
+    /// <summary>False: an entity was too busy.</summary>
+    private async Task<bool> CheckAllAsync(StateKey[] marks)
+    {
         var hold = shard.Loader?.Take(marks, isUse: false);
         try
         {
             await (hold?.Loaded ?? Task.CompletedTask).ConfigureAwait(false);
-            await Task.WhenAll(marks.Select(ExpireAsync)).ConfigureAwait(false);
+            var results = await Task.WhenAll(marks.Select(CheckAsync)).ConfigureAwait(false);
+            return !results.Contains(false);
         }
         finally
         {
             if (hold is { } held)
                 shard.Loader!.Release(held);
         }
-
-        var rest = RestFactor * shard.Time.GetElapsedTime(start);
-        await Task.Delay(rest < longestRest ? rest : longestRest, context.Transport.Time).ConfigureAwait(false);
-        return true;
     }
 
     /// <summary>An entity that is busy must not keep the others from expiring.</summary>
-    private async Task ExpireAsync(StateKey mark)
+    private async Task<bool> CheckAsync(StateKey mark)
     {
         if (ValueNames.Parse(mark.Name) is not (var type, ValueNames.Idle, _))
-            return;
+            return true;
         try
         {
             await turns.RunAsync(turns.NewTurn(type, mark.Key, new ExpirySource(), default), default)
                 .ConfigureAwait(false);
+            return true;
         }
         catch (ShardStoreException failure) when (failure.Failure == ShardStoreFailure.Overloaded)
         {
             // The next sweep finds it again.
+            return false;
         }
     }
 }

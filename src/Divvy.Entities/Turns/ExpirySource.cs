@@ -4,7 +4,8 @@ using Divvy.Records;
 
 namespace Divvy.Entities.Turns;
 
-/// <summary>Deletes an entity if it is still idle by the rule of this version. It runs no method.</summary>
+/// <summary>Deletes an entity if it is still idle by the rule of this version, or starts its idle time if it has
+/// none. It runs no method.</summary>
 internal sealed class ExpirySource : ITurnSource
 {
     /// <summary>When to look again at an entity whose class this version lacks.</summary>
@@ -24,7 +25,12 @@ internal sealed class ExpirySource : ITurnSource
     {
         var key = turn.KeyOf(ValueNames.Idle);
         if (view.Ahead(key) is not { } mark)
+        {
+            if (IdleMark.IdleMsOf(turn) > 0 && view.Ahead(new(turn.Key, turn.Type)) is not null)
+                turn.Changes.Set(key.Name, IdleMark.UsedNow(turn));
             return new();
+        }
+
         var usedUntilMs = TurnChanges.CountOf(mark);
         var nowMs = turn.Context.NowMs;
         if (turn.Hosted?.Type.Traits.IdleMs is not { } idleMs)

@@ -17,6 +17,17 @@ internal static class IdleMark
     public static StoredValue Of(long usedUntilMs, long checkMs) =>
         new(new Counter { Value = usedUntilMs }.ToByteArray(), Bookkeeping.IdleBaseMs + checkMs);
 
+    /// <summary>The mark of an entity that is in use.</summary>
+    public static StoredValue UsedNow(EntityTurn turn)
+    {
+        var idleMs = IdleMsOf(turn);
+        var usedUntilMs = turn.Context.NowMs + StepOf(idleMs);
+        return Of(usedUntilMs, usedUntilMs + idleMs);
+    }
+
+    /// <summary>0: this version of the class does not expire.</summary>
+    public static long IdleMsOf(EntityTurn turn) => turn.Hosted?.Type.Traits.IdleMs ?? 0;
+
     /// <summary>Whether the entity has a mark although this version of its class does not expire.</summary>
     public static bool IsForeign(EntityTurn turn, scoped in ShardView view) =>
         turn.Hosted?.Type.Traits.IdleMs == 0 && view.Ahead(turn.KeyOf(ValueNames.Idle)) is not null;
@@ -27,15 +38,12 @@ internal static class IdleMark
     {
         if (turn.HasForeignIdleMark)
             transaction.Remove(turn.KeyOf(ValueNames.Idle));
-        if (IdleMsOf(turn) is not (> 0 and var idleMs))
+        if (IdleMsOf(turn) == 0)
             return;
         var key = turn.KeyOf(ValueNames.Idle);
         var hasData = transaction.Contains(new(turn.Key, turn.Type)) || turn.Staged?.HasOwnChanges == true;
         if (IsBehind(turn, transaction.Find(key), hasData))
-        {
-            var usedUntilMs = turn.Context.NowMs + StepOf(idleMs);
-            transaction.Store(key, Of(usedUntilMs, usedUntilMs + idleMs));
-        }
+            transaction.Store(key, UsedNow(turn));
     }
 
     /// <summary>Does the same for a turn without a transaction. Its reply does not wait for that.</summary>
@@ -59,8 +67,6 @@ internal static class IdleMark
             // A read must work while writes do not. The next turn tries again.
         }
     }
-
-    private static long IdleMsOf(EntityTurn turn) => turn.Hosted?.Type.Traits.IdleMs ?? 0;
 
     private static bool IsBehind(EntityTurn turn, StoredValue? mark, bool hasData) => mark is null
         ? hasData

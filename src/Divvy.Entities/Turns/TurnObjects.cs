@@ -125,7 +125,8 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
 
     private void CompleteWrite(Resident written, byte[] state)
     {
-        var isCleared = Resident.AreEqual(state, turn.Changes.ClearedState);
+        // An entity with items keeps the new state, so that it still exists and is listed.
+        var isCleared = Resident.AreEqual(state, turn.Changes.ClearedState) && !turn.UseCollections().HasItems();
         var isUnchanged = Resident.AreEqual(state, written.Unchanged) && !NeedsState(written);
         var next = isUnchanged ? written.Stored : state;
         next = isCleared ? null : next;

@@ -45,6 +45,8 @@ public sealed class Shelf(ShelfCode code, EntityClient entities) : Entity<ShelfS
 
     internal void Announce(string text) => Publish(text);
 
+    internal void Reset() => ClearState();
+
     internal void Delete() => DeleteEntity();
 }
 

@@ -4,7 +4,7 @@ namespace Divvy.Entities;
 /// its own timers do not. An entity stays while it has an unfinished effect, or an undelivered or parked message.
 /// </summary>
 /// <remarks>It is never deleted early, and can be deleted later by a tenth of the time. An entity that was stored
-/// before its class had this attribute begins to count at its next turn.</remarks>
+/// before its class had this attribute counts as used when the version with the attribute starts.</remarks>
 /// <param name="idleTime">A duration with units, such as <c>20m</c> or <c>30d</c>.</param>
 [AttributeUsage(AttributeTargets.Class)]
 public sealed class ExpiresAfterAttribute(string idleTime) : Attribute

@@ -154,11 +154,19 @@ def expire(count=1_000_000):
         rate = lambda: call(port, "POST", "/calls?seconds=4")["calls"] / 4
         marks = lambda: number(postgres, "SELECT count(*) FROM divvy.entries WHERE name = 'Visit'")
         pause = lambda method: call(admin, method, "/api/v1/namespaces/platform/pause", {}) is not None or sys.exit("cannot pause")
+        def report_size(when):
+            postgres.ask("VACUUM divvy.entries")
+            rows = number(postgres, "SELECT sum(pg_column_size(entries)) FROM divvy.entries")
+            table = number(postgres, "SELECT pg_table_size('divvy.entries')")
+            indexes = number(postgres, "SELECT pg_indexes_size('divvy.entries')")
+            print(f"{when}: {rows >> 10} KiB of rows, in files of {table >> 10} KiB with {indexes >> 10} KiB of indexes", flush=True)
+        rate()
+        report_size("before")
         pause("POST")
         assert call(port, "POST", f"/visits?count={count}", timeout=1800) is not None
-        print(f"{marks()} entities")
         rows = lambda name: time.sleep(5) or number(postgres, f"SELECT count(*) FROM divvy.entries WHERE name LIKE '{name}'")
         until(lambda: rows("%Visit/slot%") == 0, "the end of the receipts of those calls", 600)
+        report_size(f"with {marks()} entities")
         call(port, "POST", "/calls?seconds=25")
         pairs = []
         for _ in range(7):
@@ -175,6 +183,7 @@ def expire(count=1_000_000):
         pause("DELETE")
         until(lambda: rows("%Visit%") == 0, "the end of the entities", 3600)
         print(f"no row of them is left after {now() - began:.0f} s")
+        report_size("afterwards")
         return True
 
 

@@ -1,6 +1,6 @@
-"""Runs nodes as a restricted container would: as a user without an account, on a read-only root."""
+"""Runs nodes as containers would: as a user without an account, on a read-only root, and with addresses that change."""
 import os
-from cluster import Cluster, ask
+from cluster import Cluster, ask, call, until
 
 USER = 16540
 
@@ -27,3 +27,29 @@ def read_only():
         print(f"read-only root, no home: added {added}, the console returns {console}, {complaints} errors", flush=True)
         cluster.show_logs(complaints)
         return added == ["1", "2", "3"] and console == 200 and not complaints
+
+
+def swap():
+    """All nodes stop, and two of them come back with each other's address."""
+    with Cluster() as cluster:
+        def has_true_addresses(entry):
+            members = (call(entry.admin, "POST", "/v3/cluster/member/list", {}) or {}).get("members", [])
+            listed = {member["name"]: [url.rstrip("/") for url in member["peerURLs"]] for member in members}
+            return listed == {node.name: [f"http://127.0.0.1:{node.raft}"] for node in cluster.nodes}
+
+        def await_members():
+            for node in cluster.nodes:
+                until(lambda: has_true_addresses(node), f"the addresses of all members at {node.name}")
+        cluster.start_all()
+        await_members()
+        added = [ask(cluster.nodes[0].port, "POST", "/add/a")[1]]
+        for node in cluster.nodes:
+            node.process.kill()
+            node.process.wait()
+        first, second, _ = cluster.nodes
+        first.raft, second.raft = second.raft, first.raft
+        cluster.start_all()
+        await_members()
+        added.append(ask(cluster.nodes[0].port, "POST", "/add/a")[1])
+        print(f"swapped addresses: every member lists the new ones; added {added}", flush=True)
+        return added == ["1", "2"]

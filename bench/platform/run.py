@@ -7,6 +7,7 @@ usage: bench/platform/run.py build [FEED]             builds the application fro
        bench/platform/run.py loops [RUNS]             BUSY (250) busy loops run for BUSY_SECONDS (25) beside the nodes
        bench/platform/run.py quota [RUNS]             control groups limit each node; needs root
        bench/platform/run.py readonly                 no home directory, and only the data directory is writable; needs root
+       bench/platform/run.py swap                     two nodes restart with each other's address
        bench/platform/run.py restart [SETUP...]       a rolling restart behind proxies, such as nginx or haproxy-tls
        bench/platform/run.py speed [RUNS [SETUP...]]  calls per second behind them
 
@@ -26,6 +27,7 @@ ROWS = {
     "loops": lambda runs=20: busy.loops(int(runs)),
     "quota": lambda runs=20: busy.quota(int(runs)),
     "readonly": containers.read_only,
+    "swap": containers.swap,
     "restart": lambda *setups: all([proxies.restart(setup) for setup in setups or ["nginx", "nginx-tls", "haproxy", "haproxy-tls"]]),
     "speed": lambda runs=9, *setups: proxies.speed(int(runs), setups or ["direct", "nginx-open", "nginx", "haproxy"]),
 }

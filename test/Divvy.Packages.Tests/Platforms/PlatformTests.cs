@@ -29,6 +29,10 @@ public sealed class PlatformTests(PlatformTests.Application application) : IClas
     [RootFact]
     public async Task Nodes_WithoutAHomeOnAReadOnlyRoot_Serve() => (await RunAsync("readonly")).ShouldContain("added ['1', '2', '3']");
 
+    [InstalledFact("python3")]
+    [Trait("Category", "Long")]
+    public async Task Nodes_AfterSwappingAddresses_ListTheNewOnes() => (await RunAsync("swap")).ShouldContain("added ['1', '2']");
+
     private async Task<string> RunAsync(params string[] arguments)
     {
         var environment = new Dictionary<string, string?>

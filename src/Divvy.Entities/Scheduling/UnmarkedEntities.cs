@@ -1,6 +1,5 @@
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
-using Divvy.Entities.Hosting;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
 

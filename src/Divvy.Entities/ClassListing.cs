@@ -3,7 +3,7 @@ using Divvy.Client.Storage;
 using Divvy.Core.Keys;
 using Divvy.Entities.Protocol;
 
-namespace Divvy.Entities.Hosting;
+namespace Divvy.Entities;
 
 /// <summary>Lists the keys of a class in one shard, page by page, in the order of their hashes. It reads no value
 /// unless the engine has no other way. Thread-safe.</summary>

@@ -27,9 +27,22 @@ public sealed class EtcdTlsTests
         using var authority = new TestAuthority();
         using var other = new TestAuthority();
         await using var etcd = await StartAsync(authority, requireClient: false);
-        await using var client = Connect(etcd, new HttpChannelOptions { TrustedAuthorities = [other.Certificate] });
+        var clock = new ManualTimeProvider();
+        using var log = new CollectedLog();
+        var http = new HttpChannelOptions { TrustedAuthorities = [other.Certificate] };
+        await using var client = new EtcdClient(Options(etcd.Endpoint) with { Http = http }, clock, log);
 
-        var failure = await Should.ThrowAsync<EtcdException>(client.PutAsync("a", Bytes("1")));
+        // A timeout during a handshake would leave the outcome unknown, so the time ends between two attempts.
+        var put = client.PutAsync("a", Bytes("1"));
+        await log.WaitForAsync("retrying");
+        await Eventually.Until(
+            () =>
+            {
+                clock.Advance(Patience);
+                return put.IsCompleted;
+            },
+            "the end of the call");
+        var failure = await Should.ThrowAsync<EtcdException>(put);
 
         failure.OutcomeUnknown.ShouldBeFalse();
         failure.Message.ShouldContain("certificate");

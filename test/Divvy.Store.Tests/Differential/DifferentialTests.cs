@@ -22,6 +22,9 @@ public sealed class DifferentialTests(ITestOutputHelper output)
     private const int UsualRequests = 20_000;
     private const int RequestsWithoutLeader = 300;
 
+    /// <summary>The time limit applies only after more than these.</summary>
+    private const int LeastRequests = 500;
+
     /// <summary>Replays, each with servers of its own.</summary>
     private const int ShrinkingAttempts = 150;
 
@@ -39,26 +42,27 @@ public sealed class DifferentialTests(ITestOutputHelper output)
         var seed = Number("DIVVY_DIFFERENTIAL_SEED") ?? 1;
         var clock = Stopwatch.StartNew();
         var asked = 0;
-        for (; asked < wanted && clock.Elapsed < limit; seed++)
+        bool HasTime(int askedInRound) => asked + askedInRound <= LeastRequests || clock.Elapsed < limit;
+        for (; asked < wanted && HasTime(0); seed++)
         {
             var requests = Math.Min(RequestsOfARound, wanted.Value - asked);
-            asked += await RunRoundAsync(seed, requests, clock, limit);
+            asked += await RunRoundAsync(seed, requests, clock, HasTime);
         }
 
         output.WriteLine($"{asked} requests in {clock.Elapsed.TotalSeconds:F0} s, all answered alike");
         foreach (var (outcome, count) in outcomes)
             output.WriteLine($"{count,7} {outcome}");
-        asked.ShouldBeGreaterThan(500);
+        asked.ShouldBeGreaterThan(LeastRequests);
     }
 
-    private async Task<int> RunRoundAsync(int seed, int requests, Stopwatch clock, TimeSpan limit)
+    private async Task<int> RunRoundAsync(int seed, int requests, Stopwatch clock, Func<int, bool> hasTime)
     {
         var generator = new StepGenerator(seed, hasUsers: seed % 2 == 1);
         var history = new List<Step>();
         await using (var pair = await StartAsync(seed))
         {
             string? difference = null;
-            while (difference is null && ((history.Count < requests && clock.Elapsed < limit) || !generator.IsSettled))
+            while (difference is null && ((history.Count < requests && hasTime(history.Count)) || !generator.IsSettled))
             {
                 history.Add(generator.Next(pair.Revision));
                 difference = await pair.FindDifferenceAsync(history[^1]);

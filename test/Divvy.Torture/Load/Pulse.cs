@@ -10,7 +10,11 @@ namespace Divvy.Torture.Load;
 /// leadership (etcd's issue 20418).</summary>
 public sealed class Pulse(RecordedClient client, Cluster cluster, CallRecorder calls, Ledger ledger, string key)
 {
+    private readonly TaskCompletionSource started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long acknowledged;
+
+    /// <summary>Completes when a number has been acknowledged. Before that, no read can be found too old.</summary>
+    public Task Started => started.Task;
 
     public Task RunAsync(CancellationToken stop, CancellationToken abort) => Task.WhenAll(
         cluster.Members.Select(member => ReadAsync(member, stop, abort)).Append(CountAsync(stop, abort)));
@@ -42,9 +46,14 @@ public sealed class Pulse(RecordedClient client, Cluster cluster, CallRecorder c
 
             ledger.Add(new Attempt(key, value, outcome, outcome == Outcome.Acknowledged ? revision : 0));
             if (outcome == Outcome.Acknowledged)
+            {
                 Volatile.Write(ref acknowledged, number);
+                started.TrySetResult();
+            }
             else if (outcome == Outcome.Unknown)
+            {
                 await Patience.PauseAsync(stop);
+            }
         }
     }
 

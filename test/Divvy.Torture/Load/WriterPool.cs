@@ -9,6 +9,8 @@ public sealed class WriterPool : IAsyncDisposable
 {
     private static readonly TimeSpan grace = TimeSpan.FromSeconds(2);
 
+    private static readonly TimeSpan firstPulseLimit = TimeSpan.FromMinutes(1);
+
     /// <summary>Clients of their own for the shared keys.</summary>
     private const int Contenders = 4;
 
@@ -55,6 +57,7 @@ public sealed class WriterPool : IAsyncDisposable
     {
         using var stop = new CancellationTokenSource();
         using var abort = new CancellationTokenSource();
+        var pulse = new Pulse(recorded[^1], cluster, calls, ledger, $"{prefix}/pulse");
         List<Task> writers =
         [
             .. recorded.Take(writerCount).Select((client, id) =>
@@ -63,10 +66,11 @@ public sealed class WriterPool : IAsyncDisposable
                 new Contender(client, (seed * 1_000) + 500 + id).RunAsync(stop.Token, abort.Token)),
             .. cluster.Members.Select((member, id) =>
                 new PastReader(member, calls, reads, seed + id).RunAsync(oldest, stop.Token, abort.Token)),
-            new Pulse(recorded[^1], cluster, calls, ledger, $"{prefix}/pulse").RunAsync(stop.Token, abort.Token),
+            pulse.RunAsync(stop.Token, abort.Token),
         ];
         try
         {
+            await pulse.Started.WaitAsync(firstPulseLimit);
             await work();
         }
         finally

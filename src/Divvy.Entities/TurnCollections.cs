@@ -22,8 +22,11 @@ internal sealed class TurnCollections(EntityTurn turn) : IDisposable
     private Task last = Task.CompletedTask;
     private volatile bool hasEnded;
 
+    /// <summary>Captured once. Otherwise each later operation would lengthen the exception's stack trace.</summary>
+    private ExceptionDispatchInfo? firstFailure;
+
     /// <summary>Why the turn must fail, even if its method has caught that exception or has not awaited it.</summary>
-    public Exception? Stopped { get; private set; }
+    public Exception? Stopped => firstFailure?.SourceException;
 
     public int ChangeCount => open.Values.Sum(collection => collection.ChangeCount);
 
@@ -107,7 +110,7 @@ internal sealed class TurnCollections(EntityTurn turn) : IDisposable
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            Stopped ??= failure;
+            firstFailure ??= ExceptionDispatchInfo.Capture(failure);
             throw;
         }
         finally
@@ -118,8 +121,7 @@ internal sealed class TurnCollections(EntityTurn turn) : IDisposable
 
     private void ThrowIfOver()
     {
-        if (Stopped is { } cause)
-            ExceptionDispatchInfo.Throw(cause);
+        firstFailure?.Throw();
         if (hasEnded)
             throw new InvalidOperationException($"{turn} has ended. Await all uses of a collection in the method.");
     }

@@ -126,6 +126,21 @@ public sealed class CollectionTests(Postgres postgres) : IClassFixture<Postgres>
     }
 
     [Fact]
+    public async Task Operations_AfterAFailedOne_DoNotLengthenItsStackTrace()
+    {
+        await using var world = await World.StartAsync(1);
+        List<int> lengths = [];
+
+        await Should.ThrowAsync<EntityException>(world.ChangeAsync("a", async shelf =>
+        {
+            for (var operation = 0; operation < 100; operation++)
+                lengths.Add((await Record.ExceptionAsync(() => shelf.Texts.SetAsync(new('x', 600), ""))).StackTrace!.Length);
+        }));
+
+        lengths[^1].ShouldBeLessThan(2 * lengths[1]);
+    }
+
+    [Fact]
     public async Task Write_InAReadOnlyMethod_Fails() =>
         (await Should.ThrowAsync<EntityException>(async () =>
         {

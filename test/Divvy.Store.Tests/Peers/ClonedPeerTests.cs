@@ -9,6 +9,8 @@ public sealed class ClonedPeerTests : PeerPairs
     {
         var (original, other) = await PairAsync(options => options with { DialTimeout = TimeSpan.FromSeconds(20) });
         await using var clone = new PeerHost(1, options => options with { DialTimeout = TimeSpan.FromSeconds(20) });
+        // A connection is accepted before it is registered. Only a registered one responds to pings.
+        await original.Observer.NextRoundTripAsync();
 
         clone.Transport.SetPeers([other.Address]);
 

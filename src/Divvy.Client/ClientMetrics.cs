@@ -9,9 +9,15 @@ internal static class ClientMetrics
 
     private static readonly Meter Meter = new(MeterName);
 
+    /// <summary>Attempts to commit a batch of values, by namespace and outcome.</summary>
+    public static readonly Histogram<double> CommitDuration = Meter.CreateHistogram(
+        "divvy.client.store.commit.duration", "s", "Duration of attempts to commit a batch.",
+        advice: DurationBuckets.Seconds);
+
     /// <summary>Handler calls, by namespace, operation and outcome.</summary>
-    public static readonly Histogram<double> HandlerDuration = Meter.CreateHistogram<double>(
-        "divvy.client.host.handler.duration", "s", "Duration of shard handler calls.");
+    public static readonly Histogram<double> HandlerDuration = Meter.CreateHistogram(
+        "divvy.client.host.handler.duration", "s", "Duration of shard handler calls.",
+        advice: DurationBuckets.Seconds);
 
     /// <summary>Requests that came for a shard, by namespace and decision.</summary>
     public static readonly Counter<long> Admissions = Meter.CreateCounter<long>(

@@ -1,6 +1,8 @@
 using System.Diagnostics.Metrics;
 using Divvy.Coordination.Admin;
+using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
+using Divvy.Coordination.Monitoring;
 using Divvy.Coordination.Safety;
 using Divvy.Coordination.Telemetry;
 using Divvy.Core.Assignment;
@@ -33,7 +35,19 @@ internal static class ServerGauges
             var led = server.Controllers.Led.ToHashSet(StringComparer.Ordinal);
             return PerNamespace(mirror, space => led.Contains(space.Name) ? 1 : 0);
         });
+        new MonitoringGauges(metrics.Meter, mirror, server.History.Stores, server.Time).AddAll();
+        metrics.Gauge("divvy.store.used_bytes", "Size of this member's store, as its limit for values counts it.", () =>
+            OfOwnMember(server, member => member.Bytes));
+        metrics.Gauge("divvy.store.value_limit_bytes", "Size above which this server rejects values.", () =>
+            OfOwnMember(server, member => member.ValueLimitBytes));
     }
+
+    /// <summary>A store that only serves etcd's clients has no values.</summary>
+    private static IEnumerable<Measurement<long>> OfOwnMember(AdminServices server, Func<MemberReport, long?> read) =>
+        server.Mirror.Current.Names.Any() && server.Options.ReadOwnMember?.Invoke() is { } member
+        && read(member) is { } value
+            ? [CoordinationMetrics.Measure(value)]
+            : [];
 
     private static IEnumerable<Measurement<long>> PerNamespace(StoreMirror mirror, Func<NamespaceSnapshot, long> value)
     {

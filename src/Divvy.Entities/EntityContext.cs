@@ -60,6 +60,10 @@ internal sealed class EntityContext
     /// <summary>The methods whose use of <c>FlushAsync</c> has been logged.</summary>
     public ConcurrentDictionary<EntityMethod, bool> WarnedMethods { get; } = [];
 
+    public MethodMeter Methods { get; } = new();
+
+    public ExceptionLog Exceptions { get; } = new();
+
     public Pacer Timers => LazyInitializer.EnsureInitialized(ref field, () => new(Transport.Time));
 
     /// <summary>One shard of the instance at a time deletes idle entities.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Divvy.Client.Storage;
 using Divvy.Client.Storage.Leases;
+using Divvy.Rpc.Sharding;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using static Divvy.PostgreSql.Commands;
@@ -12,7 +13,7 @@ namespace Divvy.PostgreSql;
 /// it ends before the next owner's claim or sees that claim. A claim cuts the fences that it overlaps, so splits and
 /// merges move no values. A fence also names its writer, so that a new epoch can fence every owner at once.
 /// </remarks>
-internal sealed class PostgreSqlEngine : IStateEngine, ISelectiveEngine, ILeasedEngine, IDisposable
+internal sealed class PostgreSqlEngine : IStateEngine, ISelectiveEngine, IMonitoredEngine, ILeasedEngine, IDisposable
 {
     /// <summary>Connections for each kind of statement. A second one keeps working while the first waits for a lock.
     /// </summary>
@@ -25,6 +26,7 @@ internal sealed class PostgreSqlEngine : IStateEngine, ISelectiveEngine, ILeased
     private readonly RoundTrips<ReadTrip.Request, StatePage> reads;
     private readonly RoundTrips<Func<NpgsqlConnection, Task<long[]>>, long[]> claims;
     private readonly RoundTrips<Func<NpgsqlConnection, Task<List<Row>>>, List<Row>> scans;
+    private volatile bool hasWorkIndex;
 
     public PostgreSqlEngine(Database database, Statements sql, ILogger logger)
     {
@@ -81,26 +83,33 @@ internal sealed class PostgreSqlEngine : IStateEngine, ISelectiveEngine, ILeased
         return new([.. Row.EntriesOf(rows)], "", null);
     }
 
-    public async ValueTask<StatePage> ScanAsync(ShardClaim claim, string from, CancellationToken cancellationToken)
+    public ValueTask<StatePage> ScanAsync(ShardClaim claim, string from, CancellationToken cancellationToken) =>
+        ReadPageAsync(sql.Scan, claim, from, cancellationToken);
+
+    /// <summary>Without the index, each call would read the whole shard.</summary>
+    public async ValueTask<StatePage> FindWorkAsync(ShardClaim claim, string from, CancellationToken cancellationToken)
     {
-        var (hash, key) = from.Length > 0 ? RowCodec.ParseCursor(from) : (claim.Range.Start, new StateKey(""));
-        var rows = await scans.RunAsync(
-            connection => connection.QueryAsync(
-                sql.Scan, Row.Read, Of(claim.Namespace), First(claim), Last(claim), Of(RowCodec.Signed(hash)),
-                Of(RowCodec.KeyColumnOf(key)), Of(RowCodec.Escape(key.Name))),
-            cancellationToken).ConfigureAwait(false);
-        var (entries, stamp) = (Row.EntriesOf(rows).ToList(), Row.StampOf(rows, claim.Range));
-        var isFull = entries.Count == Statements.PageRows
-            || (entries.Count > 1 && entries.Sum(one => (long)one.Value!.Value.Length) >= Statements.PageBytes);
-        return isFull ? new(entries[..^1], RowCodec.CursorOf(entries[^1].Key), stamp) : new(entries, "", stamp);
+        hasWorkIndex = hasWorkIndex
+            || await QueryAsync(new DatabaseInspection(sql).HasWorkIndexAsync, cancellationToken).ConfigureAwait(false);
+        if (!hasWorkIndex)
+        {
+            throw new ShardStoreException(
+                ShardStoreFailure.Refused,
+                "PostgreSQL lacks the index entries_work: see docs/guides/postgresql.md#upgrading.");
+        }
+
+        return await ReadPageAsync(sql.FindWork, claim, from, cancellationToken).ConfigureAwait(false);
     }
+
+    public ValueTask<DatabaseReport> InspectAsync(string space, CancellationToken cancellationToken) =>
+        QueryAsync(connection => new DatabaseInspection(sql).ReadAsync(connection, space), cancellationToken);
 
     /// <summary>Its cursor is the expiry of the page's first value, a space, and that value's cursor.</summary>
     public async ValueTask<StatePage> FindDueAsync(
         ShardClaim claim, long afterMs, long untilMs, string from, CancellationToken cancellationToken)
     {
         var (firstMs, (hash, key)) = from.Split(' ', 2) is [var time, var cursor]
-            ? (long.Parse(time, CultureInfo.InvariantCulture), RowCodec.ParseCursor(cursor))
+            ? (long.Parse(time, CultureInfo.InvariantCulture), ScanCursor.Parse(cursor))
             : (afterMs + 1, (0UL, new StateKey("")));
         var rows = await scans.RunAsync(
             connection => connection.QueryAsync(
@@ -109,11 +118,40 @@ internal sealed class PostgreSqlEngine : IStateEngine, ISelectiveEngine, ILeased
             cancellationToken).ConfigureAwait(false);
         var entries = Row.EntriesOf(rows).ToList();
         return entries is { Count: Statements.PageRows } and [.., var next]
-            ? new(entries[..^1], $"{next.ExpiresMs} {RowCodec.CursorOf(next.Key)}", null)
+            ? new(entries[..^1], $"{next.ExpiresMs} {ScanCursor.Of(next.Key)}", null)
             : new(entries, "", null);
     }
 
     public void Dispose() => database.Dispose();
+
+    private async ValueTask<StatePage> ReadPageAsync(
+        string statement, ShardClaim claim, string from, CancellationToken cancellationToken)
+    {
+        var (hash, key) = from.Length > 0 ? ScanCursor.Parse(from) : (claim.Range.Start, new StateKey(""));
+        var rows = await scans.RunAsync(
+            connection => connection.QueryAsync(
+                statement, Row.Read, Of(claim.Namespace), First(claim), Last(claim), Of(RowCodec.Signed(hash)),
+                Of(RowCodec.KeyColumnOf(key)), Of(RowCodec.Escape(key.Name))),
+            cancellationToken).ConfigureAwait(false);
+        var (entries, stamp) = (Row.EntriesOf(rows).ToList(), Row.StampOf(rows, claim.Range));
+        var isFull = entries.Count == Statements.PageRows
+            || (entries.Count > 1 && entries.Sum(one => (long)one.Value!.Value.Length) >= Statements.PageBytes);
+        return isFull ? new(entries[..^1], ScanCursor.Of(entries[^1].Key), stamp) : new(entries, "", stamp);
+    }
+
+    /// <summary>Runs a query with a result of its own on the connections of scans.</summary>
+    private async ValueTask<T> QueryAsync<T>(Func<NpgsqlConnection, Task<T>> query, CancellationToken cancellationToken)
+    {
+        T result = default!;
+        await scans.RunAsync(
+            async connection =>
+            {
+                result = await query(connection).ConfigureAwait(false);
+                return [];
+            },
+            cancellationToken).ConfigureAwait(false);
+        return result;
+    }
 
     private static NpgsqlParameter First(ShardClaim claim) => Of(RowCodec.Signed(claim.Range.Start));
 

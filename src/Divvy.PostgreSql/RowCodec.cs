@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Unicode;
 using Divvy.Client.Storage;
@@ -7,10 +6,9 @@ using Divvy.Records;
 
 namespace Divvy.PostgreSql;
 
-/// <summary>Keys, values and cursors as the tables hold them.</summary>
+/// <summary>Keys and values as the tables hold them.</summary>
 internal static class RowCodec
 {
-    private const int HashDigits = 16;
     private const int MaxJsonDepth = 256;
 
     /// <summary>Far within what PostgreSQL's <c>numeric</c> holds.</summary>
@@ -65,27 +63,6 @@ internal static class RowCodec
         {
             return false;
         }
-    }
-
-    /// <summary>The cursor of a page that begins with this value.</summary>
-    public static string CursorOf(StateKey key) =>
-        string.Create(CultureInfo.InvariantCulture, $"{KeyHash.Of(key.Key):x16}/{key.Key.Length}/{key.Key}{key.Name}");
-
-    /// <exception cref="ArgumentException">It is no cursor.</exception>
-    public static (ulong Hash, StateKey Key) ParseCursor(string cursor)
-    {
-        var parts = cursor.Split('/', 3);
-        if (parts[0].Length == HashDigits
-            && ulong.TryParse(parts[0], NumberStyles.AllowHexSpecifier, null, out var hash))
-        {
-            if (parts.Length == 1)
-                return (hash, new(""));
-            if (parts is [_, var digits, var text]
-                && int.TryParse(digits, NumberStyles.None, null, out var length) && length <= text.Length)
-                return (hash, new(text[..length], text[length..]));
-        }
-
-        throw new ArgumentException("This is not the cursor of a page.", nameof(cursor));
     }
 
     private static bool IsModest(ReadOnlySpan<byte> number) =>

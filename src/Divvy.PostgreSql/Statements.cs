@@ -9,6 +9,9 @@ internal sealed class Statements
     public const int PageRows = 1000;
     public const int PageBytes = 4 << 20;
 
+    /// <summary>The condition of the index <c>entries_work</c>.</summary>
+    private const string IsWork = "name ~ '^~divvy/[^/]*/(out/|effect:|parked/|bundle:$)'";
+
     /// <exception cref="InvalidOperationException">The name is invalid.</exception>
     public Statements(string schema)
     {
@@ -22,7 +25,6 @@ internal sealed class Statements
             throw new InvalidOperationException($"Divvy:Store:Schema: {invalid.Message}", invalid);
         }
 
-        const string Entry = "hash, key, name, json_text, raw, expires_ms, 0::bigint, 0::bigint";
         Claim = $"SELECT {Schema}.claim_in_epoch($1, $2, $3, $4, $5, $6, $7, $8)";
         Commit = $"SELECT {Schema}.commit_batches($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)";
         Read = $"SELECT * FROM {Schema}.read_values($1, $2, $3, $4, $5, $6, $7, $8)";
@@ -30,13 +32,9 @@ internal sealed class Statements
         List = $"SELECT hash, key, name, NULL::text, NULL::bytea, 0::bigint FROM {Schema}.entries"
             + " WHERE namespace = $1 AND hash BETWEEN $2 AND $3 AND name = $4"
             + " ORDER BY hash FETCH FIRST ($5) ROWS WITH TIES";
+        FindWork = $"{PageOf($"AND hash >= $2 AND {IsWork}")} ORDER BY 1, 2, 3";
         Scan = $"""
-            SELECT {Entry} FROM (
-                SELECT *, sum(size) OVER (ORDER BY hash, key, name) - size AS size_before FROM (
-                    SELECT *, coalesce(octet_length(json_text), octet_length(raw)) AS size FROM {Schema}.entries
-                    WHERE namespace = $1 AND (hash, key, name) >= ($4, $5, $6) AND hash <= $3
-                    ORDER BY hash, key, name LIMIT {PageRows}) AS page) AS sized
-            WHERE size_before < {PageBytes}
+            {PageOf("")}
             UNION ALL SELECT first_hash, NULL, NULL, NULL, NULL, last_hash, generation, sequence FROM {Schema}.fences
             WHERE namespace = $1 AND first_hash = $2 ORDER BY 1, 2, 3
             """;
@@ -64,4 +62,16 @@ internal sealed class Statements
     public string Scan { get; }
 
     public string FindDue { get; }
+
+    public string FindWork { get; }
+
+    /// <summary>A page of a shard's values that meet a further condition.</summary>
+    private string PageOf(string condition) => $"""
+        SELECT hash, key, name, json_text, raw, expires_ms, 0::bigint, 0::bigint FROM (
+            SELECT *, sum(size) OVER (ORDER BY hash, key, name) - size AS size_before FROM (
+                SELECT *, coalesce(octet_length(json_text), octet_length(raw)) AS size FROM {Schema}.entries
+                WHERE namespace = $1 AND (hash, key, name) >= ($4, $5, $6) AND hash <= $3 {condition}
+                ORDER BY hash, key, name LIMIT {PageRows}) AS page) AS sized
+        WHERE size_before < {PageBytes}
+        """;
 }

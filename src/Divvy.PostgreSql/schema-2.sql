@@ -332,3 +332,15 @@ CREATE FUNCTION {schema}.find(p_namespace text, p_key text) RETURNS SETOF {schem
     WHERE namespace = p_namespace AND hash = (SELECT {schema}.hash_of(p_key)) AND key = p_key
         AND (expires_ms = 0 OR expires_ms::float8 > extract(epoch FROM now())::float8 * 1000)
 $$;
+
+-- Finds the unfinished work of entities, for operators. Writes wait while an index is built, so in a large table an
+-- administrator creates it concurrently.
+DO $$
+BEGIN
+    IF (SELECT pg_has_role(relowner, 'USAGE') AND pg_relation_size(oid) <= 32 << 20 FROM pg_catalog.pg_class
+        WHERE oid = pg_typeof(NULL::{schema}.entries)::text::regclass) THEN
+        CREATE INDEX IF NOT EXISTS entries_work ON {schema}.entries (namespace, hash, key, name)
+        WHERE name ~ '^~divvy/[^/]*/(out/|effect:|parked/|bundle:$)';
+    END IF;
+END
+$$;

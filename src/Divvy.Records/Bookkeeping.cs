@@ -48,6 +48,17 @@ internal static class Bookkeeping
     public static bool IsData(string name) =>
         !Includes(name) || IsPage(name) || name.Contains("/items:", StringComparison.Ordinal);
 
+    /// <summary>Whether a value is unfinished work that operators count (<see cref="WorkItem"/>). The index
+    /// <c>entries_work</c> in PostgreSQL has the same condition.</summary>
+    public static bool IsWork(string name)
+    {
+        var end = name.StartsWith(Prefix, StringComparison.Ordinal) ? name.IndexOf('/', Prefix.Length) : -1;
+        if (end < 0)
+            return false;
+        var kind = name.AsSpan(end + 1);
+        return kind.StartsWith("out/") || kind.StartsWith("effect:") || kind.StartsWith("parked/") || kind is "bundle:";
+    }
+
     public static long ExpiryOf(long dueMs) => DueBaseMs + Math.Max(1, dueMs);
 
     /// <summary>Null: the value is never due.</summary>

@@ -18,6 +18,11 @@ internal sealed record EntityItem(
 {
     public bool IsParked => Kind == ValueNames.Parked;
 
+    /// <summary>Whether an operator sees a value as part of its entity: a state, an item, the root of a collection or
+    /// an event.</summary>
+    public static bool IsShown(string name) => !Bookkeeping.Includes(name) || Bookkeeping.IsWork(name)
+        || ValueNames.Parse(name)?.Kind is ValueNames.Timer or ValueNames.Items or ValueNames.Event;
+
     /// <summary>The value that has the owner try a parked message again.</summary>
     public static (string Name, long ExpiresMs) RetryOrder(string type, string id) =>
         (ValueNames.Of(type, ValueNames.Retry, id), Bookkeeping.ExpiryOf(0));

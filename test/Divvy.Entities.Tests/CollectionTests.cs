@@ -134,7 +134,7 @@ public sealed class CollectionTests(Postgres postgres) : IClassFixture<Postgres>
         await Should.ThrowAsync<EntityException>(world.ChangeAsync("a", async shelf =>
         {
             for (var operation = 0; operation < 100; operation++)
-                lengths.Add((await Record.ExceptionAsync(() => shelf.Texts.SetAsync(new('x', 600), ""))).StackTrace!.Length);
+                lengths.Add((await Record.ExceptionAsync(() => shelf.Texts.SetAsync("", new('x', 300_000)))).StackTrace!.Length);
         }));
 
         lengths[^1].ShouldBeLessThan(2 * lengths[1]);

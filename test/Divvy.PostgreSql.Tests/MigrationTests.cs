@@ -10,7 +10,7 @@ namespace Divvy.PostgreSql.Tests;
 /// <summary>A schema of version 1 that has the value 7 under the key "a".</summary>
 public sealed partial class MigrationTests(Postgres postgres) : IClassFixture<Postgres>, IAsyncLifetime
 {
-    private const string PlainIndexes = "entries_due,entries_key,fences_range";
+    private const string PlainIndexes = "entries_due,entries_key,entries_work,fences_range";
 
     private readonly Owners owners = new();
     private readonly string schema = Owners.NewSchema();
@@ -102,7 +102,7 @@ public sealed partial class MigrationTests(Postgres postgres) : IClassFixture<Po
 
         await StartAsync(postgres.Connection);
         (await IndexesAsync()).ShouldBe(PlainIndexes);
-        (await postgres.AskAsync($"SELECT value FROM {schema}.find('game', 'a')")).ShouldBe("11");
+        (await postgres.AskAsync($"SELECT value FROM {schema}.find('game', 'a')")).ShouldBe("12");
         Warnings.ShouldBe(1);
     }
 

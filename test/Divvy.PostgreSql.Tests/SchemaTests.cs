@@ -264,8 +264,8 @@ public sealed class SchemaTests(Postgres postgres) : IClassFixture<Postgres>, IA
             var key = new StateKey(pair.Item1, pair.Item2);
             RowCodec.Escape(key.Key).Contains('\0').ShouldBeFalse();
             RowCodec.Unescape(RowCodec.Escape(key.Key)).ShouldBe(key.Key);
-            RowCodec.ParseCursor(RowCodec.CursorOf(key)).ShouldBe((KeyHash.Of(key.Key), key));
-            (Record.Exception(() => RowCodec.ParseCursor($"0123456789abcdef/{key.Name}"))?.GetType() ?? typeof(ArgumentException))
+            ScanCursor.Parse(ScanCursor.Of(key)).ShouldBe((KeyHash.Of(key.Key), key));
+            (Record.Exception(() => ScanCursor.Parse($"0123456789abcdef/{key.Name}"))?.GetType() ?? typeof(ArgumentException))
                 .ShouldBe(typeof(ArgumentException));
         }).Check(Config.QuickThrowOnFailure.WithMaxTest(2_000).WithQuietOnSuccess(true));
     }

@@ -17,7 +17,7 @@ public sealed class ReferenceTests
         ["Divvy.Client"] = ["Divvy.Configuration", "Divvy.Core", "Divvy.Etcd", "Divvy.Records", "Divvy.Rpc"],
         ["Divvy.Access"] = ["Divvy.Etcd"],
         ["Divvy.Ownership"] = ["Divvy.Access", "Divvy.Core", "Divvy.Etcd"],
-        ["Divvy.Coordination"] = ["Divvy.Access", "Divvy.Core", "Divvy.Etcd", "Divvy.Ownership", "Divvy.Rpc"],
+        ["Divvy.Coordination"] = ["Divvy.Access", "Divvy.Core", "Divvy.Etcd", "Divvy.Ownership", "Divvy.Records", "Divvy.Rpc"],
         ["Divvy.Gateway"] = ["Divvy.Client", "Divvy.Core"],
         ["Divvy.PostgreSql"] = ["Divvy.Client", "Divvy.Entities"],
         ["Divvy.EntityFrameworkCore"] = ["Divvy.Entities"],

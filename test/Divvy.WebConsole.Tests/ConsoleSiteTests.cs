@@ -13,7 +13,7 @@ namespace Divvy.WebConsole.Tests;
 /// <summary>The console and its routes of the admin API, without a browser.</summary>
 public sealed class ConsoleSiteTests
 {
-    private static readonly string[] ofNamespace = ["map", "moves", "instances", "instance", "hot", "plan", "settings"];
+    private static readonly string[] ofNamespace = ["map", "moves", "instances", "instance", "entities", "storage", "hot", "plan", "settings"];
     private static readonly string[] files = ["map.json", "shards.csv", "instances.csv", "moves.csv", "hot-keys.csv"];
 
     [Fact]

@@ -12,4 +12,9 @@ internal sealed record AdminCall(
     /// <summary>The path of something in the namespace.</summary>
     public string Path(params string[] segments) =>
         string.Join('/', segments.Prepend(Namespace).Select(Uri.EscapeDataString).Prepend("namespaces"));
+
+    /// <summary>The path of a route in the namespace, with the parameters that have a value.</summary>
+    public string WithQuery(string route, params IEnumerable<(string Name, string? Value)> query) =>
+        $"{Path()}/{route}?" + string.Join('&', query.Where(one => one.Value is not null)
+            .Select(one => $"{one.Name}={Uri.EscapeDataString(one.Value!)}"));
 }

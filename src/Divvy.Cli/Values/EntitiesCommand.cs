@@ -13,6 +13,7 @@ namespace Divvy.Cli.Values;
 internal static class EntitiesCommand
 {
     private const int PreviewLength = 60;
+    private const int ShownEvents = 10;
 
     private delegate Task<ValuesChanged> ParkedChange(
         ValueClient client,
@@ -25,7 +26,11 @@ internal static class EntitiesCommand
     public static Command Create(AdminVerb verb) =>
         new("entities", "Show entities and projections, retry or drop parked messages, and rebuild projections.")
         {
-            List(verb), Show(verb), Parked(verb), Retry(verb), Drop(verb),
+            StatusCommands.Status(verb), StatusCommands.Exceptions(verb), List(verb), Show(verb),
+            WorkCommands.Parked(verb), WorkCommands.Retrying(verb), Retry(verb), Drop(verb),
+            WorkCommands.RetryAll(verb), WorkCommands.DropAll(verb),
+            Timer(verb, "fire", "Fire a timer now.", "It fires now. A recurring timer then continues from now."),
+            Timer(verb, "cancel", "Delete a timer.", "Cancelled."),
             ProjectionCommands.List(verb), ProjectionCommands.Rebuild(verb),
         };
 
@@ -47,30 +52,50 @@ internal static class EntitiesCommand
     private static Command Show(AdminVerb verb)
     {
         var (type, key) = (TypeArgument(), ValuesCommand.KeyArgument());
-        return verb.InNamespace("show", "Show an entity's state, timers, messages and effects.", [type, key],
+        return verb.InNamespace("show", "Show an entity's state, collections, work and events.", [type, key],
             async (call, cancel) =>
             {
-                var (name, own) = (call.Parsed.GetRequiredValue(type), call.Parsed.GetRequiredValue(key));
-                var values = await ReadAsync(call, own, cancel).ToListAsync(cancel);
-                var state = values.Find(one => one.Name == name) is { } value ? ValueText.Show(value.Bytes) : null;
-                List<EntityItem> items = [.. values.Select(ItemOf).OfType<EntityItem>().Where(one => one.Type == name)];
-                if (state is null && items.Count == 0)
-                    throw new CommandException(ExitCode.NotFound, $"{name} '{own}' has no state, timers or messages");
+                var view = await ReadEntityAsync(
+                    call, call.Parsed.GetRequiredValue(type), call.Parsed.GetRequiredValue(key), cancel);
                 if (call.Format != OutputFormat.Json)
-                    await call.Console.Output.WriteLineAsync($"State: {state ?? "none"}");
-                call.Show(new { State = state, Items = items }, all => TableOf(all.Items), "No timers or messages.");
+                    await call.Console.Output.WriteLineAsync($"State: {view.State ?? "none"}");
+                call.Show(view, all => TableOf(all.Items), "No timers or messages.");
+                call.Note(view.Collections.Select(one => $"Collection {one.Name}: {one.Count} items"));
+                call.Note(view.Events.Take(ShownEvents).Select(one => $"Event {one.Sequence}: {one.Value}"));
+                if (view.Omitted > 0)
+                    await call.Console.Error.WriteLineAsync($"{view.Omitted} more values are not shown.");
             });
     }
 
-    private static Command Parked(AdminVerb verb)
+    private static async Task<EntityView> ReadEntityAsync(
+        AdminCall call, string type, string key, CancellationToken cancel)
     {
-        var limit = LimitOption();
-        return verb.InNamespace("parked", "List the parked messages, timers and effects of all entities.", [limit],
-            async (call, cancel) =>
-            {
-                var parked = ReadAsync(call, null, cancel).Select(ItemOf).Where(one => one?.IsParked == true);
-                call.Show(await TakeAsync(call, parked, limit), all => TableOf(all!), "Nothing is parked.");
-            });
+        try
+        {
+            return await new EntityApi(call).GetEntityAsync(type, key, cancel);
+        }
+        catch (CommandException failure) when (ValueClient.IsOfOlderServer(failure))
+        {
+            var view = EntityView.Of(type, await ReadAsync(call, key, cancel).ToListAsync(cancel));
+            return view.IsEmpty
+                ? throw new CommandException(ExitCode.NotFound, $"{type} '{key}' has no state, timers or messages")
+                : view;
+        }
+    }
+
+    private static Command Timer(AdminVerb verb, string action, string description, string done)
+    {
+        var type = TypeArgument();
+        var key = ValuesCommand.KeyArgument();
+        var name = new Argument<string>("TIMER") { Description = "Its ID in 'divvy entities show'." };
+        return verb.InNamespace($"{action}-timer", description, [type, key, name], async (call, cancel) =>
+        {
+            var parsed = call.Parsed;
+            var changed = await new EntityApi(call).ChangeTimerAsync(
+                action, parsed.GetRequiredValue(type), parsed.GetRequiredValue(key), parsed.GetRequiredValue(name),
+                cancel);
+            call.Say(changed, done);
+        });
     }
 
     private static Command Retry(AdminVerb verb) => Change(
@@ -116,7 +141,7 @@ internal static class EntitiesCommand
 
     private static Argument<string> TypeArgument() => new("CLASS") { Description = "The entity's class." };
 
-    private static Option<int> LimitOption() =>
+    public static Option<int> LimitOption() =>
         TypedOption.Number("--limit", 100, 1, 1_000_000, "Show at most this many.");
 
     /// <summary>Reads the values of one key, or all of them.</summary>
@@ -134,7 +159,7 @@ internal static class EntitiesCommand
         while (next is not null);
     }
 
-    private static async Task<List<T>> TakeAsync<T>(AdminCall call, IAsyncEnumerable<T> all, Option<int> limit)
+    public static async Task<List<T>> TakeAsync<T>(AdminCall call, IAsyncEnumerable<T> all, Option<int> limit)
     {
         var most = call.Parsed.GetValue(limit);
         var found = await all.Take(most + 1).ToListAsync();
@@ -143,10 +168,7 @@ internal static class EntitiesCommand
         return [.. found.Take(most)];
     }
 
-    private static EntityItem? ItemOf(ValueView value) =>
-        EntityItem.Of(value.Key, value.Name, value.Bytes, value.ExpiresMs, one => ValueText.Show(one, PreviewLength));
-
-    private static TextTable TableOf(IEnumerable<EntityItem> items) =>
+    public static TextTable TableOf(IEnumerable<EntityItem> items) =>
         new TextTable("CLASS", "KEY", "KIND", "ID", "CALL", "TIME", "NOTE", "ATTEMPTS", "ERROR").AddAll(items, one =>
         [
             one.Type, one.Key, one.Kind, one.Id, one.Call, ValueText.Expiry(one.At?.ToUnixTimeMilliseconds() ?? 0),

@@ -54,7 +54,7 @@ internal sealed class ValueClient(AdminCall call)
         }
     }
 
-    private static bool IsOfOlderServer(CommandException failure) => failure.Code == ExitCode.NotFound
+    public static bool IsOfOlderServer(CommandException failure) => failure.Code == ExitCode.NotFound
         && failure.Message.EndsWith("is not part of the API: see /openapi/v1.json", StringComparison.Ordinal);
 
     private static string? Named(string name) => name == "" ? null : name;
@@ -76,6 +76,5 @@ internal sealed class ValueClient(AdminCall call)
     }
 
     private string PathOf(string route, params IEnumerable<(string Name, string? Value)> query) =>
-        $"{call.Path("values")}{route}?" + string.Join('&', query.Where(one => one.Value is not null)
-            .Select(one => $"{one.Name}={Uri.EscapeDataString(one.Value!)}"));
+        call.WithQuery($"values{route}", query);
 }

@@ -12,11 +12,12 @@ internal static class CallTelemetry
 
     /// <summary>By namespace, call and outcome, as the caller sees it.</summary>
     public static readonly Histogram<double> CallerDuration = Meter.CreateHistogram<double>(
-        "divvy.client.call.duration", "s", "Duration of calls to shards, including retries.");
+        "divvy.client.call.duration", "s", "Duration of calls to shards, including retries.",
+        advice: DurationBuckets.Seconds);
 
     /// <summary>By namespace, call and outcome.</summary>
     public static readonly Histogram<double> OwnerDuration = Meter.CreateHistogram<double>(
-        "divvy.client.host.call.duration", "s", "Duration of call handlers.");
+        "divvy.client.host.call.duration", "s", "Duration of call handlers.", advice: DurationBuckets.Seconds);
 
     public static Activity? StartCaller(string call, string? key) => Source.HasListeners()
         ? Source.StartActivity(call, ActivityKind.Client)?.SetTag("key", key)

@@ -70,7 +70,10 @@ public sealed class ShardHost : IAsyncDisposable
         clock = new HostClock(time ?? BootTimeProvider.Instance);
         directory = new RoleDirectory(options.MoveGracePeriod, clock.Time);
         loads = new LoadMeter(clock.Time, shard => directory.Find(shard)?.Range);
-        traffic = new TrafficReporter(options.Namespace, options.InstanceId, servers, clock.Time);
+        traffic = new TrafficReporter(options.Namespace, options.InstanceId, servers, clock.Time)
+        {
+            TakeStoreReport = options.TakeStoreReport,
+        };
         traffic.Meter.MakeContinuous();
         Failures = new ShardFailures(() => Shards, clock.Time);
         inbox = new HandOverInbox(options.MaxHandOverBytesHeld);

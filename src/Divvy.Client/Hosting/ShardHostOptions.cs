@@ -152,6 +152,9 @@ public sealed class ShardHostOptions
     /// <summary>Whether the ShardStore has writes that have not ended. A pause is confirmed after them.</summary>
     internal Func<bool>? HasWritesInFlight { get; set; }
 
+    /// <summary>Returns the ShardStore's report for operators; null: there is no store.</summary>
+    internal Func<Rpc.Sharding.StoreReport>? TakeStoreReport { get; set; }
+
     /// <summary>On a node: why its store cannot write, for the health check; null from it: it can.</summary>
     internal Func<string?>? StoreProblem { get; set; }
 

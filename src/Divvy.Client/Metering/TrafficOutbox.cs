@@ -26,6 +26,7 @@ internal sealed class TrafficOutbox(ServerChannels servers, int server, bool isF
     private (Task<TrafficReportResponse?> Response, TrafficReport Report)? sending;
     private long retryAt;
     private bool hasSent;
+    private StoreReport? delivered;
 
     public static bool IsIdle(TrafficSample sample) => sample.Total is { Latencies.Count: 0, Unanswered: 0 };
 
@@ -44,6 +45,7 @@ internal sealed class TrafficOutbox(ServerChannels servers, int server, bool isF
                 rotation.MoveOn();
             return null;
         }
+        delivered = report.Store;
         TrafficSample[]? unshared = taken.IsShared || isFixed ? null : [.. pending];
         pending.RemoveAll(sample => sample.Second <= report.Samples[^1].Second);
         return unshared;
@@ -56,10 +58,12 @@ internal sealed class TrafficOutbox(ServerChannels servers, int server, bool isF
             pending.RemoveAt(0);
     }
 
-    /// <summary>Sends the samples if they are due. The first are due at once, to mark the start.</summary>
+    /// <summary>Sends the samples if they are due. The first are due at once, to mark the start, and so is a
+    /// change in the report of the store.</summary>
     public void Send(TrafficReport head, CancellationToken cancellationToken)
     {
-        var isDue = !hasSent || pending.Count >= IdleBatch || !pending.TrueForAll(IsIdle);
+        var isDue = !hasSent || pending.Count >= IdleBatch || !pending.TrueForAll(IsIdle)
+            || !Equals(head.Store, delivered);
         if (!isDue || pending.Count == 0 || sending is not null || head.Now < retryAt)
             return;
         var report = new TrafficReport(head) { Samples = { pending } };

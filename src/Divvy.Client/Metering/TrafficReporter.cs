@@ -19,6 +19,9 @@ internal sealed class TrafficReporter(string space, string instance, ServerChann
 
     public TrafficMeter Meter { get; } = new();
 
+    /// <summary>Called once a second; null: the reporter has no store.</summary>
+    public Func<StoreReport>? TakeStoreReport { get; init; }
+
     /// <summary>A server has said that it keeps a history. Until then, nothing is sent.</summary>
     public void Enable() => wanted.TrySetResult();
 
@@ -45,7 +48,9 @@ internal sealed class TrafficReporter(string space, string instance, ServerChann
             if (now == head.Now)
                 continue;
             var sample = Meter.Take(now - 1, (int)Math.Min(MaxSampleSeconds, now - head.Now));
-            (head.Now, outboxes) = (now, Settle(outboxes));
+            head.Now = now;
+            head.Store = TakeStoreReport?.Invoke();
+            outboxes = Settle(outboxes);
             foreach (var outbox in outboxes)
             {
                 if (Meter.IsContinuous || !TrafficOutbox.IsIdle(sample))

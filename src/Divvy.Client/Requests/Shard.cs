@@ -47,5 +47,8 @@ public sealed class Shard
     /// <summary>Null for an HTTP request, and for a call whose caller cannot keep a checkpoint.</summary>
     internal TrustedCaller? Caller { get; init; }
 
+    /// <summary>Counts the request as an error, although it has a response.</summary>
+    internal void NoteFailure() => admission.NoteFailure();
+
     public override string ToString() => $"{host.Namespace}/{Id} generation {Generation}";
 }

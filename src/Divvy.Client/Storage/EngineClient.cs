@@ -25,6 +25,8 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
 
     public bool IsDatabase { get; } = engine is not ServerEngine;
 
+    public CommitMeter Commits { get; } = new();
+
     /// <summary>Null: the engine has no leases, or the instance has not started.</summary>
     public DatabaseGuard? Guard { get; set; }
 
@@ -124,7 +126,9 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
             var attempted = time.GetTimestamp();
             try
             {
-                if (!Succeeded(await engine.CommitAsync(claim, batch, cancellationToken).ConfigureAwait(false)))
+                var isStored = await engine.CommitAsync(claim, batch, cancellationToken).ConfigureAwait(false);
+                Commits.Record(claim.Namespace, batch, time.GetElapsedTime(attempted), null);
+                if (!Succeeded(isStored))
                     break;
                 Guard?.NoteWrite();
                 return batch.Sequence;
@@ -132,6 +136,7 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
             catch (ShardStoreException failure)
             {
                 Failed(failure);
+                Commits.Record(claim.Namespace, batch, time.GetElapsedTime(attempted), failure.Failure);
                 isInDoubt |= failure.Failure == ShardStoreFailure.OutcomeUnknown;
                 // Another attempt as slow as this one must end in time to tell the writers that nothing happened.
                 var isLate = time.GetElapsedTime(start) + time.GetElapsedTime(attempted) >= RetryWindow;

@@ -1,3 +1,5 @@
+using Divvy.Rpc.Sharding;
+
 namespace Divvy.Client.Storage;
 
 /// <summary>Background work for one <see cref="OpenShard"/>, such as the timers and messages of entities.</summary>
@@ -21,6 +23,10 @@ internal interface IShardWorker
 
     /// <summary>Called under the shard's lock when a value has been stored or deleted.</summary>
     void NoteStored(StateKey key);
+
+    /// <summary>Fires or cancels a timer for an operator. False: there is no such timer.</summary>
+    /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
+    Task<bool> ChangeTimerAsync(OperatorTimer order);
 
     /// <summary>Called once a second.</summary>
     void Tick();

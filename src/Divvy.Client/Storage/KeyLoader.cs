@@ -24,6 +24,8 @@ internal sealed class KeyLoader(
     private readonly Dictionary<string, Task> turns = [];
 
     private ShardStoreException? closedBy;
+    private long uses;
+    private long misses;
 
     /// <summary>Completes when the transactions that wait for a load have run.</summary>
     public Task Turns
@@ -65,6 +67,12 @@ internal sealed class KeyLoader(
                 key.Users++;
                 if ((held[index] = key).Loading is { } loading)
                     (loads ??= []).Add(loading.Task);
+            }
+
+            if (isUse)
+            {
+                uses += keys.Length;
+                misses += loads?.Count ?? 0;
             }
         }
 
@@ -140,6 +148,18 @@ internal sealed class KeyLoader(
         catch (Exception failure) when (failure is ShardStoreException or ArgumentException)
         {
             // The rest is loaded when it is used.
+        }
+    }
+
+    /// <summary>How many uses since the last call have found their key in memory, and how many have not.</summary>
+    public (long Hits, long Misses) TakeCounts()
+    {
+        lock (gate)
+        {
+            var counts = (uses - misses, misses);
+            uses = 0;
+            misses = 0;
+            return counts;
         }
     }
 

@@ -63,6 +63,12 @@ internal sealed class OpenShard
     /// <summary>Changes with every write, and with the owner.</summary>
     public string Version => $"{Claim.Generation}/{sender.Sequence}";
 
+    /// <inheritdoc cref="ShardValues.FillPercent"/>
+    public int FillPercent => values.FillPercent;
+
+    /// <inheritdoc cref="ShardValues.WorkVersion"/>
+    public long WorkVersion => values.WorkVersion;
+
     /// <summary>Completes when the writes made so far have succeeded or failed.</summary>
     public Task Written
     {

@@ -52,6 +52,7 @@ internal sealed class OpenShards : IShardServices, IDisposable
             trimmer = new CacheTrimmer(Budget);
         }
         Lifecycle = new ShardLifecycle(this, this.servers);
+        Monitor = new StoreMonitor(this);
         reloader = new ShardReloader(gate, Lifecycle, Client, time, this.logger);
         ticker = time.CreateTimer(_ => Tick(), null, tickEvery, tickEvery);
     }
@@ -63,6 +64,8 @@ internal sealed class OpenShards : IShardServices, IDisposable
     public EngineClient Client { get; }
 
     public ShardLifecycle Lifecycle { get; }
+
+    public StoreMonitor Monitor { get; }
 
     /// <summary>The limit of the cache, or null if all values are resident.</summary>
     public CacheBudget? Budget { get; }

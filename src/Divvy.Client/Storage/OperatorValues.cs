@@ -1,6 +1,7 @@
 using Divvy.Client.Hosting;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
+using Divvy.Records;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 using Google.Protobuf;
@@ -32,11 +33,15 @@ internal sealed class OperatorValues(ShardHost host, RawValues values)
             return request switch
             {
                 { Get: { } get } => Release(admission, await GetAsync(get, cancellationToken).ConfigureAwait(false)),
+                { Scan: { HasKey: true, ShowsEntities: true } scan } =>
+                    Release(admission, await ShowAsync(range, scan.Key, cancellationToken).ConfigureAwait(false)),
                 { Scan: { } scan } =>
                     Release(admission, await ScanAsync(range, scan, cancellationToken).ConfigureAwait(false)),
                 { Delete: { } delete } => await WriteAsync(admission, [delete], isDelete: true).ConfigureAwait(false),
                 { Write: { } write } => await WriteAsync(admission, write.Values, false).ConfigureAwait(false),
                 { Check: { } check } => Check(check.Values),
+                { Work: { } work } => await WorkAsync(range, work).ConfigureAwait(false),
+                { Timer: { } timer } => await ChangeTimerAsync(range, timer).ConfigureAwait(false),
                 _ => Failed(OperatorOutcome.Rejected, "it does not know this operation and needs an upgrade"),
             };
         }
@@ -66,6 +71,13 @@ internal sealed class OperatorValues(ShardHost host, RawValues values)
     private static OperatorValue MessageOf(StateKey key, ReadOnlyMemory<byte> bytes, long expiresMs) =>
         new() { Key = key.Key, Name = key.Name, Bytes = UnsafeByteOperations.UnsafeWrap(bytes), ExpiresMs = expiresMs };
 
+    private static OperatorValue MessageOf(StateEntry entry) =>
+        MessageOf(entry.Key, entry.Value.GetValueOrDefault(), entry.ExpiresMs);
+
+    /// <summary>After a shard's last page, a scan continues in the next shard.</summary>
+    private static string CursorAfter(StatePage page, HashRange range) =>
+        page.Next != "" || range.End == 0 ? page.Next : OperatorProtocol.CursorAt(range.End);
+
     private OperatorResponse NotServed(ShardAdmission admission) => Failed(
         OperatorOutcome.Retry,
         host.Failures.Find(admission.Shard) is { } failing ? $"it cannot load the shard: {failing.Error}"
@@ -89,7 +101,7 @@ internal sealed class OperatorValues(ShardHost host, RawValues values)
         HashRange range, OperatorScan scan, CancellationToken cancellationToken)
     {
         var page = await values.ScanAsync(range, scan.From, cancellationToken).ConfigureAwait(false);
-        var next = page.Next != "" || range.End == 0 ? page.Next : OperatorProtocol.CursorAt(range.End);
+        var next = CursorAfter(page, range);
         var (response, previous) = (new OperatorResponse { Outcome = OperatorOutcome.Done }, 0UL);
         foreach (var entry in page.Entries)
         {
@@ -100,13 +112,40 @@ internal sealed class OperatorValues(ShardHost host, RawValues values)
                 next = OperatorProtocol.CursorAt(hash);
                 break;
             }
-            if (entry.Value is { } bytes && (!scan.HasKey || entry.Key.Key == scan.Key))
+            var isHidden = scan.HidesBookkeeping && Bookkeeping.Includes(entry.Key.Name);
+            if (!isHidden && entry.Value is { } bytes && (!scan.HasKey || entry.Key.Key == scan.Key))
                 response.Values.Add(MessageOf(entry.Key, bytes, entry.ExpiresMs));
             previous = hash;
         }
         response.Next = scan.HasKey && OperatorProtocol.HashOf(next) > KeyHash.Of(scan.Key) ? "" : next;
         response.Version = values.VersionOf(range);
         return response;
+    }
+
+    private async Task<OperatorResponse> ShowAsync(HashRange range, string key, CancellationToken cancellationToken)
+    {
+        var entities = new OperatorEntities(values.Require(range));
+        var (shown, omitted) = await entities.ReadAsync(key, cancellationToken).ConfigureAwait(false);
+        return new() { Outcome = OperatorOutcome.Done, Values = { shown.Select(MessageOf) }, Omitted = omitted };
+    }
+
+    /// <summary>It changes no state, so the responses that gateways have cached stay valid.</summary>
+    private async Task<OperatorResponse> WorkAsync(HashRange range, OperatorWork order)
+    {
+        var page = await new OperatorEntities(values.Require(range)).WorkAsync(order).ConfigureAwait(false);
+        var response = new OperatorResponse { Outcome = OperatorOutcome.Done, Next = CursorAfter(page, range) };
+        if (order.Action == OperatorWork.Types.Action.List)
+            response.Values.AddRange(page.Entries.Select(MessageOf));
+        else
+            response.Changed = page.Entries.Count;
+        return response;
+    }
+
+    private async Task<OperatorResponse> ChangeTimerAsync(HashRange range, OperatorTimer order)
+    {
+        var existed = values.Require(range).Worker is { } worker
+            && await worker.ChangeTimerAsync(order).ConfigureAwait(false);
+        return new() { Outcome = OperatorOutcome.Done, Existed = existed };
     }
 
     private OperatorResponse Check(IEnumerable<OperatorValue> changes)

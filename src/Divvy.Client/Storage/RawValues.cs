@@ -58,7 +58,9 @@ internal sealed class RawValues(OpenShards shards)
     /// <summary>A page of the values of the shard with this range, in the order of their keys' hashes.</summary>
     /// <exception cref="ArgumentException"><paramref name="from"/> is not a cursor.</exception>
     public ValueTask<StatePage> ScanAsync(HashRange range, string from, CancellationToken cancellationToken) =>
-        shards.Require(range.Start) is var shard && shard.Shard.Range == range
-            ? shard.ScanAsync(from, cancellationToken)
-            : throw OpenShards.NotOwner();
+        Require(range).ScanAsync(from, cancellationToken);
+
+    /// <summary>The open shard with exactly this range.</summary>
+    public OpenShard Require(HashRange range) =>
+        shards.Require(range.Start) is var shard && shard.Shard.Range == range ? shard : throw OpenShards.NotOwner();
 }

@@ -58,6 +58,7 @@ public static class ShardStoreServiceCollectionExtensions
                 ? health.Rejection ?? (health.GivesUp ? health.Problem : null)
                 : null;
             host.HasWritesInFlight = () => !Shards(provider).IsIdle;
+            host.TakeStoreReport = () => Shards(provider).Monitor.Take(space);
         });
         services.AddSingleton<IHostedService>(provider => new StoreService(provider, space));
         HostedNamespaces.Of(services).AddDefault<ShardStore>(services, space);

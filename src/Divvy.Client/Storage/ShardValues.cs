@@ -20,6 +20,7 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     private readonly SortedSet<(long AtMs, StateKey Key)> expiries = [];
     private readonly List<WriteBatch> batches = [];
     private readonly FullStoreBackoff backoff = new();
+    private WorkIndex? work;
     private long storedBytes;
 
     /// <summary>By how much the batches will change <see cref="storedBytes"/>.</summary>
@@ -32,6 +33,12 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     public int Count { get; private set; }
 
     public long Bytes => storedBytes;
+
+    /// <summary>How much of its limit the shard has taken.</summary>
+    public int FillPercent => (int)Math.Min(100, 100.0 * storedBytes / Math.Max(1, maxBytes));
+
+    /// <summary>Changes whenever unfinished work is stored or deleted (<see cref="Bookkeeping.IsWork"/>).</summary>
+    public long WorkVersion { get; private set; }
 
     /// <summary>The keys that have values, if all are resident.</summary>
     public IEnumerable<string> ResidentKeys => resident.Keys;
@@ -106,6 +113,9 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     /// <summary>The stored values that expire in a period, in order.</summary>
     public IEnumerable<(long AtMs, StateKey Key)> Expiring((long AtMs, StateKey Key) after, long untilMs) =>
         expiries.GetViewBetween(after, (untilMs + 1, "")).Where(one => one != after && one.AtMs <= untilMs);
+
+    /// <summary>The stored values that are unfinished work, if all values are resident.</summary>
+    public IEnumerable<StateKey> WorkFrom((ulong Hash, StateKey Key) first) => work?.From(first) ?? [];
 
     /// <summary>Queues the changes of a transaction, and returns the batch that reports their outcome.</summary>
     /// <param name="changes">The changes, which must not be modified afterwards.</param>
@@ -185,7 +195,12 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     {
         var before = storedBytes;
         foreach (var (key, value) in batches[0].Changes)
+        {
             Store(key, value);
+            if (Bookkeeping.IsWork(key.Name))
+                WorkVersion++;
+        }
+
         comingBytes -= storedBytes - before;
         backoff.NoteStored(batches[0].Demand);
         batches.RemoveAt(0);
@@ -264,12 +279,23 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
         var growth = SpaceUse.RoomOf(key, value) - SpaceUse.RoomOf(key, former);
         storedBytes += growth;
         cache?.Resize(key, growth);
+        if (cache is null && (former is null || value is null) && Bookkeeping.IsWork(key.Name))
+            IndexWork(key, exists: value is not null);
         if (former?.ExpiresMs == value?.ExpiresMs)
             return;
         if (former is { ExpiresMs: not 0 })
             expiries.Remove((former.ExpiresMs, key));
         if (value is { ExpiresMs: not 0 })
             expiries.Add((value.ExpiresMs, key));
+    }
+
+    private void IndexWork(StateKey key, bool exists)
+    {
+        work ??= new();
+        if (exists)
+            work.Add(key);
+        else
+            work.Remove(key);
     }
 
     private static bool Fits(int count, long bytes) =>

@@ -28,5 +28,8 @@ internal ref struct ShardView(Lock.Scope held, ShardValues values, long nowMs)
     public readonly IEnumerable<(long AtMs, StateKey Key)> Expiring((long AtMs, StateKey Key) after, long untilMs) =>
         values.Expiring(after, untilMs);
 
+    /// <inheritdoc cref="ShardValues.WorkFrom"/>
+    public readonly IEnumerable<StateKey> WorkFrom((ulong Hash, StateKey Key) first) => values.WorkFrom(first);
+
     public void Dispose() => held.Dispose();
 }

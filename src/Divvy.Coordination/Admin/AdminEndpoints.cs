@@ -51,6 +51,7 @@ internal sealed class AdminEndpoints(AdminServices services)
         MapShards(api.MapGroup("/namespaces/{ns}/shards"));
         MapRanges(api.MapGroup("/namespaces/{ns}/shards"));
         new HistoryEndpoints(services).Map(api.MapGroup("/namespaces/{ns}"));
+        new EntityEndpoints(services).Map(api.MapGroup("/namespaces/{ns}"));
         new ValueEndpoints(new ValueAdmin(services), new TransferAdmin(services))
             .Map(api.MapGroup("/namespaces/{ns}/values"));
         new PauseEndpoints(new PauseAdmin(services)).Map(api.MapGroup("/namespaces/{ns}/pause"));

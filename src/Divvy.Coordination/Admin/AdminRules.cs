@@ -35,6 +35,17 @@ public static class AdminRules
     internal static readonly AccessRule DeleteValue = OfValues(AccessRole.Admin, "delete");
     internal static readonly AccessRule ImportValues = OfValues(AccessRole.Admin, "import", "from");
 
+    internal static readonly AccessRule ListExceptions = OfEntities(AccessRole.Operate, "exceptions");
+    internal static readonly AccessRule ShowEntity = OfEntities(AccessRole.Operate, "show");
+    internal static readonly AccessRule ListWork = OfEntities(AccessRole.Operate, "work", "from");
+    internal static readonly AccessRule RetryWork = OfEntities(AccessRole.Admin, "retry-all", "from");
+    internal static readonly AccessRule DropWork = OfEntities(AccessRole.Admin, "drop-all", "from");
+    internal static readonly AccessRule FireTimer = OfEntities(AccessRole.Admin, "fire-timer");
+    internal static readonly AccessRule CancelTimer = OfEntities(AccessRole.Admin, "cancel-timer");
+
+    private static AccessRule OfEntities(AccessRole role, string action, string? pageParameter = null) =>
+        new(role, $"entities {action}") { HasPrivateBody = true, PageParameter = pageParameter };
+
     private static AccessRule OfValues(AccessRole role, string action, string? pageParameter = null) =>
         new(role, $"values {action}") { HasPrivateBody = true, PageParameter = pageParameter };
 }

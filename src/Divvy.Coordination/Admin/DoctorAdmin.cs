@@ -39,6 +39,12 @@ internal sealed class DoctorAdmin(AdminServices services)
                    let own = NamespaceFacts.Of(space, services.Health.At(name), snapshot, services.Time.GetUtcNow())
                    select (own, space.Config!),
             ],
+            States =
+            [
+                .. from name in names[true]
+                   let reader = services.History.Monitor(snapshot.Get(name))
+                   select new StateFacts(name, reader.ReadEntities(), reader.ReadStorage(), services.Time.GetUtcNow()),
+            ],
             WhyNamespacesAreMissing = !services.Mirror.IsSynced ? "This server cannot read them from its store."
                 : names[false].Count() is > 0 and var hidden
                     ? $"{caller.Name} lacks the role monitor in {hidden} of them."

@@ -1,5 +1,6 @@
 using Divvy.Access.Roles;
 using Divvy.Coordination.History.Views;
+using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Safety;
 
 namespace Divvy.Coordination.Admin;
@@ -25,7 +26,15 @@ internal sealed class SafetyAdmin(AdminServices services)
         var failures = from space in spaces
                        from failing in history.FindFailing(services.Mirror.Current.Get(space.Name))
                        select (space.Name, failing);
-        return FailureVerdict.Add(DeployCheck.Judge(store, spaces), failures);
+        var verdict = FailureVerdict.Add(DeployCheck.Judge(store, spaces), failures);
+        return FailureVerdict.Add(verdict, FindWarnings(store, spaces.Select(space => space.Name)));
+    }
+
+    /// <inheritdoc cref="StateWarnings"/>
+    public List<DeployReason> FindWarnings(StoreFacts store, IEnumerable<string> names)
+    {
+        var snapshot = services.Mirror.Current;
+        return StateWarnings.Of(store, [.. names.Select(snapshot.Find).OfType<NamespaceSnapshot>()], services.History);
     }
 
     /// <summary>The same for stopping the instances, servers or members in a comma-separated list.</summary>

@@ -1,5 +1,6 @@
 using System.Text;
 using Divvy.Core.Keys;
+using Divvy.Records;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 using Google.Protobuf;
@@ -45,6 +46,10 @@ internal sealed class ValueAdmin(AdminServices services)
             throw Missing(space, key, name);
     }
 
+    /// <summary>Whether a list leaves out what entities keep beside their states, and fills its pages with the rest.
+    /// </summary>
+    public bool HidesBookkeeping { get; init; }
+
     /// <summary>A page of all values, or of those of <paramref name="key"/>. It exceeds <paramref name="limit"/> only
     /// to complete a key.</summary>
     public async Task<ValuePage> ListAsync(
@@ -60,14 +65,18 @@ internal sealed class ValueAdmin(AdminServices services)
         while (true)
         {
             var request = new OperatorRequest { Scan = new() { From = next, Limit = (int)limit - found.Count } };
+            request.Scan.HidesBookkeeping = HidesBookkeeping;
             if (key is not null)
                 request.Scan.Key = key;
             var response = await call.SendAsync(OperatorProtocol.HashOf(next)!.Value, request, isIdempotent: true)
                 .ConfigureAwait(false);
-            found.AddRange(response.Values.Select(ViewOf));
+            // An older owner hides nothing.
+            var shown = response.Values.Where(value => !HidesBookkeeping || !Bookkeeping.Includes(value.Name));
+            found.AddRange(shown.Select(ViewOf));
             (next, bytes) = (response.Next, bytes + response.CalculateSize());
             // Only small shards are gathered: within a shard, the engine's page is already as large as is efficient.
-            if (next != OperatorProtocol.CursorAt(request.RangeEnd) || found.Count >= limit || bytes >= PageBytes
+            var mayContinue = HidesBookkeeping ? next != "" : next == OperatorProtocol.CursorAt(request.RangeEnd);
+            if (!mayContinue || found.Count >= limit || bytes >= PageBytes
                 || services.Time.GetElapsedTime(began) >= PageTime)
                 return new ValuePage(found, next == "" ? null : ValueCursor.Encode(next));
         }
@@ -130,7 +139,7 @@ internal sealed class ValueAdmin(AdminServices services)
         };
     }
 
-    private static ValueView ViewOf(OperatorValue value) =>
+    public static ValueView ViewOf(OperatorValue value) =>
         new(value.Key, value.Bytes.ToByteArray(), value.Name, value.ExpiresMs);
 
     private static AdminException Missing(string space, string key, string name) => AdminException.NotFound(

@@ -15,4 +15,12 @@ internal sealed record CheckResult(string Status, string? Where, string Message,
 
     /// <summary>One of <see cref="Diagnosis.Checks"/>.</summary>
     public string Check { get; init; } = "";
+
+    /// <summary>From a warning of <c>divvy safe</c>, which ends with its remedy in parentheses.</summary>
+    public static CheckResult OfClause(string where, string clause) =>
+        clause.LastIndexOf(" (", StringComparison.Ordinal) is > 0 and var start && clause[(start + 2)..] is [_, .., ')']
+            ? new(Problem, where, Sentence(clause[..start]), Sentence(clause[(start + 2)..^1]))
+            : new(Problem, where, Sentence(clause));
+
+    private static string Sentence(string clause) => $"{char.ToUpperInvariant(clause[0])}{clause[1..]}.";
 }

@@ -39,6 +39,8 @@ internal static class Diagnosis
         ("quota", Quota, $"Every member uses less than {MaxUsedPercent}% of its limits."),
         ("clocks", Clocks, $"No server's clock was found to differ by more than {MaxSkewMs / 1000} s."),
         ("shards", Shards, "No namespace has too few shards for its instances."),
+        ("entities", Entities, "No work of entities is parked, late or failing, and no namespace is paused."),
+        ("database", Database, "No instance reports a problem with a database."),
     ];
 
     public static IEnumerable<string> Checks => all.Select(check => check.Name);
@@ -73,7 +75,7 @@ internal static class Diagnosis
     private static IEnumerable<CheckResult> OpenPorts(DoctorFacts facts) =>
         (from server in facts.Servers
          from warning in server.Report.Warnings
-         select OfClause($"server {server.Report.Server}", $"it {warning}"))
+         select CheckResult.OfClause($"server {server.Report.Server}", $"it {warning}"))
         .Concat(Skip(facts.MissingServers));
 
     /// <summary>Names no users, because every role can read the results.</summary>
@@ -137,7 +139,8 @@ internal static class Diagnosis
         var store = facts.Store with { Zones = [.. reported, .. facts.Store.Zones] };
         var spaces = facts.Namespaces.Select(one => one.Facts).ToList();
         var found = ZoneCheck.Judge(store, spaces)
-            .Select(one => OfClause(one.Namespace is null ? "cluster" : $"namespace {one.Namespace}", one.Text));
+            .Select(one =>
+                CheckResult.OfClause(one.Namespace is null ? "cluster" : $"namespace {one.Namespace}", one.Text));
         if (store.Zones.All(one => one.Zone.Length == 0))
         {
             const string Unknown = "No server has a zone, so Divvy cannot tell whether they would fail together.";
@@ -223,8 +226,8 @@ internal static class Diagnosis
                     "Delete values, or raise its quota and memory: docs/guides/state.md#a-full-store.");
             }
         }
-        foreach (var skipped in Skip(facts.MissingMembers))
-            yield return skipped;
+        foreach (var result in facts.States.SelectMany(StateChecks.Shards).Concat(Skip(facts.MissingMembers)))
+            yield return result;
 
         // etcd has no quota if it is negative.
         static bool IsNear(long bytes, long limit) => limit > 0 && bytes * 100.0 >= limit * (double)MaxUsedPercent;
@@ -274,16 +277,22 @@ internal static class Diagnosis
                 + " layout: docs/operate/sizing.md#how-many-shards."))
         .Concat(SkipNamespaces(facts));
 
+    private static IEnumerable<CheckResult> Entities(DoctorFacts facts) =>
+        facts.States.SelectMany(StateChecks.Entities).Concat(SkipStates(facts));
+
+    private static IEnumerable<CheckResult> Database(DoctorFacts facts) =>
+    [
+        .. facts.Namespaces.SelectMany(one => StateChecks.Reachability(one.Facts)),
+        .. facts.States.SelectMany(StateChecks.Database),
+        .. SkipStates(facts),
+    ];
+
+    /// <summary>Without the store, a server does not know which instances are alive.</summary>
+    private static IEnumerable<CheckResult> SkipStates(DoctorFacts facts) =>
+        facts.Store.Failure is null ? SkipNamespaces(facts) : Skip([("store", "It does not respond.")]);
+
     private static CheckResult Problem(string where, string message, string advice) =>
         new(CheckResult.Problem, where, message, advice);
-
-    /// <summary>From a warning of <c>divvy safe</c>, which ends with its remedy in parentheses.</summary>
-    private static CheckResult OfClause(string where, string clause) =>
-        clause.LastIndexOf(" (", StringComparison.Ordinal) is > 0 and var start && clause[(start + 2)..] is [_, .., ')']
-            ? Problem(where, Sentence(clause[..start]), Sentence(clause[(start + 2)..^1]))
-            : new(CheckResult.Problem, where, Sentence(clause));
-
-    private static string Sentence(string clause) => $"{char.ToUpperInvariant(clause[0])}{clause[1..]}.";
 
     private static IEnumerable<CheckResult> Skip(IEnumerable<(string Name, string Reason)> missing) =>
         from one in missing

@@ -19,6 +19,9 @@ internal sealed record DoctorFacts(StoreFacts Store)
 
     public IReadOnlyList<(NamespaceFacts Facts, NamespaceConfig Config)> Namespaces { get; init; } = [];
 
+    /// <summary>For the same namespaces.</summary>
+    public IReadOnlyList<StateFacts> States { get; init; } = [];
+
     /// <summary>Why namespaces are left out of <see cref="Namespaces"/>; null: none is.</summary>
     public string? WhyNamespacesAreMissing { get; init; }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Divvy.Coordination.History.Series;
 using Divvy.Coordination.Mirror;
+using Divvy.Coordination.Monitoring;
 using Divvy.Core.Identity;
 using Divvy.Rpc.Sharding;
 
@@ -38,6 +39,9 @@ internal sealed class ClusterHistory
     public MarkLog Marks { get; } = new();
 
     public GoneInstanceLog Gone { get; }
+
+    /// <summary>It is not copied to a server that starts, because instances repeat their reports.</summary>
+    public StoreReportRegistry Stores { get; } = new();
 
     public long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -116,11 +120,15 @@ internal sealed class ClusterHistory
             Traffic.Import(series);
     }
 
+    /// <summary>Reads what the instances of a namespace report now.</summary>
+    public MonitoringReader Monitor(NamespaceSnapshot space) => new(Stores, space, time.GetUtcNow());
+
     public void Prune()
     {
         var dayAgoMs = NowMs - (1_000L * TrafficSeries.DaySeconds);
         Traffic.Prune(Now);
         Marks.RemoveBefore(dayAgoMs);
+        Stores.RemoveBefore(dayAgoMs / 1_000);
         Gone.Prune(dayAgoMs, snapshot());
     }
 
@@ -128,6 +136,7 @@ internal sealed class ClusterHistory
 
     private long? Add(TrafficReport report, long origin)
     {
+        Stores.Add(report, Math.Min(Now, origin + report.Now));
         var started = Traffic.Add(report, origin, Now);
         if (started is { } second && report.Instance.Length > 0 && Now - second < TrafficSeries.DaySeconds)
         {

@@ -46,9 +46,11 @@ internal sealed class HistoryRecorder
     public async Task WatchAsync(CancellationToken cancellationToken)
     {
         await InUseAsync(cancellationToken).ConfigureAwait(false);
+        var entities = new EntityWatch(History);
         for (var looks = 1L; ; looks++)
         {
             await store.LookAsync(cancellationToken).ConfigureAwait(false);
+            entities.Look(mirror.Current);
             if (looks % LooksBetweenPruning == 0)
                 History.Prune();
             await PeriodicDelay.WaitAsync(Interval, time, cancellationToken).ConfigureAwait(false);

@@ -15,8 +15,10 @@ internal static class DeployCheck
     {
         var all = spaces.ToList();
         var zones = ZoneCheck.Judge(store, all).Select(one => new DeployReason(Warning, one.Text, one.Namespace));
+        DeployReason[] full = all.Count > 0 && StateWarnings.OfFullStore(store) is { } reason ? [reason] : [];
+        var ofSpaces = all.SelectMany(space => Of(space, needsSpare: true));
         return Conclude(
-            [.. Of(store), .. OfSpareMember(store), .. all.SelectMany(space => Of(space, needsSpare: true)), .. zones],
+            [.. Of(store), .. full, .. OfSpareMember(store), .. ofSpaces, .. zones],
             "deploy",
             "every shard is served, nothing is moving, and the store responds");
     }

@@ -11,4 +11,7 @@ public sealed record DeployReason(string Answer, string Text, string? Namespace 
 {
     /// <summary>An <see cref="Answer"/> that only reasons have. It counts as <c>yes</c> for the verdict.</summary>
     public const string Warning = "warning";
+
+    /// <summary>The page of the console that explains it; null: that of its instance, namespace or store.</summary>
+    internal string? Page { get; init; }
 }

@@ -1,4 +1,5 @@
 using Divvy.Client.Etcd;
+using Divvy.Coordination.Layout;
 
 namespace Divvy.Coordination.Safety;
 
@@ -17,6 +18,9 @@ internal sealed record StoreFacts
     public IReadOnlyList<string> DiskProblems { get; init; } = [];
 
     public IReadOnlyList<string> Alarms { get; init; } = [];
+
+    /// <summary>The member in the server that was asked; null: it has none.</summary>
+    public MemberReport? OwnMember { get; init; }
 
     /// <summary>What the servers warn about, such as open ports.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];

@@ -29,6 +29,7 @@ internal sealed class StoreProbe(IEtcdClient store, CoordinationOptions options,
         {
             Failure = (await reading.ConfigureAwait(false)).Failure,
             Members = members,
+            OwnMember = options.ReadOwnMember?.Invoke(),
             IsEmbedded = options.MemberId != 0,
             Zones = [zones.Own, .. (await otherZones.ConfigureAwait(false)).Answer ?? []],
             Absent = [.. absent],

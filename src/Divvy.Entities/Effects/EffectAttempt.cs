@@ -12,6 +12,7 @@ internal sealed class EffectAttempt
     private readonly EntityContext context;
     private readonly Message message;
     private readonly EffectRun run;
+    private readonly (string Class, string Method) name;
     private readonly HostedEffect? hosted;
     private readonly EffectMethod? method;
     private Exception? thrown;
@@ -21,9 +22,9 @@ internal sealed class EffectAttempt
         this.context = context;
         this.message = message;
         run = new(context, entity, message);
-        var (className, methodName) = EffectNames.Split(message.Invocation);
-        hosted = context.Effects.GetValueOrDefault(className);
-        method = hosted?.Type.Methods.GetValueOrDefault(methodName);
+        name = EffectNames.Split(message.Invocation);
+        hosted = context.Effects.GetValueOrDefault(name.Class);
+        method = hosted?.Type.Methods.GetValueOrDefault(name.Method);
     }
 
     public FailurePolicy Failures => method?.Failures ?? FailurePolicy.None;
@@ -34,10 +35,27 @@ internal sealed class EffectAttempt
     {
         var start = context.Transport.Time.GetTimestamp();
         using var span = EffectTelemetry.Start(run, message);
-        var reply = Reject() ?? await InvokeAsync(stop, closed).ConfigureAwait(false);
+        var counter = context.Methods.Of(name.Class, name.Method);
+        EntityReply reply;
+        counter.AddRunning(1);
+        try
+        {
+            reply = Reject() ?? await InvokeAsync(stop, closed).ConfigureAwait(false);
+        }
+        finally
+        {
+            counter.AddRunning(-1);
+        }
+
         var isExpected = reply.IsDone || reply.Declared is not null || stop.IsCancellationRequested;
+        counter.Calls.Record(context.Transport.Time.GetElapsedTime(start), failed: !isExpected);
         if (!isExpected)
-            EffectTelemetry.LogFailed(context.Log, Volatile.Read(ref thrown), run, run.Id, run.Attempt, reply.Cause);
+        {
+            var failure = Volatile.Read(ref thrown);
+            EffectTelemetry.LogFailed(context.Log, failure, run, run.Id, run.Attempt, reply.Cause);
+            context.Exceptions.Add(name, run.Entity.Key, reply, failure, span, context.NowMs);
+        }
+
         EffectTelemetry.End(context, span, message, reply.Outcome, start);
         if (reply.IsDone && context.EffectInterceptor is { } test)
             await test.BeforeResultAsync(hosted!.Class).ConfigureAwait(false);

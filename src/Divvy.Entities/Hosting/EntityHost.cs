@@ -5,6 +5,7 @@ using Divvy.Client.Calls.Server;
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
 using Divvy.Entities.Effects;
+using Divvy.Entities.Monitoring;
 using Divvy.Entities.Projections;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Turns;
@@ -32,6 +33,8 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             one => one.Key, one => new EffectLimiter(one.Value.Options.MaxConcurrency, context.Transport.CountOwners));
         List<Projector> projectors = [.. context.Projections.Select(projection => new Projector(context, projection))];
         shards.CreateWorker = shard => new EntityShard(context, shard, limiters, projectors);
+        var monitor = new EntityMonitor(context, () => Shards.Select(shard => shard.WorkCounter), projectors);
+        shards.Monitor.TakeEntitiesReport = monitor.Take;
     }
 
     public IEnumerable<EntityShard> Shards => shards.All.Select(shard => (EntityShard)shard.Worker!);

@@ -1,9 +1,11 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Effects;
+using Divvy.Entities.Monitoring;
 using Divvy.Entities.Projections;
 using Divvy.Entities.Requests;
 using Divvy.Entities.Scheduling;
 using Divvy.Entities.Turns;
+using Divvy.Rpc.Sharding;
 
 namespace Divvy.Entities.Hosting;
 
@@ -26,6 +28,7 @@ internal sealed class EntityShard : IShardWorker
         Records = new(context, shard);
         Projections = new(context, shard, projectors);
         Scheduler = new(context, shard, new DueWork(context, shard, Turns, new(context, shard, limiters)), Projections);
+        WorkCounter = new(context, shard, Scheduler);
         FollowsChanges = projectors.Count > 0;
     }
 
@@ -43,6 +46,8 @@ internal sealed class EntityShard : IShardWorker
 
     public Scheduler Scheduler { get; }
 
+    public WorkCounter WorkCounter { get; }
+
     /// <summary>How much background work it has started; null: some is running or due.</summary>
     public long? StartedIfIdle => Scheduler.StartedIfIdle + Projections.StartedIfIdle + idle.StartedIfIdle;
 
@@ -57,6 +62,16 @@ internal sealed class EntityShard : IShardWorker
     public void Complete(ShardTransaction transaction) => Projections.MarkChanges(transaction);
 
     public void NoteStored(StateKey key) => Projections.NoteStored(key);
+
+    public async Task<bool> ChangeTimerAsync(OperatorTimer order)
+    {
+        var source = new TimerOrderSource(order.Name, order.Fires);
+        var turn = Turns.NewTurn(order.Class, order.Key, source, default);
+        var reply = await Turns.RunAsync(turn, default).ConfigureAwait(false);
+        return reply.IsDone
+            ? source.HasFoundTimer
+            : throw new ShardStoreException(ShardStoreFailure.Unavailable, reply.Cause);
+    }
 
     public void Tick()
     {

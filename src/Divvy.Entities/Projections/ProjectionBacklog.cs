@@ -41,6 +41,20 @@ internal sealed class ProjectionBacklog<TId>
 
     public BacklogEntry<TId>? Find(TId id) => entries.GetValueOrDefault(id);
 
+    /// <summary>How many entities have a change that the target lacks, and when the oldest was noted, or 0.</summary>
+    public (int Count, long OldestMs) Measure()
+    {
+        var count = 0;
+        var oldestMs = long.MaxValue;
+        foreach (var entry in entries.Values.Where(entry => !entry.IsApplied))
+        {
+            count++;
+            oldestMs = Math.Min(oldestMs, entry.ChangedAtMs);
+        }
+
+        return (count, count == 0 ? 0 : oldestMs);
+    }
+
     /// <summary>Whether waiting for more changes would not make the next batch larger.</summary>
     public bool IsBatchFull(long nowMs) => ready.Count >= limit || (!hasJustRetried && PeekRetry(nowMs) is not null);
 

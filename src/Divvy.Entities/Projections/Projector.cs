@@ -1,4 +1,5 @@
 using Divvy.Client.Storage;
+using Divvy.Rpc.Sharding;
 
 namespace Divvy.Entities.Projections;
 
@@ -54,6 +55,16 @@ internal sealed class Projector(EntityContext context, HostedProjection projecti
         {
             lock (gate)
                 return backlog.IsPaused(context.NowMs);
+        }
+    }
+
+    /// <summary>What the target lacks, for operators.</summary>
+    public ProjectionReport Report()
+    {
+        lock (gate)
+        {
+            var (count, oldestMs) = backlog.Measure();
+            return new() { Name = projection.Name, Class = projection.Type, Backlog = count, OldestMs = oldestMs };
         }
     }
 

@@ -13,6 +13,9 @@ internal sealed partial class EntityReply : IProtocolMessage
     public bool IsFault =>
         Outcome is (>= Outcome.MethodFailed and <= Outcome.TooLarge) or Outcome.IsUnknown or Outcome.Forbidden;
 
+    /// <summary>Operators see it as an error. A declared exception and a denial are expected outcomes.</summary>
+    public bool IsError => IsFault && Declared is null && Outcome != Outcome.Forbidden;
+
     /// <summary>The owner's version lacks the method, or cannot read its arguments or the state.</summary>
     public bool IsOfVersion => Outcome is Outcome.UnknownMethod or Outcome.Unreadable;
 

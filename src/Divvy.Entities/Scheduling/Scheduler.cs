@@ -14,6 +14,9 @@ namespace Divvy.Entities.Scheduling;
 internal sealed partial class Scheduler(
     EntityContext context, OpenShard shard, DueWork work, ShardProjections projections)
 {
+    /// <summary>A timer that has been due for this long is overdue.</summary>
+    public const long OverdueMs = 10_000;
+
     private const long ScanEveryMs = 10_000;
     private const long ScanAtMostEveryMs = 3000;
     private const long WindowMs = 2 * ScanEveryMs;
@@ -45,6 +48,7 @@ internal sealed partial class Scheduler(
     private long scannedMs;
     private long started;
     private long lastNowMs;
+    private bool hasSeenOverdueTimer;
 
     /// <summary>The clock may be behind the one that has set the interval timers. A new owner checks that only if the
     /// timers are in memory.</summary>
@@ -70,6 +74,16 @@ internal sealed partial class Scheduler(
     private int Queued => timers.Count + messages.Count;
 
     private bool HasRoom => Queued < MaxQueued || Math.Min(timers.EarliestMs, messages.EarliestMs) > scannedMs;
+
+    /// <summary>Whether it is worth looking for overdue timers. It forgets those that it has seen so far.</summary>
+    public bool TakeSignOfOverdueTimers()
+    {
+        lock (gate)
+        {
+            var hasSeen = Interlocked.Exchange(ref hasSeenOverdueTimer, false);
+            return hasSeen || IsPaused || timers.EarliestMs < context.NowMs - OverdueMs;
+        }
+    }
 
     public void Add(StateKey value, long dueMs)
     {
@@ -126,6 +140,7 @@ internal sealed partial class Scheduler(
     {
         if (dueMs > context.NowMs + WindowMs || ValueNames.Parse(value.Name) is not var (_, kind, tail))
             return;
+        hasSeenOverdueTimer |= kind == ValueNames.Timer && dueMs < context.NowMs - OverdueMs;
         if (kind == ValueNames.Effect)
         {
             effects.Add(value, tail, dueMs);

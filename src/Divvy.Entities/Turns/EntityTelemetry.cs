@@ -14,10 +14,11 @@ internal static partial class EntityTelemetry
     private static readonly Meter meter = new(ClientMetrics.MeterName);
 
     private static readonly Histogram<double> duration = meter.CreateHistogram<double>(
-        "divvy.entity.turn.duration", "s", "Duration of entities' methods.");
+        "divvy.entity.turn.duration", "s", "Duration of entities' methods.", advice: DurationBuckets.Seconds);
 
     private static readonly Histogram<double> lateness = meter.CreateHistogram<double>(
-        "divvy.entity.timer.lateness", "s", "How long after their due time timers start.");
+        "divvy.entity.timer.lateness", "s", "How long after their due time timers start.",
+        advice: DurationBuckets.Seconds);
 
     private static readonly Counter<long> parked = meter.CreateCounter<long>(
         "divvy.entity.parked", description: "Messages, timers and effects that were parked after their last attempt.");
@@ -32,19 +33,33 @@ internal static partial class EntityTelemetry
             ?.SetTag("key", turn.Key);
     }
 
-    public static void End(Activity? span, EntityTurn turn, Outcome outcome, long start)
+    /// <param name="span">The turn's span.</param>
+    /// <param name="turn">The turn.</param>
+    /// <param name="reply">Null: the turn will run again.</param>
+    /// <param name="thrown">What its method has thrown.</param>
+    /// <param name="elapsed">How long the method took.</param>
+    public static void End(Activity? span, EntityTurn turn, EntityReply? reply, Exception? thrown, TimeSpan elapsed)
     {
+        var outcome = reply?.Outcome ?? Outcome.Retry;
         if (duration.Enabled)
         {
             var tags = TagsOf(turn);
             tags.Add("method", turn.Source.Invocation.Method);
             tags.Add("outcome", outcome.ToString());
-            duration.Record(turn.Shard.Time.GetElapsedTime(start).TotalSeconds, tags);
+            duration.Record(elapsed.TotalSeconds, tags);
         }
 
+        Count(turn, reply, thrown, span, elapsed);
         if (outcome != Outcome.Done)
             span?.SetStatus(ActivityStatusCode.Error, outcome.ToString());
         span?.Dispose();
+    }
+
+    /// <summary>Divvy has failed a turn, before its method or after it.</summary>
+    public static void Rejects(EntityTurn turn, EntityReply reply)
+    {
+        LogFailed(turn.Context.Log, null, turn, reply.Cause);
+        Count(turn, reply, null, null, TimeSpan.Zero);
     }
 
     public static void Fires(EntityTurn turn, TimeSpan late) => lateness.Record(late.TotalSeconds, TagsOf(turn));
@@ -57,6 +72,18 @@ internal static partial class EntityTelemetry
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Turn} failed. {Cause}")]
     public static partial void LogFailed(ILogger logger, Exception? failure, EntityTurn turn, string cause);
+
+    private static void Count(EntityTurn turn, EntityReply? reply, Exception? thrown, Activity? span, TimeSpan elapsed)
+    {
+        var context = turn.Context;
+        var type = turn.Hosted is null ? MethodMeter.Unknown : turn.Type;
+        var method = turn.Method?.Name ?? MethodMeter.Unknown;
+        context.Methods.Of(type, method).Calls.Record(elapsed, failed: reply?.IsError == true);
+        if (reply?.IsError != true)
+            return;
+        turn.Caller.Shard?.NoteFailure();
+        context.Exceptions.Add((type, method), turn.Key, reply, thrown, span, context.NowMs);
+    }
 
     private static TagList TagsOf(EntityTurn turn) =>
         new(new("namespace", turn.Shard.Shard.Namespace), new("type", turn.Type));

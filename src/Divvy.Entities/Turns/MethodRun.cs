@@ -62,7 +62,7 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
             _ => null,
         };
         if (reply is not null)
-            EntityTelemetry.LogFailed(turn.Context.Log, null, turn, reply.Cause);
+            EntityTelemetry.Rejects(turn, reply);
         return reply;
     }
 
@@ -106,6 +106,7 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
     public async ValueTask<EntityReply> EndAsync()
     {
         EntityReply? reply = null;
+        Exception? thrown = null;
         var isAbandoned = Volatile.Read(ref runningSince) == Abandoned;
         var hasLostItsPlace = isAbandoned && resume is null;
         try
@@ -120,15 +121,17 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
         }
         catch (Exception failure) when (!hasLostItsPlace)
         {
+            thrown = failure;
             reply = Fail(failure);
             return reply;
         }
         finally
         {
             turn.Leave();
-            activation.LastDuration = turn.Shard.Time.GetElapsedTime(start);
+            var elapsed = turn.Shard.Time.GetElapsedTime(start);
+            activation.LastDuration = elapsed;
             activation.LastWasCall = turn.Source.IsCall;
-            EntityTelemetry.End(span, turn, reply?.Outcome ?? Outcome.Retry, start);
+            EntityTelemetry.End(span, turn, reply, thrown, elapsed);
         }
     }
 

@@ -164,7 +164,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
             if (failure is not ShardStoreException { Failure: ShardStoreFailure.TooLarge } large)
                 throw;
             reply = EntityReply.Of(large);
-            EntityTelemetry.LogFailed(context.Log, null, turn, reply.Cause);
+            EntityTelemetry.Rejects(turn, reply);
         }
 
         turn.DiscardChanges();

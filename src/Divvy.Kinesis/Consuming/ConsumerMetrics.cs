@@ -20,10 +20,12 @@ internal static class ConsumerMetrics
         "divvy.streams.behind_latest", "ms", "How far reading lags behind the newest record, by stream and shard.");
 
     private static readonly Histogram<double> ProcessDuration = Meter.CreateHistogram<double>(
-        "divvy.streams.process.duration", "s", "Duration of batch processing, by stream and outcome.");
+        "divvy.streams.process.duration", "s", "Duration of batch processing, by stream and outcome.",
+        advice: DurationBuckets.Seconds);
 
     private static readonly Histogram<double> HandoffDuration = Meter.CreateHistogram<double>(
-        "divvy.streams.handoff.duration", "s", "Time from a lease request to its handoff, by stream.");
+        "divvy.streams.handoff.duration", "s", "Time from a lease request to its handoff, by stream.",
+        advice: DurationBuckets.Seconds);
 
     private static readonly Counter<long> Checkpoints = Meter.CreateCounter<long>(
         "divvy.streams.checkpoints", "{checkpoint}", "Checkpoints, by stream and outcome: ok, refused, failed.");

@@ -1,3 +1,5 @@
+using Divvy.Rpc.Sharding;
+
 namespace Divvy.Rpc;
 
 /// <summary>The part of a <see cref="HistogramScale"/> that traffic reports use. It has four buckets for each power of
@@ -22,4 +24,15 @@ internal static class LatencyBuckets
     /// <summary>The bucket of a percentile, given as a fraction. Without requests it is 0.</summary>
     public static int Percentile(ReadOnlySpan<uint> counts, double fraction) =>
         HistogramScale.BucketOfQuantile(counts, fraction);
+
+    /// <summary>A percentile, given as a fraction; null: there were no calls.</summary>
+    public static double? MillisecondsAt(this RecentCalls calls, double fraction)
+    {
+        if (calls.Latencies.Count == 0)
+            return null;
+        Span<uint> counts = stackalloc uint[Count];
+        for (var bucket = 0; bucket < counts.Length; bucket++)
+            counts[bucket] = calls.Latencies.GetValueOrDefault(bucket);
+        return MillisecondsOf(Percentile(counts, fraction));
+    }
 }

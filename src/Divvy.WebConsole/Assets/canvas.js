@@ -81,7 +81,7 @@ function amount(value, unit) {
     return `${short(value / 1000 ** power)} ${['', 'k', 'M', 'G', 'T'][power]}${{ decbytes: 'B', Bps: 'B/s' }[unit] ?? ''}`.trim();
 }
 
-const markColours = { lost: 'unserved', election: 'activating', version: 'closing', moves: 'yielding' };
+const markColours = { lost: 'unserved', entities: 'unserved', election: 'activating', version: 'closing', moves: 'yielding' };
 
 customElements.define('divvy-chart', class extends Drawing {
     constructor() {

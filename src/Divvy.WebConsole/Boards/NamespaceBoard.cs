@@ -18,6 +18,8 @@ internal sealed class NamespaceBoard
 
     private readonly string name;
     private readonly AdminServices services;
+    private readonly SharedView<Dictionary<string, double>> progress;
+    private Dictionary<string, double> lastProgress = [];
 
     public NamespaceBoard(string name, AdminServices services)
     {
@@ -40,6 +42,7 @@ internal sealed class NamespaceBoard
             Task.FromResult(Timeline.Of(Space, services.Options.MaxEvents)));
         Reports = Paced<ReportDigest>(50_000, async before =>
             new(await ReadReportsAsync(), Space, before, time.GetUtcNow()));
+        progress = new(time, static () => TimeSpan.FromSeconds(ShortestLifeSeconds), _ => ReadProgressAsync());
         Leases = Paced<IReadOnlyList<LeaseRow>>(1_000, async _ =>
             LeaseRow.AllOf(await AskAsync(cancel => services.Listed.ReadAsync(name, null, cancel))));
     }
@@ -66,6 +69,16 @@ internal sealed class NamespaceBoard
     public SharedView<ReportDigest> Reports { get; }
 
     public SharedView<IReadOnlyList<LeaseRow>> Leases { get; }
+
+    /// <summary>How much each projection has copied, as far as is known without waiting for an owner.</summary>
+    public IReadOnlyDictionary<string, double> Progress
+    {
+        get
+        {
+            _ = progress.GetAsync();
+            return Volatile.Read(ref lastProgress);
+        }
+    }
 
     /// <summary>The charts for the period that a page's address names.</summary>
     public async Task<(Period Period, HistoryCharts Charts)> ChartAsync(string? span = null, string? at = null)
@@ -100,6 +113,22 @@ internal sealed class NamespaceBoard
     {
         using var late = new CancellationTokenSource(StoreTimeout, services.Time);
         return await ask(late.Token);
+    }
+
+    private async Task<Dictionary<string, double>> ReadProgressAsync()
+    {
+        Dictionary<string, double> read;
+        try
+        {
+            read = await new EntityAdmin(services).ReadProgressAsync(name, CancellationToken.None);
+        }
+        catch (AdminException)
+        {
+            read = [];
+        }
+
+        Volatile.Write(ref lastProgress, read);
+        return read;
     }
 
     /// <summary>Without the store there is still what this server was told.</summary>

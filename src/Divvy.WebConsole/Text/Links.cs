@@ -20,6 +20,9 @@ internal static class Links
     public static string History(string? space, DateTimeOffset at) =>
         To("history", space, ("at", Show.Exact(at.ToUnixTimeSeconds())));
 
+    public static string Entity(string? space, string type, string key) =>
+        To("entity", space, ("class", type), ("key", key));
+
     public static string Shard(string? space, string? id) => To("map", space, ("shard", id));
 
     /// <summary>Where a login leads: to a page of the console, whatever was asked for.</summary>

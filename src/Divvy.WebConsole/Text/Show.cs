@@ -1,6 +1,7 @@
 using System.Globalization;
 using Divvy.Access.Text;
 using Divvy.Coordination.History.Views;
+using Divvy.Coordination.Monitoring;
 
 namespace Divvy.WebConsole.Text;
 
@@ -15,6 +16,15 @@ internal static class Show
     /// </summary>
     public static string Safe(string? text) => string.IsNullOrEmpty(text) ? Nothing : SafeText.Visible(text);
 
+    /// <summary>The same, cut to a length.</summary>
+    public static string Safe(string? text, int maxLength) => text?.Length > maxLength
+        ? $"{Safe(text[..(char.IsLowSurrogate(text[maxLength]) ? maxLength - 1 : maxLength)])}..."
+        : Safe(text);
+
+    /// <summary>Keeps the line breaks of a stack trace.</summary>
+    public static string SafeLines(string text) =>
+        string.Join('\n', text.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries).Select(SafeText.Visible));
+
     public static string Capital(string text) => text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
 
     public static string Count(long number, string noun) => $"{Number(number)} {noun}{(number == 1 ? "" : "s")}";
@@ -22,6 +32,9 @@ internal static class Show
     public static string Number(double? value) => value is { } number && double.IsFinite(number)
         ? number.ToString(Math.Abs(number) switch { < 10 => "0.##", < 100 => "0.#", _ => "N0" }, Plain)
         : Nothing;
+
+    /// <summary>A count of runs or commits from the instances' reports, per second.</summary>
+    public static string Rate(long count) => Number(count / MethodView.Period.TotalSeconds);
 
     /// <summary>For attributes and addresses.</summary>
     public static string Exact(IFormattable value) => value.ToString(null, Plain);

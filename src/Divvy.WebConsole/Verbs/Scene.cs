@@ -1,6 +1,7 @@
 using Divvy.Coordination.Admin;
 using Divvy.Coordination.Control;
 using Divvy.Coordination.Mirror;
+using Divvy.Coordination.Monitoring;
 using Divvy.Core.Assignment;
 using Divvy.Core.Health;
 using Divvy.Core.Identity;
@@ -16,6 +17,9 @@ internal sealed record Scene(Order Order, NamespaceSnapshot Space, FleetHealth H
 
     /// <exception cref="AdminException">The order's target is no shard.</exception>
     public ShardRecord Shard => ShardAdmin.Find(Space, Order.Target).Record;
+
+    /// <summary>Null: the order is not about an existing namespace.</summary>
+    public EntitiesView? Entities { get; init; }
 
     public MirroredInstance? Find(string? instance) =>
         instance is null ? null : Space.Instances.GetValueOrDefault(new InstanceId(instance));

@@ -1,7 +1,6 @@
 using Divvy.Access.Roles;
 using Divvy.Coordination.Admin;
 using Divvy.Coordination.Layout;
-using Divvy.Records;
 
 namespace Divvy.WebConsole.Verbs;
 
@@ -126,40 +125,10 @@ internal sealed record Verb(
 
     public static readonly Verb Uncool = Cool with { Title = "Stop cooling" };
 
-    public static readonly Verb RetryParked = new(
-        "Retry", AdminRules.SetValue, _ => new("The message runs once more. If it fails again, it stays parked."),
-        (admin, order, cancel) =>
-        {
-            var (name, expiresMs) = EntityItem.RetryOrder(order["type"]!, order["id"]!);
-            return new ValueAdmin(admin).SetAsync(order.Namespace!, new(order.Target, [], name, expiresMs), cancel);
-        });
-
-    public static readonly Verb DropParked = new(
-        "Drop", AdminRules.DeleteValue, _ => new("The message is deleted, and never takes effect."),
-        DropParkedAsync);
-
     public Func<AdminServices, Scene, IReadOnlyList<Field>> Form { get; init; } = (_, _) => [];
 
     private static Func<AdminServices, Order, CancellationToken, Task> Say(OperatorStatus? status) =>
         (admin, order, cancel) => new InstanceAdmin(admin).SayAsync(order.Namespace!, order.Target, status, cancel);
-
-    private static async Task DropParkedAsync(AdminServices admin, Order order, CancellationToken cancel)
-    {
-        var store = new ValueAdmin(admin);
-        Dictionary<string, byte[]> values = [];
-        string? next = null;
-        do
-        {
-            var page = await store.ListAsync(order.Namespace!, order.Target, next, ValueBatch.MaxValues, cancel);
-            foreach (var value in page.Values)
-                values[value.Name] = value.Bytes;
-            next = page.Next;
-        }
-        while (next is not null);
-
-        foreach (var name in EntityItem.DropOrder(order["type"]!, order["id"]!, values))
-            await store.DeleteAsync(order.Namespace!, order.Target, name, cancel);
-    }
 
     private static Field Instances(string name, Scene scene) =>
         new(name, "Target instance", Choices: [.. scene.Space.Instances.Keys.Select(id => id.Value)]);

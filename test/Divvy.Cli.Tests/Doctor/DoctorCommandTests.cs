@@ -188,7 +188,8 @@ public sealed class DoctorCommandTests
             "problem shards namespace default: It has 7 shards for 2 instances.*at least 20 shards");
         cluster.Flags = [.. server, "--token", "monitor:other"];
         await cluster.ExpectAsync(
-            "skipped zones namespaces: u2 lacks the role monitor in 1 of them", "skipped versions namespaces", "skipped shards namespaces");
+            "skipped zones namespaces: u2 lacks the role monitor in 1 of them", "skipped versions namespaces", "skipped shards namespaces",
+            "skipped entities namespaces", "skipped database namespaces");
     }
 
     [Theory]

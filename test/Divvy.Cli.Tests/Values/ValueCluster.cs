@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using Divvy.Access.Users;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
@@ -23,6 +24,8 @@ internal sealed class ValueCluster() : LocalCluster(Space)
     public const string Space = "default";
 
     private static readonly string Timeout = $"--timeout={Eventually.Patience.TotalSeconds}s";
+
+    private Uri? storeAddress;
 
     public TempDirectory Folder { get; } = new("values");
 
@@ -58,6 +61,7 @@ internal sealed class ValueCluster() : LocalCluster(Space)
         };
         cluster.Own(await ShardServer.StartAsync(options, cluster.Log, default));
         cluster.Address = new Uri($"http://{options.Http}");
+        cluster.storeAddress = new Uri($"http://{options.Listen}");
         await cluster.RunAsync($"ns create {Space} {settings}");
         foreach (var id in instances)
             await cluster.AddInstanceAsync(id);
@@ -80,6 +84,16 @@ internal sealed class ValueCluster() : LocalCluster(Space)
         var instance = await RunAsync(builder, hasStore ? MapCounter : null);
         await Eventually.Until(() => instance.GetHost().HasSession, $"a session of {id}");
         return instance;
+    }
+
+    /// <summary>Ends a session's lease as its expiry does. Sessions last minutes here, so that none expires by accident.</summary>
+    public async Task ExpireSessionAsync(string id)
+    {
+        var instances = JsonDocument.Parse(await RunAsync("instances list -o json")).RootElement.EnumerateArray();
+        var session = instances.Single(one => one.GetProperty("id").GetString() == id).GetProperty("session").GetString();
+        using var http = new HttpClient { BaseAddress = storeAddress, DefaultRequestHeaders = { Authorization = new("Bearer", "admin") } };
+        using var response = await http.PostAsync("v3/lease/revoke", new StringContent($$"""{"ID":"{{Convert.ToInt64(session, 16)}}"}"""));
+        response.EnsureSuccessStatusCode();
     }
 
     /// <summary>Runs a command as the admin, unless it has a token, and returns all that it printed.</summary>

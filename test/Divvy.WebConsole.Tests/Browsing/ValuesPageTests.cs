@@ -2,8 +2,6 @@ using Divvy.Access.Audit;
 using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
 using Divvy.Coordination.Admin;
-using Divvy.Entities;
-using Divvy.TestKit;
 using Divvy.WebConsole.Tests.Clusters;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -48,51 +46,27 @@ public sealed class ValuesPageTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task ParkedMessages_AreShownAsTextRetriedAndDropped()
+    public async Task Values_AmongMuchBookkeeping_FillTheirPages()
     {
         await using var cluster = await TestCluster.StartAsync();
-        await cluster.SendAsync("namespaces", new { name = "game", shards = 4 });
-        var instance = await cluster.RunAsync(services => services.AddShardStore("game").AddEntity<Gate>()
-            .AddEntityClient("game", options => options.MaxAttempts = 1)
-            .Configure<ShardHostOptions>(options =>
-                (options.InstanceId, options.Servers, options.Credentials.Token) = ("a", [cluster.AddressOf(0)], TestCluster.Admin)));
-        await cluster.SettleAsync("game", "a=4");
-        await using var tab = await chromium.OpenAsync(cluster);
-        var gate = instance.Services.GetRequiredService<EntityClient>().Get<Gate>("east");
-
-        foreach (var (verb, guests) in new[] { ("Drop", ""), ("Retry", "<b>ann") })
+        await cluster.SendAsync("namespaces", new { name = "game", shards = 1 });
+        await cluster.RunAsync(services => services.AddShardStore("game").Configure<ShardHostOptions>(options =>
         {
-            await gate.KnockAsync("<b>ann");
-            await Eventually.HoldsAsync(async () => (await NamesAsync()).ShouldContain("/parked/"));
-            await gate.OpenAsync();
-            await tab.GoAsync("values", "^Values");
-            await tab.Button("Refresh").ClickAsync();
-            await tab.SeeAsync(@"Gate/east parked \w+ from Gate/east Enter\(.*ann.*It is closed to <b>ann");
-            await tab.CheckAccessibilityAsync();
-            await tab.DoAsync(verb, "The message");
-            await Eventually.HoldsAsync(async () => (await NamesAsync()).ShouldNotContain("/parked/"));
-            if (verb == "Drop")
-                await tab.SeeAsync("^Values (?!.*parked).*east Gate");
-            (await gate.GuestsAsync()).ShouldBe(guests);
-        }
+            options.InstanceId = "a";
+            options.Servers = [cluster.AddressOf(0)];
+            options.Credentials.Token = TestCluster.Admin;
+        }));
+        await cluster.SettleAsync("game", "a=1");
+        var values = from key in Enumerable.Range(0, 40)
+                     from name in Enumerable.Range(0, 60).Select(number => $"~divvy/Cart/once/{number}").Append("Cart")
+                     select new ValueView($"cart-{key}", "7"u8.ToArray(), name);
+        foreach (var some in values.Chunk(ValueBatch.MaxValues))
+            await cluster.SendAsync("namespaces/game/values/import", new ValueBatch(some));
 
-        async Task<string> NamesAsync() =>
-            string.Join(' ', (await cluster.GetAsync<ValuePage>("namespaces/game/values")).Values.Select(one => one.Name));
+        await using var tab = await chromium.OpenAsync(cluster, "values");
+
+        await tab.SeeAsync(@"Value (cart-\d+ Cart 1 B – 7 ){25}Read.* Next");
+        await tab.Link("Next").ClickAsync();
+        await tab.SeeAsync(@"Value (cart-\d+ Cart 1 B – 7 ){15}Read(?!.* Next)");
     }
-}
-
-public sealed class Gate : Entity<List<string>>
-{
-    public void Knock(string guest)
-    {
-        State.Clear();
-        Send<Gate>(Key).Enter(guest);
-    }
-
-    public void Open() => State.Add("");
-
-    public void Enter(string guest) => State.Add(State.Count > 0 ? guest : throw new InvalidOperationException($"It is closed to {guest}."));
-
-    [ReadOnly]
-    public string Guests() => string.Concat(State);
 }

@@ -24,6 +24,7 @@ internal static class MarkTexts
                 MarkKind.MemberLost => new(time, "lost", $"server {mark.Detail} lost contact with member {who}"),
                 MarkKind.MemberBack => new(time, "back", $"member {who} is connected again"),
                 MarkKind.MemberRemoved => new(time, "removed", $"member {who} was removed from the store"),
+                MarkKind.EntityProblem => new(time, "entities", mark.Detail),
                 _ => null,
             };
             if (view is not null)

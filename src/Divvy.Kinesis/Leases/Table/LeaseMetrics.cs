@@ -27,7 +27,8 @@ internal sealed class LeaseMetrics : IDisposable
         reads = meter.CreateCounter<long>("divvy.streams.lease.rows_read", "rows", "Rows of leases read by scans.");
         changes = meter.CreateCounter<long>("divvy.streams.lease.changes", "leases", "Leases granted and lost.");
         handoffs = meter.CreateHistogram<double>(
-            "divvy.streams.lease.yield", "s", "Time a holder took to finish when asked for a lease.");
+            "divvy.streams.lease.yield", "s", "Time a holder took to finish when asked for a lease.",
+            advice: DurationBuckets.Seconds);
         meter.CreateObservableGauge(
             "divvy.streams.lease.held", () => new Measurement<int>(held, tags), "leases", "Leases held.");
         meter.CreateObservableGauge(

@@ -1,0 +1,71 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using Divvy.Cli.Admin;
+using Divvy.Commands.Output;
+using Divvy.Coordination.Admin;
+using Divvy.Coordination.Monitoring;
+using Divvy.Records;
+
+namespace Divvy.Cli.Values;
+
+/// <summary>The admin API's routes for the entities of one namespace.</summary>
+internal sealed class EntityApi(AdminCall call)
+{
+    /// <summary>Whether a server or an owner lacks a route or an operation.</summary>
+    public static bool NeedsUpgrade(CommandException failure) =>
+        ValueClient.IsOfOlderServer(failure) || failure.Message.Contains("needs an upgrade", StringComparison.Ordinal);
+
+    public Task<EntitiesView> GetStatusAsync(CancellationToken cancel) =>
+        call.Client.GetAsync<EntitiesView>(call.Path("entities"), cancel);
+
+    public Task<List<ExceptionView>> GetExceptionsAsync(CancellationToken cancel) =>
+        call.Client.GetAsync<List<ExceptionView>>(call.Path("entities", "exceptions"), cancel);
+
+    public Task<EntityView> GetEntityAsync(string type, string key, CancellationToken cancel) =>
+        call.Client.GetAsync<EntityView>(call.WithQuery("entities/entity", ("class", type), ("key", key)), cancel);
+
+    public async IAsyncEnumerable<EntityItem> ListAsync(
+        WorkFilter filter, int limit, [EnumeratorCancellation] CancellationToken cancel)
+    {
+        var pageSize = Math.Min(limit, ValueBatch.MaxValues).ToString(CultureInfo.InvariantCulture);
+        string? next = null;
+        do
+        {
+            var path = call.WithQuery(
+                "entities/work", [("state", filter.State), .. QueryOf(filter), ("limit", pageSize), ("from", next)]);
+            var page = await call.Client.GetAsync<WorkPage>(path, cancel);
+            foreach (var item in page.Items)
+                yield return item;
+            next = page.Next;
+        }
+        while (next is not null);
+    }
+
+    /// <summary>Retries or drops all matching parked work, and returns how much that was.</summary>
+    public async Task<long> ChangeAllAsync(string action, WorkFilter filter, CancellationToken cancel)
+    {
+        var count = 0L;
+        string? next = null;
+        do
+        {
+            var path = call.WithQuery($"entities/parked/{action}", [.. QueryOf(filter), ("from", next)]);
+            var changed = await call.Client.PostAsync<WorkChanged>(path, null, cancel);
+            count += changed.Count;
+            next = changed.Next;
+        }
+        while (next is not null);
+        return count;
+    }
+
+    public Task<ValuesChanged> ChangeTimerAsync(
+        string action, string type, string key, string name, CancellationToken cancel) =>
+        call.Client.PostAsync<ValuesChanged>(
+            call.WithQuery($"entities/timer/{action}", ("class", type), ("key", key), ("name", name)), null, cancel);
+
+    private static IEnumerable<(string, string?)> QueryOf(WorkFilter filter)
+    {
+        (string Name, string? Value)[] all =
+            [("class", filter.Class), ("method", filter.Method), ("cause", filter.Cause)];
+        return all.Where(one => one.Value is not "");
+    }
+}

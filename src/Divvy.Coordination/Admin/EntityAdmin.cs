@@ -1,0 +1,137 @@
+using Divvy.Core.Keys;
+using Divvy.Records;
+using Divvy.Rpc;
+using Divvy.Rpc.Sharding;
+using WorkAction = Divvy.Rpc.Sharding.OperatorWork.Types.Action;
+
+namespace Divvy.Coordination.Admin;
+
+/// <summary>Reads and changes the work of a namespace's entities for operators, through the shards' owners. Failures
+/// are <see cref="AdminException"/>s. Thread-safe.</summary>
+internal sealed class EntityAdmin(AdminServices services)
+{
+    /// <summary>A request that has taken this long returns a cursor.</summary>
+    private static readonly TimeSpan PageTime = TimeSpan.FromSeconds(2);
+
+    public async Task<EntityView> ShowAsync(string space, string type, string key, CancellationToken cancellationToken)
+    {
+        var hash = KeyHash.Of(key);
+        List<ValueView> values = [];
+        var omitted = 0;
+        using var call = new OwnerCall(services, space, cancellationToken);
+        // An older owner returns all values of the key, page by page.
+        for (var next = OperatorProtocol.CursorAt(hash); next is not "";)
+        {
+            var scan = new OperatorScan { From = next, Limit = ValueBatch.MaxValues, Key = key, ShowsEntities = true };
+            var response = await call.SendAsync(hash, new() { Scan = scan }, isIdempotent: true).ConfigureAwait(false);
+            values.AddRange(response.Values.Where(value => EntityItem.IsShown(value.Name)).Select(ValueAdmin.ViewOf));
+            omitted += response.Omitted;
+            next = response.Next;
+        }
+
+        var view = EntityView.Of(type, values, omitted);
+        return view.IsEmpty
+            ? throw AdminException.NotFound($"{type} '{key}' has no state, timers or messages")
+            : view;
+    }
+
+    /// <summary>A page of the matching work. It can exceed <paramref name="limit"/> by up to 1,000.</summary>
+    public async Task<WorkPage> ListAsync(
+        string space, WorkFilter filter, string? from, long limit, CancellationToken cancellationToken)
+    {
+        if (limit is < 1 or > ValueBatch.MaxValues)
+            throw AdminException.BadRequest($"limit {limit} is not from 1 to {ValueBatch.MaxValues}");
+        if (filter.State is not (WorkGroup.Parked or WorkGroup.Retrying or WorkGroup.Waiting))
+            throw AdminException.BadRequest($"state '{filter.State}' is not parked, retrying or waiting");
+        List<EntityItem> items = [];
+        var next = await WalkAsync(space, OrderOf(WorkAction.List, filter), from, Take, cancellationToken)
+            .ConfigureAwait(false);
+        return new(items, next);
+
+        bool Take(OperatorResponse response)
+        {
+            items.AddRange(response.Values.Select(ValueAdmin.ViewOf).Select(EntityView.ItemOf).OfType<EntityItem>());
+            return items.Count < limit;
+        }
+    }
+
+    /// <summary>Retries or drops the matching parked work, for about two seconds.</summary>
+    public async Task<WorkChanged> ChangeAsync(
+        string space, WorkFilter filter, bool drops, string? from, CancellationToken cancellationToken)
+    {
+        var count = 0L;
+        var order = OrderOf(drops ? WorkAction.Drop : WorkAction.Retry, filter with { State = WorkGroup.Parked });
+        var next = await WalkAsync(space, order, from, Count, cancellationToken).ConfigureAwait(false);
+        return new(count, next);
+
+        bool Count(OperatorResponse response)
+        {
+            count += response.Changed;
+            return true;
+        }
+    }
+
+    public async Task ChangeTimerAsync(
+        string space, string type, string key, string name, bool fires, CancellationToken cancellationToken)
+    {
+        var request = new OperatorRequest { Timer = new() { Class = type, Key = key, Name = name, Fires = fires } };
+        using var call = new OwnerCall(services, space, cancellationToken);
+        var response = await call.SendAsync(KeyHash.Of(key), request, isIdempotent: false).ConfigureAwait(false);
+        if (!response.Existed)
+            throw AdminException.NotFound($"{type} '{key}' has no timer '{name}'");
+    }
+
+    /// <summary>How much of the existing entities each projection has copied, from 0 to 1.</summary>
+    public async Task<Dictionary<string, double>> ReadProgressAsync(string space, CancellationToken cancellationToken)
+    {
+        var page = await new ValueAdmin(services)
+            .ListAsync(space, FillRecord.Key, null, ValueBatch.MaxValues, cancellationToken).ConfigureAwait(false);
+        Dictionary<string, double> progress = [];
+        foreach (var value in page.Values)
+        {
+            if (ValueNames.Parse(value.Name) is ("", ValueNames.Fill, var name))
+                progress[name] = FillRecord.Parser.ParseFrom(value.Bytes).Progress;
+        }
+
+        return progress;
+    }
+
+    private static OperatorWork OrderOf(WorkAction action, WorkFilter filter) => new()
+    {
+        Action = action,
+        State = filter.State,
+        Class = filter.Class,
+        Method = filter.Method,
+        Cause = filter.Cause,
+        UntilMs = filter.UntilMs,
+    };
+
+    /// <summary>Sends an order to one owner after the other, and returns where to continue; null: nowhere.</summary>
+    /// <param name="space">The namespace.</param>
+    /// <param name="order">The order. Repeating it does no harm.</param>
+    /// <param name="from">The cursor of an earlier call; null: the start.</param>
+    /// <param name="take">Gets each response, and returns whether it wants more.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
+    private async Task<string?> WalkAsync(
+        string space,
+        OperatorWork order,
+        string? from,
+        Func<OperatorResponse, bool> take,
+        CancellationToken cancellationToken)
+    {
+        order.From = string.IsNullOrEmpty(from) ? OperatorProtocol.CursorAt(0) : ValueCursor.Decode(from);
+        var began = services.Time.GetTimestamp();
+        using var call = new OwnerCall(services, space, cancellationToken);
+        while (true)
+        {
+            var hash = OperatorProtocol.HashOf(order.From)!.Value;
+            var response = await call.SendAsync(hash, new() { Work = order }, isIdempotent: true).ConfigureAwait(false);
+            var wantsMore = take(response);
+            if (response.Next is "")
+                return null;
+            if (!wantsMore || services.Time.GetElapsedTime(began) >= PageTime)
+                return ValueCursor.Encode(response.Next);
+            order.From = response.Next;
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using Divvy.Access.Roles;
+using Divvy.Coordination.Monitoring;
+using Divvy.Records;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using static Divvy.Coordination.Admin.RequestReader;
+
+namespace Divvy.Coordination.Admin;
+
+/// <summary>The routes for a namespace's entities and their store. Keys and filters are in the query, which the audit
+/// log records.</summary>
+internal sealed class EntityEndpoints(AdminServices services)
+{
+    private const string Tag = "entities";
+    private const int DefaultLimit = 100;
+
+    private static readonly string[] FilterParameters = ["class", "method", "cause", "until", "from"];
+
+    private readonly EntityAdmin entities = new(services);
+
+    public void Map(RouteGroupBuilder group)
+    {
+        group.MapGet("/storage", (string ns) => Results.Json(Monitor(ns).ReadStorage(), EntityJson.Default.StorageView))
+            .Describe<StorageView>(AccessRule.View, Tag, "Gets commits, cache hits and the state of the database.");
+        group.MapGet("/entities", (string ns) =>
+                Results.Json(Monitor(ns).ReadEntities(), EntityJson.Default.EntitiesView))
+            .Describe<EntitiesView>(AccessRule.View, Tag, "Gets the counts of unfinished work, and rates by method.");
+        group.MapGet("/entities/exceptions", (string ns) =>
+                Results.Json(Monitor(ns).ReadExceptions(), EntityJson.Default.IReadOnlyListExceptionView))
+            .Describe<IReadOnlyList<ExceptionView>>(AdminRules.ListExceptions, Tag, "Lists the recent exceptions.");
+        group.MapGet("/entities/entity", ShowAsync)
+            .Describe<EntityView>(AdminRules.ShowEntity, Tag, "Gets the state and the work of one entity.");
+        group.MapGet("/entities/work", ListAsync)
+            .Describe<WorkPage>(AdminRules.ListWork, Tag, "Lists parked work, or that of another state=.");
+        MapChange(group, "retry", AdminRules.RetryWork, "Runs the matching parked work once more");
+        MapChange(group, "drop", AdminRules.DropWork, "Deletes the matching parked work");
+        MapTimer(group, "fire", AdminRules.FireTimer, "Fires a timer now.");
+        MapTimer(group, "cancel", AdminRules.CancelTimer, "Cancels a timer.");
+    }
+
+    private static string Required(string? value, string name) =>
+        value ?? throw AdminException.BadRequest($"the query needs {name}=");
+
+    /// <summary>A misspelled filter would match everything.</summary>
+    private static void RejectUnknownParameters(HttpRequest request)
+    {
+        if (request.Query.Keys.Except(FilterParameters, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } name)
+            throw AdminException.BadRequest($"'{name}' is not a parameter: use {string.Join(", ", FilterParameters)}");
+    }
+
+    private MonitoringReader Monitor(string space) => services.History.Monitor(services.Find(space));
+
+    private async Task<IResult> ShowAsync(string ns, string? @class, string? key, CancellationToken cancel)
+    {
+        var view = await entities.ShowAsync(ns, Required(@class, "class"), Required(key, "key"), cancel)
+            .ConfigureAwait(false);
+        return Results.Json(view, EntityJson.Default.EntityView);
+    }
+
+    private async Task<IResult> ListAsync(
+        string ns, string? state, string? @class, string? method, string? cause, string? from, string? limit,
+        CancellationToken cancel)
+    {
+        var filter = new WorkFilter(state ?? WorkGroup.Parked, @class ?? "", method ?? "", cause ?? "");
+        var page = await entities.ListAsync(ns, filter, from, Number(limit, "limit") ?? DefaultLimit, cancel)
+            .ConfigureAwait(false);
+        return Results.Json(page, EntityJson.Default.WorkPage);
+    }
+
+    private void MapChange(RouteGroupBuilder group, string action, AccessRule rule, string summary) => group
+        .MapPost($"/entities/parked/{action}", async (
+            string ns, string? @class, string? method, string? cause, string? until, string? from, HttpContext http) =>
+        {
+            RejectUnknownParameters(http.Request);
+            var untilMs = Number(until, "until") ?? 0;
+            var filter = new WorkFilter(WorkGroup.Parked, @class ?? "", method ?? "", cause ?? "", untilMs);
+            var changed = await entities.ChangeAsync(ns, filter, rule == AdminRules.DropWork, from, http.RequestAborted)
+                .ConfigureAwait(false);
+            return Results.Json(changed, EntityJson.Default.WorkChanged);
+        })
+        .Describe<WorkChanged>(
+            rule, Tag, $"{summary}, up to the Unix time until= in ms. Continue with from=next.");
+
+    private void MapTimer(RouteGroupBuilder group, string action, AccessRule rule, string summary) => group
+        .MapPost($"/entities/timer/{action}", async (
+            string ns, string? @class, string? key, string? name, CancellationToken cancel) =>
+        {
+            var fires = rule == AdminRules.FireTimer;
+            var type = Required(@class, "class");
+            await entities.ChangeTimerAsync(ns, type, Required(key, "key"), Required(name, "name"), fires, cancel)
+                .ConfigureAwait(false);
+            return Results.Json(new ValuesChanged(1), ValueJson.Default.ValuesChanged);
+        })
+        .Describe<ValuesChanged>(rule, Tag, summary);
+}

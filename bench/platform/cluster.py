@@ -62,11 +62,11 @@ def ask(port, method, path, timeout=40):
             return 0, repr(failure)
 
 
-def call(port, method, path, body=None, headers={}, timeout=300):
-    """Returns the parsed response, or None if the request has failed."""
+def call(port, method, path, body=None, headers={}, timeout=300, text=None):
+    """Sends a body as JSON, or a text as it is. Returns the parsed response, or None if the request has failed."""
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)) as connection:
         with contextlib.suppress(OSError, http.client.HTTPException):
-            connection.request(method, path, None if body is None else json.dumps(body), {"Content-Type": "application/json", **headers})
+            connection.request(method, path, text if body is None else json.dumps(body), {"Content-Type": "application/json", **headers})
             response = connection.getresponse()
             text = response.read().decode()
             if response.status < 300:

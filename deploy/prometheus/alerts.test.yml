@@ -18,6 +18,20 @@ tests:
       - {series: 'divvy_shards{job="divvy",namespace="game",phase="yielding"}', values: 0x20 1x20}
       - {series: 'divvy_shards{job="divvy",namespace="game",phase="stable"}', values: 19x41}
       - {series: 'divvy_instances_suspended{job="divvy",namespace="game"}', values: 0x20 1x20}
+      - {series: 'divvy_store_used_bytes{job="divvy"}', values: 7x20 9x20}
+      - {series: 'divvy_store_value_limit_bytes{job="divvy"}', values: 10x41}
+      - {series: 'divvy_entity_parked_work{job="divvy",namespace="game",class="Order"}', values: 0x20 2x20}
+      - {series: 'divvy_entity_messages_age_seconds{job="divvy",namespace="game",class="Order"}', values: 30x20 600x20}
+      - {series: 'divvy_entity_timers_age_seconds{job="divvy",namespace="game",class="Order"}', values: 30x20 240x20}
+      - {series: 'divvy_entity_effects_age_seconds{job="divvy",namespace="game",class="Order"}', values: 30x20 600x20}
+      - {series: 'divvy_entity_projection_age_seconds{job="divvy",namespace="game",projection="orders"}', values: 1x20 600x20}
+      - {series: 'divvy_entity_run_rate{job="divvy",namespace="game",class="Order",method="Pay"}', values: 100x41}
+      - {series: 'divvy_entity_error_rate{job="divvy",namespace="game",class="Order",method="Pay"}', values: 0.5x20 5x20}
+      - {series: 'divvy_entity_counts_incomplete{job="divvy",namespace="game"}', values: 0x20 1x20}
+      - {series: 'divvy_namespace_paused{job="divvy",namespace="game"}', values: 0x20 1x20}
+      - {series: 'divvy_values_shard_fill_ratio{job="divvy",namespace="game"}', values: 0.7x20 0.9x20}
+      - {series: 'divvy_values_commit_error_rate{job="divvy",namespace="game"}', values: 0x20 1x20}
+      - {series: 'divvy_database_failing_instances{job="divvy",namespace="game"}', values: 0x20 1x20}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 20m, exp_samples: []}
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -34,6 +48,18 @@ tests:
           - {labels: '{alertname="DivvyShardsUnowned"}', value: 1}
           - {labels: '{alertname="DivvyMovesDoNotEnd"}', value: 1}
           - {labels: '{alertname="DivvyHandlersFail"}', value: 1}
+          - {labels: '{alertname="DivvyStoreNearsQuota"}', value: 1}
+          - {labels: '{alertname="DivvyWorkIsParked"}', value: 1}
+          - {labels: '{alertname="DivvyMessagesAreLate"}', value: 1}
+          - {labels: '{alertname="DivvyTimersAreLate"}', value: 1}
+          - {labels: '{alertname="DivvyEffectsKeepFailing"}', value: 1}
+          - {labels: '{alertname="DivvyProjectionLags"}', value: 1}
+          - {labels: '{alertname="DivvyMethodFails"}', value: 1}
+          - {labels: '{alertname="DivvyCountsAreIncomplete"}', value: 1}
+          - {labels: '{alertname="DivvyNamespaceIsPaused"}', value: 1}
+          - {labels: '{alertname="DivvyShardFillsUp"}', value: 1}
+          - {labels: '{alertname="DivvyCommitsFail"}', value: 1}
+          - {labels: '{alertname="DivvyDatabaseFails"}', value: 1}
   # One cluster vanishes beside another that is healthy.
   - interval: 1m
     input_series:

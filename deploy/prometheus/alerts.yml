@@ -48,7 +48,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} waits over 250 ms for its disk."
           runbook: "Give the data directory a disk of its own, see docs/operate/sizing.md#what-it-costs"
+      # The limit for values follows the member's memory, and is usually far below the quota. Writes fail at 100 %.
       - alert: DivvyStoreFillsUp
+        expr: divvy_store_used_bytes{job=~"divvy.*"} / divvy_store_value_limit_bytes > 0.8
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has used over 80 % of its space for values."
+          runbook: "Delete values, or raise the quota and the memory of every member, see docs/operate/entities.md#the-store-and-the-database"
+      - alert: DivvyStoreNearsQuota
         expr: etcd_mvcc_db_total_size_in_bytes{job=~"divvy.*"} / etcd_server_quota_backend_bytes > 0.8
         for: 5m
         labels: {severity: warning}
@@ -83,3 +90,84 @@ groups:
         annotations:
           summary: "Instances of {{ $labels.namespace }} cannot load shards."
           runbook: "`divvy instances list` has the last error; undo the last deployment, see docs/operate/troubleshooting.md#shards"
+  # Every server has these metrics for its whole cluster.
+  - name: divvy-entities
+    rules:
+      - alert: DivvyWorkIsParked
+        expr: max by (job, namespace, class) (divvy_entity_parked_work) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} messages, timers or effects of {{ $labels.class }} in {{ $labels.namespace }} are parked."
+          runbook: "Fix the cause that `divvy entities status` names, and run `divvy entities retry-all`, see docs/operate/entities.md#parked-work"
+      - alert: DivvyMessagesAreLate
+        expr: max by (job, namespace, class) (divvy_entity_messages_age_seconds) > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A message from {{ $labels.class }} in {{ $labels.namespace }} has been undelivered for over 5 minutes."
+          runbook: "Run `divvy entities status` and `divvy entities retrying`, see docs/operate/entities.md#late-work"
+      - alert: DivvyTimersAreLate
+        expr: max by (job, namespace, class) (divvy_entity_timers_age_seconds) > 120
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Timers of {{ $labels.class }} in {{ $labels.namespace }} are over 2 minutes late."
+          runbook: "Look for a pause or a slow method with `divvy entities status`, see docs/operate/entities.md#late-work"
+      - alert: DivvyEffectsKeepFailing
+        expr: max by (job, namespace, class) (divvy_entity_effects_age_seconds) > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Effects of {{ $labels.class }} in {{ $labels.namespace }} have been retried for over 5 minutes."
+          runbook: "`divvy entities retrying` shows the errors of the provider, see docs/operate/entities.md#late-work"
+      - alert: DivvyProjectionLags
+        expr: max by (job, namespace, projection) (divvy_entity_projection_age_seconds) > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The projection {{ $labels.projection }} in {{ $labels.namespace }} is over 5 minutes behind."
+          runbook: "Check its target. The instances log why it fails, see docs/operate/entities.md#late-work"
+      - alert: DivvyMethodFails
+        expr: >-
+          max by (job, namespace, class, method)
+          (sum_over_time(divvy_entity_error_rate[2m]) / sum_over_time(divvy_entity_run_rate[2m])) > 0.01
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 1 % of the runs of {{ $labels.class }}.{{ $labels.method }} in {{ $labels.namespace }} fail."
+          runbook: "`divvy entities exceptions` has an example with its stack trace, see docs/operate/entities.md#failing-methods"
+      - alert: DivvyCountsAreIncomplete
+        expr: min by (job, namespace) (divvy_entity_counts_incomplete) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Some shards of {{ $labels.namespace }} are not counted, so parked work can go unnoticed."
+          runbook: "`divvy entities status` names the reason, see docs/operate/entities.md#how-work-is-counted"
+      - alert: DivvyNamespaceIsPaused
+        expr: max by (job, namespace) (divvy_namespace_paused) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The timers and messages of {{ $labels.namespace }} are paused."
+          runbook: "Run `divvy ns resume` unless an export or import is running, see docs/operate/entities.md#late-work"
+      - alert: DivvyShardFillsUp
+        expr: max by (job, namespace) (divvy_values_shard_fill_ratio) > 0.8
+        labels: {severity: critical}
+        annotations:
+          summary: "A shard of {{ $labels.namespace }} has used over 80 % of its space."
+          runbook: "Delete values, raise Divvy:Store:MaxBytes, or load values on demand, see docs/operate/entities.md#the-store-and-the-database"
+      - alert: DivvyCommitsFail
+        expr: max by (job, namespace) (max_over_time(divvy_values_commit_error_rate[1m])) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Writes of {{ $labels.namespace }} keep failing."
+          runbook: "Run `divvy doctor`, see docs/operate/entities.md#the-store-and-the-database"
+      - alert: DivvyDatabaseFails
+        expr: max by (job, namespace) (divvy_database_failing_instances) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} instances of {{ $labels.namespace }} cannot use their database."
+          runbook: "`divvy doctor` has the error of each, see docs/operate/entities.md#the-store-and-the-database"

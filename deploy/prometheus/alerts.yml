@@ -54,7 +54,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has used over 80 % of its space for values."
-          runbook: "Delete values, or raise the quota and the memory of every member, see docs/operate/entities.md#the-store-and-the-database"
+          runbook: "Delete values and run `divvy store compact --physical`, or raise the quota and the memory of every member, see docs/operate/entities.md#the-store-and-the-database"
       - alert: DivvyStoreNearsQuota
         expr: etcd_mvcc_db_total_size_in_bytes{job=~"divvy.*"} / etcd_server_quota_backend_bytes > 0.8
         for: 5m

@@ -8,7 +8,7 @@ namespace Divvy.TestKit;
 public sealed class ChildProcess : IAsyncDisposable
 {
     /// <summary>How long waits last unless told otherwise. Generous: the machine may be slow and shared.</summary>
-    public static readonly TimeSpan DefaultWait = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan DefaultWait = Eventually.Patience;
 
     /// <summary>Older lines are forgotten.</summary>
     public const int MaxLines = 20_000;

@@ -31,7 +31,8 @@ internal static class StatusCommands
             writer.WriteLine($"The {paused} of this namespace are paused.");
         if (view is { Work.Count: 0, WhyIncomplete: null })
             writer.WriteLine("Nothing is parked, waiting or overdue.");
-        TableOf(view.Work).WriteTo(writer);
+        if (view.Work.Count > 0)
+            TableOf(view.Work).WriteTo(writer);
         TextTable[] more =
         [
             new TextTable("METHOD", "RUNS IN 10 S", "ERRORS", "P50 MS", "P99 MS", "RUNNING").AddAll(view.Methods, one =>

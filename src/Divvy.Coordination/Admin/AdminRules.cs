@@ -38,8 +38,8 @@ public static class AdminRules
     internal static readonly AccessRule ListExceptions = OfEntities(AccessRole.Operate, "exceptions");
     internal static readonly AccessRule ShowEntity = OfEntities(AccessRole.Operate, "show");
     internal static readonly AccessRule ListWork = OfEntities(AccessRole.Operate, "work", "from");
-    internal static readonly AccessRule RetryWork = OfEntities(AccessRole.Admin, "retry-all", "from");
-    internal static readonly AccessRule DropWork = OfEntities(AccessRole.Admin, "drop-all", "from");
+    internal static readonly AccessRule RetryWork = OfEntities(AccessRole.Admin, "retry-all");
+    internal static readonly AccessRule DropWork = OfEntities(AccessRole.Admin, "drop-all");
     internal static readonly AccessRule FireTimer = OfEntities(AccessRole.Admin, "fire-timer");
     internal static readonly AccessRule CancelTimer = OfEntities(AccessRole.Admin, "cancel-timer");
 

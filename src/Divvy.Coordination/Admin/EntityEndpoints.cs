@@ -42,11 +42,13 @@ internal sealed class EntityEndpoints(AdminServices services)
     private static string Required(string? value, string name) =>
         value ?? throw AdminException.BadRequest($"the query needs {name}=");
 
-    /// <summary>A misspelled filter would match everything.</summary>
-    private static void RejectUnknownParameters(HttpRequest request)
+    /// <summary>A misspelled or empty filter would match everything.</summary>
+    private static void CheckParameters(HttpRequest request)
     {
         if (request.Query.Keys.Except(FilterParameters, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } name)
             throw AdminException.BadRequest($"'{name}' is not a parameter: use {string.Join(", ", FilterParameters)}");
+        if (request.Query.FirstOrDefault(one => one is { Key: not "from", Value: [""] }).Key is { } empty)
+            throw AdminException.BadRequest($"{empty}= is empty: leave it out to match everything");
     }
 
     private MonitoringReader Monitor(string space) => services.History.Monitor(services.Find(space));
@@ -72,7 +74,7 @@ internal sealed class EntityEndpoints(AdminServices services)
         .MapPost($"/entities/parked/{action}", async (
             string ns, string? @class, string? method, string? cause, string? until, string? from, HttpContext http) =>
         {
-            RejectUnknownParameters(http.Request);
+            CheckParameters(http.Request);
             var untilMs = Number(until, "until") ?? 0;
             var filter = new WorkFilter(WorkGroup.Parked, @class ?? "", method ?? "", cause ?? "", untilMs);
             var changed = await entities.ChangeAsync(ns, filter, rule == AdminRules.DropWork, from, http.RequestAborted)

@@ -10,7 +10,8 @@ internal static class StateWarnings
 {
     public const int NearlyFullPercent = 80;
 
-    private const string FullAdvice = "delete values, or raise the quota and the memory of every member";
+    private const string FullAdvice =
+        "delete values and run 'divvy store compact --physical', or raise the quota and the memory of every member";
 
     public static List<DeployReason> Of(
         StoreFacts store, IReadOnlyList<NamespaceSnapshot> spaces, ClusterHistory history)

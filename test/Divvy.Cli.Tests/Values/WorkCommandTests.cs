@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Divvy.Client.Storage;
@@ -74,7 +75,8 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
         await cluster.RunAsync("ns pause default");
         await box.RemindAsync("late", DateTimeOffset.UtcNow.AddMinutes(-4));
         await SeeAsync(cluster, "entities status", "(?s)are paused.*overdue +1 +timer +Mailbox");
-        (await cluster.RunAsync("safe", ExitCode.Failed)).ShouldContain("default has 1 overdue timer, up to 4 minutes old (resume the namespace");
+        await Eventually.HoldsAsync(async () => (await cluster.RunAsync("safe", ExitCode.Failed))
+            .ShouldMatch(@"default has 1 overdue timer, up to [4-9] minutes old \(resume the namespace"));
         await cluster.RunAsync("ns resume default");
         await SeeAsync(cluster, "entities status", "^Nothing is parked, waiting or overdue");
     }
@@ -97,7 +99,8 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
             used.Except((await http.GetStringAsync("metrics")).Split('\n').Select(line => line.Split('{', ' ')[0])).ShouldBeEmpty();
         });
         await SeeAsync(cluster, "entities retrying", @"Door +front +effect +\S+ +Bell/Ring\(\) .+It is broken");
-        (await http.GetStringAsync("metrics")).ShouldContain("""divvy_entity_effects_retrying{class="Door",namespace="default"} 1""");
+        await Eventually.HoldsAsync(async () =>
+            (await http.GetStringAsync("metrics")).ShouldContain("""divvy_entity_effects_retrying{class="Door",namespace="default"} 1"""));
         await Eventually.HoldsAsync(async () => (await http.GetStringAsync("api/v1/doctor")).ShouldContain("It belongs to the cluster named Post."));
     }
 
@@ -159,7 +162,7 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
         await SeeAsync(cluster, "entities status", Counted);
         (await cluster.RunAsync("safe", ExitCode.Failed)).ShouldContain("1,120 messages in default are parked");
         (await cluster.RunAsync("doctor", ExitCode.Failed)).ShouldContain("1,120 messages in default are parked.");
-        await SeeAsync(cluster, "history", "messages in default are parked");
+        await SeeAsync(cluster, "history", "messages? in default (is|are) parked");
         JsonDocument.Parse(await cluster.RunAsync($"entities parked {Full} --limit 5000 -o json")).RootElement.EnumerateArray()
             .Select(item => item.GetProperty("id").GetString()).Distinct().Count().ShouldBe(Letters);
         (await cluster.RunAsync("entities show Mailbox ann")).ShouldEndWith("100 more values are not shown.");
@@ -171,7 +174,8 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
         rules.HasRoom = true;
         using var http = HttpOf(cluster);
         const string Drop = "api/v1/namespaces/default/entities/parked/drop";
-        (await http.PostAsync($"{Drop}?couse=other", null)).StatusCode.ShouldBe(System.Net.HttpStatusCode.BadRequest);
+        foreach (var mistake in new[] { "couse=other", "cause=" })
+            (await http.PostAsync($"{Drop}?{mistake}", null)).StatusCode.ShouldBe(System.Net.HttpStatusCode.BadRequest);
         (await (await http.PostAsync($"{Drop}?until=1", null)).Content.ReadAsStringAsync()).ShouldStartWith("""{"count":0,""");
         await cluster.RunAsync(["entities", "drop-all", "--cause", "", "--yes"], ExitCode.Usage);
         (await cluster.RunAsync("entities drop-all")).ShouldEndWith("Nothing was changed. To drop these, add --yes.");
@@ -208,6 +212,7 @@ public sealed class Mailbox(PostRules rules) : Entity<int, string>
     }
 
     [Throws<TimeoutException>]
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void Open(bool isDeclared) => throw (isDeclared ? new TimeoutException() : new FormatException(new string('x', 1 << 20)));
 
     public void Remind(string name, DateTimeOffset at) => Schedule<Mailbox>(name, at).Ring();

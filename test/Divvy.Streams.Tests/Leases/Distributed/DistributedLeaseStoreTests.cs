@@ -365,11 +365,12 @@ public sealed class DistributedLeaseStoreTests
     {
         await using var cluster = await LeaseCluster.StartAsync(shards: 1, onEtcd);
         var muted = new MutedChannel(cluster.Channels[0]);
-        var a = await cluster.JoinAsync(
-            With(cluster.Options("a"), time: new ManualTimeProvider()), new Divvy.Client.Servers.ServerChannels([muted]));
+        var clock = new StoppableClock();
+        var a = await cluster.JoinAsync(With(cluster.Options("a"), time: clock), new Divvy.Client.Servers.ServerChannels([muted]));
         await a.HoldsAsync("s000");
         var term = a.Held["s000"];
         await a.Store.CheckpointAsync(term, new Checkpoint("1"), default);
+        clock.Stop();
         muted.Mute();
         var b = await cluster.JoinAsync("b");
         await b.HoldsAsync("s000");

@@ -4,7 +4,7 @@
 usage: bench/effects/run.py build [FEED]                             builds it, by default from this checkout
        bench/effects/run.py faults ENGINE [ROUNDS [ORDERS [ITEMS]]]  payments and projections through kills, pauses, moves,
                                                                      splits and an outage; ENGINE is embedded or postgres
-       bench/effects/run.py lag [ITEMS [RATE [SECONDS]]]             fills a new projection, and measures its lag
+       bench/effects/run.py lag [ITEMS [RATE [SECONDS [WARM_UP]]]]   fills a new projection, and measures its lag
        bench/effects/run.py slow [EFFECTS [SECONDS]]                 calls beside long effects, and a rolling restart
        bench/effects/run.py turns [ROUNDS [KEYS]]                    turns per second with a projection and without
 
@@ -133,7 +133,7 @@ def faults(engine, rounds=100, orders=10_000, items=100_000):
         return judge_orders(keys, states, provider)
 
 
-def lag(items=100_000, rate=1000, seconds=60):
+def lag(items=100_000, rate=1000, seconds=60, warm_up=30):
     with Postgres() as postgres, Cluster() as cluster:
         port = cluster.nodes[0].port
         cluster.start_all()
@@ -148,7 +148,7 @@ def lag(items=100_000, rate=1000, seconds=60):
         print(f"{postgres.ask('SELECT count(*) FROM items')[0][0]} rows {now() - began:.0f} s after the rolling restart began")
         cluster.wait_until_balanced()
         churn = lambda lasts: call(port, "POST", f"/churn?keys={items}&rate={rate}&seconds={lasts}")
-        churn(30)
+        churn(warm_up)
         postgres.ask("""
             CREATE UNLOGGED TABLE lags (seconds float);
             CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN

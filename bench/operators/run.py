@@ -134,7 +134,8 @@ def turns(new, old, rounds=21):
             for node in cluster.nodes:
                 cluster.start(node, pathlib.Path(build).resolve() / "app.dll")
             cluster.wait_until_balanced()
-            rate(cluster, 30)
+        for cluster in [first, second] * 8:
+            rate(cluster, 15)
         pairs = [(rate(first, 2), rate(second, 2)) for _ in range(rounds)]
         ratios = sorted(one / other for one, other in pairs)
         print(f"{statistics.median(pair[0] for pair in pairs):.0f} turns per second against {statistics.median(pair[1] for pair in pairs):.0f};"

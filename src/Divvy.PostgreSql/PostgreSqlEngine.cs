@@ -133,7 +133,8 @@ internal sealed class PostgreSqlEngine : IStateEngine, ISelectiveEngine, IMonito
                 statement, Row.Read, Of(claim.Namespace), First(claim), Last(claim), Of(RowCodec.Signed(hash)),
                 Of(RowCodec.KeyColumnOf(key)), Of(RowCodec.Escape(key.Name))),
             cancellationToken).ConfigureAwait(false);
-        var (entries, stamp) = (Row.EntriesOf(rows).ToList(), Row.StampOf(rows, claim.Range));
+        var entries = Row.EntriesOf(rows).ToList();
+        var stamp = Row.StampOf(rows, claim.Range);
         var isFull = entries.Count == Statements.PageRows
             || (entries.Count > 1 && entries.Sum(one => (long)one.Value!.Value.Length) >= Statements.PageBytes);
         return isFull ? new(entries[..^1], ScanCursor.Of(entries[^1].Key), stamp) : new(entries, "", stamp);

@@ -95,7 +95,8 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
 
         await Eventually.HoldsAsync(async () =>
         {
-            await door.OpenAsync(Random.Shared.Next(2) == 0);
+            // Rates are exported only while something runs and commits.
+            await door.OpenAsync(true);
             used.Except((await http.GetStringAsync("metrics")).Split('\n').Select(line => line.Split('{', ' ')[0])).ShouldBeEmpty();
         });
         await SeeAsync(cluster, "entities retrying", @"Door +front +effect +\S+ +Bell/Ring\(\) .+It is broken");

@@ -16,10 +16,10 @@ internal sealed class EntityApi(AdminCall call)
         ValueClient.IsOfOlderServer(failure) || failure.Message.Contains("needs an upgrade", StringComparison.Ordinal);
 
     public Task<EntitiesView> GetStatusAsync(CancellationToken cancel) =>
-        call.Client.GetAsync<EntitiesView>(call.Path("entities"), cancel);
+        RequireRouteAsync(call.Client.GetAsync<EntitiesView>(call.Path("entities"), cancel));
 
     public Task<List<ExceptionView>> GetExceptionsAsync(CancellationToken cancel) =>
-        call.Client.GetAsync<List<ExceptionView>>(call.Path("entities", "exceptions"), cancel);
+        RequireRouteAsync(call.Client.GetAsync<List<ExceptionView>>(call.Path("entities", "exceptions"), cancel));
 
     public Task<EntityView> GetEntityAsync(string type, string key, CancellationToken cancel) =>
         call.Client.GetAsync<EntityView>(call.WithQuery("entities/entity", ("class", type), ("key", key)), cancel);
@@ -59,8 +59,10 @@ internal sealed class EntityApi(AdminCall call)
 
     public Task<ValuesChanged> ChangeTimerAsync(
         string action, string type, string key, string name, CancellationToken cancel) =>
-        call.Client.PostAsync<ValuesChanged>(
-            call.WithQuery($"entities/timer/{action}", ("class", type), ("key", key), ("name", name)), null, cancel);
+        RequireRouteAsync(call.Client.PostAsync<ValuesChanged>(
+            call.WithQuery($"entities/timer/{action}", ("class", type), ("key", key), ("name", name)), null, cancel));
+
+    private static Task<T> RequireRouteAsync<T>(Task<T> request) => ValueClient.SendAsync(request, "this command");
 
     private static IEnumerable<(string, string?)> QueryOf(WorkFilter filter)
     {

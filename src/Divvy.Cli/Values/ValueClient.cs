@@ -62,7 +62,7 @@ internal sealed class ValueClient(AdminCall call)
     private static string? Text(long? number) => number?.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>An older server's 404 must not look like a value that does not exist.</summary>
-    private static async Task<T> SendAsync<T>(Task<T> request)
+    public static async Task<T> SendAsync<T>(Task<T> request, string feature = "'divvy values'")
     {
         try
         {
@@ -71,7 +71,7 @@ internal sealed class ValueClient(AdminCall call)
         catch (CommandException failure) when (IsOfOlderServer(failure))
         {
             throw new CommandException(
-                ExitCode.Failed, "the server runs an older version without 'divvy values': upgrade it", failure);
+                ExitCode.Failed, $"the server runs an older version without {feature}: upgrade it", failure);
         }
     }
 

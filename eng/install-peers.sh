@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the real peers that the tests talk to, where a package manager is at hand: etcd and etcdctl, Node and npm (for
 # @grpc/grpc-js and the emulators of Kinesis and DynamoDB), procps (for pkill), Chromium, Patroni and the Python clients of etcd.
-# For samples and deployments: curl, PostgreSQL, PgBouncer, promtool, Helm, nginx and HAProxy. For disk faults and Windows: gcc and Wine.
+# For samples and deployments: curl, PostgreSQL, PgBouncer, promtool, Helm, nginx, HAProxy and RabbitMQ. For disk faults and Windows: gcc and Wine.
 # What stays missing is said, and the tests that need it skip themselves.
 set -u
 
@@ -56,6 +56,14 @@ if ! command -v helm >/dev/null && command -v micromamba >/dev/null && [ -w /usr
   micromamba create -y -q -p "$prefix/helm" -c conda-forge kubernetes-helm >/dev/null 2>&1 && install "$prefix/helm/bin/helm" /usr/local/bin
   rm -rf "$prefix"
 fi
+
+# Debian's RabbitMQ is too old to create super streams for a client.
+rabbitmq=${RABBITMQ_PREFIX:-$HOME/.cache/divvy/rabbitmq}
+if [ ! -x "$rabbitmq/bin/rabbitmq-server" ] && command -v micromamba >/dev/null; then
+  echo "== installing rabbitmq"
+  micromamba create -y -q -p "$rabbitmq" -c conda-forge rabbitmq-server >/dev/null 2>&1
+fi
+[ -x "$rabbitmq/bin/rabbitmq-server" ] || echo "!! RabbitMQ is missing, and needs micromamba: its test is skipped"
 
 for peer in etcd etcdctl node npm chromium gcc wine helm; do
   command -v "$peer" >/dev/null || echo "!! $peer is not on PATH: the tests that need it are skipped"

@@ -71,6 +71,20 @@ internal sealed class InvoiceTable(Provider provider) : IProjection<int>
     }
 }
 
+internal sealed class EmptyLog(Provider provider) : IRecordSource<string>
+{
+    public Task<IReadOnlyList<string>> ListPartitionsAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<string>>(["0"]);
+
+    public Task<PartitionInfo> DescribeAsync(string partition, CancellationToken cancellationToken)
+    {
+        provider.Call();
+        return Task.FromResult(new PartitionInfo(0, 0));
+    }
+
+    public Task ReadAsync(string partition, long offset, IRecordSink<string> sink, CancellationToken cancellationToken) =>
+        Task.Delay(Timeout.Infinite, cancellationToken);
+}
+
 internal sealed class FailingHandler : IShardHandler
 {
     public ValueTask PrepareAddAsync(ShardContext shard, CancellationToken cancellationToken) => throw new IOException("The disk is gone.");

@@ -7,6 +7,7 @@ var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = ar
 builder.Logging.AddFilter("Divvy.Entities", LogLevel.Critical);
 builder.AddShardNode("platform").Services.AddEntity<Account>().AddEntity<Invoice>().AddEffect<Mail>().AddSingleton<Provider>();
 builder.Services.AddProjection<Invoice>("invoices").To(services => new InvoiceTable(services.GetRequiredService<Provider>()));
+builder.Services.AddSourceToEntities<Account, string>("refunds", services => new EmptyLog(services.GetRequiredService<Provider>()), key => key, (account, _) => account.Fill(""));
 if (builder.Configuration["FailsToLoad"] is not null)
     builder.Services.AddShardHost<FailingHandler>("platform");
 

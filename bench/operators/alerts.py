@@ -10,7 +10,7 @@ RULES = ROOT / "deploy/prometheus/alerts.yml"
 DIVVY = os.environ.get("DIVVY", ROOT / "src/Divvy.Cli/bin/Release/net10.0/divvy")
 SPACE = "/api/v1/namespaces/platform"
 EXPECTED = {
-    "entities": "WorkIsParked MessagesAreLate TimersAreLate EffectsKeepFailing ProjectionLags MethodFails NamespaceIsPaused ShardFillsUp HandlersFail",
+    "entities": "WorkIsParked MessagesAreLate TimersAreLate EffectsKeepFailing ProjectionLags MethodFails NamespaceIsPaused ShardFillsUp HandlersFail SourceIsStopped",
     "database": "DatabaseFails CommitsFail MovesDoNotEnd ServerDown",
     "full": "StoreFillsUp ShardsUnowned CountsAreIncomplete",
     "quorum": "LeaderChanges NoLeader NoController",

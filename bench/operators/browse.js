@@ -50,7 +50,7 @@ async function time(page) {
 }
 
 (async () => {
-    const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox'] });
+    const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium' });
     try {
         const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
         await page.goto(root);

@@ -25,6 +25,7 @@ tests:
       - {series: 'divvy_entity_timers_age_seconds{job="divvy",namespace="game",class="Order"}', values: 30x20 240x20}
       - {series: 'divvy_entity_effects_age_seconds{job="divvy",namespace="game",class="Order"}', values: 30x20 600x20}
       - {series: 'divvy_entity_projection_age_seconds{job="divvy",namespace="game",projection="orders"}', values: 1x20 600x20}
+      - {series: 'divvy_entity_source_stopped{job="divvy",namespace="game",source="orders"}', values: 0x20 1x20}
       - {series: 'divvy_entity_run_rate{job="divvy",namespace="game",class="Order",method="Pay"}', values: 100x41}
       - {series: 'divvy_entity_error_rate{job="divvy",namespace="game",class="Order",method="Pay"}', values: 0.5x20 5x20}
       - {series: 'divvy_entity_counts_incomplete{job="divvy",namespace="game"}', values: 0x20 1x20}
@@ -54,6 +55,7 @@ tests:
           - {labels: '{alertname="DivvyTimersAreLate"}', value: 1}
           - {labels: '{alertname="DivvyEffectsKeepFailing"}', value: 1}
           - {labels: '{alertname="DivvyProjectionLags"}', value: 1}
+          - {labels: '{alertname="DivvySourceIsStopped"}', value: 1}
           - {labels: '{alertname="DivvyMethodFails"}', value: 1}
           - {labels: '{alertname="DivvyCountsAreIncomplete"}', value: 1}
           - {labels: '{alertname="DivvyNamespaceIsPaused"}', value: 1}

@@ -128,6 +128,13 @@ groups:
         annotations:
           summary: "The projection {{ $labels.projection }} in {{ $labels.namespace }} is over 5 minutes behind."
           runbook: "Check its target. The instances log why it fails, see docs/operate/entities.md#late-work"
+      - alert: DivvySourceIsStopped
+        expr: max by (job, namespace, source) (divvy_entity_source_stopped) > 0
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "Partitions of the source {{ $labels.source }} in {{ $labels.namespace }} are not being read."
+          runbook: "divvy entities status names the problem, see docs/guides/sources.md#when-a-partition-stops"
       - alert: DivvyMethodFails
         expr: >-
           max by (job, namespace, class, method)

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Security.Claims;
+using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
 
@@ -127,6 +128,23 @@ public sealed class EntityClient
     /// <exception cref="EntityException">There is no such projection, or an owner did not respond.</exception>
     public Task RebuildProjectionAsync(string name, CancellationToken cancellationToken = default) =>
         AskAboutProjectionAsync(new() { Projection = name, Rebuild = true }, cancellationToken);
+
+    /// <summary>Gets a partition of a source that the namespace reads with <c>AddSourceToEntities</c>.</summary>
+    /// <exception cref="ArgumentException">A name is invalid.</exception>
+    public SourcePartition GetPartition(string source, string partition) => new(Transport, source, partition);
+
+    /// <summary>Begins a batch of records, for a reader that has its own assignment and checkpoints.</summary>
+    /// <param name="source">Identifies one ordered log. Entities ignore a record unless its position is higher than
+    /// their last one from this source. So it must differ for each partition, for a log that was created again, and
+    /// for a deliberate replay.</param>
+    /// <exception cref="ArgumentException">The source is empty, or is no valid key.</exception>
+    public EntityBatch<T> CreateBatch<T>(string source)
+        where T : class, IEntityContract
+    {
+        ArgumentException.ThrowIfNullOrEmpty(source);
+        ShardTransaction.CheckText(source);
+        return new(Transport, source);
+    }
 
     private async Task<EntityReply> ReadKeysAsync<T>(string from, int limit, CancellationToken cancellation)
         where T : class, IEntityContract

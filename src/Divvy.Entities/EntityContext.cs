@@ -32,6 +32,8 @@ internal sealed class EntityContext
 
     public IReadOnlyList<HostedProjection> Projections { get; init; } = [];
 
+    public IReadOnlyList<HostedSource> Sources { get; init; } = [];
+
     /// <summary>The classes of the filters, outermost first.</summary>
     public IReadOnlyList<Type> Filters { get; init; } = [];
 

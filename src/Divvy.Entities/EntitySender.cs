@@ -34,12 +34,16 @@ public sealed class EntitySender<T>
 
     /// <summary>What a function calls on a sender.</summary>
     /// <exception cref="InvalidOperationException">It does not call exactly one method.</exception>
-    internal static Invocation Capture(IShardCallSerializer serializer, Action<EntitySender<T>> choose)
+    internal static Invocation Capture(IShardCallSerializer serializer, Action<EntitySender<T>> choose) =>
+        CaptureMessage(serializer, choose).Invocation;
+
+    /// <inheritdoc cref="Capture"/>
+    internal static Message CaptureMessage(IShardCallSerializer serializer, Action<EntitySender<T>> choose)
     {
-        List<Message> chosen = [];
+        List<Message> chosen = new(capacity: 1);
         choose(new(serializer, chosen.Add));
         return chosen is [var only]
-            ? only.Invocation
+            ? only
             : throw new InvalidOperationException($"The function must call exactly one method of {typeof(T).Name}.");
     }
 

@@ -38,6 +38,9 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
 
     public AmbientTransactionWarning? AmbientTransactions { get; init; }
 
+    /// <summary>The clock of messages and their retries, which a test can replace.</summary>
+    public TimeProvider Dates { get; init; } = calls.Router.Time;
+
     public OlderInstances OlderInstances { get; } = new(calls.Router.Time, options.IdempotencyRetention);
 
     /// <summary>The slots of the calls of HTTP requests, whose receipts last as long as an idempotency key.</summary>
@@ -52,10 +55,10 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     public int MaxMessageBytes => calls.Options.MaxMessageBytes;
 
     /// <summary>As many of the first items as one request or reply carries, and at least one.</summary>
-    public List<T> TakeBatch<T>(IEnumerable<T> items, Func<T, int> sizeOf)
+    public List<T> TakeBatch<T>(IEnumerable<T> items, Func<T, int> sizeOf, int maxCount = MaxBatch)
     {
         var left = Math.Min(MaxBatchBytes, MaxMessageBytes / 2);
-        return [.. items.Take(MaxBatch).TakeWhile((one, index) => (left -= sizeOf(one)) >= 0 || index == 0)];
+        return [.. items.Take(maxCount).TakeWhile((one, index) => (left -= sizeOf(one)) >= 0 || index == 0)];
     }
 
     /// <summary>How many instances own shards of the namespace, as far as this process knows.</summary>

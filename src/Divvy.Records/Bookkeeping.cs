@@ -37,7 +37,8 @@ internal static class Bookkeeping
     /// <summary>Whether a colon follows the kind, and the rest has no slash. A version that lacks these kinds would
     /// take a due value with a third slash for a timer, and fire it without end. It leaves these alone.</summary>
     public static bool HasColon(ReadOnlySpan<char> kind) => kind
-        is "effect" or "change" or "fill" or "items" or "page" or "trash" or "bundle" or "erase" or "idle";
+        is "effect" or "change" or "fill" or "items" or "page" or "trash" or "bundle" or "erase" or "idle"
+        or "source" or "part";
 
     /// <summary>Whether a value is a page of a collection. It is not loaded with its key, but only when it is used.
     /// </summary>

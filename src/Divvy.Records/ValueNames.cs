@@ -80,11 +80,18 @@ internal static class ValueNames
     /// <summary>A <c>Counter</c> with the Unix time until which an entity that can expire counts as used.</summary>
     public const string Idle = "idle";
 
+    /// <summary>A <see cref="SourceCheckpoint"/>, or the identity of the stream that uses a plain name. It has no type.
+    /// </summary>
+    public const string Source = "source";
+
+    /// <summary>An <see cref="ArgumentPart"/>. It has no type. Due when its receiver is probed.</summary>
+    public const string Part = "part";
+
     public const int MaxNameLength = 100;
 
     private const int DigestBytes = 16;
 
-    /// <summary>Whether the application can give this name to a projection or a collection.</summary>
+    /// <summary>Whether the application can give this name to a projection, a collection or a source.</summary>
     public static bool IsName(string name) => name.Length is > 0 and <= MaxNameLength
         && name.All(letter => char.IsLetterOrDigit(letter) || letter is '.' or '-' or '_');
 

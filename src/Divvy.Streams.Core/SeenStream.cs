@@ -27,12 +27,13 @@ internal sealed record SeenStream(StreamIdentity Given, IReadOnlyList<StreamShar
             .OrderByDescending(static some => some.Key!.CreationEpoch).ToList();
         var isWhole = Given.CreationEpoch != 0;
         var epoch = isWhole ? Given.CreationEpoch : Epoch ?? 0;
+        var account = isWhole ? Given.Account : StreamArn.Parse(Given.Name)?.Account;
         var namesakes = named.FindAll(
-            some => some.Key!.Name == Given.Name && (!isWhole || some.Key.Account == Given.Account));
+            some => some.Key!.Name == Given.KeyName && (account is null || some.Key.Account == account));
         var own = namesakes.Find(some => some.Key!.CreationEpoch == epoch)
             ?? namesakes.Find(some => CanCheck(some) && Fits([.. some]));
-        var neighbour = isWhole ? null : namesakes.Concat(named).FirstOrDefault()?.Key;
-        return own?.Key ?? new StreamIdentity(Given.Name, (neighbour ?? Given).Account, epoch);
+        account ??= (namesakes.Concat(named).FirstOrDefault()?.Key ?? Given).Account;
+        return new StreamIdentity(Given.Name, own?.Key!.Account ?? account, own?.Key!.CreationEpoch ?? epoch);
     }
 
     private bool CanCheck(IEnumerable<StreamLease> leases) =>

@@ -1,16 +1,22 @@
 using System.Text;
 using Divvy.Core.Streams;
+using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.Records;
 using Divvy.Streams.Consuming;
 using Divvy.Streams.Feeding;
 using Divvy.Streams.Kinesis;
 using Divvy.TestKit;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
 
 namespace Divvy.Entities.Tests;
 
 public sealed class StreamTests : ICheckpointer
 {
+    private const string Arn = "arn:aws:kinesis:us-east-1:111111111111:stream/stream";
+
+    private (string Arn, long Created)? stream = (Arn, 2000);
     private int checkpoints;
 
     public Checkpoint Written => throw new NotSupportedException();
@@ -28,6 +34,41 @@ public sealed class StreamTests : ICheckpointer
 
         (await world["k"].ItemsAsync()).ShouldBe(["a", "b", "c", "d", "e"]);
         checkpoints.ShouldBe(3);
+    }
+
+    [Theory]
+    [InlineData("arn:aws:kinesis:eu-west-1:111111111111:stream/stream", 1000)]
+    [InlineData("arn:aws:kinesis:us-east-1:222222222222:stream/stream", 2000)]
+    [InlineData(Arn, 3000)]
+    public async Task Records_OfAnotherStreamWithTheSameName_AreNoRepeats(string arn, long created)
+    {
+        await using var world = await World.StartAsync();
+        await ProcessAsync(world, "shard", ("900", 0, "a"));
+
+        stream = (arn, created);
+        await ProcessAsync(world, "shard", ("5", 0, "b"));
+        await ProcessAsync(world, "shard", ("5", 0, "b"));
+        stream = (Arn, 2000);
+        await ProcessAsync(world, "shard", ("900", 0, "a"), ("901", 0, "c"));
+
+        (await world["k"].ItemsAsync()).ShouldBe(["a", "b", "c"]);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Marks_ThatAnEarlierVersionHasStored_KeepWorking(bool mayDescribe)
+    {
+        await using var world = await World.StartAsync();
+        var sender = new Address { Key = "stream/shard" };
+        var mark = new Mark { Sender = sender, Position = "00210/0000000001" };
+        await world.WriteAsync("k", ValueNames.Of(nameof(Probe), ValueNames.Mark, sender.Digest), new(mark.ToByteArray(), 0));
+        stream = mayDescribe ? stream : null;
+
+        await ProcessAsync(world, "shard", ("9", 0, "a"), ("10", 1, "b"), ("10", 2, "c"));
+
+        (await world["k"].ItemsAsync()).ShouldBe(["c"]);
+        world.Log.Text.Contains("only by its name", StringComparison.Ordinal).ShouldBe(!mayDescribe);
     }
 
     [Fact]
@@ -68,13 +109,17 @@ public sealed class StreamTests : ICheckpointer
     ValueTask ICheckpointer.AnnounceAsync(StreamRecord record, ReadOnlyMemory<byte> state, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
-    private Task ProcessAsync(World world, string shard, params (string Sequence, int Part, string Text)[] records)
+    private async Task ProcessAsync(World world, string shard, params (string Sequence, int Part, string Text)[] records)
     {
+        await using var service = await TestApplication.ServeAsync(DescribeAsync);
+        using var kinesis = new KinesisClient(KinesisClientOptions.ForEmulator(new(service.Urls.First())));
+        var entities = world.ClientFor("k");
         var route = new RecordRoute<Probe>(
-            world.ClientFor("k").Transport,
+            entities,
+            new(entities.Transport, kinesis, world.Log),
             (probe, record) => probe.Append(record.Data.IsEmpty ? throw new FormatException() : Encoding.UTF8.GetString(record.Data.Span)),
             record => record.PartitionKey);
-        return new EntityProcessor<Probe>(route, world.Clock).ProcessAsync(
+        await new EntityProcessor<Probe>(route).ProcessAsync(
             new()
             {
                 Stream = "stream",
@@ -91,5 +136,14 @@ public sealed class StreamTests : ICheckpointer
                 Checkpointer = this,
             },
             default);
+    }
+
+    /// <summary>Kinesis, as far as it describes the stream. Without one, it denies that.</summary>
+    private Task DescribeAsync(HttpContext context)
+    {
+        context.Response.StatusCode = stream is null ? 400 : 200;
+        return context.Response.WriteAsync(stream is var (arn, created)
+            ? $$$"""{"StreamDescriptionSummary":{"StreamName":"stream","StreamARN":"{{{arn}}}","StreamStatus":"ACTIVE","StreamCreationTimestamp":{{{created}}} }}"""
+            : """{"__type":"AccessDeniedException"}""");
     }
 }

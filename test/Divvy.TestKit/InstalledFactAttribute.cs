@@ -14,12 +14,17 @@ public sealed class InstalledFactAttribute : FactAttribute
             Skip = $"NOT TESTED: {missing} is missing; eng/install-peers.sh installs it";
     }
 
-    /// <summary>On the PATH, or where Debian keeps PostgreSQL's and PgBouncer's. <c>PGBIN</c> names the folder of
-    /// another version of PostgreSQL.</summary>
+    private static string RabbitMq => Path.Combine(
+        Environment.GetEnvironmentVariable("RABBITMQ_PREFIX")
+            ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache/divvy/rabbitmq"),
+        "bin");
+
+    /// <summary>On the PATH, where Debian keeps PostgreSQL's and PgBouncer's, or where RabbitMQ is installed for the
+    /// tests. <c>PGBIN</c> names the folder of another version of PostgreSQL.</summary>
     public static string? Find(string program) =>
         (Directory.Exists(Postgres) ? Directory.GetDirectories(Postgres) : []).Select(version => Path.Combine(version, "bin"))
         .Prepend(Environment.GetEnvironmentVariable("PGBIN") is [_, ..] chosen && IsOfPostgres(program) ? chosen : Postgres)
-        .Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)).Append("/usr/sbin")
+        .Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)).Append("/usr/sbin").Append(RabbitMq)
         .Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
 
     private static bool IsOfPostgres(string program) =>

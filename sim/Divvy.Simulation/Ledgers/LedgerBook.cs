@@ -11,6 +11,9 @@ internal sealed class LedgerBook(RunReport report)
 {
     public const string Stream = "stream";
 
+    /// <summary>The sender of the same records when they come through <see cref="LedgerSource"/>.</summary>
+    public const string Source = "stream copy";
+
     public static readonly string[] Keys = ["a", "b", "c", "d", "e"];
 
     public static readonly TimeSpan WorkLasts = TimeSpan.FromSeconds(7);
@@ -88,6 +91,8 @@ internal sealed class LedgerBook(RunReport report)
                 return ("messages", $"{key} has not heard exactly what {sender} has sent");
             if (state.Heard.GetValueOrDefault(Stream) != Records.Count(record => record.Key == key))
                 return ("records", $"{key} lacks records of the stream");
+            if (state.Heard.GetValueOrDefault(Source) != Records.Count(record => record.Key == key))
+                return ("records", $"{key} lacks records of the source");
         }
 
         return null;

@@ -1,10 +1,5 @@
-using System.Globalization;
-using Divvy.Core.Streams;
 using Divvy.Entities;
 using Divvy.Simulation.Nodes;
-using Divvy.Streams.Consuming;
-using Divvy.Streams.Feeding;
-using Divvy.Streams.Kinesis;
 
 namespace Divvy.Simulation.Ledgers;
 
@@ -200,45 +195,15 @@ internal sealed class LedgerCaller(NodeRun run, LedgerProcess process, LedgerBoo
 
     private async Task ConsumeAsync()
     {
-        var route = new RecordRoute<Ledger>(
-            process.Client.Transport, (ledger, record) => ledger.Hear(LedgerBook.Stream, BitConverter.ToInt32(record.Data.Span)),
-            record => record.PartitionKey);
-        var processor = new EntityProcessor<Ledger>(route, process.Node.Process.Clock);
         while (true)
         {
             await process.DelayAsync(run.Random.Between(100, 2000));
-            List<StreamRecord> records =
-            [
-                .. book.Records.Index().Skip(book.Checkpoint).Take(run.Random.Between(5, 30)).Select(one => new StreamRecord
-                {
-                    PartitionKey = one.Item.Key,
-                    SequenceNumber = one.Index.ToString(CultureInfo.InvariantCulture),
-                    Data = BitConverter.GetBytes(one.Item.Number),
-                }),
-            ];
-            var checkpointer = new Checkpointer(book, book.Checkpoint + records.Count);
-            if (records.Count > 0)
-            {
-                await processor.ProcessAsync(
-                    new() { Stream = "s", Shard = "0", Records = records, BehindLatest = default, Attempt = 1, Checkpointer = checkpointer },
-                    default);
-            }
+            var batch = process.Client.CreateBatch<Ledger>(LedgerBook.Stream);
+            var end = Math.Min(book.Records.Count, book.Checkpoint + run.Random.Between(5, 30));
+            foreach (var (offset, (key, number)) in book.Records.Index().Take(book.Checkpoint..end))
+                batch.Add(key, new(offset), ledger => ledger.Hear(LedgerBook.Stream, number));
+            await batch.DeliverAsync();
+            book.Checkpoint = Math.Max(book.Checkpoint, end);
         }
-    }
-
-    private sealed class Checkpointer(LedgerBook book, int count) : ICheckpointer
-    {
-        public Checkpoint Written => throw new NotSupportedException();
-
-        public ValueTask CheckpointAsync(CancellationToken cancellationToken)
-        {
-            book.Checkpoint = Math.Max(book.Checkpoint, count);
-            return default;
-        }
-
-        public ValueTask CheckpointAsync(StreamRecord record, CancellationToken cancellationToken) => throw new NotSupportedException();
-
-        public ValueTask AnnounceAsync(StreamRecord record, ReadOnlyMemory<byte> state, CancellationToken cancellationToken) =>
-            throw new NotSupportedException();
     }
 }

@@ -62,6 +62,7 @@ internal sealed class LedgerProcess
                 [nameof(Broker)] = new(EffectType.Of<Broker>(), typeof(Broker), new() { IsOrdered = true }),
             },
             Projections = hasProjection ? [new HostedProjection<int>("table", nameof(Tally), _ => new TallyTable(this))] : [],
+            Sources = [new LedgerSource(run, this, book).Host()],
             Jobs = [],
             Services = Services,
             Dates = process.Clock,

@@ -24,7 +24,7 @@ internal static class EntitiesCommand
         CancellationToken cancel);
 
     public static Command Create(AdminVerb verb) =>
-        new("entities", "Show entities and projections, retry or drop parked messages, and rebuild projections.")
+        new("entities", "Show entities, retry or drop parked work, rebuild projections, and replay sources.")
         {
             StatusCommands.Status(verb), StatusCommands.Exceptions(verb), List(verb), Show(verb),
             WorkCommands.Parked(verb), WorkCommands.Retrying(verb), Retry(verb), Drop(verb),
@@ -32,6 +32,7 @@ internal static class EntitiesCommand
             Timer(verb, "fire", "Fire a timer now.", "It fires now. A recurring timer then continues from now."),
             Timer(verb, "cancel", "Delete a timer.", "Cancelled."),
             ProjectionCommands.List(verb), ProjectionCommands.Rebuild(verb),
+            SourceCommands.Rewind(verb), SourceCommands.Skip(verb), SourceCommands.Replay(verb),
         };
 
     private static Command List(AdminVerb verb)

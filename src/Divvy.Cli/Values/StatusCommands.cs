@@ -39,6 +39,8 @@ internal static class StatusCommands
                 [$"{one.Class}.{one.Method}", one.Runs, one.Errors, Round(one.P50Ms), Round(one.P99Ms), one.Running]),
             new TextTable("PROJECTION", "BACKLOG", "OLDEST").AddAll(
                 view.Projections, one => [one.Name, one.Backlog, TimeOf(one.Oldest)]),
+            new TextTable("SOURCE", "PARTITION", "OFFSET", "BACKLOG", "PROBLEM", "SINCE").AddAll(view.Partitions, one =>
+                [one.Source, one.Partition, one.Offset, one.Backlog, one.Problem, TimeOf(one.Since)]),
         ];
         foreach (var table in more.Where(table => !table.IsEmpty))
         {

@@ -19,6 +19,9 @@ internal sealed record EntitiesView(
     IReadOnlyList<ProjectionView> Projections,
     IReadOnlyList<FailureView> Failures)
 {
+    /// <summary>The partitions of sources, those with a problem first.</summary>
+    public IReadOnlyList<PartitionView> Partitions { get => field ?? []; init; }
+
     public WorkTotal Parked() => Total(work => work.State == WorkGroup.Parked);
 
     public WorkTotal UndeliveredMessages() =>

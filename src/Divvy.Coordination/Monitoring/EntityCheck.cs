@@ -24,6 +24,16 @@ internal static class EntityCheck
                 $"fix the cause that 'divvy entities status -n {space}' names, and run 'divvy entities retry-all'");
         }
 
+        var stopped = view.Partitions.Where(one => one.NeedsOperator() || now - one.Since >= LateAfter);
+        foreach (var same in stopped.GroupBy(one => one.Source))
+        {
+            var problems = string.Join(", ", same.Select(one => one.Problem).Distinct());
+            yield return new(
+                $"source {same.Key}",
+                $"the source {same.Key} in {space} has stopped ({problems})",
+                $"see 'divvy entities status -n {space}'; the instances log what to do");
+        }
+
         foreach (var method in view.Methods.Where(IsFailing))
             yield return OfFailing(space, method, view);
         foreach (var problem in FindLate(space, view, now))

@@ -26,6 +26,8 @@ internal sealed class MonitoringGauges(Meter meter, StoreMirror mirror, StoreRep
         Add("divvy.entity.projection.age_seconds", "Age of the oldest change that a projection lacks.", reader =>
             reader.ReadEntities().Projections.Select(one => new Point(
                 SecondsOf(new(one.Backlog, one.Oldest)), ("projection", one.Name))));
+        AddBySource("backlog", "Offsets of a source that are not read yet.", one => one.Backlog);
+        AddBySource("stopped", "Partitions of a source that are not being read.", one => one.Problem is null ? 0 : 1);
         Add("divvy.entity.counts_incomplete", "1: the counts of work do not cover every shard once.", reader =>
             reader.ReadEntities() is { Classes.Count: > 0 } view ? [new(view.WhyIncomplete is null ? 0 : 1)] : []);
         Add("divvy.namespace.paused", "1: an operator has paused the namespace.", reader =>
@@ -70,6 +72,10 @@ internal sealed class MonitoringGauges(Meter meter, StoreMirror mirror, StoreRep
     private void AddByClass(string name, string description, Func<EntitiesView, double> read) =>
         Add($"divvy.entity.{name}", description, reader =>
             reader.ReadEntities().ByClass().Select(one => new Point(read(one.View), ("class", one.Class))));
+
+    private void AddBySource(string name, string description, Func<PartitionView, double> read) =>
+        Add($"divvy.entity.source.{name}", description, reader => reader.ReadEntities().Partitions
+            .GroupBy(one => one.Source).Select(same => new Point(same.Sum(read), ("source", same.Key))));
 
     private void AddOfStorage(string name, string description, Func<StorageView, double?> read) =>
         Add($"divvy.{name}", description, reader =>

@@ -29,7 +29,10 @@ internal sealed class MonitoringReader(StoreReportRegistry registry, NamespaceSn
             [.. WorkOf(all)],
             [.. MethodsOf(all)],
             [.. ProjectionsOf(all)],
-            [.. ReadExceptions().Select(one => new FailureView(one.Class, one.Method, one.Type, one.Count, one.Last))]);
+            [.. ReadExceptions().Select(one => new FailureView(one.Class, one.Method, one.Type, one.Count, one.Last))])
+        {
+            Partitions = [.. PartitionsOf(all)],
+        };
     }
 
     /// <summary>The latest first.</summary>
@@ -88,6 +91,16 @@ internal sealed class MonitoringReader(StoreReportRegistry registry, NamespaceSn
         orderby same.Key
         select new ProjectionView(
             same.Key, same.First().Class, same.Sum(one => one.Backlog), same.Min(one => TimeOf(one.OldestMs)));
+
+    /// <summary>During a move two instances report a partition, and the one that is further is right.</summary>
+    private static IEnumerable<PartitionView> PartitionsOf(List<EntitiesReport> all) =>
+        from report in all.SelectMany(one => one.Partitions)
+        group report by (report.Source, report.Partition) into same
+        let one = same.MaxBy(report => report.Offset)
+        orderby one.Problem is "", one.Source, one.Partition.Length, one.Partition
+        select new PartitionView(
+            one.Source, one.Partition, one.Offset, one.Backlog, one.Problem is "" ? null : one.Problem,
+            TimeOf(one.SinceMs));
 
     private string? WhyIncomplete(List<EntitiesReport> all)
     {

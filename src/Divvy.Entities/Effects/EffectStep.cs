@@ -1,5 +1,4 @@
 using Divvy.Entities.Protocol;
-using Divvy.Entities.Turns;
 using Divvy.Records;
 
 namespace Divvy.Entities.Effects;
@@ -22,7 +21,7 @@ internal readonly record struct EffectStep(Message? Next = null, long DueMs = 0,
     {
         if (reply?.IsDone == true)
             return AfterSuccess(effect, reply, context);
-        var failed = reply is null ? effect : Parking.Failed(effect, reply, context.NowMs);
+        var failed = reply is null ? effect : FailedAttempts.Add(effect, reply, context.NowMs);
 
         // It has succeeded, and only its result is lost. A failure handler would undo it.
         if (reply?.Outcome == Outcome.TooLarge)
@@ -46,7 +45,7 @@ internal readonly record struct EffectStep(Message? Next = null, long DueMs = 0,
             return new(next);
         var error = $"The effect has succeeded, but its result has {reply.Result.Length} bytes. MaxValueBytes and"
             + $" MaxMessageBytes allow {context.MaxPayloadBytes} for the arguments of its handler.";
-        return new(Parked: Parking.Failed(effect, EntityReply.Failed(Outcome.TooLarge, error), context.NowMs));
+        return new(Parked: FailedAttempts.Add(effect, EntityReply.Failed(Outcome.TooLarge, error), context.NowMs));
     }
 
     private static EffectStep ToHandler(Message failed, EntityReply reply, EntityContext context)

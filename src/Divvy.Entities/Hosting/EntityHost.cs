@@ -8,17 +8,15 @@ using Divvy.Entities.Effects;
 using Divvy.Entities.Monitoring;
 using Divvy.Entities.Projections;
 using Divvy.Entities.Protocol;
+using Divvy.Entities.Scheduling;
+using Divvy.Entities.Sources;
 using Divvy.Entities.Turns;
-using Divvy.Records;
 
 namespace Divvy.Entities.Hosting;
 
 /// <summary>Handles the requests for the entities of one namespace. Thread-safe.</summary>
 internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
 {
-    /// <summary>A delivery then ends early, so that it holds up no move and meets its deadline.</summary>
-    private static readonly TimeSpan deliverFor = TimeSpan.FromSeconds(1);
-
     private readonly EntityContext context;
     private readonly OpenShards shards;
     private readonly EventPolls polls;
@@ -32,8 +30,9 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         var limiters = context.Effects.ToDictionary(
             one => one.Key, one => new EffectLimiter(one.Value.Options.MaxConcurrency, context.Transport.CountOwners));
         List<Projector> projectors = [.. context.Projections.Select(projection => new Projector(context, projection))];
-        shards.CreateWorker = shard => new EntityShard(context, shard, limiters, projectors);
-        var monitor = new EntityMonitor(context, () => Shards.Select(shard => shard.WorkCounter), projectors);
+        List<SourceHost> sources = [.. context.Sources.Select(source => new SourceHost(context, source))];
+        shards.CreateWorker = shard => new EntityShard(context, shard, limiters, projectors, sources);
+        var monitor = new EntityMonitor(context, () => Shards.Select(shard => shard.WorkCounter), projectors, sources);
         shards.Monitor.TakeEntitiesReport = monitor.Take;
     }
 
@@ -94,45 +93,6 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             : new(new EntityReply { Outcome = Outcome.NeedsSlot });
     }
 
-    private static ValueTask<EntityReply> FireAsync(TurnRunner turns, string key, string value, TurnCaller caller)
-    {
-        var (type, kind, rest) = ValueNames.Parse(value)!.Value;
-        ITurnSource source = kind switch
-        {
-            ValueNames.Retry => new RetrySource(rest),
-            ValueNames.Effect => new OutcomeSource(rest),
-            _ => new TimerSource(rest),
-        };
-        return turns.RunAsync(turns.NewTurn(type, key, source, caller), caller.Token);
-    }
-
-    private static async Task<EntityReply> DeliverAsync(
-        OpenShard shard, string key, EntityRequest request, TurnCaller caller)
-    {
-        var turns = EntitiesOf(shard).Turns;
-        var start = shard.Time.GetTimestamp();
-        var result = new EntityReply();
-        EntityTurn? last = null;
-        for (var index = 0; index < request.Delivery.Messages.Count && result.IsDone; index++)
-        {
-            if (index > 0 && shard.Time.GetElapsedTime(start) > deliverFor)
-                break;
-            var source = new MessageSource(request.Delivery, index);
-            var turn = turns.NewTurn(request.Type, key, source, caller);
-            var reply = await turns.StartAsync(turn, caller.Token).ConfigureAwait(false);
-            // Otherwise it has not run, or has not started from the writes of the turns before it.
-            if (reply.IsDone || reply.IsFault || last is null)
-                last = turn;
-            result = reply.IsDone || source.HasFailedFinally
-                ? new() { Delivered = index + 1 }
-                : new(reply) { Delivered = index, WasAttempted = reply.IsFault };
-        }
-
-        if (last?.Dependency is { } batch)
-            await shard.ConfirmAsync(batch, key, caller.Token).ConfigureAwait(false);
-        return result;
-    }
-
     private ValueTask<EntityReply> HandleOtherAsync(Shard shard, EntityRequest request, TurnCaller caller)
     {
         if (shard.Key is not { } key)
@@ -140,14 +100,16 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         var open = shards.Require(KeyHash.Of(key));
         return request switch
         {
-            { Delivery: not null } => new(DeliverAsync(open, key, request, caller)),
-            { HasFire: true } => FireAsync(EntitiesOf(open).Turns, key, request.Fire, caller),
+            { Delivery: not null } => new(EntitiesOf(open).Receiver.DeliverAsync(key, request, caller)),
+            { HasFire: true } => EntitiesOf(open).Receiver.FireAsync(key, request.Fire, caller),
             { Record: { } operation } => new(EntitiesOf(open).Records.HandleAsync(key, operation, caller.Token)),
             { Probe: not null } => open.UseAsync(key, (key, request), Probes.Answer, caller.Token),
             { Exists: true } => open.UseAsync(key, new StateKey(key, request.Type), Exists, caller.Token),
             { HasEventsAfter: true } => new(polls.ReadAsync(open, shard, request, caller.Token)),
             { AwaitProjections: true } => new(EntitiesOf(open).Projections.WaitAsync(request.Type, key, caller)),
             { Fill: { } fill } => new(FillRecords.HandleAsync(context, open, fill, caller.Token)),
+            { Source: { } source } => new(EntitiesOf(open).Sources.HandleAsync(key, source, caller.Token)),
+            { Part: { } part } => new(new StoredParts(context, open).HandleAsync(key, part, caller.Token)),
             _ => new(EntityReply.Failed(Outcome.Unavailable, "The owner needs an upgrade for this request.")),
         };
     }

@@ -4,6 +4,7 @@ using Divvy.Entities.Monitoring;
 using Divvy.Entities.Projections;
 using Divvy.Entities.Requests;
 using Divvy.Entities.Scheduling;
+using Divvy.Entities.Sources;
 using Divvy.Entities.Turns;
 using Divvy.Rpc.Sharding;
 
@@ -19,10 +20,13 @@ internal sealed class EntityShard : IShardWorker
         EntityContext context,
         OpenShard shard,
         IReadOnlyDictionary<string, EffectLimiter> limiters,
-        IReadOnlyList<Projector> projectors)
+        IReadOnlyList<Projector> projectors,
+        IReadOnlyList<SourceHost> sources)
     {
         this.limiters = limiters;
         Turns = new(context, shard);
+        Receiver = new(context, shard, Turns);
+        Sources = new(context, shard, sources);
         idle = new(context, shard, Turns);
         Listing = new(shard);
         Records = new(context, shard);
@@ -37,6 +41,10 @@ internal sealed class EntityShard : IShardWorker
     public bool FollowsChanges { get; }
 
     public TurnRunner Turns { get; }
+
+    public WorkReceiver Receiver { get; }
+
+    public ShardSources Sources { get; }
 
     public ClassListing Listing { get; }
 
@@ -55,6 +63,7 @@ internal sealed class EntityShard : IShardWorker
     {
         Scheduler.Run();
         Projections.Tick();
+        Sources.Tick(IsActive);
     }
 
     public void NoteDue(StateKey key, long dueMs) => Scheduler.Add(key, dueMs);
@@ -79,6 +88,7 @@ internal sealed class EntityShard : IShardWorker
         // The alarm does not notice a step of the clock.
         Scheduler.Run();
         Projections.Tick();
+        Sources.Tick(IsActive);
         idle.StartIfDue();
         foreach (var limiter in limiters.Values)
             limiter.Admit();

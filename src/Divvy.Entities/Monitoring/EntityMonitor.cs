@@ -1,4 +1,5 @@
 using Divvy.Entities.Projections;
+using Divvy.Entities.Sources;
 using Divvy.Rpc.Sharding;
 
 namespace Divvy.Entities.Monitoring;
@@ -8,8 +9,12 @@ namespace Divvy.Entities.Monitoring;
 /// <param name="context">The namespace.</param>
 /// <param name="counters">Returns those of the open shards.</param>
 /// <param name="projectors">The projections.</param>
+/// <param name="sources">The sources of records.</param>
 internal sealed class EntityMonitor(
-    EntityContext context, Func<IEnumerable<WorkCounter>> counters, IReadOnlyList<Projector> projectors)
+    EntityContext context,
+    Func<IEnumerable<WorkCounter>> counters,
+    IReadOnlyList<Projector> projectors,
+    IReadOnlyList<SourceHost> sources)
 {
     /// <summary>After a round it rests this many times as long as it has counted.</summary>
     private const int RestFactor = 30;
@@ -33,6 +38,7 @@ internal sealed class EntityMonitor(
             Problem = all.Find(one => one.Problem is not null)?.Problem ?? "",
             Methods = { context.Methods.Take() },
             Projections = { projectors.Select(projector => projector.Report()) },
+            Partitions = { sources.SelectMany(source => source.Report()) },
             Exceptions = { context.Exceptions.Take(context.NowMs) },
         };
         var work = new WorkTally();

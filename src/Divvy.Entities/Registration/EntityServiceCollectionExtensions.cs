@@ -11,6 +11,7 @@ using Divvy.Entities.Events;
 using Divvy.Entities.Hosting;
 using Divvy.Entities.Http;
 using Divvy.Entities.Requests;
+using Divvy.Records;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -108,6 +109,7 @@ public static class EntityServiceCollectionExtensions
             new EntityTransport(provider.GetRequiredKeyedService<ShardCaller>(space), OptionsOf(provider, space))
             {
                 AmbientTransactions = new(LoggerOf(provider)),
+                Dates = provider.GetService<TimeProvider>() ?? TimeProvider.System,
             });
         services.AddKeyedSingleton(
             space, (provider, _) => new EntityClient(provider.GetRequiredKeyedService<EntityTransport>(space)));
@@ -117,6 +119,18 @@ public static class EntityServiceCollectionExtensions
         StoreFailureFilter.AddTo(services);
         WebSocketRoutePolicy.AddTo(services);
         return services;
+    }
+
+    internal static void CheckName(string name, string kind)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        if (!ValueNames.IsName(name))
+        {
+            throw new ArgumentException(
+                $"The name of a {kind} has 1 to {ValueNames.MaxNameLength} letters, digits, dots, hyphens and"
+                    + " underscores.",
+                nameof(name));
+        }
     }
 
     internal static string NamespaceOf(IServiceCollection services, string? space) =>
@@ -174,6 +188,7 @@ public static class EntityServiceCollectionExtensions
             Jobs = [.. provider.GetKeyedServices<EntityJob>(space)],
             Effects = provider.GetKeyedServices<HostedEffect>(space).ToFrozenDictionary(one => one.Type.Name),
             Projections = [.. provider.GetKeyedServices<ProjectionBuilder>(space).Select(one => one.Build(provider))],
+            Sources = [.. provider.GetKeyedServices<HostedSource>(space)],
             Filters = [.. provider.GetKeyedServices<FilterRegistration>(space).Select(one => one.Class).Distinct()],
             EffectInterceptor = provider.GetService<IEffectInterceptor>(),
             Services = provider,

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using Divvy.Entities;
-using Divvy.Records;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -19,15 +18,7 @@ public static class ProjectionServiceCollectionExtensions
         this IServiceCollection services, string name, string? space = null)
         where T : Entity
     {
-        ArgumentNullException.ThrowIfNull(name);
-        if (!ValueNames.IsName(name))
-        {
-            throw new ArgumentException(
-                $"The name of a projection has 1 to {ValueNames.MaxNameLength} letters, digits, dots, hyphens and"
-                    + " underscores.",
-                nameof(name));
-        }
-
+        EntityServiceCollectionExtensions.CheckName(name, "projection");
         space = EntityServiceCollectionExtensions.NamespaceOf(services, space);
         if (services.Any(one => Equals(one.ServiceKey, space)
             && (one.KeyedImplementationInstance as ProjectionBuilder)?.Name == name))

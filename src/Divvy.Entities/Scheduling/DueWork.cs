@@ -104,6 +104,9 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
             case ValueNames.Mark:
                 await new MarkProbe(context, shard, value, stored).RunAsync(own).ConfigureAwait(false);
                 return null;
+            case ValueNames.Part:
+                await new StoredParts(context, shard).ProbeAsync(value, stored).ConfigureAwait(false);
+                return null;
             case ValueNames.Bundle:
                 var hasMoved = await new BundleWork(context, shard, own).StepAsync(stored).ConfigureAwait(false);
                 return hasMoved ? 0 : context.NowMs + PauseMs;
@@ -164,8 +167,8 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
             if (!reply.WasAttempted || !transaction.Contains(queued[reply.Delivered].Key))
                 return;
             var failed = envelopes[reply.Delivered];
-            failed.Message = Parking.Failed(failed.Message, reply, context.NowMs);
-            var retryMs = (context.Now + Parking.DelayOf(failed.Message, reply)).ToUnixTimeMilliseconds();
+            failed.Message = FailedAttempts.Add(failed.Message, reply, context.NowMs);
+            var retryMs = (context.Now + FailedAttempts.DelayOf(failed.Message, reply)).ToUnixTimeMilliseconds();
             transaction.Store(queued[reply.Delivered].Key, new(failed.ToByteArray(), Bookkeeping.ExpiryOf(retryMs)));
         }).ConfigureAwait(false);
         if (reply.Delivered > 0 && Read(MessageBundles.QueueKeyOf(own)) is not null)

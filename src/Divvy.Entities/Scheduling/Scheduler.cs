@@ -152,7 +152,7 @@ internal sealed partial class Scheduler(
         // The messages for one receiver are one piece of work.
         if (kind == ValueNames.Outbox)
             messages.Add(value with { Name = value.Name[..(value.Name.LastIndexOf('/') + 1)] }, dueMs);
-        else if (kind is ValueNames.Mark or ValueNames.Bundle)
+        else if (kind is ValueNames.Mark or ValueNames.Bundle or ValueNames.Part)
             messages.Add(value, dueMs);
         else
             timers.Add(value, dueMs);

@@ -11,7 +11,11 @@ namespace Divvy.Entities.Turns;
 /// <para>A mark may be dropped only when no repeat can arrive. So the receiver later probes the sender, and lets the
 /// mark expire once the sender has deleted those messages. A delivery that was sent before that is too old by then.
 /// </para></remarks>
-internal sealed class MessageSource(Delivery delivery, int index) : ITurnSource
+/// <param name="delivery">The messages.</param>
+/// <param name="index">Which of them.</param>
+/// <param name="sender">The digest of their sender.</param>
+/// <param name="invocation">That of the message, with the arguments from its parts if it has any.</param>
+internal sealed class MessageSource(Delivery delivery, int index, string sender, Invocation invocation) : ITurnSource
 {
     /// <summary>The age, by either clock, from which a delivery is rejected.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromMinutes(2);
@@ -19,9 +23,8 @@ internal sealed class MessageSource(Delivery delivery, int index) : ITurnSource
     public static readonly TimeSpan ProbeAfter = TimeSpan.FromSeconds(30);
 
     private readonly Message message = delivery.Messages[index];
-    private readonly string sender = delivery.Sender.Digest;
 
-    public Invocation Invocation => message.Invocation;
+    public Invocation Invocation => invocation;
 
     public TurnIdentity Identity => new(sender, message.Position);
 
@@ -32,11 +35,20 @@ internal sealed class MessageSource(Delivery delivery, int index) : ITurnSource
     /// <summary>It has failed its last attempt, and is parked or handed to its sender's handler.</summary>
     public bool HasFailedFinally { get; private set; }
 
+    /// <summary>It was applied or parked before.</summary>
+    public bool IsRepeat { get; private set; }
+
+    public static string ParkedIdOf(string sender, string position) => Parking.IdOf($"{sender}/{position}");
+
+    /// <summary>Empty: there is no mark.</summary>
+    public static string PositionOf(StoredValue? mark) =>
+        mark is null ? "" : Mark.Parser.ParseFrom(mark.Bytes).Position;
+
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
-        var stored = view.Ahead(turn.KeyOf(ValueNames.Mark, sender));
-        var mark = stored is null ? "" : Mark.Parser.ParseFrom(stored.Bytes).Position;
-        if (string.CompareOrdinal(mark, message.Position) >= 0)
+        var mark = PositionOf(view.Ahead(turn.KeyOf(ValueNames.Mark, sender)));
+        IsRepeat = string.CompareOrdinal(mark, message.Position) >= 0;
+        if (IsRepeat)
             return new();
         if (index > 0 && string.CompareOrdinal(mark, delivery.Messages[index - 1].Position) < 0)
             return EntityReply.Failed(Outcome.Unavailable, "The write of the message before has failed.");
@@ -56,7 +68,7 @@ internal sealed class MessageSource(Delivery delivery, int index) : ITurnSource
 
         HasFailedFinally = !reply.IsDone;
         if (HasFailedFinally && !Parking.TryHandOver(turn, message, reply, delivery.Sender))
-            Parking.Park(turn, Parking.IdOf($"{sender}/{message.Position}"), message, reply, delivery.Sender.Text);
+            Parking.Park(turn, ParkedIdOf(sender, message.Position), message, reply, delivery.Sender.Text);
         var expiresMs = delivery.KeepMs > 0
             ? context.ExpiryAfter(TimeSpan.FromMilliseconds(delivery.KeepMs), turn.Key)
             : Bookkeeping.ExpiryOf(context.ExpiryAfter(ProbeAfter, turn.Key));

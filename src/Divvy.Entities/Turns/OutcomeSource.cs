@@ -33,7 +33,7 @@ internal sealed class OutcomeSource(string rest) : ITurnSource
         var nowMs = turn.Context.NowMs;
         if (!reply.IsDone && Parking.RetryDelayMs(turn, message, reply) is { } delayMs)
         {
-            var failed = Parking.Failed(message, reply, nowMs);
+            var failed = FailedAttempts.Add(message, reply, nowMs);
             turn.Changes.Set(ValueNames.Effect, rest, failed, Bookkeeping.ExpiryOf(nowMs + delayMs));
             return;
         }

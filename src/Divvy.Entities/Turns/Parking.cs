@@ -11,21 +11,9 @@ internal static class Parking
 
     public static string IdOf(string text) => ValueNames.Digest(text)[..IdLength];
 
-    public static Message Failed(Message message, EntityReply failure, long nowMs) => new(message)
-    {
-        Attempts = message.Attempts + 1,
-        Error = failure.Cause,
-        FirstFailedMs = message.FirstFailedMs > 0 ? message.FirstFailedMs : nowMs,
-    };
-
     /// <summary>The delay before the turn that has failed runs again; null: its failure is final.</summary>
     public static long? RetryDelayMs(EntityTurn turn, Message message, EntityReply failure) =>
         (turn.Method?.Failures ?? FailurePolicy.None).DelayMs(message, failure, turn.Context);
-
-    /// <summary>How long a sender waits after a failed attempt. An older receiver does not state it.</summary>
-    public static TimeSpan DelayOf(Message failed, EntityReply reply) => reply.HasRetryAfterMs
-        ? TimeSpan.FromMilliseconds(reply.RetryAfterMs)
-        : TimerPolicy.RetryDelay(failed.Attempts);
 
     /// <summary>Sends the failure to the message's handler, with the changes of the turn. False: it has no handler, or
     /// that message would be too large.</summary>
@@ -33,7 +21,7 @@ internal static class Parking
     {
         if (message.OnFailure is not { } handler)
             return false;
-        var outcome = FinalFailure.Of(Failed(message, failure, turn.Context.NowMs), failure);
+        var outcome = FinalFailure.Of(FailedAttempts.Add(message, failure, turn.Context.NowMs), failure);
         var reply = handler.ToMessage(outcome.ToBytes(), message);
         if (!turn.Context.CanStore(reply))
             return false;
@@ -44,7 +32,7 @@ internal static class Parking
 
     public static void Park(EntityTurn turn, string id, Message message, EntityReply failure, string origin)
     {
-        var failed = Failed(message, failure, turn.Context.NowMs);
+        var failed = FailedAttempts.Add(message, failure, turn.Context.NowMs);
         var identity = turn.Source.Identity;
         var parked = new Parked
         {

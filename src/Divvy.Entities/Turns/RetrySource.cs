@@ -7,11 +7,13 @@ namespace Divvy.Entities.Turns;
 
 /// <summary>An operator's order to try a parked message once more. A repeated order has no effect after a success.
 /// </summary>
-internal sealed class RetrySource(string id) : ITurnSource
+/// <param name="id">The parked message.</param>
+/// <param name="loaded">Its invocation with the arguments from its parts; null: it has no parts.</param>
+internal sealed class RetrySource(string id, Invocation? loaded) : ITurnSource
 {
     private Parked parked = null!;
 
-    public Invocation Invocation => parked.Message.Invocation;
+    public Invocation Invocation => loaded ?? parked.Message.Invocation;
 
     public TurnIdentity Identity => TurnIdentity.Of(parked);
 

@@ -51,7 +51,7 @@ internal sealed class TimerSource(string name) : ITurnSource
         var now = turn.Context.Now;
         if (Parking.RetryDelayMs(turn, timer.Message, reply) is { } delayMs)
         {
-            var failed = Parking.Failed(timer.Message, reply, turn.Context.NowMs);
+            var failed = FailedAttempts.Add(timer.Message, reply, turn.Context.NowMs);
             turn.Changes.SetTimer(name, new(timer) { Message = failed }, now.AddMilliseconds(delayMs));
             return;
         }

@@ -6,8 +6,8 @@ using Divvy.Streams.Kinesis;
 
 namespace Divvy.Streams.Aggregation;
 
-/// <summary>Extracts the user records from Kinesis Producer Library aggregates, as the Java KCL does. Stateless and
-/// thread-safe.</summary>
+/// <summary>Extracts the user records from Kinesis Producer Library aggregates. Stateless and thread-safe.
+/// </summary>
 /// <remarks>
 /// <para>An aggregate (the library's document "aggregation-format") is the data of one record: four magic bytes, a
 /// protobuf message, the MD5 of that message. The message holds a table of partition keys, a table of explicit hash
@@ -15,16 +15,16 @@ namespace Divvy.Streams.Aggregation;
 /// number plus its index (the sub-sequence number).</para>
 /// <para>Data without the magic bytes or a matching digest is a plain record, because a user may write such bytes. Data
 /// that has the digest but cannot be parsed is also a plain record.</para>
-/// <para>After a split a producer may still aggregate by the old shards. If one record of an aggregate belongs to
-/// another shard by its key, the whole aggregate is dropped here: the producer detects this too and rewrites the
-/// records to the correct shards. Keeping some of them would deliver those twice. Other producers do not write them
-/// again, so a worker keeps such records, marked, for its poison policy.</para>
+/// <para>After a split, a producer may still aggregate by the old shards. A record whose key belongs to another shard
+/// is <em>misplaced</em>. The producer library writes each misplaced record again, but since 0.15.11 it may not do so
+/// with the other records of its aggregate. So only the misplaced ones are dropped here, whereas the Java KCL drops the
+/// whole aggregate. Other producers write none again, so a worker only marks them, and its options decide.</para>
 /// </remarks>
 public static class Deaggregator
 {
     /// <summary>Returns the user records in order. A plain record is returned unchanged.</summary>
     /// <param name="records">The records as read from the shard.</param>
-    /// <param name="shardRange">The shard's hash key range, or null to drop no aggregates.</param>
+    /// <param name="shardRange">The shard's hash key range, or null to drop no records.</param>
     public static IReadOnlyList<StreamRecord> Expand(
         IReadOnlyList<StreamRecord> records, HashKeyRange? shardRange = null)
     {
@@ -45,10 +45,11 @@ public static class Deaggregator
                 continue;
             }
             expanded ??= [.. records.Take(index)];
-            var isMisplaced = shardRange is { } range
-                && !content.Records.All(item => range.Contains(HashKey(content, item)));
             for (var at = 0; at < content.Records.Count; at++)
+            {
+                var isMisplaced = shardRange is { } range && !range.Contains(HashKey(content, content.Records[at]));
                 expanded.Add(Record(records[index], content, at, isMisplaced));
+            }
         }
         return expanded ?? records;
     }

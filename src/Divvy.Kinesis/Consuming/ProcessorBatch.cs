@@ -5,7 +5,7 @@ namespace Divvy.Streams.Consuming;
 /// <summary>A batch of records to process. Immutable.</summary>
 public sealed class ProcessorBatch
 {
-    /// <summary>The stream's name.</summary>
+    /// <summary>The stream's name or ARN, as in the options.</summary>
     public required string Stream { get; init; }
 
     /// <summary>The shard's id.</summary>

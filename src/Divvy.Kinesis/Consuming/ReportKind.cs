@@ -33,7 +33,7 @@ public enum ReportKind
     /// <summary>The service does not support enhanced fan-out, so the worker polls for records.</summary>
     FanOutMissing,
 
-    /// <summary>An aggregate has keys of another shard. <see cref="PoisonOptions.Action"/> determines what happens to
-    /// its records. Reported once per lease term.</summary>
+    /// <summary>An aggregate has records of another shard. <see cref="PoisonOptions"/> determines what happens to
+    /// those. Reported once per lease term.</summary>
     AggregateMisplaced,
 }

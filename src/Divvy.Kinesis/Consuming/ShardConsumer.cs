@@ -316,7 +316,7 @@ internal sealed class ShardConsumer
         if (options.Poison.OnSkip is { } onSkip)
         {
             var failure = record.IsMisplaced
-                ? new RecordFailedException(record, "its aggregate has keys of another shard")
+                ? new RecordFailedException(record, "its key belongs to another shard")
                 : lastFailure!;
             var poison = new PoisonRecord(term.Stream, term.Shard, record, failure);
             underWay = record;

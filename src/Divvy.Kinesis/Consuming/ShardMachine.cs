@@ -91,7 +91,7 @@ internal sealed class ShardMachine(PoisonOptions policy)
         ? 1
         : Enumerable.Range(first, Math.Min(size, batch.Count - first)).TakeWhile(at => !IsHeldBack(at)).Count();
 
-    private bool IsStopped => stopped || (policy.Action == PoisonAction.StopShard && IsHeldBack(first));
+    private bool IsStopped => stopped || (policy.MisplacedAction == PoisonAction.StopShard && IsHeldBack(first));
 
     public void Initialized() => (initialized, failures) = (true, 0);
 
@@ -180,7 +180,7 @@ internal sealed class ShardMachine(PoisonOptions policy)
 
     /// <summary>Whether a record is poison before it was tried.</summary>
     private bool IsHeldBack(int at) =>
-        policy.Action != PoisonAction.Retry && batch.ElementAtOrDefault(at) is { IsMisplaced: true };
+        policy.MisplacedAction != PoisonAction.Retry && batch.ElementAtOrDefault(at) is { IsMisplaced: true };
 
     private void SkipWritten(Checkpoint written)
     {

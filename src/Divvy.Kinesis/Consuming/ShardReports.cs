@@ -20,8 +20,7 @@ internal sealed class ShardReports(LeaseTerm term, StreamConsumerOptions options
         Report(options, logger, new(kind, term.Stream, term.Shard, message, record, failure));
     }
 
-    /// <summary>Counts the records of aggregates that have keys of another shard, and reports the first. One caller.
-    /// </summary>
+    /// <summary>Counts the records whose keys belong to another shard, and reports the first. One caller.</summary>
     public void NoteMisplaced(IReadOnlyList<StreamRecord> records)
     {
         if (records.FirstOrDefault(static record => record.IsMisplaced) is not { } first)
@@ -30,16 +29,14 @@ internal sealed class ShardReports(LeaseTerm term, StreamConsumerOptions options
         if (isMisplacedSaid)
             return;
         isMisplacedSaid = true;
-        var fate = options.Poison.Action switch
+        var fate = options.Poison.MisplacedAction switch
         {
             PoisonAction.Skip => "such records are skipped",
             PoisonAction.StopShard => "the shard stops before it",
-            _ => "such records are processed, perhaps twice or out of their key's order",
+            _ => "such records are processed, perhaps twice or out of their key's order. If all producers use the"
+                + " Kinesis Producer Library, set Poison.SkipMisplaced",
         };
-        Report(
-            ReportKind.AggregateMisplaced,
-            $"an aggregate has keys of another shard; {fate} (Poison.Action is {options.Poison.Action})",
-            first);
+        Report(ReportKind.AggregateMisplaced, $"an aggregate has a record of another shard; {fate}", first);
     }
 
     /// <summary>One that may be about no single shard.</summary>

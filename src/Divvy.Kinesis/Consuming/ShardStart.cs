@@ -5,7 +5,7 @@ namespace Divvy.Streams.Consuming;
 /// <summary>Describes the shard that a processor is about to process.</summary>
 public sealed class ShardStart
 {
-    /// <summary>The stream's name.</summary>
+    /// <summary>The stream's name or ARN, as in the options.</summary>
     public required string Stream { get; init; }
 
     /// <summary>The shard's id.</summary>

@@ -18,7 +18,8 @@ public sealed class StreamConsumerOptions
         string.Create(
             CultureInfo.InvariantCulture, $"{Environment.MachineName.ToLowerInvariant()}-{Environment.ProcessId}");
 
-    /// <summary>The names of the streams to read. At least one is required.</summary>
+    /// <summary>The names of the streams to read, or their ARNs, which streams of other accounts need. At least one is
+    /// required.</summary>
     public IList<string> Streams { get; set; } = [];
 
     /// <summary>The stream that the application read before more streams were added. Required only if its leases match

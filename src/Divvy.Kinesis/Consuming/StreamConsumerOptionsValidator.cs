@@ -12,6 +12,7 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
     private const int MostRecords = 10_000;
 
     private const int LongestName = 128;
+    private const int ShortestTableName = 3;
 
     /// <inheritdoc/>
     public ValidateOptionsResult Validate(string? name, StreamConsumerOptions options) =>
@@ -30,7 +31,7 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
         errors.NotBelow(options.Poison.MaxBackoff, options.Poison.FirstBackoff);
         errors.Defined(options.Poison.Action);
         errors.Require(
-            options.Poison.OnSkip is null || options.Poison.Action == PoisonAction.Skip,
+            options.Poison.OnSkip is null || options.Poison.MisplacedAction == PoisonAction.Skip,
             "Poison.OnSkip",
             "is never called unless Poison.Action is Skip");
         return errors;
@@ -45,7 +46,7 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
             $"1 to {LongestName} characters");
         errors.Require(options.Streams.Count > 0, "Streams", "specify at least one stream");
         foreach (var stream in options.Streams)
-            errors.Check(stream, IsName(stream), NameRule, "Streams");
+            CheckStream(stream, options, errors);
         errors.Require(
             options.Streams.Distinct().Count() == options.Streams.Count, "Streams", "a stream is named twice");
         if (options.OriginalStream is not null)
@@ -58,12 +59,27 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
             "AtTimestamp requires a start time");
     }
 
+    private static void CheckStream(string stream, StreamConsumerOptions options, OptionErrors errors)
+    {
+        errors.Check(stream, IsName(StreamArn.NameOf(stream)), $"{NameRule}, or the ARN of a stream", "Streams");
+        if (StreamArn.Parse(stream) is not { } arn)
+            return;
+        if (options.Kinesis is { Endpoint: null, Region: { } region } && options.OwnKinesis is null)
+            errors.Check(stream, arn.Region == region, $"in Kinesis.Region, which is {region}", "Streams");
+        errors.Require(
+            !options.Streams.Contains(arn.Name), "Streams", $"several streams are named {arn.Name}: give each its ARN");
+    }
+
     private static void CheckStore(StreamConsumerOptions options, OptionErrors errors)
     {
         errors.Defined(options.LeaseStore);
         errors.Defined(options.RecreatedStream);
         if (options.LeaseStore == LeaseStoreKind.Distributor)
             errors.Require(options.Distributor.Servers.Count > 0, "Distributor.Servers", "specify at least one server");
+        errors.Require(
+            options.LeaseStore != LeaseStoreKind.Table || options.ApplicationName.Length is 0 or >= ShortestTableName,
+            "ApplicationName",
+            $"it names the lease table, for which DynamoDB needs at least {ShortestTableName} characters");
         errors.Defined(options.Table.LeaseKeyFormat);
         errors.Require(
             options.Table.LeaseKeyFormat != LeaseKeyFormat.SingleStream || options.Streams.Count <= 1,

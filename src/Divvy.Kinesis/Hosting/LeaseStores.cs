@@ -91,10 +91,15 @@ public static class LeaseStores
         var identities = new List<StreamIdentity>();
         foreach (var stream in options.Streams)
         {
-            var summary = await kinesis.DescribeStreamAsync(stream, cancellationToken).ConfigureAwait(false);
-            // arn:aws:kinesis:REGION:ACCOUNT:stream/NAME
-            var account = summary.Arn.Split(':') is [_, _, _, _, var number, ..] ? number : "000000000000";
-            identities.Add(new StreamIdentity(stream, account, summary.Created?.ToUnixTimeSeconds() ?? 0));
+            try
+            {
+                identities.Add(await KeySurvey.IdentifyAsync(kinesis, stream, cancellationToken).ConfigureAwait(false));
+            }
+            catch (KinesisException)
+            {
+                // The store asks again, and reports the failure.
+                identities.Add(new StreamIdentity(stream) { IsUnidentified = true });
+            }
         }
         return identities;
     }

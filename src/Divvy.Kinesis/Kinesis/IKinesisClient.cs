@@ -5,7 +5,8 @@ namespace Divvy.Streams.Kinesis;
 /// response. A retried write can be stored twice, and a retried resharding call can be rejected because the first
 /// attempt succeeded. All calls throw <see cref="StreamNotFoundException"/> if the stream does not exist,
 /// <see cref="ThroughputExceededException"/> if the last attempt is throttled, and <see cref="KinesisException"/> for
-/// any other service error or if there is no response.</remarks>
+/// any other service error or if there is no response. The calls that describe, list and read a stream also take
+/// its ARN in place of its name.</remarks>
 public interface IKinesisClient : IShardSource, IDisposable
 {
     /// <summary>How far the service's clock is ahead of this machine's, based on the last response. It can be too low

@@ -51,7 +51,9 @@ public sealed class KinesisClient : IKinesisClient
         for (var page = 0; page < MaxListPages; page++)
         {
             // The service refuses a name beside a token.
-            var call = new ListShardsCall(next is null ? stream : null, next, ListPageSize);
+            var call = next is null
+                ? new ListShardsCall(StreamArn.NameOf(stream), null, ListPageSize, StreamArn.OrNull(stream))
+                : new ListShardsCall(null, next, ListPageSize);
             var answer = await caller.CallAsync(
                 subject, call, WireJson.Default.ListShardsCall, WireJson.Default.ListShardsAnswer, cancellationToken)
                 .ConfigureAwait(false);
@@ -69,15 +71,15 @@ public sealed class KinesisClient : IKinesisClient
     {
         var subject = new CallSubject("GetShardIterator", stream, shard);
         var call = new GetShardIteratorCall(
-            stream, shard, Conversion.Type(position.Type), position.SequenceNumber,
-            Conversion.Seconds(position.Timestamp));
+            StreamArn.NameOf(stream), shard, Conversion.Type(position.Type), position.SequenceNumber,
+            Conversion.Seconds(position.Timestamp), StreamArn.OrNull(stream));
         var answer = await caller.CallAsync(
             subject,
             call,
             WireJson.Default.GetShardIteratorCall,
             WireJson.Default.GetShardIteratorAnswer,
             cancellationToken).ConfigureAwait(false);
-        return answer.ShardIterator ?? throw Nothing(subject, "iterator");
+        return ArnIterator.Join(stream, answer.ShardIterator ?? throw Nothing(subject, "iterator"));
     }
 
     /// <inheritdoc/>
@@ -85,14 +87,16 @@ public sealed class KinesisClient : IKinesisClient
         string iterator,
         int limit,
         Func<long, CancellationToken, ValueTask>? admit,
-        CancellationToken cancellationToken) => ReadAsync(iterator, limit, admit, mayPause: true, cancellationToken);
+        CancellationToken cancellationToken) =>
+        ReadAsync(ArnIterator.Split(iterator), limit, admit, mayPause: true, cancellationToken);
 
     /// <inheritdoc/>
     public Task<RecordBatch> GetRecordsOnceAsync(
         string iterator,
         int limit,
         Func<long, CancellationToken, ValueTask>? admit,
-        CancellationToken cancellationToken) => ReadAsync(iterator, limit, admit, mayPause: false, cancellationToken);
+        CancellationToken cancellationToken) =>
+        ReadAsync(ArnIterator.Split(iterator), limit, admit, mayPause: false, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<PutReceipt> PutRecordAsync(string stream, PutEntry entry, CancellationToken cancellationToken)
@@ -157,7 +161,7 @@ public sealed class KinesisClient : IKinesisClient
         var subject = new CallSubject("DescribeStreamSummary", stream);
         var answer = await caller.CallAsync(
             subject,
-            new StreamNameCall(stream),
+            new StreamNameCall(StreamArn.NameOf(stream), StreamArn.OrNull(stream)),
             WireJson.Default.StreamNameCall,
             WireJson.Default.DescribeStreamAnswer,
             cancellationToken).ConfigureAwait(false);
@@ -262,13 +266,13 @@ public sealed class KinesisClient : IKinesisClient
     public void Dispose() => caller.Dispose();
 
     private Task<RecordBatch> ReadAsync(
-        string iterator,
+        ArnIterator from,
         int limit,
         Func<long, CancellationToken, ValueTask>? admit,
         bool mayPause,
         CancellationToken cancellationToken) => caller.ReadAsync(
             new CallSubject("GetRecords"),
-            new GetRecordsCall(iterator, limit),
+            new GetRecordsCall(from.Iterator, limit, from.Arn),
             WireJson.Default.GetRecordsCall,
             async (answer, time, token) =>
             {
@@ -282,7 +286,8 @@ public sealed class KinesisClient : IKinesisClient
                 }
                 var content = await answer.ReadAsStreamAsync(time.Token).ConfigureAwait(false);
                 await using (content.ConfigureAwait(false))
-                    return await RecordsAnswer.ReadAsync(content, length, time.Token).ConfigureAwait(false);
+                    return from.Continue(
+                        await RecordsAnswer.ReadAsync(content, length, time.Token).ConfigureAwait(false));
             },
             mayPause,
             cancellationToken);

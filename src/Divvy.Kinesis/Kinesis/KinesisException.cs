@@ -14,4 +14,7 @@ public class KinesisException(string message, string errorType = "", Exception? 
     /// <summary>Whether an earlier try of the call may have been carried out: this may be the refusal of its
     /// repetition.</summary>
     internal bool IsOfRepetition { get; set; }
+
+    /// <summary>Whether the service has responded with an internal error.</summary>
+    internal bool IsServerError { get; init; }
 }

@@ -108,7 +108,10 @@ internal sealed class ServiceCaller : IDisposable
                 $"{said} Get a new iterator after the last record that was read.", error.Cause),
             { Kind: FailureKind.Throttled } => new ThroughputExceededException(
                 $"{said} Call less often, or add shards.", error.Type, error.Cause),
-            _ => new KinesisException($"{said} {Advice(error)}".TrimEnd(), error.Type, error.Cause),
+            _ => new KinesisException($"{said} {Advice(error)}".TrimEnd(), error.Type, error.Cause)
+            {
+                IsServerError = error is { Kind: FailureKind.Transient, Cause: null },
+            },
         };
     }
 

@@ -72,7 +72,7 @@ public sealed class StreamRecord
         init => arrivalTicks = value.UtcTicks;
     }
 
-    /// <summary>Whether it came in an aggregate that has keys of another shard.</summary>
+    /// <summary>Whether it came in an aggregate, and its key belongs to another shard.</summary>
     internal bool IsMisplaced { get; init; }
 
     /// <summary>What counts against a shard's throughput: its data and its key.</summary>

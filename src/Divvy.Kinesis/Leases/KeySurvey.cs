@@ -1,34 +1,115 @@
+using System.Runtime.ExceptionServices;
 using Divvy.Core.Streams;
 using Divvy.Streams.Kinesis;
+using Microsoft.Extensions.Logging;
 
 namespace Divvy.Streams.Leases;
 
-/// <summary>Asks the service what <see cref="LeaseKeyPlan"/> needs to know, unless the leases say it all.</summary>
-/// <param name="Application">For messages.</param>
-/// <param name="Streams">What it reads.</param>
-/// <param name="Source">Where streams are asked for.</param>
-/// <param name="Original">The stream that plain keys are of; null: it is found out.</param>
-internal sealed record KeySurvey(
-    string Application, IReadOnlyList<StreamIdentity> Streams, IShardSource Source, string? Original)
+/// <summary>Asks the service what <see cref="LeaseKeyPlan"/> needs to know, unless the leases say it all. A stream that
+/// cannot be asked about is left out until it can, so that it does not stop the others. One caller at a time.</summary>
+/// <param name="application">For messages.</param>
+/// <param name="streams">What it reads.</param>
+/// <param name="source">Where streams are asked for.</param>
+/// <param name="original">The stream that plain keys are of; null: it is found out.</param>
+/// <param name="time">The clock.</param>
+/// <param name="logger">The log.</param>
+internal sealed partial class KeySurvey(
+    string application,
+    IReadOnlyList<StreamIdentity> streams,
+    IShardSource source,
+    string? original,
+    TimeProvider time,
+    ILogger logger)
 {
+    /// <summary>How often the streams that were left out are asked for.</summary>
+    private static readonly TimeSpan retryEvery = TimeSpan.FromSeconds(25);
+
+    private long plannedAt;
+
+    /// <summary>Finds the account and the creation time by which lease keys name one of several streams, as the KCL's
+    /// do.</summary>
+    /// <exception cref="KinesisException">The service does not describe it.</exception>
+    public static async Task<StreamIdentity> IdentifyAsync(
+        IKinesisClient kinesis, string stream, CancellationToken cancellationToken)
+    {
+        var summary = await kinesis.DescribeStreamAsync(stream, cancellationToken).ConfigureAwait(false);
+        var identity = new StreamIdentity(stream, CreationEpoch: summary.Created?.ToUnixTimeSeconds() ?? 0);
+        return StreamArn.Parse(summary.Arn) is { } arn ? identity with { Account = arn.Account } : identity;
+    }
+
     /// <exception cref="LeaseStoreException">The leases cannot be used; says what to do.</exception>
+    /// <exception cref="KinesisException">No stream can be read.</exception>
     public async Task<LeaseKeyPlan> PlanAsync(
         IReadOnlyList<StreamLease> leases, LeaseKeyFormat format, CancellationToken cancellationToken)
     {
-        var keys = format == LeaseKeyFormat.MultiStream ? new LeaseKeys(Streams, null) : LeaseKeys.Fresh(Streams);
-        if (leases.All(lease => keys.StreamOf(lease.Key) is not null))
+        plannedAt = time.GetTimestamp();
+        var keys = format == LeaseKeyFormat.MultiStream ? new LeaseKeys(streams, null) : LeaseKeys.Fresh(streams);
+        if (!streams.Any(stream => stream.IsUnidentified) && leases.All(lease => keys.StreamOf(lease.Key) is not null))
             return new LeaseKeyPlan(keys, []);
-        var seen = new List<SeenStream>();
-        foreach (var stream in Streams)
+        var seen = await SeeAllAsync(cancellationToken).ConfigureAwait(false);
+        var plan = LeaseKeyPlan.Of(seen, leases, format, original);
+        var refusal = plan.Refusal ?? (seen.Count < streams.Count ? DoubtAboutPlainKeys(seen, leases, plan) : null);
+        return refusal is null ? plan : throw new LeaseStoreException($"application {application}: {refusal}");
+    }
+
+    /// <summary>Whether it is time to ask again for streams that were left out.</summary>
+    public bool IsAdoptionDue(LeaseKeys keys) =>
+        keys.Streams.Count < streams.Count && time.GetElapsedTime(plannedAt) >= retryEvery;
+
+    /// <summary>Adds the streams that were left out, and are there now. The others keep their keys.</summary>
+    public async Task<LeaseKeys> AdoptAsync(
+        LeaseKeys keys, IReadOnlyList<StreamLease> leases, CancellationToken cancellationToken)
+    {
+        var planned = (await PlanAsync(leases, LeaseKeyFormat.AsFound, cancellationToken).ConfigureAwait(false)).Keys;
+        var added = planned.Streams.ExceptBy(keys.Streams.Select(known => known.Name), one => one.Name).ToList();
+        return new([.. keys.Streams, .. added], keys.Plain ?? added.Find(one => one == planned.Plain));
+    }
+
+    private async Task<List<SeenStream>> SeeAllAsync(CancellationToken cancellationToken)
+    {
+        List<SeenStream> seen = [];
+        List<(string Stream, KinesisException Failure)> failed = [];
+        foreach (var stream in streams)
         {
-            var created = await Source.GetCreationTimeAsync(stream.Name, cancellationToken).ConfigureAwait(false);
-            var shards = await Source.ListShardsAsync(stream.Name, cancellationToken).ConfigureAwait(false);
-            seen.Add(new SeenStream(stream, shards, created?.ToUnixTimeSeconds()));
+            try
+            {
+                seen.Add(await SeeAsync(stream, cancellationToken).ConfigureAwait(false));
+            }
+            catch (KinesisException failure)
+            {
+                failed.Add((stream.Name, failure));
+            }
         }
 
-        var plan = LeaseKeyPlan.Of(seen, leases, format, Original);
-        return plan.Refusal is null
-            ? plan
-            : throw new LeaseStoreException($"application {Application}: {plan.Refusal}");
+        if (seen.Count == 0)
+            ExceptionDispatchInfo.Throw(failed[0].Failure);
+        foreach (var (stream, failure) in failed)
+            LogLeftOut(stream, failure.Message);
+        return seen;
     }
+
+    private async Task<SeenStream> SeeAsync(StreamIdentity stream, CancellationToken cancellationToken)
+    {
+        if (stream.IsUnidentified && source is IKinesisClient kinesis)
+            stream = await IdentifyAsync(kinesis, stream.Name, cancellationToken).ConfigureAwait(false);
+        var created = await source.GetCreationTimeAsync(stream.Name, cancellationToken).ConfigureAwait(false);
+        var shards = await source.ListShardsAsync(stream.Name, cancellationToken).ConfigureAwait(false);
+        return new SeenStream(stream, shards, created?.ToUnixTimeSeconds());
+    }
+
+    /// <summary>The plain leases may be those of a stream that was left out.</summary>
+    private string? DoubtAboutPlainKeys(List<SeenStream> seen, IReadOnlyList<StreamLease> leases, LeaseKeyPlan plan)
+    {
+        if (original is not null || seen.Find(one => one.Given.Name == plan.Keys.Plain?.Name) is not { } owner)
+            return null;
+        var plain = leases.Where(lease => LeaseKeys.IsPlain(lease.Key));
+        return plain.All(lease => lease.StreamEpoch is { } epoch && epoch == owner.Epoch)
+            ? null
+            : "its leases may be of a stream that cannot be read: set OriginalStream to the one that it read";
+    }
+
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "Stream {Stream} cannot be read; the others are, and it is retried: {Failure}")]
+    private partial void LogLeftOut(string stream, string failure);
 }

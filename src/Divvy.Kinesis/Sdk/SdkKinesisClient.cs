@@ -39,7 +39,11 @@ public sealed class SdkKinesisClient : IKinesisClient
         string stream, CancellationToken cancellationToken)
     {
         var shards = new List<StreamShard>();
-        var request = new ListShardsRequest { StreamName = stream };
+        var request = new ListShardsRequest
+        {
+            StreamName = StreamArn.NameOf(stream),
+            StreamARN = StreamArn.OrNull(stream),
+        };
         do
         {
             var page = await CallAsync(stream, client.ListShardsAsync, request, cancellationToken)
@@ -57,7 +61,8 @@ public sealed class SdkKinesisClient : IKinesisClient
     {
         var request = new GetShardIteratorRequest
         {
-            StreamName = stream,
+            StreamName = StreamArn.NameOf(stream),
+            StreamARN = StreamArn.OrNull(stream),
             ShardId = shard,
             ShardIteratorType = Conversion.Type(position.Type),
             StartingSequenceNumber = position.SequenceNumber,
@@ -65,7 +70,7 @@ public sealed class SdkKinesisClient : IKinesisClient
         };
         var answer = await CallAsync(stream, client.GetShardIteratorAsync, request, cancellationToken)
             .ConfigureAwait(false);
-        return answer.ShardIterator;
+        return ArnIterator.Join(stream, answer.ShardIterator);
     }
 
     /// <inheritdoc/>
@@ -75,13 +80,14 @@ public sealed class SdkKinesisClient : IKinesisClient
         Func<long, CancellationToken, ValueTask>? admit,
         CancellationToken cancellationToken)
     {
-        var request = new GetRecordsRequest { ShardIterator = iterator, Limit = limit };
+        var from = ArnIterator.Split(iterator);
+        var request = new GetRecordsRequest { ShardIterator = from.Iterator, Limit = limit, StreamARN = from.Arn };
         var answer = await CallAsync(null, client.GetRecordsAsync, request, cancellationToken).ConfigureAwait(false);
         var batch = SdkMessages.ToBatch(
             answer.Records, answer.NextShardIterator, answer.MillisBehindLatest, answer.ChildShards);
         if (admit is not null)
             await admit(SdkMessages.BytesOf(batch), cancellationToken).ConfigureAwait(false);
-        return batch;
+        return from.Continue(batch);
     }
 
     /// <inheritdoc/>
@@ -158,7 +164,11 @@ public sealed class SdkKinesisClient : IKinesisClient
     /// <inheritdoc/>
     public async Task<Kinesis.StreamSummary> DescribeStreamAsync(string stream, CancellationToken cancellationToken)
     {
-        var request = new DescribeStreamSummaryRequest { StreamName = stream };
+        var request = new DescribeStreamSummaryRequest
+        {
+            StreamName = StreamArn.NameOf(stream),
+            StreamARN = StreamArn.OrNull(stream),
+        };
         var summary = (await CallAsync(stream, client.DescribeStreamSummaryAsync, request, cancellationToken)
             .ConfigureAwait(false)).StreamDescriptionSummary;
         return new(

@@ -3,6 +3,7 @@ using Divvy.Streams.Consuming;
 using Divvy.Streams.Feeding;
 using Divvy.Streams.Hosting;
 using Divvy.Streams.Kinesis;
+using Microsoft.Extensions.Logging;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -29,10 +30,14 @@ public static class EntityStreamServiceCollectionExtensions
         EntityType.Of<T>();
         if (!services.Any(service => service.ServiceType == typeof(EntityClient)))
             throw new InvalidOperationException("Call AddEntity or AddEntityClient before AddStreamToEntities.");
-        services.AddSingleton(provider => new RecordRoute<T>(
-            provider.GetRequiredKeyedService<EntityClient>(space).Transport,
-            deliver,
-            keyOf ?? (record => record.PartitionKey)));
+        services.AddSingleton(provider =>
+        {
+            var entities = provider.GetRequiredKeyedService<EntityClient>(space);
+            var kinesis = provider.GetRequiredKeyedService<IKinesisClient>(typeof(EntityProcessor<T>));
+            var logger = provider.GetRequiredService<ILogger<StreamWorker>>().Escaped();
+            var names = new StreamNames(entities.Transport, kinesis, logger);
+            return new RecordRoute<T>(entities, names, deliver, keyOf ?? (record => record.PartitionKey));
+        });
         return services.AddStreamConsumer<EntityProcessor<T>>(configure);
     }
 }

@@ -81,11 +81,35 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
         await SeeAsync(cluster, "entities status", "^Nothing is parked, waiting or overdue");
     }
 
+    [Fact]
+    public async Task Source_ThatHasStopped_IsReported_AndCanBeSkippedRewoundOrReplayed()
+    {
+        await using var cluster = await StartAsync(null);
+        rules.HasRoom = true;
+        cluster.ConfigureServices += services => AddSource(services);
+        var box = ClientOf(await cluster.AddInstanceAsync("a")).Get<Mailbox>("ann");
+        await SeeAsync(cluster, "entities status --token view", "post +0 +1 +3 +unreadable");
+        (await cluster.RunAsync("safe", ExitCode.Failed)).ShouldContain("he source post in default has stopped (unreadable)");
+
+        await cluster.RunAsync("entities skip post 0 2 --token operate", ExitCode.Denied);
+        await cluster.RunAsync("entities skip post 1 2", ExitCode.NotFound);
+        (await cluster.RunAsync("entities skip post 0 0", ExitCode.Failed)).ShouldContain("already at offset 1");
+        await cluster.RunAsync("entities skip post 0 2");
+        await SeeAsync(cluster, "entities status", "post +0 +4 +0 +-");
+        await cluster.RunAsync("entities rewind post 0 0");
+        await SeeAsync(cluster, "entities status", "post +0 +1 +3 +unreadable");
+        (await box.CountAsync()).ShouldBe(3);
+
+        (await cluster.RunAsync("entities replay post 0 --from 2", ExitCode.Usage)).ShouldContain("add --yes");
+        await cluster.RunAsync("entities replay post 0 --from 2 --yes");
+        await Eventually.Until(async () => await box.CountAsync() == 5, "the replayed letters");
+    }
+
     [InstalledFact("initdb")]
     public async Task Database_IsInDoctorAndTheMetrics_WhichAlertsAndTheDashboardUse()
     {
         await using var cluster = await StartAsync(InDatabase("metrics"));
-        cluster.ConfigureServices += services => services.AddEffect<Bell>().AddProjection<Door>("doors").To(_ => new VisitCounter());
+        cluster.ConfigureServices += services => AddSource(services).AddEffect<Bell>().AddProjection<Door>("doors").To(_ => new VisitCounter());
         var door = ClientOf(await cluster.AddInstanceAsync("a")).Get<Door>("front");
         using var http = HttpOf(cluster);
         string[] files = ["deploy/prometheus/alerts.yml", "deploy/grafana/entities.json"];
@@ -119,6 +143,10 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
         await postgres.AskAsync(Regex.Match(guide, "CREATE INDEX CONCURRENTLY IF NOT EXISTS entries_work [^;]+").Value.Replace("divvy.entries", "unindexed.entries"));
         await SeeAsync(cluster, "entities status", "^Nothing is parked");
     }
+
+    private static IServiceCollection AddSource(IServiceCollection services) => services.AddSourceToEntities<Mailbox, int>(
+        "post", _ => new FourLetters(), number => number == 1 ? throw new FormatException() : "ann", (box, _) => box.Put("letter"),
+        options => options.CheckInterval = TimeSpan.FromMilliseconds(200));
 
     private static EntityClient ClientOf(WebApplication instance) => instance.Services.GetRequiredService<EntityClient>();
 
@@ -188,6 +216,20 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
         await SeeAsync(cluster, "entities status", "^Nothing is parked, waiting or overdue");
         (await box.CountAsync()).ShouldBe(Letters);
         (await cluster.RunAsync("audit")).ShouldMatch("entities drop-all .*cause=System.FormatException");
+    }
+}
+
+internal sealed class FourLetters : IRecordSource<int>
+{
+    public Task<IReadOnlyList<string>> ListPartitionsAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<string>>(["0"]);
+
+    public Task<PartitionInfo> DescribeAsync(string partition, CancellationToken cancellationToken) => Task.FromResult(new PartitionInfo(0, 4));
+
+    public async Task ReadAsync(string partition, long offset, IRecordSink<int> sink, CancellationToken cancellationToken)
+    {
+        for (var number = 0; number < 4; number++)
+            await sink.WriteAsync(number, stamp: 0, number);
+        await Task.Delay(Timeout.Infinite, cancellationToken);
     }
 }
 

@@ -115,15 +115,15 @@ public sealed class DeaggregatorTests
     }
 
     [Fact]
-    public void Expand_OneRecordOutsideOfTheShard_DropsTheWholeAggregate()
+    public void Expand_RecordsOutsideOfTheShard_DropsOnlyThose()
     {
         var whole = Whole(Aggregator.Pack(entries));
         var keyA = Deaggregator.HashKey("a");
 
         Deaggregator.Expand([whole], HashKeyRange.All).Count.ShouldBe(3);
         Deaggregator.Expand([whole], new HashKeyRange(keyA, UInt128.MaxValue)).Count.ShouldBe(3);
-        Deaggregator.Expand([whole], new HashKeyRange(keyA, UInt128.MaxValue - 1)).ShouldBeEmpty();
-        Deaggregator.Expand([whole], new HashKeyRange(keyA + 1, UInt128.MaxValue)).ShouldBeEmpty();
+        Deaggregator.Expand([whole], new HashKeyRange(keyA, UInt128.MaxValue - 1)).Select(record => record.SubSequenceNumber).ShouldBe([0, 2]);
+        Deaggregator.Expand([whole], new HashKeyRange(keyA + 1, UInt128.MaxValue)).Select(record => record.SubSequenceNumber).ShouldBe([1]);
         Deaggregator.Expand([Record("plain"u8)], new HashKeyRange(0, 0)).Count.ShouldBe(1);
     }
 

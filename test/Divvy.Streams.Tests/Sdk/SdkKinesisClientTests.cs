@@ -97,6 +97,25 @@ public sealed class SdkKinesisClientTests
         server.Positions.Count.ShouldBe(2);
     }
 
+    [Fact]
+    public async Task Stream_OfAnotherAccount_IsReadByItsArn()
+    {
+        await using var server = await FaithfulServer.StartAsync(new(TimeProvider.System));
+        using var official = Official(server.Address);
+        using var client = new SdkKinesisClient(official);
+        var stream = await client.NewStreamAsync();
+        await client.PutRecordAsync(stream, StreamFixtures.Entry("key", "a"), default);
+        var arn = (await client.DescribeStreamAsync(stream, default)).Arn;
+        server.Service.OfAnotherAccount[stream] = true;
+
+        (await client.DescribeStreamAsync(arn, default)).Name.ShouldBe(stream);
+        var shard = (await client.ListShardsAsync(arn, default)).Single().Id;
+        var first = await client.GetRecordsAsync(await client.GetShardIteratorAsync(arn, shard, ShardIteratorRequest.TrimHorizon, default), 1, null, default);
+
+        first.Records.Single().Text().ShouldBe("a");
+        (await client.GetRecordsAsync(first.NextIterator!, 1, null, default)).Records.ShouldBeEmpty();
+    }
+
     private static Amazon.Kinesis.AmazonKinesisClient Official(Uri address) => new(
         new BasicAWSCredentials("key", "secret"),
         new Amazon.Kinesis.AmazonKinesisConfig { ServiceURL = $"{address}", AuthenticationRegion = "us-east-1", MaxErrorRetry = 0 });

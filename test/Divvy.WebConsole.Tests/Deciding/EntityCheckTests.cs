@@ -38,6 +38,14 @@ public sealed class EntityCheckTests
         Find(Healthy with { Projections = [new("orders", "Order", 1, Now.AddSeconds(-seconds))] }).ShouldBe(expected);
 
     [Theory]
+    [InlineData(null, 0, "")]
+    [InlineData("unavailable", 59, "")]
+    [InlineData("unavailable", 60, "the source orders in shop has stopped (unavailable)")]
+    [InlineData("replaced", 0, "the source orders in shop has stopped (replaced)")]
+    public void Source_IsAProblem_AfterAMinuteOrIfItNeedsAnOperator(string? problem, int seconds, string expected) =>
+        Find(Healthy with { Partitions = [new("orders", "0", 1, 1, problem, problem is null ? null : Now.AddSeconds(-seconds))] }).ShouldBe(expected);
+
+    [Theory]
     [InlineData(10, 99_999, 0, false, "")]
     [InlineData(10, 100_000, 0, false, "problem: Its table has 100,000 dead rows and 500 live ones.")]
     [InlineData(90, 0, 0, false, "problem: It has 90 of 100 connections.")]

@@ -12,9 +12,6 @@ namespace Divvy.Streams.Kinesis.FanOut;
 /// not be taken for one with other records.</remarks>
 internal sealed class EventStreamReader(Stream stream) : IAsyncDisposable
 {
-    /// <summary>The format's limit is 16 MiB of payload and 128 KiB of headers.</summary>
-    internal const int MaxMessageLength = (16 * 1024 * 1024) + (128 * 1024) + Overhead;
-
     private const int PreludeLength = 12;
     private const int ChecksumLength = 4;
     private const int Overhead = PreludeLength + ChecksumLength;
@@ -78,7 +75,8 @@ internal sealed class EventStreamReader(Stream stream) : IAsyncDisposable
         headers = BinaryPrimitives.ReadUInt32BigEndian(prelude[4..]);
         if (Crc32.Compute(prelude[..8]) != BinaryPrimitives.ReadUInt32BigEndian(prelude[8..]))
             throw new InvalidDataException("the event stream is damaged: checksum of a prelude");
-        if (total > MaxMessageLength || total < Overhead || headers > total - Overhead)
+        // The specification forbids clients to check the limits of the payload and the headers.
+        if (total > Array.MaxLength || total < Overhead || headers > total - Overhead)
             throw new InvalidDataException($"the event stream holds a message of {total} bytes, headers {headers}");
         return true;
     }

@@ -6,9 +6,14 @@ namespace Divvy.Streams.Kinesis.Wire;
 /// one, with the service's names: a closed family. What the client does not use of an answer is left out.</summary>
 internal abstract record WireMessage;
 
-internal sealed record StreamNameCall(string StreamName) : WireMessage;
+internal sealed record StreamNameCall(
+    string StreamName, [property: JsonPropertyName("StreamARN")] string? StreamArn = null) : WireMessage;
 
-internal sealed record ListShardsCall(string? StreamName, string? NextToken, int? MaxResults) : WireMessage;
+internal sealed record ListShardsCall(
+    string? StreamName,
+    string? NextToken,
+    int? MaxResults,
+    [property: JsonPropertyName("StreamARN")] string? StreamArn = null) : WireMessage;
 
 internal sealed record ListShardsAnswer(WireShard[]? Shards, string? NextToken) : WireMessage;
 
@@ -24,12 +29,17 @@ internal sealed record WireHashKeyRange(string StartingHashKey, string EndingHas
 internal sealed record WireSequenceRange(string? StartingSequenceNumber, string? EndingSequenceNumber) : WireMessage;
 
 internal sealed record GetShardIteratorCall(
-    string StreamName, string ShardId, string ShardIteratorType, string? StartingSequenceNumber, double? Timestamp)
-    : WireMessage;
+    string StreamName,
+    string ShardId,
+    string ShardIteratorType,
+    string? StartingSequenceNumber,
+    double? Timestamp,
+    [property: JsonPropertyName("StreamARN")] string? StreamArn = null) : WireMessage;
 
 internal sealed record GetShardIteratorAnswer(string? ShardIterator) : WireMessage;
 
-internal sealed record GetRecordsCall(string ShardIterator, int Limit) : WireMessage;
+internal sealed record GetRecordsCall(
+    string ShardIterator, int Limit, [property: JsonPropertyName("StreamARN")] string? StreamArn = null) : WireMessage;
 
 internal sealed record WireChildShard(
     string ShardId, string[]? ParentShards, WireHashKeyRange HashKeyRange)

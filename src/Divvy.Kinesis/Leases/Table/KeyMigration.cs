@@ -8,8 +8,8 @@ namespace Divvy.Streams.Leases.Table;
 /// initial position.</summary>
 internal sealed partial class KeyMigration(TableLeaseStoreOptions options, ILeaseTable table, ILogger logger)
 {
-    private readonly KeySurvey survey = new(
-        options.ApplicationName, options.Streams, options.Shards, options.OriginalStream);
+    public KeySurvey Survey { get; } = new(
+        options.ApplicationName, options.Streams, options.Shards, options.OriginalStream, options.TimeProvider, logger);
 
     /// <exception cref="LeaseStoreException">The leases cannot be used or moved; says what to do.</exception>
     public async Task<LeaseKeys> SettleAsync(CancellationToken cancellationToken)
@@ -52,7 +52,7 @@ internal sealed partial class KeyMigration(TableLeaseStoreOptions options, ILeas
     private async Task<LeaseKeyPlan> PlanAsync(CancellationToken cancellationToken)
     {
         var leases = await table.ReadAllAsync(isConsistent: true, cancellationToken).ConfigureAwait(false);
-        return await survey.PlanAsync(leases, options.LeaseKeyFormat, cancellationToken).ConfigureAwait(false);
+        return await Survey.PlanAsync(leases, options.LeaseKeyFormat, cancellationToken).ConfigureAwait(false);
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Moved {Count} leases to keys of format {Format}")]

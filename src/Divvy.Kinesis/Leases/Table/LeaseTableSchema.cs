@@ -69,13 +69,15 @@ internal sealed class LeaseTableSchema(IAmazonDynamoDB client, string leases, st
     private async Task WaitAsync(string table, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
-        while (await StatusAsync(table, cancellationToken).ConfigureAwait(false) is { } status
+        // A table that was just created may not be found yet.
+        while (await StatusAsync(table, cancellationToken).ConfigureAwait(false) is var status
             && status != TableStatus.ACTIVE && status != TableStatus.UPDATING)
         {
             if (time.GetElapsedTime(began) > within)
             {
                 throw new LeaseStoreException(
-                    $"table {table} is still {status} after {within.TotalMinutes} minutes: look at it in DynamoDB");
+                    $"table {table} is still {status?.Value ?? "missing"} after {within.TotalMinutes} minutes: look at"
+                        + " it in DynamoDB");
             }
 
             await Task.Delay(look, time, cancellationToken).ConfigureAwait(false);

@@ -7,7 +7,7 @@ namespace Divvy.Streams.Leases.Table;
 /// workers begin with it; after that the one with the lowest id does it, and when it is not clear who that is, two of
 /// them do no harm: leases are created only where none is.</summary>
 internal sealed partial class ShardKeeper(
-    TableLeaseStoreOptions options, ILeaseTable table, LeaseLoop loop, ILogger logger)
+    TableLeaseStoreOptions options, ILeaseTable table, LeaseLoop loop, KeySurvey survey, ILogger logger)
 {
     /// <summary>When it is looked again at a stream that is being made, or whose former leases have not all given way:
     /// soon, but after every holder has read the table.</summary>
@@ -31,8 +31,10 @@ internal sealed partial class ShardKeeper(
                 var isSoon = isUnsettled && options.SyncInterval > unsettledInterval;
                 var pause = isSoon ? unsettledInterval : options.SyncInterval;
                 await Task.Delay(pause, options.TimeProvider, cancellationToken).ConfigureAwait(false);
+                if (survey.IsAdoptionDue(options.Keys))
+                    await TryAsync(AdoptAsync, cancellationToken).ConfigureAwait(false);
                 if (IsFirst())
-                    await TryAsync(cancellationToken).ConfigureAwait(false);
+                    await TryAsync(SyncAsync, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -45,8 +47,8 @@ internal sealed partial class ShardKeeper(
     public async Task SyncAsync(CancellationToken cancellationToken)
     {
         isUnsettled = false;
-        foreach (var stream in options.Keys.Streams)
-            await SyncAsync(stream, cancellationToken).ConfigureAwait(false);
+        await EachStream.RunAsync(options.Keys.Streams, stream => SyncAsync(stream, cancellationToken), logger)
+            .ConfigureAwait(false);
         if (!IsCleaningDue())
             return;
         await ForgetSilentAsync(cancellationToken).ConfigureAwait(false);
@@ -210,11 +212,17 @@ internal sealed partial class ShardKeeper(
         });
     }
 
-    private async Task TryAsync(CancellationToken cancellationToken)
+    private async Task AdoptAsync(CancellationToken cancellationToken)
+    {
+        var leases = await table.ReadAllAsync(isConsistent: true, cancellationToken).ConfigureAwait(false);
+        options.Keys = await survey.AdoptAsync(options.Keys, leases, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task TryAsync(Func<CancellationToken, Task> step, CancellationToken cancellationToken)
     {
         try
         {
-            await SyncAsync(cancellationToken).ConfigureAwait(false);
+            await step(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException
             && (failure is not OperationCanceledException || !cancellationToken.IsCancellationRequested))

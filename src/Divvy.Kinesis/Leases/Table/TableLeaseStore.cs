@@ -26,6 +26,7 @@ public sealed class TableLeaseStore : ILeaseStore
     private readonly LeaseLoop loop;
     private readonly ShardKeeper keeper;
     private readonly KeyMigration migration;
+    private readonly ILogger log;
     private readonly string incarnation;
     private readonly CancellationTokenSource ending = new();
     private Task running = Task.CompletedTask;
@@ -43,14 +44,14 @@ public sealed class TableLeaseStore : ILeaseStore
         TableLeaseStoreOptions options, ILeaseTable table, string incarnation, ILogger<TableLeaseStore>? logger)
     {
         options.Validate();
-        var log = logger?.Escaped() ?? NullLogger<TableLeaseStore>.Instance;
+        log = logger?.Escaped() ?? NullLogger<TableLeaseStore>.Instance;
         this.options = options;
         this.table = table;
         this.incarnation = incarnation;
         metrics = new LeaseMetrics(options.TimeProvider, options.WorkerId);
         loop = new LeaseLoop(options, table, incarnation, metrics, log);
-        keeper = new ShardKeeper(options, table, loop, log);
         migration = new KeyMigration(options, table, log);
+        keeper = new ShardKeeper(options, table, loop, migration.Survey, log);
     }
 
     /// <summary>The average number of writes per lease per day so far.</summary>
@@ -62,12 +63,8 @@ public sealed class TableLeaseStore : ILeaseStore
         ObjectDisposedException.ThrowIf(isDisposed, this);
         try
         {
-            await table.PrepareAsync(cancellationToken).ConfigureAwait(false);
-            options.Keys = await migration.SettleAsync(cancellationToken).ConfigureAwait(false);
-            await keeper.SyncAsync(cancellationToken).ConfigureAwait(false);
-            // Who holds a lease and has no beat is taken for a worker of the Java KCL.
-            await table.BeatAsync(new(options.WorkerId, incarnation, 0, false), isFirst: true, cancellationToken)
-                .ConfigureAwait(false);
+            await StartRetries.RunAsync(
+                () => JoinAsync(cancellationToken), options.TimeProvider, log, cancellationToken).ConfigureAwait(false);
         }
         catch (KinesisException failure)
         {
@@ -171,6 +168,16 @@ public sealed class TableLeaseStore : ILeaseStore
         loop.Dispose();
         metrics.Dispose();
         ending.Dispose();
+    }
+
+    private async Task JoinAsync(CancellationToken cancellationToken)
+    {
+        await table.PrepareAsync(cancellationToken).ConfigureAwait(false);
+        options.Keys = await migration.SettleAsync(cancellationToken).ConfigureAwait(false);
+        await keeper.SyncAsync(cancellationToken).ConfigureAwait(false);
+        // Who holds a lease and has no beat is taken for a worker of the Java KCL.
+        await table.BeatAsync(new(options.WorkerId, incarnation, 0, false), isFirst: true, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     private async Task EndAsync()

@@ -32,6 +32,8 @@ internal sealed class PauseWorker() : Scenario<KclStage>("pause", "a slow worker
             look => look.Leases.Unfinished.Where(lease => asleep.Contains(lease.Key))
                 .All(lease => lease.Holder is { } holder && holder != sleeper.Id),
             cancellationToken);
+        var wereTakenOver = batches.AreTakenOver;
+        await stage.WaitAsync("others have processed its batches", _ => batches.AreTakenOver, cancellationToken);
         var woken = stage.Mark($"SIGCONT {sleeper.Id}");
         sleeper.Process.Signal(UnixSignal.Continue);
         await stage.WaitAsync(
@@ -47,6 +49,9 @@ internal sealed class PauseWorker() : Scenario<KclStage>("pause", "a slow worker
         report.Add(Bar.None("checkpoints that went back", Backwards(stage)));
         report.Add(Bar.IsTrue($"records of rejected batches ({batches.Unkept} there were)", batches.Unkept > 0));
         report.Add(Bar.None("of these not processed by others", batches.Missing));
+        report.Fact(
+            $"{batches.InDoubt} records had their checkpoint in flight; {batches.StoredUnnoticed} of them seemed"
+                + $" rejected, but were stored. Taken over as soon as the leases were: {wereTakenOver}");
     }
 
     /// <summary>Stops the worker, again and again until some batches are under way: their records are processed and
@@ -63,6 +68,7 @@ internal sealed class PauseWorker() : Scenario<KclStage>("pause", "a slow worker
             var held = look.Leases.Workers.FirstOrDefault(worker => worker.Worker == sleeper.Id);
             if (held is not null && batches.InTheMiddle.Count >= Batches)
             {
+                batches.NoteStop();
                 stage.Mark($"SIGSTOP {sleeper.Id}");
                 return ([.. held.Leases.Select(lease => lease.Key)], batches.InTheMiddle.Count);
             }

@@ -23,4 +23,7 @@ internal enum ConsumeEvent
 
     /// <summary>A checkpoint was refused: the lease had gone.</summary>
     Refused,
+
+    /// <summary>It is about to send a checkpoint.</summary>
+    Checkpointing,
 }

@@ -60,6 +60,7 @@ internal sealed class ConsumeProcessor(
     {
         try
         {
+            tally.Note(ConsumeEvent.Checkpointing, shard);
             await checkpointer.CheckpointAsync(CancellationToken.None);
             tally.Note(ConsumeEvent.Checkpointed, shard);
         }

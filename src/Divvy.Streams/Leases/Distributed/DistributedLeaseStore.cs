@@ -99,8 +99,8 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
         try
         {
             await client.AddAsync([], new NewNamespace(options.LeaseDuration), cancellationToken).ConfigureAwait(false);
-            await keeper.FindKeysAsync(cancellationToken).ConfigureAwait(false);
-            await keeper.SyncAsync(cancellationToken).ConfigureAwait(false);
+            await StartRetries.RunAsync(() => AddShardsAsync(cancellationToken), time, logger, cancellationToken)
+                .ConfigureAwait(false);
             await started.StartAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is ListedShardException or KinesisException or ShardHostException)
@@ -221,6 +221,12 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
     }
 
     private SessionRef SessionOf() => new(new InstanceId(options.WorkerId), host!.Session);
+
+    private async Task AddShardsAsync(CancellationToken cancellationToken)
+    {
+        await keeper.FindKeysAsync(cancellationToken).ConfigureAwait(false);
+        await keeper.SyncAsync(cancellationToken).ConfigureAwait(false);
+    }
 
     private async Task EndKeepingAsync()
     {

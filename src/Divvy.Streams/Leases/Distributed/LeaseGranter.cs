@@ -44,6 +44,9 @@ internal sealed partial class LeaseGranter(
     public async ValueTask AddAsync(ShardContext shard, HandOver? state, CancellationToken cancellationToken)
     {
         var key = shard.Shard.Value;
+        // Another worker may have found a stream that was missing when this one started.
+        if (options.Keys.StreamOf(key) is null)
+            await keeper.AdoptAsync(cancellationToken).ConfigureAwait(false);
         if (options.Keys.StreamOf(key) is not { } stream)
         {
             LogForeign(key, options.Namespace);

@@ -26,10 +26,16 @@ internal sealed partial class ShardKeeper(
     private readonly StreamWatcher watcher = new(
         options.Shards, options.RecreatedStream, options.Namespace, options.ShardSyncInterval * 10, time, logger);
 
+    private readonly KeySurvey survey =
+        new(options.Namespace, options.Streams, options.Shards, options.OriginalStream, time, logger);
+
     /// <summary>By stream: what was seen last, and the leases that were due then.</summary>
     private readonly ConcurrentDictionary<string, (StreamLook Look, Dictionary<string, StreamLease> Due)> looks =
         new(StringComparer.Ordinal);
 
+    // Not disposed: its wait handle is never used.
+    private readonly SemaphoreSlim adopting = new(1);
+    private long adoptedAt;
     private TaskCompletionSource asked = NewSignal();
     private long cleanedAt = time.GetTimestamp();
     private long lookedAt = time.GetTimestamp();
@@ -45,6 +51,8 @@ internal sealed partial class ShardKeeper(
             try
             {
                 var isAsked = await WaitAsync(cancellationToken).ConfigureAwait(false);
+                if (survey.IsAdoptionDue(options.Keys))
+                    await AdoptAsync(cancellationToken).ConfigureAwait(false);
                 if (isAsked || time.GetElapsedTime(lookedAt) >= lookInterval
                     || await IsOursAsync(cancellationToken).ConfigureAwait(false))
                     await SyncAsync(cancellationToken).ConfigureAwait(false);
@@ -64,11 +72,30 @@ internal sealed partial class ShardKeeper(
     /// <summary>Finds which keys the streams' leases have; before anything else.</summary>
     public async Task FindKeysAsync(CancellationToken cancellationToken)
     {
-        var read = await client.ReadAllAsync(cancellationToken).ConfigureAwait(false);
-        var leases = read.Shards.Select(shard => LeaseRow.Decode(shard.Shard.Value, shard.State).Lease).ToList();
-        var survey = new KeySurvey(options.Namespace, options.Streams, options.Shards, options.OriginalStream);
+        var leases = await ReadAllLeasesAsync(cancellationToken).ConfigureAwait(false);
         var plan = await survey.PlanAsync(leases, LeaseKeyFormat.AsFound, cancellationToken).ConfigureAwait(false);
         options.Keys = plan.Keys;
+    }
+
+    /// <summary>Adds the streams that could not be read so far, and can now.</summary>
+    public async Task AdoptAsync(CancellationToken cancellationToken)
+    {
+        var askedAt = time.GetTimestamp();
+        await adopting.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            // Those that have waited together share one look.
+            if (options.Keys.Streams.Count == options.Streams.Count || adoptedAt > askedAt)
+                return;
+            var startedAt = time.GetTimestamp();
+            var leases = await ReadAllLeasesAsync(cancellationToken).ConfigureAwait(false);
+            options.Keys = await survey.AdoptAsync(options.Keys, leases, cancellationToken).ConfigureAwait(false);
+            adoptedAt = startedAt;
+        }
+        finally
+        {
+            adopting.Release();
+        }
     }
 
     /// <summary>Has shards and leases compared now.</summary>
@@ -78,8 +105,8 @@ internal sealed partial class ShardKeeper(
     public async Task SyncAsync(CancellationToken cancellationToken)
     {
         lookedAt = time.GetTimestamp();
-        foreach (var stream in options.Keys.Streams)
-            await SyncAsync(stream, cancellationToken).ConfigureAwait(false);
+        await EachStream.RunAsync(options.Keys.Streams, stream => SyncAsync(stream, cancellationToken), logger)
+            .ConfigureAwait(false);
         if (IsCleaningDue())
             cleanedAt = time.GetTimestamp();
         if (Compared is { } compared)
@@ -156,6 +183,12 @@ internal sealed partial class ShardKeeper(
     }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private async Task<List<StreamLease>> ReadAllLeasesAsync(CancellationToken cancellationToken)
+    {
+        var read = await client.ReadAllAsync(cancellationToken).ConfigureAwait(false);
+        return [.. read.Shards.Select(shard => LeaseRow.Decode(shard.Shard.Value, shard.State).Lease)];
+    }
 
     /// <summary>Waits until it is time to look, or somebody asks for it, which is then true.</summary>
     private async Task<bool> WaitAsync(CancellationToken cancellationToken)

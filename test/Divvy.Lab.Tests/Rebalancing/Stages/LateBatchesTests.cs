@@ -41,6 +41,23 @@ public sealed class LateBatchesTests
         (batches.Unkept, batches.Missing).ShouldBe((0, 0));
     }
 
+    [Fact]
+    public void Missing_BatchWhoseCheckpointWasInFlightAtTheStop_IsCountedApart()
+    {
+        Take("sleeper", ConsumeEvent.Record, "s1", 1);
+        Take("sleeper", ConsumeEvent.Checkpointing, "s1");
+        Take("sleeper", ConsumeEvent.Record, "s2", 2);
+        batches.NoteStop();
+        batches.InTheMiddle.ShouldBe(["s2"]);
+        batches.AreTakenOver.ShouldBeFalse();
+
+        Take("sleeper", ConsumeEvent.Refused, "s1");
+        Take("sleeper", ConsumeEvent.Checkpointing, "s2");
+        Take("sleeper", ConsumeEvent.Refused, "s2");
+
+        (batches.Missing, batches.StoredUnnoticed).ShouldBe((1, 1));
+    }
+
     private void Take(string worker, ConsumeEvent happened, string shard, long number = 0) =>
         batches.Take(new(0, worker, happened, shard, "run", "key", number));
 }

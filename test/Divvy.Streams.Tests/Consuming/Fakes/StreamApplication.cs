@@ -39,6 +39,9 @@ internal sealed class StreamApplication : IAsyncDisposable
 
     public LeaseKeyFormat LeaseKeyFormat { get; set; }
 
+    /// <summary>Where workers keep their table; null: at the emulator.</summary>
+    public Uri? DynamoDb { get; set; }
+
     public EventLog Log { get; } = new();
 
     public StreamStart InitialPosition { get; set; }
@@ -92,7 +95,7 @@ internal sealed class StreamApplication : IAsyncDisposable
             IdleTime = TimeSpan.FromMilliseconds(20),
             MaxIdleTime = TimeSpan.FromMilliseconds(20),
         };
-        options.Table.Endpoint = emulators.DynamoDb;
+        options.Table.Endpoint = DynamoDb ?? emulators.DynamoDb;
         options.Table.LeaseKeyFormat = LeaseKeyFormat;
         options.Table.Region = "us-east-1";
         options.Table.Credentials = new Amazon.Runtime.BasicAWSCredentials("emulator", "emulator");
@@ -158,17 +161,7 @@ internal sealed class StreamApplication : IAsyncDisposable
         await Kinesis.WaitUntilActiveAsync(Stream);
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        GoOn();
-        foreach (var worker in workers)
-            await worker.DisposeAsync();
-        if (cluster is not null)
-            await cluster.DisposeAsync();
-        Kinesis.Dispose();
-    }
-
-    private async Task DeleteStreamAsync()
+    public async Task DeleteStreamAsync()
     {
         await Kinesis.DeleteStreamAsync(Stream, default);
         using var limit = new CancellationTokenSource(StreamFixtures.Patience);
@@ -182,6 +175,16 @@ internal sealed class StreamApplication : IAsyncDisposable
         {
             // Gone.
         }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        GoOn();
+        foreach (var worker in workers)
+            await worker.DisposeAsync();
+        if (cluster is not null)
+            await cluster.DisposeAsync();
+        Kinesis.Dispose();
     }
 
     private DistributedLeaseStoreOptions Distributed(LeaseCluster servers, StreamConsumerOptions options) => new()

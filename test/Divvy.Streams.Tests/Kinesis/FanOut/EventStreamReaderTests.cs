@@ -28,6 +28,15 @@ public sealed class EventStreamReaderTests
     }
 
     [Fact]
+    public async Task Read_MessageAboveTheLimitOfServices_IsNotRejected()
+    {
+        const int Length = 25 << 20;
+        await using var reader = new EventStreamReader(new MemoryStream(FanOutEvents.Encode("event", "A", new string('x', Length))));
+
+        (await reader.ReadAsync(default))!.Payload.Length.ShouldBe(Length);
+    }
+
+    [Fact]
     public async Task Read_AnyOneBitChanged_IsFoundOut()
     {
         var bytes = FanOutEvents.Encode("event", "SubscribeToShardEvent", """{"Records":[]}""");

@@ -5,6 +5,8 @@ public sealed class FaithfulFixture : EmulatorFixture
 {
     private FaithfulServer? server;
 
+    public FaithfulKinesis Service => server!.Service;
+
     public override async Task InitializeAsync()
     {
         await base.InitializeAsync();

@@ -41,6 +41,9 @@ public sealed class FaithfulKinesis(TimeProvider time) : HttpMessageHandler
     /// <summary>So many of the next calls are carried out, and answered with an internal failure.</summary>
     public int LostAnswers { get; set; }
 
+    /// <summary>The names of the streams that are found only by their ARNs.</summary>
+    public ConcurrentDictionary<string, bool> OfAnotherAccount { get; } = [];
+
     /// <summary>The types of all errors that it has answered.</summary>
     public ConcurrentQueue<string> Refusals { get; } = new();
 
@@ -124,7 +127,12 @@ public sealed class FaithfulKinesis(TimeProvider time) : HttpMessageHandler
         _ => throw new Refusal("UnknownOperationException", operation),
     };
 
-    private FaithfulStream Stream(JsonNode call) => Named((string)call["StreamName"]!);
+    private FaithfulStream Stream(JsonNode call) => Permitted(Named((string)call["StreamName"]!), call);
+
+    private FaithfulStream Permitted(FaithfulStream stream, JsonNode call) =>
+        !OfAnotherAccount.ContainsKey(stream.Name) || (string?)call["StreamARN"] == (string?)stream.Describe()["StreamARN"]
+            ? stream
+            : throw Refusal.NotFound($"Stream {stream.Name}");
 
     private FaithfulStream Named(string name) => streams.GetValueOrDefault(name) ?? throw Refusal.NotFound($"Stream {name}");
 
@@ -159,7 +167,7 @@ public sealed class FaithfulKinesis(TimeProvider time) : HttpMessageHandler
     private JsonObject Read(JsonNode call)
     {
         var (stream, shard, next, given) = iterators[int.Parse((string)call["ShardIterator"]!, CultureInfo.InvariantCulture)];
-        if (Named(stream.Name) != stream)
+        if (Permitted(Named(stream.Name), call) != stream)
             throw Refusal.NotFound($"Shard {shard.Id} of stream {stream.Name}");
         if (Now - given > TimeSpan.FromMinutes(5))
             throw new Refusal("ExpiredIteratorException", "Iterator expired.");

@@ -1,0 +1,33 @@
+using Confluent.Kafka;
+
+namespace KafkaTotals;
+
+public static class Registration
+{
+    /// <summary>Reads the topic <c>orders</c> into <see cref="Totals"/>.</summary>
+    public static IServiceCollection AddKafkaTotals(this IServiceCollection services, string brokers)
+    {
+        // By default a retry can repeat or reorder records, and keys go to other partitions than with Java's client.
+        var producer = new ProducerConfig
+        {
+            BootstrapServers = brokers,
+            EnableIdempotence = true,
+            Partitioner = Partitioner.Murmur2Random,
+        };
+        return services
+            .AddSingleton(_ => new ProducerBuilder<string?, byte[]?>(producer).Build())
+            .AddSingleton(_ => new KafkaSource(new() { BootstrapServers = brokers }, "orders", isCompacted: false))
+            .AddEffect<TotalsTopic>(effect => effect.IsOrdered = true)
+            .AddSourceToEntities<Totals, Message<string?, byte[]?>>(
+                "orders",
+                provider => provider.GetRequiredService<KafkaSource>(),
+                keyOf: record => record.Key ?? throw new FormatException("The record has no key."),
+                deliver: (totals, record) =>
+                {
+                    if (record.Value is null)
+                        totals.Reset();
+                    else
+                        totals.Add(BitConverter.ToInt64(record.Value));
+                });
+    }
+}

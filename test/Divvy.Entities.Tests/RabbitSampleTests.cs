@@ -1,0 +1,49 @@
+using System.Net;
+using Divvy.Entities.Tests.Fixtures;
+using Divvy.TestKit;
+using Microsoft.Extensions.DependencyInjection;
+using RabbitMQ.Stream.Client;
+using RabbitTotals;
+
+namespace Divvy.Entities.Tests;
+
+/// <summary>The adapter of samples/RabbitTotals, against the real broker.</summary>
+[Trait("Category", "Slow")]
+public sealed class RabbitSampleTests
+{
+    [InstalledFact("rabbitmq-server")]
+    public async Task Messages_AreCountedOnceThroughACrash_AndARecreatedStreamIsReported()
+    {
+        using var directory = new TempDirectory();
+        var port = FreePort.ProbeSeries();
+        await using var broker = ChildProcess.Start(Path.Combine(Checkout.Root, "eng/rabbitmq.sh"), [directory.Path, $"{port}"]);
+        await broker.WaitForLineAsync(line => line.Contains("completed with", StringComparison.Ordinal), "that it has started");
+        await using var source = new RabbitSource(new() { Endpoints = [new IPEndPoint(IPAddress.Loopback, port)] }, "orders");
+        var system = await source.ConnectAsync();
+        await system.PublishAsync("orders", [("ann", 1), ("ann", 2)]);
+        await using var world = await World.StartAsync(more: services => services.AddSourceToEntities<Totals, Message>(
+            "orders", _ => source, message => message.Properties.Subject, (totals, message) => totals.Add(message.Amount()),
+            options => options.CheckInterval = TimeSpan.FromMilliseconds(500)));
+        await HasAsync(3);
+        var name = await (await source.ListPartitionsAsync(default)).ToAsyncEnumerable()
+            .FirstAsync(async (one, token) => (await source.DescribeAsync(one, token)).End > 0);
+
+        // It takes an offset of the stream.
+        await system.StoreOffset("another consumer", name, 0);
+        await Eventually.Until(async () => await system.TryQueryOffset("another consumer", name) is not null, "the stored offset");
+        await system.PublishAsync("orders", [("ann", 4)]);
+        await world.Cluster.OwnerOf($"orders/{name}").CrashAsync();
+        var partition = world.ClientFor("ann").GetPartition("orders", name);
+        await partition.ReachesAsync(4);
+        await HasAsync(7);
+
+        await system.DeleteSuperStream("orders");
+        await system.PublishAsync("orders", [.. Enumerable.Repeat(("ann", 100L), 5)]);
+        await partition.StopsAsync(SourceProblem.Replaced, "at offset 3");
+        await HasAsync(7);
+        await partition.ReplayAsync();
+        await HasAsync(507);
+
+        Task HasAsync(long sum) => Eventually.HoldsAsync(async () => (await world.ClientFor("ann").Get<Totals>("ann").ReadAsync()).ShouldBe(sum));
+    }
+}

@@ -8,9 +8,10 @@ using Sources;
 
 var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
 builder.AddShardNode("platform");
-if (builder.Configuration["Broker"] is { } broker)
+var broker = builder.Configuration["Broker"];
+builder.Services.AddSingleton(_ => new RabbitSource(new() { Endpoints = [IPEndPoint.Parse(broker!)] }, "orders"));
+if (broker is not null)
 {
-    builder.Services.AddSingleton(_ => new RabbitSource(new() { Endpoints = [IPEndPoint.Parse(broker)] }, "orders"));
     builder.Services.AddSourceToEntities<Totals, Message>(
         "orders", services => services.GetRequiredService<RabbitSource>(), message => message.Properties.Subject, (totals, message) => totals.Add(message.Amount()));
 }

@@ -1,5 +1,3 @@
-using System.Reflection;
-using System.Runtime.InteropServices;
 using Confluent.Kafka;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.TestKit;
@@ -11,18 +9,11 @@ namespace Divvy.Entities.Tests;
 [Trait("Category", "Slow")]
 public sealed class KafkaSampleTests : IAsyncLifetime
 {
-    private const string Library = "librdkafka";
-
     private readonly MockCluster mock = new();
     private IProducer<string?, byte[]?> producer = null!;
     private World world = null!;
 
     private SourcePartition Partition => world.ClientFor("ann").GetPartition("orders", "0");
-
-    /// <summary>The client library has no methods for the mock cluster, and hides its native handle.</summary>
-    private nint Cluster => GetCluster(
-        ((SafeHandle)typeof(Handle).GetProperty("LibrdkafkaHandle", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(mock.Owner.Handle)!)
-        .DangerousGetHandle());
 
     public async Task InitializeAsync()
     {
@@ -59,8 +50,7 @@ public sealed class KafkaSampleTests : IAsyncLifetime
     [Fact]
     public async Task Topic_ThatIsRecreated_IsReportedByItsIdentifier()
     {
-        DeleteTopic(Cluster, "orders").ShouldBe(0);
-        CreateTopic(Cluster, "orders", 4, 1).ShouldBe(0);
+        mock.Recreate();
         await ProduceAsync(100, 100, 100);
 
         await Partition.StopsAsync(SourceProblem.Replaced, "created again");
@@ -72,24 +62,12 @@ public sealed class KafkaSampleTests : IAsyncLifetime
     [Fact]
     public async Task Records_ThatRetentionHasRemoved_AreReported()
     {
-        DeleteRecords(Cluster, "orders", 0, 1).ShouldBe(0);
+        mock.Expire(partition: 0, before: 1);
 
         await Partition.ReplayAsync(0);
 
         await Partition.StopsAsync(SourceProblem.Expired, "skip to offset 1");
     }
-
-    [DllImport(Library, EntryPoint = "rd_kafka_handle_mock_cluster")]
-    private static extern nint GetCluster(nint client);
-
-    [DllImport(Library, EntryPoint = "rd_kafka_mock_topic_create", BestFitMapping = false)]
-    private static extern int CreateTopic(nint cluster, [MarshalAs(UnmanagedType.LPUTF8Str)] string topic, int partitions, int replicas);
-
-    [DllImport(Library, EntryPoint = "rd_kafka_mock_topic_delete", BestFitMapping = false)]
-    private static extern int DeleteTopic(nint cluster, [MarshalAs(UnmanagedType.LPUTF8Str)] string topic);
-
-    [DllImport(Library, EntryPoint = "rd_kafka_mock_partition_delete_records", BestFitMapping = false)]
-    private static extern int DeleteRecords(nint cluster, [MarshalAs(UnmanagedType.LPUTF8Str)] string topic, int partition, long before);
 
     /// <summary>Null is a tombstone.</summary>
     private async Task ProduceAsync(params long?[] amounts)

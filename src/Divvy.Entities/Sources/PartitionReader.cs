@@ -153,8 +153,8 @@ internal sealed class PartitionReader(
 
     private async Task<PartitionInfo> DescribeAsync(SourceCheckpoint checkpoint, CancellationToken cancellation)
     {
-        var info = await source.DescribeAsync(partition, cancellation)
-            .WaitAsync(context.Options.CallTimeout, Time, cancellation).ConfigureAwait(false);
+        var info = await SourceCalls.AskAsync(context, token => source.DescribeAsync(partition, token), cancellation)
+            .ConfigureAwait(false);
         health.End = info.End;
         var isSame = info.Identity == checkpoint.Identity || info.Identity is "" || checkpoint.Identity is "";
         return isSame ? info : throw PartitionException.Recreated();

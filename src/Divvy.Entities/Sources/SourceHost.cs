@@ -96,8 +96,7 @@ internal sealed class SourceHost(EntityContext context, HostedSource source)
     {
         try
         {
-            using var limit = new CancellationTokenSource(context.Options.CallTimeout, context.Transport.Time);
-            var partitions = await source.ListAsync(limit.Token).WaitAsync(limit.Token).ConfigureAwait(false);
+            var partitions = await SourceCalls.AskAsync(context, source.ListAsync, default).ConfigureAwait(false);
             if (partitions.Count == 0 || partitions.Contains(""))
                 throw new InvalidDataException("The source lists no partition, or one without a name.");
             var listed = partitions.Distinct()

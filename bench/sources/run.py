@@ -109,6 +109,7 @@ def rabbit(records=1_000_000):
     with Cluster() as cluster:
         broker, first = Broker(cluster), cluster.nodes[0]
         divvy = lambda *words: subprocess.run([DIVVY, *words, "--server", f"127.0.0.1:{first.admin}"], capture_output=True, text=True).stdout.strip()
+        entities = lambda *words: divvy("entities", *words, "-n", "platform")
         broker.start()
         for node in cluster.nodes:
             node.flags.append(f"--Broker=127.0.0.1:{broker.port}")
@@ -135,11 +136,11 @@ def rabbit(records=1_000_000):
 
         assert call(first.port, "DELETE", "/stream") is not None
         assert call(first.port, "POST", f"/publish?first={records}&count=10000") is not None
-        until(lambda: "(replaced)" in divvy("safe") and divvy("entities", "status").count("replaced") == len(STREAMS), "the report")
-        print(divvy("safe"), divvy("entities", "status"), statuses(cluster, STREAMS)[0]["cause"], sep="\n")
+        until(lambda: "(replaced)" in divvy("safe") and entities("status").count("replaced") == len(STREAMS), "the report")
+        print(divvy("safe"), entities("status"), statuses(cluster, STREAMS)[0]["cause"], sep="\n")
         is_exact &= audit(cluster, records)
         for name in STREAMS:
-            divvy("entities", "replay", "orders", name, "--yes")
+            entities("replay", "orders", name, "--yes")
         until(lambda: offsets(cluster, STREAMS) == 10_000, "the records of the new stream")
         return audit(cluster, records + 10_000) and is_exact
 

@@ -12,6 +12,7 @@ namespace Divvy.Entities.Sources;
 internal sealed partial class PartitionHealth(EntityContext context, string source, string partition)
 {
     private const long BlockedAfterMs = 60_000;
+    private const int MaxCauseLength = 2000;
 
     private readonly LogThrottle failureLog = new();
     private readonly LogThrottle repeatLog = new();
@@ -34,13 +35,14 @@ internal sealed partial class PartitionHealth(EntityContext context, string sour
     {
         var before = trouble;
         var problem = (failure as PartitionException)?.Problem ?? SourceProblem.Unavailable;
-        trouble = new(problem, failure.Message, before?.SinceMs ?? NowMs);
+        var cause = failure.Message[..Math.Min(failure.Message.Length, MaxCauseLength)];
+        trouble = new(problem, cause, before?.SinceMs ?? NowMs);
         if (!failureLog.IsDue(NowMs) && before?.Problem == problem)
             return;
         if (problem == SourceProblem.Unavailable)
             LogFailed(context.Log, failure, Subject);
         else
-            LogStopped(context.Log, failure.InnerException, Subject, failure.Message);
+            LogStopped(context.Log, failure.InnerException, Subject, cause);
     }
 
     public void Recover() => trouble = null;
@@ -62,7 +64,7 @@ internal sealed partial class PartitionHealth(EntityContext context, string sour
         {
             Backlog = Math.Max(0, End - Offset),
             Problem = (int)(current?.Problem ?? SourceProblem.None),
-            Cause = EntityReply.Failed(Outcome.Done, current?.Cause ?? "").Error,
+            Cause = current?.Cause ?? "",
         };
     }
 

@@ -60,6 +60,7 @@ internal sealed class PartitionReader(
         stored = await shard.TransactAsync(key.Key, transaction => Find(transaction, key), cancellation)
             .ConfigureAwait(false);
         var checkpoint = stored?.Clone() ?? SourceCheckpoint.Replay(context.Transport.Random.NextInt64(), null);
+        health.Offset = checkpoint.Next;
         var info = await DescribeAsync(checkpoint, cancellation).ConfigureAwait(false);
         checkpoint.Identity = info.Identity is "" ? checkpoint.Identity : info.Identity;
         checkpoint.Next = checkpoint.HasNext ? checkpoint.Next : info.First;
@@ -126,7 +127,10 @@ internal sealed class PartitionReader(
         var newest = checkpoint.Newest?.Offset >= info.First ? checkpoint.Newest : null;
         if (newest is not null && !await VerifyAsync(checkpoint, newest, info, cancellation).ConfigureAwait(false))
             newest = null;
-        // The feed checks that record again, because the log can be replaced between the two reads.
+        // The feed checks that record again, because the log can be replaced between the two reads. But it does not
+        // go back over skipped records, which may be what the source cannot read.
+        if (newest?.Offset < checkpoint.Next - 1)
+            newest = null;
         var feed = new PartitionFeed(context.Transport, checkpoint.Next, newest, info.IsCompacted, maxBytes);
         feed.Start(source, partition, Math.Min(checkpoint.Next, newest?.Offset ?? long.MaxValue));
         return feed;

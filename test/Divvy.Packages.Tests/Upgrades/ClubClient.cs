@@ -23,6 +23,9 @@ internal sealed class ClubClient(Stage stage, NodeSet nodes)
     public Task<int> GiveAsync(int node, string member, string to) =>
         SendAsync<int>(HttpMethod.Post, node, $"give?{Id(member)}&to={Uri.EscapeDataString(to)}");
 
+    /// <summary>Sends a message that is parked.</summary>
+    public Task<int> SpoilAsync(int node, string member) => SendAsync<int>(HttpMethod.Post, node, $"spoil?{Id(member)}&to=spoiled");
+
     public Task<int> NoteAsync(int node, string member) => SendAsync<int>(HttpMethod.Post, node, $"note?{Id(member)}");
 
     public Task<Card> ShowAsync(int node, string member) => SendAsync<Card>(HttpMethod.Get, node, $"member?{Id(member)}");

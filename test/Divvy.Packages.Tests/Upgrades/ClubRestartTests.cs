@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Divvy.TestKit;
 using Xunit.Abstractions;
 
 namespace Divvy.Packages.Tests.Upgrades;
@@ -22,6 +23,8 @@ public sealed class ClubRestartTests(ClubProgram program, ITestOutputHelper outp
         var club = new ClubClient(stage, nodes);
         const string Ttl = "--Divvy:Node:SessionTtl=30s";
         await club.StartAllAsync(await program.BuildReleasedAsync(), _ => [Ttl]);
+        await club.SpoilAsync(0, "m0");
+        int[] admins = [.. nodes.All.Select(_ => FreePort.Probe())];
 
         foreach (var node in nodes.All)
         {
@@ -32,15 +35,20 @@ public sealed class ClubRestartTests(ClubProgram program, ITestOutputHelper outp
                 await load.UntilMoreAsync(stage);
                 nodes[node].Terminate();
                 (await nodes[node].WaitForExitAsync(Stage.Patience)).ShouldBe(0, nodes[node].Tail());
-                nodes.Start(node, program.Current, [.. ClubClient.Patient, Ttl]);
+                nodes.Start(node, program.Current, [.. ClubClient.Patient, Ttl, $"--Divvy:Node:Admin=127.0.0.1:{admins[node]}"]);
                 await club.UntilReadyAsync(node);
                 await load.UntilMoreAsync(stage);
             }
 
             output.WriteLine($"node {node}: {load}");
             load.Failures.ShouldBeEmpty(stage.Tails);
+            // Operators are never shown counts that lack the shards of older owners as if they were complete.
+            var expected = node < 2 ? "\"whyIncomplete\":\"" : "\"whyIncomplete\":null";
+            await stage.UntilAsync("the counts of work", async () => (await ReadWorkAsync(stage, admins[node])).Contains(expected, StringComparison.Ordinal));
         }
 
+        (await ReadWorkAsync(stage, admins[2])).ShouldContain(
+            """{"state":"parked","kind":"message","class":"Member","method":"Fail","cause":"System.InvalidOperationException","count":1,""");
         await CheckPaymentsAsync(club);
         await CheckGiftsAsync(stage, club);
     }
@@ -67,6 +75,9 @@ public sealed class ClubRestartTests(ClubProgram program, ITestOutputHelper outp
         // Waiting for the calls takes their whole timeout, which is 30 seconds.
         stopping.Elapsed.ShouldBeLessThan(TimeSpan.FromSeconds(25), stage.Tails);
     }
+
+    private static Task<string> ReadWorkAsync(Stage stage, int admin) =>
+        stage.Http.GetStringAsync($"http://127.0.0.1:{admin}/api/v1/namespaces/club/entities");
 
     private static async Task RepeatAsync(ClubClient club, int node, Payment payment) =>
         (await club.PayAsync(node, payment.Member, 1, payment.IdempotencyKey)).ShouldBe(payment.Total, payment.IdempotencyKey);

@@ -92,7 +92,9 @@ public sealed class KafkaSource(ClientConfig client, string topic, bool isCompac
 
     private async Task<long> FindOffsetAsync(string partition, OffsetSpec which)
     {
-        var result = await admin.ListOffsetsAsync([new() { TopicPartition = Locate(partition), OffsetSpec = which }]);
+        var result = await admin.ListOffsetsAsync(
+            [new() { TopicPartition = Locate(partition), OffsetSpec = which }],
+            new() { IsolationLevel = IsolationLevel.ReadCommitted });
         return result.ResultInfos[0].TopicPartitionOffsetError.Offset;
     }
 }

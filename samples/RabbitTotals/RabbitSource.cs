@@ -49,24 +49,17 @@ public sealed class RabbitSource(StreamSystemConfig config, string superStream)
         string partition, long offset, IRecordSink<Message> sink, CancellationToken cancellationToken)
     {
         var ended = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var next = (ulong)offset;
-        var chunkEnd = next;
-        var system = await ConnectAsync();
-        var consumer = await system.CreateRawConsumer(new RawConsumerConfig(partition)
+        var settings = new RawConsumerConfig(partition)
         {
-            OffsetSpec = new OffsetTypeOffset(next),
-            MessageHandler = (_, context, message) => TakeAsync(context, message),
+            OffsetSpec = new OffsetTypeOffset((ulong)offset),
+            MessageHandler = (_, context, message) => ended.Task.IsCompleted
+                ? Task.CompletedTask
+                : sink.WriteAsync((long)context.Offset, context.Timestamp.Ticks, message).AsTask(),
             ConnectionClosedHandler = reason => EndAsync($"The connection was closed: {reason}"),
             MetadataHandler = _ => EndAsync("The stream was deleted or has moved."),
-            Crc32 = new StreamCrc32
-            {
-                FailAction = _ =>
-                {
-                    ended.TrySetResult("A chunk is damaged.");
-                    return ChunkAction.Skip;
-                },
-            },
-        });
+        };
+        var system = await ConnectAsync();
+        var consumer = await system.CreateRawConsumer(settings, new ErrorLog(ended));
         try
         {
             throw new IOException(await ended.Task.WaitAsync(cancellationToken));
@@ -81,24 +74,32 @@ public sealed class RabbitSource(StreamSystemConfig config, string superStream)
             ended.TrySetResult(reason);
             return Task.CompletedTask;
         }
-
-        Task TakeAsync(MessageContext context, Message message)
-        {
-            // Offsets that consumers have stored leave gaps between chunks. Inside of one, the client has dropped a
-            // message that it could not parse.
-            if (context.Offset != next && (next != chunkEnd || context.Offset != context.ChunkId))
-                ended.TrySetResult($"The message at offset {next} is not valid AMQP.");
-            if (ended.Task.IsCompleted)
-                return Task.CompletedTask;
-            next = context.Offset + 1;
-            chunkEnd = context.ChunkId + context.ChunkMessagesCount;
-            return sink.WriteAsync((long)context.Offset, context.Timestamp.Ticks, message).AsTask();
-        }
     }
 
     public async ValueTask DisposeAsync()
     {
         if (connecting is { IsCompletedSuccessfully: true })
             await (await connecting).DisposeAsync();
+    }
+
+    /// <summary>The client only logs a message or chunk that it cannot parse, decompress or verify, and continues with
+    /// the next. That would look like the gap that a stored offset leaves, so an error ends the read.</summary>
+    private sealed class ErrorLog(TaskCompletionSource<string> ended) : ILogger
+    {
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error;
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter)
+        {
+            if (IsEnabled(logLevel))
+                ended.TrySetResult($"{formatter(state, exception)} {exception?.Message}");
+        }
     }
 }

@@ -17,6 +17,9 @@ internal sealed class ArgumentParts(EntityTransport transport)
     /// <summary>The name of each part's value.</summary>
     public static string Name { get; } = ValueNames.Of("", ValueNames.Part);
 
+    /// <summary>Gets the reason whenever a part has to be written again.</summary>
+    public Action<string>? OnDelay { get; init; }
+
     public static bool CanSplit(Message message) =>
         message.Parts is null && message.Invocation.Arguments.Sum(argument => argument.Length) > SmallestPart;
 
@@ -105,6 +108,7 @@ internal sealed class ArgumentParts(EntityTransport transport)
             var reply = await SendAsync(parts, index, new() { Write = part }, cancellation).ConfigureAwait(false);
             if (reply.IsDone || reply.Outcome == Outcome.TooLarge)
                 return reply.IsDone;
+            OnDelay?.Invoke(reply.Cause);
             await transport.PauseAsync(failures, cancellation).ConfigureAwait(false);
         }
     }

@@ -22,6 +22,9 @@ internal sealed class RecordDelivery(EntityTransport transport, string type, str
     private int taken;
     private int repeats;
 
+    /// <summary>The last reason for which a record had to be sent again; null: none had to.</summary>
+    public string? Delay { get; private set; }
+
     private long NowMs => transport.Dates.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <inheritdoc cref="EntityBatch{T}.DeliverAsync"/>
@@ -55,6 +58,8 @@ internal sealed class RecordDelivery(EntityTransport transport, string type, str
             var reply = await SendAsync(key, sent, cancellation).ConfigureAwait(false);
             Interlocked.Add(ref repeats, reply.Repeats);
             next += reply.Delivered;
+            if (!reply.IsDone)
+                Delay = $"{type}/{key}: {reply.Cause}";
             if (reply.WasAttempted)
             {
                 messages[next] = FailedAttempts.Add(messages[next], reply, NowMs);
@@ -95,8 +100,11 @@ internal sealed class RecordDelivery(EntityTransport transport, string type, str
     }
 
     /// <summary>The message is too large to be sent, or to be parked.</summary>
-    private Task<Message> SplitAsync(string key, Message message, EntityReply reply, CancellationToken cancellation) =>
-        ArgumentParts.CanSplit(message)
-            ? new ArgumentParts(transport).StoreAsync(sender, new() { Type = type, Key = key }, message, cancellation)
-            : throw new InvalidOperationException($"A record for {type}/{key} is too large. {reply.Error}");
+    private Task<Message> SplitAsync(string key, Message message, EntityReply reply, CancellationToken cancellation)
+    {
+        if (!ArgumentParts.CanSplit(message))
+            throw new InvalidOperationException($"A record for {type}/{key} is too large. {reply.Error}");
+        var parts = new ArgumentParts(transport) { OnDelay = cause => Delay = $"A part for {type}/{key}: {cause}" };
+        return parts.StoreAsync(sender, new() { Type = type, Key = key }, message, cancellation);
+    }
 }

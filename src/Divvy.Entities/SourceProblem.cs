@@ -22,7 +22,11 @@ public enum SourceProblem
     /// <summary>The application's function has thrown for a record. It needs a fix, or the record a skip.</summary>
     Unreadable,
 
-    /// <summary>The partition's owner does not read it: it is paused, has just taken over, or does not list it.
+    /// <summary>A batch has been unfinished for so long that entities might apply its records again. It needs a replay
+    /// or a skip.</summary>
+    Uncertain,
+
+    /// <summary>The partition's owner does not read it: it is paused, has just taken over, or has not listed it.
     /// </summary>
     Inactive,
 }

@@ -38,6 +38,10 @@ internal sealed partial class SourceCheckpoint
 
     public SourceCheckpoint MoveTo(long offset) => new(this) { Next = offset };
 
+    /// <summary>Whether records after the checkpoint were delivered so long ago that their marks may be gone.</summary>
+    public bool MayBeForgotten(long nowMs) =>
+        Next <= Newest?.Offset && !Milestones.Any(one => one.Offset <= Next && nowMs - one.AtMs < RememberedMs);
+
     /// <summary>Why reading cannot go back to an offset; null: it can.</summary>
     public string? RejectRewind(long offset, long nowMs)
     {

@@ -235,6 +235,8 @@ public sealed class LeaseMachine
                 Hold(write.After, sent, now);
             else if (holdings.TryGetValue(write.Key, out var holding))
                 Confirm(holding, write, sent);
+            if (write.Purpose == LeasePurpose.Finish)
+                decideAt = now;
             return;
         }
 
@@ -263,7 +265,11 @@ public sealed class LeaseMachine
     public void Created(IEnumerable<StreamLease> rows, TimeSpan now)
     {
         foreach (var row in rows)
+        {
             view.Learn(row, TimeSpan.MinValue, now);
+            view.Rows[row.Key].IsOwnChild |= row.Parents.Any(holdings.ContainsKey);
+        }
+
         decideAt = now;
     }
 

@@ -27,6 +27,9 @@ internal sealed class SeenLease(StreamLease row, TimeSpan now)
     /// <summary>A write or a read of this row is under way.</summary>
     public bool IsBusy { get; set; }
 
+    /// <summary>This worker has created it at the end of its parent.</summary>
+    public bool IsOwnChild { get; set; }
+
     /// <summary>Takes a newer state of the row. What was asked for before the present state was learnt is newer only if
     /// its counter says so; a smaller counter is an older state that arrived late, unless nothing else has come for the
     /// time a lease lasts: then the table was made anew. Counters of leases of two streams of one name say nothing

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.TestKit;
@@ -44,6 +45,36 @@ public sealed class RabbitSampleTests
         await partition.ReplayAsync();
         await HasAsync(507);
 
+        // The client would log a chunk that it cannot decompress, and continue with the next.
+        StreamCompressionCodecs.RegisterCodec<BrokenCodec>(CompressionType.Lz4);
+        var producer = await system.CreateRawProducer(new(name));
+        await producer.Send(1, [new Message([1])], CompressionType.Lz4);
+        await Eventually.Until(() => producer.ConfirmFrames > 0, "the confirmation");
+        await producer.Close();
+        await system.PublishAsync("orders", [("ann", 1000)]);
+        await partition.StopsAsync(SourceProblem.Unavailable, "Error while parsing chunk");
+        await HasAsync(507);
+
         Task HasAsync(long sum) => Eventually.HoldsAsync(async () => (await world.ClientFor("ann").Get<Totals>("ann").ReadAsync()).ShouldBe(sum));
+    }
+
+    /// <summary>It writes bytes that it cannot read.</summary>
+    private sealed class BrokenCodec : ICompressionCodec
+    {
+        public int CompressedSize => 1;
+
+        public int UnCompressedSize => 1;
+
+        public int MessagesCount => 1;
+
+        public CompressionType CompressionType => CompressionType.Lz4;
+
+        public int Write(Span<byte> span) => 1;
+
+        public void Compress(List<Message> messages)
+        {
+        }
+
+        public ReadOnlySequence<byte> UnCompress(ReadOnlySequence<byte> source, uint dataLen, uint unCompressedDataSize) => throw new InvalidDataException();
     }
 }

@@ -176,6 +176,46 @@ public sealed class SourceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Log_ThatUnderstatesItsEndAndRejectsReads_IsUnavailableAndNotReplaced()
+    {
+        log = new() { EndShortfall = 1 };
+        await ReadAsync("k:a", "k:b");
+
+        log.RejectsReads = true;
+        log.TruncateAt(2);
+
+        await Partition.StopsAsync(SourceProblem.Unavailable, "It has no leader.");
+        log.RejectsReads = false;
+        await Partition.ReachesAsync(2);
+    }
+
+    [Fact]
+    public async Task Read_ThatHangsBehindTheEnd_IsStartedAgain()
+    {
+        await ReadAsync("k:a");
+        await Eventually.Until(() => log.HasIdleRead, "the wait for records");
+
+        log.AddUnnoticed("k:b");
+
+        await Partition.ReachesAsync(2);
+    }
+
+    [Fact]
+    public async Task Batch_ThatWaits_IsReportedWithItsCause_AndIsNotRepeatedOnceEntitiesMayHaveForgottenIt()
+    {
+        await ReadAsync("k:a");
+        World.Script.Fail("bad");
+        log.Add("k:bad");
+        await World.Clock.WaitForTimerAsync(TimeSpan.FromSeconds(1));
+
+        World.Clock.Advance(TimeSpan.FromDays(7));
+        await Partition.StopsAsync(SourceProblem.Blocked, "Probe/k: System.FormatException: bad fails.");
+        await World.Cluster.OwnerOf(CheckpointKey).CrashAsync();
+
+        await Partition.StopsAsync(SourceProblem.Uncertain, "replay from offset 1");
+    }
+
+    [Fact]
     public async Task Source_WaitsWhileItsEntitiesAreBehind()
     {
         await ReadAsync("k:a");

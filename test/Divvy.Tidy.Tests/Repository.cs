@@ -11,7 +11,7 @@ internal static class Repository
     /// <summary>Applications for others to begin with, and programs that need other systems' packages: they are no part of the
     /// solution.</summary>
     private static readonly string[] Apart =
-        ["templates/content/", "bench/app/", "bench/chat/", "bench/collections/", "bench/effects/", "bench/operators/", "bench/entities/", "bench/nodes/", "bench/peers/", "bench/platform/"];
+        ["templates/content/", "bench/app/", "bench/chat/", "bench/collections/", "bench/effects/", "bench/operators/", "bench/entities/", "bench/nodes/", "bench/peers/", "bench/platform/", "bench/sources/"];
 
     private static readonly CSharpParseOptions ParseOptions = new(LanguageVersion.Preview);
 

@@ -12,61 +12,67 @@ internal static class SourceCommands
 {
     private const string Done = "Reading continues from there. 'divvy entities status' shows its progress.";
 
-    public static Command Rewind(AdminVerb verb) => Move(
-        verb,
-        "rewind",
-        "Read a partition again from an earlier offset. Entities ignore what they have applied.",
-        (checkpoint, offset) => checkpoint.RejectRewind(offset, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
+    public static Command Rewind(AdminVerb verb)
+    {
+        var partition = new PartitionArguments();
+        var target = OffsetArgument();
+        const string Description = "Read a partition again from an offset. Entities ignore what they have applied.";
+        return verb.InNamespace("rewind", Description, [.. partition.All, target], async (call, cancel) =>
+        {
+            var offset = call.Parsed.GetRequiredValue(target);
+            var stored = await partition.ReadAsync(call, cancel);
+            ThrowIfRejected(stored.RejectRewind(offset, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
+            await partition.WriteAsync(call, stored.MoveTo(offset), cancel);
+        });
+    }
 
-    public static Command Skip(AdminVerb verb) => Move(
-        verb,
-        "skip",
-        "Leave out a partition's unread records before an offset.",
-        (checkpoint, offset) => checkpoint.RejectSkip(offset));
+    public static Command Skip(AdminVerb verb)
+    {
+        var partition = new PartitionArguments();
+        var target = OffsetArgument();
+        var yes = YesOption();
+        const string Description = "Leave out a partition's unread records before an offset.";
+        return verb.InNamespace("skip", Description, [.. partition.All, target, yes], async (call, cancel) =>
+        {
+            var offset = call.Parsed.GetRequiredValue(target);
+            var stored = await partition.ReadAsync(call, cancel);
+            ThrowIfRejected(stored.RejectSkip(offset));
+            RequireYes(call, yes, $"this leaves out {offset - stored.Next} offsets for good, from {stored.Next} on");
+            await partition.WriteAsync(call, stored.MoveTo(offset), cancel);
+        });
+    }
 
     public static Command Replay(AdminVerb verb)
     {
         var partition = new PartitionArguments();
         var from = new Option<long?>("--from") { Description = "The first offset. Default: the oldest record." };
-        var yes = new Option<bool>("--yes") { Description = "Do it. Without this, it only says what would happen." };
+        var yes = YesOption();
         const string Description = "Read a partition so that every record takes effect, even if it has before.";
         return verb.InNamespace("replay", Description, [.. partition.All, from, yes], async (call, cancel) =>
         {
             var offset = call.Parsed.GetValue(from);
-            RejectNegative(offset);
+            ThrowIfRejected(offset < 0 ? "--from must not be negative" : null);
             var stored = await partition.ReadAsync(call, cancel);
-            if (!call.Parsed.GetValue(yes))
-            {
-                throw new CommandException(
-                    ExitCode.Usage,
-                    $"the checkpoint is at offset {stored.Next}, and records that were applied would take effect"
-                        + " again: add --yes to replay");
-            }
-
+            RequireYes(call, yes, $"the checkpoint is at offset {stored.Next}; records before it take effect again");
             await partition.WriteAsync(call, SourceCheckpoint.Replay(Random.Shared.NextInt64(), offset), cancel);
         });
     }
 
-    private static Command Move(
-        AdminVerb verb, string name, string description, Func<SourceCheckpoint, long, string?> reject)
+    private static Argument<long> OffsetArgument() => new("OFFSET") { Description = "The next offset to read." };
+
+    private static Option<bool> YesOption() =>
+        new("--yes") { Description = "Do it. Without this, it only shows what would happen." };
+
+    private static void RequireYes(AdminCall call, Option<bool> yes, string consequence)
     {
-        var partition = new PartitionArguments();
-        var target = new Argument<long>("OFFSET") { Description = "The next offset to read." };
-        return verb.InNamespace(name, description, [.. partition.All, target], async (call, cancel) =>
-        {
-            var offset = call.Parsed.GetRequiredValue(target);
-            RejectNegative(offset);
-            var stored = await partition.ReadAsync(call, cancel);
-            if (reject(stored, offset) is { } reason)
-                throw new CommandException(ExitCode.Failed, reason);
-            await partition.WriteAsync(call, stored.MoveTo(offset), cancel);
-        });
+        if (!call.Parsed.GetValue(yes))
+            throw new CommandException(ExitCode.Usage, $"{consequence}: add --yes to do it");
     }
 
-    private static void RejectNegative(long? offset)
+    private static void ThrowIfRejected(string? reason)
     {
-        if (offset < 0)
-            throw new CommandException(ExitCode.Usage, "an offset must not be negative");
+        if (reason is not null)
+            throw new CommandException(ExitCode.Failed, reason);
     }
 
     private sealed class PartitionArguments

@@ -19,6 +19,12 @@ internal sealed class PartitionException(SourceProblem problem, string message, 
         $"Its records from offset {from} to {first - 1} were removed before they were read. To continue without them,"
             + $" skip to offset {first}.");
 
+    public static PartitionException Uncertain(long from, long last) => new(
+        SourceProblem.Uncertain,
+        $"The delivery of its records from offset {from} to {last} began about seven days ago or more, so entities"
+            + $" might not recognize those that they have applied. To risk repeats, replay from offset {from}. To risk"
+            + $" losing some, skip to offset {last + 1}.");
+
     public static PartitionException Unreadable(long offset, Exception cause) => new(
         SourceProblem.Unreadable,
         $"The record at offset {offset} cannot be made a message. Fix the application, or skip to offset {offset + 1}."

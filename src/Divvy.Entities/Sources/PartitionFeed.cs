@@ -36,6 +36,9 @@ internal sealed class PartitionFeed(
     /// <summary>Completes when there is something to take.</summary>
     public Task Arrival => Volatile.Read(ref arrival).Task;
 
+    /// <summary>The source has shown what it has before this offset.</summary>
+    public long Reached { get; private set; }
+
     /// <summary>Why reading has ended; null: it goes on.</summary>
     public Exception? End => Volatile.Read(ref end);
 
@@ -61,6 +64,7 @@ internal sealed class PartitionFeed(
     {
         lock (gate)
         {
+            Reached = Math.Max(Reached, offset);
             if (end is not null || !IsVerified)
                 return;
             run.Advance(offset);
@@ -113,6 +117,7 @@ internal sealed class PartitionFeed(
             if (offset <= lastOffset)
                 throw new InvalidDataException($"The source has returned offset {offset} after {lastOffset}.");
             lastOffset = offset;
+            Reached = offset + 1;
             if (IsVerified || offset < newest!.Offset)
                 return offset >= run.Next;
             if (offset == newest.Offset ? stamp != newest.Stamp : !isCompacted)

@@ -17,7 +17,7 @@ internal sealed partial class PartitionHealth(EntityContext context, string sour
     private readonly LogThrottle failureLog = new();
     private readonly LogThrottle repeatLog = new();
     private volatile Trouble? trouble;
-    private long batchBeganMs;
+    private volatile Batch? batch;
 
     /// <summary>The stored checkpoint.</summary>
     public long Offset { get; set; }
@@ -27,7 +27,7 @@ internal sealed partial class PartitionHealth(EntityContext context, string sour
 
     public bool HasProblem => Current() is not null;
 
-    private long NowMs => context.Transport.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    private long NowMs => context.NowMs;
 
     private string Subject => partition is "" ? $"the source {source}" : $"partition {partition} of {source}";
 
@@ -47,11 +47,11 @@ internal sealed partial class PartitionHealth(EntityContext context, string sour
 
     public void Recover() => trouble = null;
 
-    public void BeginBatch() => Volatile.Write(ref batchBeganMs, NowMs);
+    public void BeginBatch(RecordDelivery delivery) => batch = new(delivery, NowMs);
 
     public void EndBatch(int repeats)
     {
-        Volatile.Write(ref batchBeganMs, 0);
+        batch = null;
         if (repeats > 0 && repeatLog.IsDue(NowMs))
             LogRepeats(context.Log, repeats, Subject);
     }
@@ -68,10 +68,13 @@ internal sealed partial class PartitionHealth(EntityContext context, string sour
         };
     }
 
-    /// <summary>For the servers. It leaves out the cause, which can contain users' data.</summary>
+    /// <summary>For the servers. It leaves out the cause, which can contain users' data. Nothing else runs while a
+    /// batch is blocked, so this also logs that.</summary>
     public PartitionReport ToReport()
     {
         var current = Current();
+        if (current?.Problem == SourceProblem.Blocked && failureLog.IsDue(NowMs))
+            LogStopped(context.Log, null, Subject, current.Cause);
         return new()
         {
             Source = source,
@@ -83,13 +86,9 @@ internal sealed partial class PartitionHealth(EntityContext context, string sour
         };
     }
 
-    private Trouble? Current()
-    {
-        var beganMs = Volatile.Read(ref batchBeganMs);
-        return beganMs == 0 || NowMs - beganMs < BlockedAfterMs
-            ? trouble
-            : new(SourceProblem.Blocked, "A batch waits for its entities; see 'divvy entities exceptions'.", beganMs);
-    }
+    private Trouble? Current() => batch is { } running && NowMs - running.BeganMs >= BlockedAfterMs
+        ? new(SourceProblem.Blocked, $"A batch waits for its entities. {running.Delivery.Delay}", running.BeganMs)
+        : trouble;
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to read {Subject}; retrying.")]
     private static partial void LogFailed(ILogger logger, Exception failure, string subject);
@@ -99,6 +98,8 @@ internal sealed partial class PartitionHealth(EntityContext context, string sour
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Entities have ignored {Count} repeats from {Subject}.")]
     private static partial void LogRepeats(ILogger logger, int count, string subject);
+
+    private sealed record Batch(RecordDelivery Delivery, long BeganMs);
 
     private sealed record Trouble(SourceProblem Problem, string Cause, long SinceMs);
 }

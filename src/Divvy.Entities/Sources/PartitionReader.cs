@@ -20,6 +20,9 @@ internal sealed class PartitionReader(
     PartitionHealth health,
     Func<long> maxBytes)
 {
+    /// <summary>After so many checks that find a backlog but no progress, the partition is opened again.</summary>
+    private const int MaxSilentChecks = 12;
+
     private static readonly TimeSpan firstRetry = TimeSpan.FromMilliseconds(100);
 
     private readonly StateKey key = new(SourceCheckpoint.KeyOf(source.Name, partition), SourceCheckpoint.Name);
@@ -54,7 +57,7 @@ internal sealed class PartitionReader(
         }
     }
 
-    /// <summary>Returns when an operator has changed the checkpoint.</summary>
+    /// <summary>Returns when an operator has changed the checkpoint, or the read seems to hang.</summary>
     private async Task ReadAsync(CancellationToken cancellation)
     {
         stored = await shard.TransactAsync(key.Key, transaction => Find(transaction, key), cancellation)
@@ -68,9 +71,20 @@ internal sealed class PartitionReader(
             return;
         if (checkpoint.Next < info.First)
             throw PartitionException.Expired(checkpoint.Next, info.First);
+        if (checkpoint.MayBeForgotten(context.NowMs))
+            throw PartitionException.Uncertain(checkpoint.Next, checkpoint.Newest.Offset);
         using var feed = await OpenAsync(checkpoint, info, cancellation).ConfigureAwait(false);
-        while (await StepAsync(feed, checkpoint, cancellation).ConfigureAwait(false) is { } advanced)
+        await FollowAsync(feed, checkpoint, cancellation).ConfigureAwait(false);
+    }
+
+    private async Task FollowAsync(PartitionFeed feed, SourceCheckpoint checkpoint, CancellationToken cancellation)
+    {
+        var silentChecks = 0;
+        while (silentChecks < MaxSilentChecks
+            && await StepAsync(feed, checkpoint, cancellation).ConfigureAwait(false) is { } advanced)
         {
+            var isSilent = advanced.Next == checkpoint.Next && advanced.Next < health.End;
+            silentChecks = isSilent ? silentChecks + 1 : 0;
             checkpoint = advanced;
             if (feed.End is not null)
                 continue;
@@ -108,7 +122,7 @@ internal sealed class PartitionReader(
     {
         var delivery = new RecordDelivery(context.Transport, source.Type, $"{key.Key}#{epoch:x16}");
         var repeats = 0;
-        health.BeginBatch();
+        health.BeginBatch(delivery);
         try
         {
             repeats = await delivery.RunAsync(run.Messages, cancellation).ConfigureAwait(false);
@@ -141,18 +155,19 @@ internal sealed class PartitionReader(
         SourceCheckpoint checkpoint, RecordStamp newest, PartitionInfo info, CancellationToken cancellation)
     {
         using var probe = new PartitionFeed(context.Transport, long.MaxValue, newest, info.IsCompacted, maxBytes);
-        probe.Start(source, partition, newest.Offset);
+        // The end can be too low, so a log counts as shorter only if it returns its last records and then no more.
+        probe.Start(source, partition, Math.Max(info.First, Math.Min(newest.Offset, info.End - 1)));
         await WaitAsync(probe.Checked, 2 * Options.CheckInterval, cancellation).ConfigureAwait(false);
         if (probe.IsVerified)
             return true;
-        if (probe.End is PartitionException changed)
-            throw changed;
-        // A log that ends earlier responds with an error, or with nothing.
-        if ((await DescribeAsync(checkpoint, cancellation).ConfigureAwait(false)).End <= newest.Offset)
-            throw PartitionException.Truncated(newest.Offset);
-        if (info.IsCompacted && probe.End is null)
-            return false;
-        throw probe.End ?? new TimeoutException($"The source does not return the record at offset {newest.Offset}.");
+        if (probe.End is { } failure)
+            throw failure;
+        if (probe.Reached > newest.Offset)
+            return info.IsCompacted ? false : throw PartitionException.Truncated(newest.Offset);
+        var now = await DescribeAsync(checkpoint, cancellation).ConfigureAwait(false);
+        throw now.End <= newest.Offset && now.End <= Math.Max(probe.Reached, now.First)
+            ? PartitionException.Truncated(newest.Offset)
+            : new TimeoutException($"The source does not return the record at offset {newest.Offset}.");
     }
 
     private async Task<PartitionInfo> DescribeAsync(SourceCheckpoint checkpoint, CancellationToken cancellation)

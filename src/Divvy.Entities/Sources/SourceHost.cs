@@ -6,7 +6,8 @@ using Divvy.Rpc.Sharding;
 namespace Divvy.Entities.Sources;
 
 /// <summary>One source in this instance. It lists the partitions, and runs a reader for each whose key is in an open
-/// shard. Thread-safe.</summary>
+/// shard. The reader of a partition that leaves the list goes on, so that it reports its failure. Thread-safe.
+/// </summary>
 internal sealed class SourceHost(EntityContext context, HostedSource source)
 {
     private readonly Lock gate = new();
@@ -28,7 +29,7 @@ internal sealed class SourceHost(EntityContext context, HostedSource source)
             var mayRead = isActive && shard.IsOpen;
             foreach (var (partition, reading) in readings.ToList())
             {
-                if (!reading.Shard.IsOpen || !hashes.ContainsKey(partition) || (reading.Shard == shard && !mayRead))
+                if (!reading.Shard.IsOpen || (reading.Shard == shard && !mayRead))
                     Stop(partition);
             }
 

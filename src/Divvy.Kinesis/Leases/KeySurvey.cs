@@ -21,9 +21,6 @@ internal sealed partial class KeySurvey(
     TimeProvider time,
     ILogger logger)
 {
-    /// <summary>How often the streams that were left out are asked for.</summary>
-    private static readonly TimeSpan retryEvery = TimeSpan.FromSeconds(25);
-
     private long plannedAt;
 
     /// <summary>Finds the account and the creation time by which lease keys name one of several streams, as the KCL's
@@ -53,7 +50,7 @@ internal sealed partial class KeySurvey(
     }
 
     /// <summary>Whether it is time to ask again for streams that were left out.</summary>
-    public bool IsAdoptionDue(LeaseKeys keys) =>
+    public bool IsAdoptionDue(LeaseKeys keys, TimeSpan retryEvery) =>
         keys.Streams.Count < streams.Count && time.GetElapsedTime(plannedAt) >= retryEvery;
 
     /// <summary>Adds the streams that were left out, and are there now. The others keep their keys.</summary>

@@ -91,10 +91,11 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
         await SeeAsync(cluster, "entities status --token view", "post +0 +1 +3 +unreadable");
         (await cluster.RunAsync("safe", ExitCode.Failed)).ShouldContain("he source post in default has stopped (unreadable)");
 
-        await cluster.RunAsync("entities skip post 0 2 --token operate", ExitCode.Denied);
+        await cluster.RunAsync("entities skip post 0 2 --yes --token operate", ExitCode.Denied);
         await cluster.RunAsync("entities skip post 1 2", ExitCode.NotFound);
         (await cluster.RunAsync("entities skip post 0 0", ExitCode.Failed)).ShouldContain("already at offset 1");
-        await cluster.RunAsync("entities skip post 0 2");
+        (await cluster.RunAsync("entities skip post 0 20", ExitCode.Usage)).ShouldContain("leaves out 19 offsets");
+        await cluster.RunAsync("entities skip post 0 2 --yes");
         await SeeAsync(cluster, "entities status", "post +0 +4 +0 +-");
         await cluster.RunAsync("entities rewind post 0 0");
         await SeeAsync(cluster, "entities status", "post +0 +1 +3 +unreadable");

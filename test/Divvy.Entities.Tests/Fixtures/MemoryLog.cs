@@ -11,6 +11,7 @@ internal sealed class MemoryLog : IRecordSource<string>
     private readonly Lock gate = new();
     private readonly SortedDictionary<long, (long Stamp, string Text)> records = [];
     private TaskCompletionSource changed = NewSignal();
+    private Task? idleAt;
     private long first;
     private long end;
     private long stamps;
@@ -23,8 +24,17 @@ internal sealed class MemoryLog : IRecordSource<string>
 
     public bool IsDown { get; set; }
 
+    /// <summary>By how much it understates its end, as RabbitMQ does.</summary>
+    public int EndShortfall { get; init; }
+
+    /// <summary>New reads fail, although it still describes the partition.</summary>
+    public bool RejectsReads { get; set; }
+
     /// <summary>How many records sinks have taken.</summary>
     public int Taken => Volatile.Read(ref taken);
+
+    /// <summary>Whether a read waits for new records.</summary>
+    public bool HasIdleRead => Volatile.Read(ref idleAt) == changed.Task;
 
     public void AddTo(IServiceCollection services) => services.AddSourceToEntities<Probe, string>(
         Name,
@@ -60,17 +70,24 @@ internal sealed class MemoryLog : IRecordSource<string>
         Add(others);
     });
 
+    /// <summary>Adds a record of which the reads in flight never hear.</summary>
+    public void AddUnnoticed(string text)
+    {
+        lock (gate)
+            records[end++] = (++stamps, text);
+    }
+
     public Task<IReadOnlyList<string>> ListPartitionsAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<string>>(["0"]);
 
     public Task<PartitionInfo> DescribeAsync(string partition, CancellationToken cancellationToken)
     {
         lock (gate)
-            return IsDown ? throw new IOException("The log is down.") : Task.FromResult(new PartitionInfo(first, end) { Identity = Identity, IsCompacted = IsCompacted });
+            return IsDown ? throw new IOException("The log is down.") : Task.FromResult(new PartitionInfo(first, end - EndShortfall) { Identity = Identity, IsCompacted = IsCompacted });
     }
 
     public async Task ReadAsync(string partition, long offset, IRecordSink<string> sink, CancellationToken cancellationToken)
     {
-        var own = Volatile.Read(ref connection);
+        var own = RejectsReads ? throw new IOException("It has no leader.") : Volatile.Read(ref connection);
         while (!cancellationToken.IsCancellationRequested)
         {
             var from = offset;
@@ -82,6 +99,7 @@ internal sealed class MemoryLog : IRecordSource<string>
                     return;
                 next = records.FirstOrDefault(one => one.Key >= from);
                 change = changed.Task;
+                idleAt = next.Value.Text is null ? change : idleAt;
                 if (next.Value.Text is null && end > offset)
                     sink.Advance(end);
             }

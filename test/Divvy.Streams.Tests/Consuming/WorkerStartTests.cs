@@ -84,6 +84,24 @@ public sealed class WorkerStartTests(FaithfulFixture services)
         application.Log.Events.Count(entry => entry == "record a").ShouldBe(1);
     }
 
+    [EmulatorFact]
+    public async Task Shard_ThatIsAssignedWhileItsStreamCannotBeRead_IsReadWhenItCan()
+    {
+        await using var application = await StreamApplication.CreateAsync(services, LeaseStoreKind.Distributor);
+        var second = await application.Kinesis.NewStreamAsync();
+        application.Streams = [application.Stream, second];
+        await (await application.JoinAsync("before")).StopAsync(default);
+        await application.PutAsync("late");
+        await application.Kinesis.PutRecordAsync(second, StreamFixtures.Entry("key", "x"), default);
+        services.Service.OfAnotherAccount[application.Stream] = true;
+        await application.JoinAsync("after");
+        await application.Log.WaitForAsync("record x");
+
+        services.Service.OfAnotherAccount.Clear();
+
+        await application.Log.WaitForAsync("record late");
+    }
+
     [Fact]
     public async Task Stream_ThatWasMissing_IsAdoptedWhenItExists_AndTheOthersKeepTheirKeys()
     {
@@ -96,12 +114,12 @@ public sealed class WorkerStartTests(FaithfulFixture services)
         var keys = (await survey.PlanAsync([], LeaseKeyFormat.AsFound, default)).Keys;
         keys.Streams.ShouldBe([streams[1]]);
         log.Text.ShouldContain("Stream late cannot be read");
-        survey.IsAdoptionDue(keys).ShouldBeFalse();
+        survey.IsAdoptionDue(keys, TimeSpan.FromSeconds(30)).ShouldBeFalse();
 
         kinesis.Create("late", 1);
         time.Advance(TimeSpan.FromSeconds(30));
 
-        survey.IsAdoptionDue(keys).ShouldBeTrue();
+        survey.IsAdoptionDue(keys, TimeSpan.FromSeconds(30)).ShouldBeTrue();
         (await survey.AdoptAsync(keys, [], default)).Streams.Select(one => one.Name).ShouldBe(["orders", "late"]);
     }
 

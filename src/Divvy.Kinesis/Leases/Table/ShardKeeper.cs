@@ -9,12 +9,15 @@ namespace Divvy.Streams.Leases.Table;
 internal sealed partial class ShardKeeper(
     TableLeaseStoreOptions options, ILeaseTable table, LeaseLoop loop, KeySurvey survey, ILogger logger)
 {
+    /// <summary>After this time a stream is described again.</summary>
+    private static readonly TimeSpan streamAge = TimeSpan.FromSeconds(20);
+
     /// <summary>When it is looked again at a stream that is being made, or whose former leases have not all given way:
     /// soon, but after every holder has read the table.</summary>
     private readonly TimeSpan unsettledInterval = options.PollInterval * 2;
 
     private readonly StreamWatcher watcher = new(
-        options.Shards, options.RecreatedStream, options.ApplicationName, TimeSpan.FromSeconds(20),
+        options.Shards, options.RecreatedStream, options.ApplicationName, streamAge,
         options.TimeProvider, logger);
 
     private readonly Dictionary<string, (WorkerBeat Beat, long Since)> silent = new(StringComparer.Ordinal);
@@ -31,7 +34,7 @@ internal sealed partial class ShardKeeper(
                 var isSoon = isUnsettled && options.SyncInterval > unsettledInterval;
                 var pause = isSoon ? unsettledInterval : options.SyncInterval;
                 await Task.Delay(pause, options.TimeProvider, cancellationToken).ConfigureAwait(false);
-                if (survey.IsAdoptionDue(options.Keys))
+                if (survey.IsAdoptionDue(options.Keys, streamAge))
                     await TryAsync(AdoptAsync, cancellationToken).ConfigureAwait(false);
                 if (IsFirst())
                     await TryAsync(SyncAsync, cancellationToken).ConfigureAwait(false);

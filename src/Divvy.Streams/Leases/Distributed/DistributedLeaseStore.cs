@@ -89,7 +89,11 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
             if (host is not null)
                 throw new InvalidOperationException($"the lease store of {options.WorkerId} was started before");
             granter = new LeaseGranter(options, client, keeper, holder, logger) { Session = SessionOf };
-            keeper.Compared = granter.RenewFormerAsync;
+            keeper.Compared = async () =>
+            {
+                await granter.BeginAdoptedAsync().ConfigureAwait(false);
+                await granter.RenewFormerAsync().ConfigureAwait(false);
+            };
             host = started = new ShardHost(
                 options.ToHostOptions(), granter, servers, options.TimeProvider,
                 loggers.CreateLogger<ShardHost>().Escaped());

@@ -22,6 +22,9 @@ internal sealed partial class LeaseGranter(
     ILogger logger) : IShardHandler
 {
     private readonly ConcurrentDictionary<string, HeldLease> held = new(StringComparer.Ordinal);
+
+    /// <summary>Shards of no known stream. Theirs may be one that could not be read when this worker started.</summary>
+    private readonly ConcurrentDictionary<string, ShardContext> foreign = new(StringComparer.Ordinal);
     private int yields;
     private int yielding;
 
@@ -44,12 +47,10 @@ internal sealed partial class LeaseGranter(
     public async ValueTask AddAsync(ShardContext shard, HandOver? state, CancellationToken cancellationToken)
     {
         var key = shard.Shard.Value;
-        // Another worker may have found a stream that was missing when this one started.
-        if (options.Keys.StreamOf(key) is null)
-            await keeper.AdoptAsync(cancellationToken).ConfigureAwait(false);
         if (options.Keys.StreamOf(key) is not { } stream)
         {
             LogForeign(key, options.Namespace);
+            foreign[key] = shard;
             return;
         }
         Begin(await ClaimAsync(stream, shard, cancellationToken).ConfigureAwait(false));
@@ -57,6 +58,7 @@ internal sealed partial class LeaseGranter(
 
     public async ValueTask<HandOver?> PrepareDropAsync(ShardContext shard, CancellationToken cancellationToken)
     {
+        foreign.TryRemove(shard.Shard.Value, out _);
         if (held.TryGetValue(shard.Shard.Value, out var lease))
             await YieldAsync(lease, shard.OwnershipEnded).ConfigureAwait(false);
         return null;
@@ -64,6 +66,7 @@ internal sealed partial class LeaseGranter(
 
     public async ValueTask DropAsync(ShardContext shard, CancellationToken cancellationToken)
     {
+        foreign.TryRemove(shard.Shard.Value, out _);
         if (!held.TryGetValue(shard.Shard.Value, out var lease))
             return;
         if (lease.IsFinishing)
@@ -110,6 +113,19 @@ internal sealed partial class LeaseGranter(
             {
                 // The shard has gone to another worker, which looks for itself.
             }
+        }
+    }
+
+    /// <summary>Begins the shards whose stream has become known since they were added.</summary>
+    public async Task BeginAdoptedAsync()
+    {
+        foreach (var (key, shard) in foreign.ToArray())
+        {
+            if (shard.OwnershipEnded.IsCancellationRequested || options.Keys.StreamOf(key) is not { } stream)
+                continue;
+            var lease = await ClaimAsync(stream, shard, CancellationToken.None).ConfigureAwait(false);
+            if (foreign.TryRemove(KeyValuePair.Create(key, shard)))
+                Begin(lease);
         }
     }
 

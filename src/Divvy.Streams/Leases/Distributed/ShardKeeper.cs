@@ -33,9 +33,6 @@ internal sealed partial class ShardKeeper(
     private readonly ConcurrentDictionary<string, (StreamLook Look, Dictionary<string, StreamLease> Due)> looks =
         new(StringComparer.Ordinal);
 
-    // Not disposed: its wait handle is never used.
-    private readonly SemaphoreSlim adopting = new(1);
-    private long adoptedAt;
     private TaskCompletionSource asked = NewSignal();
     private long cleanedAt = time.GetTimestamp();
     private long lookedAt = time.GetTimestamp();
@@ -51,7 +48,7 @@ internal sealed partial class ShardKeeper(
             try
             {
                 var isAsked = await WaitAsync(cancellationToken).ConfigureAwait(false);
-                if (survey.IsAdoptionDue(options.Keys))
+                if (survey.IsAdoptionDue(options.Keys, lookInterval))
                     await AdoptAsync(cancellationToken).ConfigureAwait(false);
                 if (isAsked || time.GetElapsedTime(lookedAt) >= lookInterval
                     || await IsOursAsync(cancellationToken).ConfigureAwait(false))
@@ -75,27 +72,6 @@ internal sealed partial class ShardKeeper(
         var leases = await ReadAllLeasesAsync(cancellationToken).ConfigureAwait(false);
         var plan = await survey.PlanAsync(leases, LeaseKeyFormat.AsFound, cancellationToken).ConfigureAwait(false);
         options.Keys = plan.Keys;
-    }
-
-    /// <summary>Adds the streams that could not be read so far, and can now.</summary>
-    public async Task AdoptAsync(CancellationToken cancellationToken)
-    {
-        var askedAt = time.GetTimestamp();
-        await adopting.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            // Those that have waited together share one look.
-            if (options.Keys.Streams.Count == options.Streams.Count || adoptedAt > askedAt)
-                return;
-            var startedAt = time.GetTimestamp();
-            var leases = await ReadAllLeasesAsync(cancellationToken).ConfigureAwait(false);
-            options.Keys = await survey.AdoptAsync(options.Keys, leases, cancellationToken).ConfigureAwait(false);
-            adoptedAt = startedAt;
-        }
-        finally
-        {
-            adopting.Release();
-        }
     }
 
     /// <summary>Has shards and leases compared now.</summary>
@@ -188,6 +164,14 @@ internal sealed partial class ShardKeeper(
     {
         var read = await client.ReadAllAsync(cancellationToken).ConfigureAwait(false);
         return [.. read.Shards.Select(shard => LeaseRow.Decode(shard.Shard.Value, shard.State).Lease)];
+    }
+
+    /// <summary>Adds the streams that could not be read so far, and can now.</summary>
+    private async Task AdoptAsync(CancellationToken cancellationToken)
+    {
+        var leases = await ReadAllLeasesAsync(cancellationToken).ConfigureAwait(false);
+        options.Keys = await survey.AdoptAsync(options.Keys, leases, cancellationToken).ConfigureAwait(false);
+        Ask();
     }
 
     /// <summary>Waits until it is time to look, or somebody asks for it, which is then true.</summary>

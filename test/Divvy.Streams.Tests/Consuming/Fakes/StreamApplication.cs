@@ -192,7 +192,7 @@ internal sealed class StreamApplication : IAsyncDisposable
         Servers = [new Uri("http://127.0.0.1:1")],
         Namespace = name,
         WorkerId = options.WorkerId,
-        Streams = [.. options.Streams.Select(stream => new StreamIdentity(stream))],
+        Streams = [.. options.Streams.Select(stream => new StreamIdentity(stream) { IsUnidentified = options.Streams.Count > 1 })],
         Shards = Kinesis,
         InitialPosition = InitialPosition == StreamStart.Latest ? Checkpoint.Latest : Checkpoint.TrimHorizon,
         RecreatedStream = RecreatedStream,

@@ -1,4 +1,5 @@
 // A billing service with logins and tenants, in which every part can be made to fail. run.py drives it.
+using System.Diagnostics;
 using System.Security.Claims;
 using Billing;
 
@@ -30,6 +31,17 @@ app.MapPost("/bills", (int senders, int each) => ForEachAsync(senders, number =>
 app.MapPost("/fill/{key}", (string key, int bytes) => entities.Get<Account>(key).FillAsync(new string('x', bytes)));
 app.MapPost("/check/{key}", (string key, bool fails) => entities.Get<Account>(key).CheckAsync(fails));
 app.MapPost("/remind/{key}", (string key) => entities.Get<Invoice>(key).RemindAsync());
+app.MapPost("/turns", async (double seconds) =>
+{
+    var clock = Stopwatch.StartNew();
+    var count = 0L;
+    await Task.WhenAll(Enumerable.Range(0, 64).Select(_ => Task.Run(async () =>
+    {
+        while (clock.Elapsed.TotalSeconds < seconds && Interlocked.Increment(ref count) is var number)
+            await entities.Get<Account>($"turn-{number % 1000}").FillAsync($"{number}");
+    })));
+    return count / clock.Elapsed.TotalSeconds;
+});
 app.MapGet("/charged", async (int count) =>
 {
     var charges = new int[count];

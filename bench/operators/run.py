@@ -7,12 +7,14 @@ usage: bench/operators/run.py build [FEED]                      builds it, by de
        bench/operators/run.py scale ENGINE [ENTITIES [PARKED]]  counts through kills and splits, and the times of the pages;
                                                                 ENGINE is embedded or postgres
        bench/operators/run.py turns NEW OLD [ROUNDS]            turns per second of two builds of bench/effects, given by their directories
+       bench/operators/run.py backlog [PARKED [ROUNDS]]         turns per second with parked messages, against a cluster without
+       bench/operators/run.py database                          what divvy doctor says about bloat and an asynchronous replica
        bench/operators/run.py alerts [NAME ...]                 every shipped alert in 15 minutes, or some, such as WorkIsParked
 
 Exits with 1 if a target is missed. `outage` and `scale` drive Chromium: set PLAYWRIGHT to the directory of playwright-core, and PICTURES to one
 for screenshots. `alerts` needs Prometheus, PostgreSQL's programs, and the built divvy command or its path in DIVVY.
 """
-import os, pathlib, statistics, subprocess, sys, tempfile, threading, time
+import json, os, pathlib, re, statistics, subprocess, sys, tempfile, threading, time
 from concurrent.futures import ThreadPoolExecutor
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -126,24 +128,59 @@ def scale(engine, entities=1_000_000, messages=100_000):
         return browse(first, "time")
 
 
-def turns(new, old, rounds=21):
+def compare(first, second, path, warm_ups, rounds):
     """Both clusters stay up and take turns, so a slow minute of the machine affects them alike."""
+    rate = lambda cluster, seconds: call(cluster.nodes[0].port, "POST", f"{path}seconds={seconds}")
+    for cluster in [first, second] * warm_ups:
+        rate(cluster, 15)
+    pairs = [(rate(first, 2), rate(second, 2)) for _ in range(rounds)]
+    ratios = sorted(one / other for one, other in pairs)
+    print(f"{statistics.median(pair[0] for pair in pairs):.0f} turns per second against {statistics.median(pair[1] for pair in pairs):.0f};"
+          f" ratio {statistics.median(ratios):.2f} ({ratios[0]:.2f} to {ratios[-1]:.2f})")
+    return statistics.median(ratios) >= 0.97
+
+
+def turns(new, old, rounds=21):
     with Cluster() as first, Cluster() as second:
-        rate = lambda cluster, seconds: call(cluster.nodes[0].port, "POST", f"/turns?kind=items&keys=1000&seconds={seconds}")
         for cluster, build in (first, new), (second, old):
             for node in cluster.nodes:
                 cluster.start(node, pathlib.Path(build).resolve() / "app.dll")
             cluster.wait_until_balanced()
-        for cluster in [first, second] * 8:
-            rate(cluster, 15)
-        pairs = [(rate(first, 2), rate(second, 2)) for _ in range(rounds)]
-        ratios = sorted(one / other for one, other in pairs)
-        print(f"{statistics.median(pair[0] for pair in pairs):.0f} turns per second against {statistics.median(pair[1] for pair in pairs):.0f};"
-              f" ratio {statistics.median(ratios):.2f} ({ratios[0]:.2f} to {ratios[-1]:.2f})")
-        return statistics.median(ratios) >= 0.97
+        return compare(first, second, "/turns?kind=items&keys=1000&", 8, rounds)
 
 
-COMMANDS = {"build": lambda feed=None: build_app(HERE, feed), "outage": outage, "errors": errors, "scale": scale, "turns": turns, "alerts": alerts}
+def backlog(messages=100_000, rounds=21):
+    with Cluster() as first, Cluster() as second:
+        first.start_all()
+        (first.directory / "down").touch()
+        assert call(first.nodes[0].port, "POST", f"/bills?senders={messages // 100}&each=100", timeout=1800) is not None
+        await_count(first, messages, "after the last bill", 900)
+        second.start_all()
+        # The marks of the messages are cleaned up meanwhile, which takes six minutes.
+        return compare(first, second, "/turns?", 12, rounds)
+
+
+def database():
+    """An open snapshot keeps the vacuum from removing dead rows."""
+    with Postgres() as postgres, Cluster() as cluster:
+        for node in cluster.nodes:
+            node.flags += [f"--Divvy:Store:ConnectionString={postgres.connection}", "--Divvy:Node:Diskless=false"]
+        cluster.start_all()
+        address = ["-h", "127.0.0.1", "-p", postgres.port, "-U", "postgres"]
+        cluster.spawn("snapshot", "psql", *address, "-c", "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT pg_sleep(600) FROM pg_class LIMIT 1")
+        cluster.spawn("replica", "pg_receivewal", *address, "--no-sync", "-D", tempfile.mkdtemp(dir=cluster.directory))
+        expected = ["dead rows", "replicas are asynchronous", "belongs to the cluster"]
+
+        def is_reported():
+            call(cluster.nodes[0].port, "POST", "/turns?seconds=10")
+            report = json.dumps(call(cluster.nodes[1].admin, "GET", "/api/v1/doctor"))
+            return all(text in report for text in expected) and re.findall(f'"([^"]*(?:{"|".join(expected)})[^"]*)"', report)
+        print(*until(is_reported, "the report", 500), sep="\n")
+        return True
+
+
+COMMANDS = {"build": lambda feed=None: build_app(HERE, feed), "outage": outage, "errors": errors, "scale": scale, "turns": turns,
+            "backlog": backlog, "database": database, "alerts": alerts}
 
 if __name__ == "__main__":
     command = COMMANDS.get(sys.argv[1] if len(sys.argv) > 1 else "") or sys.exit(__doc__)

@@ -18,7 +18,7 @@ public sealed class RabbitSampleTests
         using var directory = new TempDirectory();
         var port = FreePort.ProbeSeries();
         await using var broker = ChildProcess.Start(Path.Combine(Checkout.Root, "eng/rabbitmq.sh"), [directory.Path, $"{port}"]);
-        await broker.WaitForLineAsync(line => line.Contains("completed with", StringComparison.Ordinal), "that it has started");
+        await broker.WaitForLineAsync(line => line.Contains("completed with", StringComparison.Ordinal), "that it has started", 3 * Eventually.Patience);
         await using var source = new RabbitSource(new() { Endpoints = [new IPEndPoint(IPAddress.Loopback, port)] }, "orders");
         var system = await source.ConnectAsync();
         await system.PublishAsync("orders", [("ann", 1), ("ann", 2)]);

@@ -10,7 +10,8 @@ RULES = ROOT / "deploy/prometheus/alerts.yml"
 DIVVY = os.environ.get("DIVVY", ROOT / "src/Divvy.Cli/bin/Release/net10.0/divvy")
 SPACE = "/api/v1/namespaces/platform"
 EXPECTED = {
-    "entities": "WorkIsParked MessagesAreLate TimersAreLate EffectsKeepFailing ProjectionLags MethodFails NamespaceIsPaused ShardFillsUp HandlersFail SourceIsStopped",
+    "entities": "WorkIsParked MessagesAreLate TimersAreLate EffectsKeepFailing ProjectionLags MethodFails NamespaceIsPaused ShardFillsUp HandlersFail",
+    "source": "SourceIsStopped",
     "database": "DatabaseFails CommitsFail MovesDoNotEnd ServerDown",
     "full": "StoreFillsUp ShardsUnowned CountsAreIncomplete",
     "quorum": "LeaderChanges NoLeader NoController",
@@ -150,6 +151,9 @@ def prepare(run, job):
         return partial(stay_healthy, run, cluster) if job == "healthy" else partial(fail_database, run, cluster, postgres)
     if job == "entities":
         return partial(fail_entities, run, run.add_cluster(job, "--Divvy:Store:MaxBytes=3000000"))
+    if job == "source":
+        # The pause of the job above would stop the reader, and with it its report.
+        return (run.add_cluster(job).directory / "down").touch
     if job == "full":
         # The heap limit of a container with 256 MiB.
         return partial(fill_store, run, run.add_cluster(job, DOTNET_GCHeapHardLimit=f"{192 << 20:x}"))

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Http.Headers;
 using Divvy.Client.Http;
 using Divvy.Core.Identity;
+using Divvy.Simulation.Network;
 using Divvy.Simulation.Runs;
 using Divvy.Simulation.World;
 
@@ -67,7 +68,13 @@ internal sealed class RequestBook(SimWorld world, Weather weather, RunReport rep
     {
         report.Count("requests failed");
         world.Trace.Add(TraceKind.Client, request.Caller, 0, () => $"{request.Key} failed: {reason}");
-        if (request.Calm is { } calm && calm == weather.Calm)
+        // HttpClient learns of an earlier power cut only when it uses a connection that has been idle since. Divvy's
+        // own connections ping first, and their failures have a longer text.
+        if (reason.Split(": ") is [var host, SimConnection.LostInCrash] && !host.Contains(' ', StringComparison.Ordinal))
+        {
+            report.Count("requests failed on a connection from before a crash");
+        }
+        else if (request.Calm is { } calm && calm == weather.Calm)
         {
             report.Violated(
                 "no request fails",

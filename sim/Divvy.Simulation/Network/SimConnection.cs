@@ -16,6 +16,10 @@ internal sealed class SimConnection
     /// hour; clients' pings find out earlier.</summary>
     public static readonly TimeSpan GiveUpAfter = TimeSpan.FromSeconds(20);
 
+    /// <summary>Why a connection breaks whose far end has crashed without a reset. It is as long as the other reason, so
+    /// that messages which quote it keep their sizes, and recorded seeds their course.</summary>
+    public const string LostInCrash = "host lost it";
+
     private const int ResetBytes = 40;
 
     private static readonly TimeSpan firstRetry = TimeSpan.FromMilliseconds(200);
@@ -68,7 +72,7 @@ internal sealed class SimConnection
         if (end is not { Process.IsAlive: true, IsOpen: true })
         {
             if (direction == toNear || network.On(farHost) is not null || far is null)
-                Reset(toNearEnd: direction == toFar, far is null ? "the connection was refused" : "it was reset");
+                Reset(toNearEnd: direction == toFar, ReasonOfReset());
             return;
         }
 
@@ -78,6 +82,13 @@ internal sealed class SimConnection
                 deliver(end);
         });
     }
+
+    private string ReasonOfReset() => far switch
+    {
+        null => "the connection was refused",
+        { Process: { IsAlive: false, HasExited: false } } => LostInCrash,
+        _ => "it was reset",
+    };
 
     private ConnectionEnd? Accept() =>
         network.On(farHost) is { } process ? new ConnectionEnd(this, isNear: false, process) : null;

@@ -37,10 +37,12 @@ public sealed class HotShardTests(ITestOutputHelper output)
         await Eventually.Until(() => cluster.Records.Count > Shards, "the hot shard in parts");
         output.WriteLine($"split after {watch.Elapsed.TotalSeconds:0.0} s");
         await Eventually.Until(() => OwnersOf(cluster, 5).Count > 1, "the hot shard at several instances");
+        var hotRequests = hot.Answered;
         output.WriteLine($"split and spread after {watch.Elapsed.TotalSeconds:0.0} s");
         foreach (var record in cluster.Records)
             output.WriteLine($"{record.Shard} {record.Range} {record.Owner} {record.Reason}");
-        watch.Elapsed.ShouldBeLessThan(TimeSpan.FromSeconds(10));
+        // The planner can react only to requests that arrive, and a busy machine sends fewer. So they measure the time.
+        (interval * hotRequests / HotKeys).ShouldBeLessThan(TimeSpan.FromSeconds(10));
 
         (await hot.StopAsync()).ShouldBeEmpty();
         await Eventually.Until(

@@ -70,7 +70,9 @@ internal sealed class OwnershipServer : IDisposable
         Namespaces = new NamespaceCreator(store, layout, mirror);
         Listed = new ListedShards(store, layout, mirror, lookup, Committer);
         listing = new ListingService(Listed, Namespaces.EnsureAsync, mirror, Metrics, options.ServerId);
-        values = new ValueService(store, layout, mirror, options);
+        var history = new HistoryTrimmer(store, options.CompactAfterBytes);
+        var tables = new TableSwitch(options, layout, history, time, context.Logger);
+        values = new ValueService(store, layout, mirror, history, tables, options);
         databases = new DatabaseService(store, mirror, sessionServices.Registrar, options, time);
         mirror.Attach(Observe);
     }

@@ -80,6 +80,7 @@ public sealed class ShardServer : IAsyncDisposable
             HasRoomForValues = quota is null ? null : quota.HasRoomAsync,
             HasReserveForValues = quota is null ? null : quota.HasReserve,
             WriteDirectly = own?.Store.CreateWriter(),
+            ValueTables = own?.Store.CreateValueTables(),
             ReadOwnMember = own is null ? null : () => MemberReadings.Of(own, settings),
             ReadEtcdMetrics = (url, cancel) => MemberReadings.FetchMetricsAsync(url, settings.EtcdCredentials, cancel),
             MemberOf = settings.NodeStore is null ? null : name => ServerConsole.MemberOf(own!.Store, name),

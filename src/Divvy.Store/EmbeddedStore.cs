@@ -239,9 +239,9 @@ public sealed class EmbeddedStore : IAsyncDisposable
     internal TimeSpan? LeftOf(long lease) => node.Leases.LeftOf(lease);
 
     /// <summary>See <see cref="DirectWriter.TryAsync"/>.</summary>
-    internal Func<Rpc.Etcd.TxnRequest, Task<long?>> CreateWriter() => new DirectWriter(
-        node, options.ClientLimits.ForOwnProcess(), options.RequestTimeout, options.LearnerServesProcess, timeProvider)
-        .TryAsync;
+    internal Func<Rpc.Etcd.TxnRequest, Task<long?>> CreateWriter() => CreateDirectWriter().TryAsync;
+
+    internal IValueTables CreateValueTables() => new MemberValueTables(node, CreateDirectWriter());
 
     /// <summary>The store's numbers now.</summary>
     public StoreSnapshot Snapshot() => node.Snapshot();
@@ -294,6 +294,9 @@ public sealed class EmbeddedStore : IAsyncDisposable
             ? options
             : throw new ArgumentException("Use Open for a store with a data directory", nameof(options));
     }
+
+    private DirectWriter CreateDirectWriter() => new(
+        node, options.ClientLimits.ForOwnProcess(), options.RequestTimeout, options.LearnerServesProcess, timeProvider);
 
     private void MapData(GatedServices services, CallerResolver callers, HeaderFactory headers)
     {

@@ -52,8 +52,13 @@ internal sealed class NodeRun
             Layout = Random.Pick([NamespaceLayout.Fixed, NamespaceLayout.Ranges]),
         };
         isPartlyListed = Random.Chance(0.3);
+        ValueTablesFrom = TimeSpan.FromSeconds(world.Fork("tables").Pick([0, 0, 0, 6, 10, 15, 20, 1_000_000]));
         Overloads = new(world, $"{prefix} load", Machines.Select(machine => machine.Name));
     }
+
+    /// <summary>Until then the members play a release without value tables, so that values move during the faults.
+    /// </summary>
+    public TimeSpan ValueTablesFrom { get; }
 
     public Overloads Overloads { get; }
 

@@ -43,7 +43,12 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
 
     public Task<NodeServer> OpenAsync(EmbeddedStoreOptions store, CancellationToken cancellationToken)
     {
-        var member = Open(store with { Wal = new WalOptions { SegmentSize = 64 << 10 }, SnapshotBytes = 64 << 10 });
+        var member = Open(store with
+        {
+            Wal = new WalOptions { SegmentSize = 64 << 10 },
+            SnapshotBytes = 64 << 10,
+            OffersValueTables = () => run.World.Now >= run.ValueTablesFrom,
+        });
         run.Opened(process.Name, member.ClusterId);
         if (machine.NeverMember)
             run.Report.Violated("memberless", $"{machine.Name} must never take a member, and has opened one");
@@ -67,6 +72,8 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
             ControllerTtl = TimeSpan.FromSeconds(2),
             CompactAfterBytes = 16 << 10,
             WriteDirectly = member.CreateWriter(),
+            ValueTables = member.CreateValueTables(),
+            KeysPerMove = 2,
             RandomBytes = Distribution.ProcessRandom.KeysOf(process),
         };
         var server = new CoordinationServer(options, client, Time, Logs);

@@ -68,7 +68,12 @@ internal sealed class ServerEngine(ServerChannels servers) : IStateEngine
     public async ValueTask<StatePage> FindDueAsync(
         ShardClaim claim, long afterMs, long untilMs, string from, CancellationToken cancellationToken)
     {
-        var page = await ScanAsync(claim, from, cancellationToken).ConfigureAwait(false);
+        var request = ReadOf(claim, claim.Range.Start, claim.Range.Last, from);
+        request.DueAfterMs = afterMs;
+        request.DueUntilMs = untilMs;
+
+        // Without a value table, the page has all values.
+        var page = await ReadAsync(request, cancellationToken).ConfigureAwait(false);
         var due = page.Entries.Where(one => one.ExpiresMs > afterMs && one.ExpiresMs <= untilMs);
         return page with { Entries = [.. due] };
     }

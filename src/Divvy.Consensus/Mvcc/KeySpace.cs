@@ -33,6 +33,9 @@ internal sealed class KeySpace
 
     public RevisionPins Pins { get; } = new();
 
+    /// <summary>The values, which operations reach as if they were keys.</summary>
+    public ValueTables Tables { get; init; } = new();
+
     public Compaction Compaction { get; }
 
     /// <summary>The last closed revision. A fresh store is at 1, as etcd's is.</summary>
@@ -70,11 +73,25 @@ internal sealed class KeySpace
             Revision++;
     }
 
-    public KeyRecord? Live(ReadOnlyMemory<byte> key) => Index.Find(key.Span)?.Live;
+    public KeyRecord? Live(ReadOnlyMemory<byte> key) => Index.Find(key.Span)?.Live ?? Tables.Read(key.Span);
+
+    /// <summary>A key as it was at a revision, or a value as it is now.</summary>
+    public KeyRecord? At(ReadOnlySpan<byte> key, long revision) => Index.Find(key)?.At(revision) ?? Tables.Read(key);
+
+    /// <summary>Whether a read at an earlier revision would need values that have changed since.</summary>
+    public bool LacksHistory(KeyRange range, long revision) =>
+        revision > 0 && revision < Revision && Tables.HaveChanged(range, revision);
+
+    /// <inheritdoc cref="LacksHistory(KeyRange, long)"/>
+    public bool LacksHistory(ReadOnlySpan<byte> key, long revision) =>
+        revision < Revision && Tables.Locate(key)?.Table.History.LastRevision > revision;
 
     /// <summary>Puts a key and returns the record that was replaced; null when the key did not exist.</summary>
     public KeyRecord? Put(PutOperation put)
     {
+        if (Tables.Locate(put.Key.Span) is var (table, key))
+            return PutValue(table, key, put);
+
         var history = Index.GetOrAdd(put.Key.Span);
         var live = history.Live;
         var revision = Revision + 1;
@@ -100,6 +117,42 @@ internal sealed class KeySpace
     /// <summary>Deletes what exists of a range, in key order, and returns how many keys that were.</summary>
     public long Delete(KeyRange range)
     {
+        var values = Tables.Delete(range, Revision + 1);
+        Counters.Deletes += values;
+        return values + DeleteKeys(range);
+    }
+
+    /// <summary>Visits the keys of a range as they were at a revision, in order, until the visitor returns false.
+    /// </summary>
+    public void VisitKeys(KeyRange range, long revision, Func<KeyRecord, bool> visitor) =>
+        Index.Visit(range, history => history.At(revision) is not { } record || visitor(record));
+
+    /// <summary>Visits the keys and then the values of a range, until the visitor returns false.</summary>
+    public void Visit(KeyRange range, long revision, Func<KeyRecord, bool> visitor)
+    {
+        var wantsMore = true;
+        VisitKeys(range, revision, record => wantsMore = visitor(record));
+        var values = Tables.Walk(range);
+        while (wantsMore && values?.MoveNext() == true)
+            wantsMore = visitor(values.ToRecord());
+        values?.Release();
+    }
+
+    private KeyRecord? PutValue(ValueTable table, byte[] key, PutOperation put)
+    {
+        var unmoved = Index.Find(put.Key.Span)?.Live;
+        var live = unmoved ?? table.Find(key);
+        if (unmoved is not null)
+            Delete(unmoved);
+
+        table.Set(key, put.IgnoreValue && live is not null ? live.Value : put.Value);
+        table.NoteChanges(Revision + 1);
+        Counters.Puts++;
+        return live;
+    }
+
+    private long DeleteKeys(KeyRange range)
+    {
         if (range.Kind == KeyRangeKind.Single)
             return Index.Find(range.Start.Span) is { Live: { } only } ? Delete(only) : 0;
         var deleted = 0L;
@@ -112,10 +165,6 @@ internal sealed class KeySpace
         }
         return deleted;
     }
-
-    /// <summary>Visits a range as it was at a revision, in key order, until the visitor returns false.</summary>
-    public void Visit(KeyRange range, long revision, Func<KeyRecord, bool> visitor) =>
-        Index.Visit(range, history => history.At(revision) is not { } record || visitor(record));
 
     /// <summary>A value's bytes in an array of their own. A slice would keep all of the message alive that it came
     /// in, so it is copied; a whole array is taken as it is.</summary>

@@ -54,8 +54,8 @@ public sealed class MvccStore
     /// <summary>Reads below this revision are rejected, at it they are not; -1: never compacted.</summary>
     public long CompactedRevision => keys.CompactedRevision;
 
-    /// <summary>Estimated memory of the records, superseded ones included.</summary>
-    public long EstimatedBytes => keys.Counters.Bytes;
+    /// <summary>Estimated memory of the records, superseded ones included, and of the values.</summary>
+    public long EstimatedBytes => keys.Counters.Bytes + keys.Tables.Bytes;
 
     /// <summary>Records that compactions have yet to look at (<see cref="CompactStep"/>).</summary>
     public int CompactionBacklog => keys.Compaction.Backlog;
@@ -70,11 +70,16 @@ public sealed class MvccStore
 
     internal RevisionLog Log => keys.Log;
 
+    internal ValueTables Tables => keys.Tables;
+
+    /// <inheritdoc cref="ValueCommands.Dissolve"/>
+    internal void DissolveTables() => ValueCommands.Dissolve(keys);
+
     /// <summary>Every record that can be read or watched, in the order of revisions.</summary>
     internal List<KeyRecord> RecordsByRevision()
     {
         var records = new List<KeyRecord>();
-        keys.Visit(KeyRange.From(default), CompactedRevision, record =>
+        keys.VisitKeys(KeyRange.From(default), CompactedRevision, record =>
         {
             if (record.ModRevision < CompactedRevision)
                 records.Add(record);
@@ -89,8 +94,19 @@ public sealed class MvccStore
 
     public Lease? FindLease(long id) => leases.Find(id);
 
-    public MvccStatistics Statistics() =>
-        keys.Counters.Snapshot(leases.All.Count, keys.Compaction.Backlog, keys.Pins.Count);
+    /// <summary>Each value of a table counts as a key with one record.</summary>
+    public MvccStatistics Statistics()
+    {
+        var ofKeys = keys.Counters.Snapshot(leases.All.Count, keys.Compaction.Backlog, keys.Pins.Count);
+        var values = Tables.ValueCount;
+        return ofKeys with
+        {
+            Keys = ofKeys.Keys + values,
+            Records = ofKeys.Records + values,
+            Bytes = ofKeys.Bytes + Tables.Bytes,
+            BytesInUse = ofKeys.BytesInUse + Tables.Bytes,
+        };
+    }
 
     /// <summary>Applies the next command of the log.
     /// <exception cref="InvalidOperationException">The index is not the one after the last: a command was lost or
@@ -107,6 +123,8 @@ public sealed class MvccStore
         {
             TxnOperation txn => runner.RunTxn(txn),
             MvccOperation operation => runner.RunSingle(operation),
+            WriteValuesCommand write => ValueCommands.Write(keys, write),
+            MoveValuesCommand move => ValueCommands.Move(keys, move),
             CompactCommand compact => Compact(compact),
             LeaseGrantCommand grant => Grant(grant),
             LeaseRevokeCommand revoke => Revoke(revoke),
@@ -147,10 +165,10 @@ public sealed class MvccStore
         if (revision > keys.Revision)
             return MvccOutcome.FutureRevision;
         var readAt = revision > 0 ? revision : keys.Revision;
-        if (readAt < keys.CompactedRevision)
+        if (readAt < keys.CompactedRevision || keys.LacksHistory(key, readAt))
             return MvccOutcome.Compacted;
         keys.Counters.Ranges++;
-        record = keys.Index.Find(key)?.At(readAt);
+        record = keys.At(key, readAt);
         return MvccOutcome.Ok;
     }
 
@@ -176,7 +194,7 @@ public sealed class MvccStore
     /// <summary>Begins to hash the keys at a revision; 0 or less: the current one.</summary>
     public HashCursor BeginHashKv(long revision) => new(keys, revision);
 
-    /// <summary>Begins to hash this very state, leases included. It differs when compactions differ.</summary>
+    /// <summary>Begins to hash this very state, with leases and values. It differs when compactions differ.</summary>
     public HashCursor BeginHash()
     {
         var hash = new HashCursor(keys, 0);
@@ -201,6 +219,8 @@ public sealed class MvccStore
         if (compact.Revision > keys.Revision)
             return new PlainResult(MvccOutcome.FutureRevision, keys.Revision);
         keys.Compaction.CompactTo(compact.Revision);
+        foreach (var table in Tables.All)
+            table.History.Compact(compact.Revision);
         return new PlainResult(MvccOutcome.Ok, keys.Revision);
     }
 

@@ -16,6 +16,7 @@ public sealed class RangeCursor
     private readonly MvccOutcome outcome;
     private readonly long current;
     private readonly long fetchLimit;
+    private readonly ValueFetch? values;
     private KeyWalk walk;
     private long count;
     private bool isPinned;
@@ -27,12 +28,15 @@ public sealed class RangeCursor
         this.operation = operation;
         current = keys.VisibleRevision;
         Revision = RangeRules.RevisionOf(operation, current);
-        outcome = RangeRules.Check(operation, current, keys.CompactedRevision);
+        outcome = RangeRules.Check(operation, keys);
         fetchLimit = RangeRules.FetchLimit(operation);
         walk = new KeyWalk(keys.Index, operation.Keys);
         IsDone = outcome != MvccOutcome.Ok;
-        if (!IsDone)
-            keys.Counters.Ranges++;
+        if (IsDone)
+            return;
+        keys.Counters.Ranges++;
+        if (keys.Tables.Walk(operation.Keys) is { } tables)
+            values = new ValueFetch(tables, operation);
     }
 
     /// <summary>The revision it reads at.</summary>
@@ -52,7 +56,7 @@ public sealed class RangeCursor
             if (walk.MoveNext())
                 Look(walk.Current);
             else
-                IsDone = true;
+                IsDone = values?.TryRead() != true;
         }
         if (IsDone == isPinned)
             Pin(!IsDone);
@@ -65,9 +69,11 @@ public sealed class RangeCursor
     {
         if (!IsDone)
             throw new InvalidOperationException("This range has more to read: its result is not known yet");
-        return outcome == MvccOutcome.Ok
+        if (outcome != MvccOutcome.Ok)
+            return RangeReader.Refuse(outcome, current);
+        return values is null
             ? RangeRules.Finish(operation, current, records, count)
-            : RangeReader.Refuse(outcome, current);
+            : RangeRules.Finish(operation, current, values.MergeWith(records), count + values.Count);
     }
 
     /// <summary>Gives up before the end. Without it a compaction would wait for ever; after the end it does
@@ -76,6 +82,7 @@ public sealed class RangeCursor
     {
         if (isPinned)
             Pin(false);
+        values?.Release();
         isReleased = !IsDone;
     }
 

@@ -21,6 +21,8 @@ internal static class RangeReader
             records.Add(record);
             return true;
         });
+        if (keys.Tables.All.Count > 0)
+            records.Sort(RangeRules.CompareKeys);
         return records;
     }
 
@@ -28,11 +30,11 @@ internal static class RangeReader
     public static RangeResult ReadSingle(KeySpace keys, RangeOperation operation)
     {
         var current = keys.VisibleRevision;
-        var outcome = RangeRules.Check(operation, current, keys.CompactedRevision);
+        var outcome = RangeRules.Check(operation, keys);
         if (outcome != MvccOutcome.Ok)
             return Refuse(outcome, current);
         keys.Counters.Ranges++;
-        var found = keys.Index.Find(operation.Keys.Start.Span)?.At(RangeRules.RevisionOf(operation, current));
+        var found = keys.At(operation.Keys.Start.Span, RangeRules.RevisionOf(operation, current));
         var isShown = found is not null && !operation.CountOnly && RangeRules.IsWithinBounds(operation, found);
         return new RangeResult(MvccOutcome.Ok, current, isShown ? [found!] : [], found is null ? 0 : 1, More: false);
     }

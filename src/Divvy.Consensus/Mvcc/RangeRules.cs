@@ -5,12 +5,17 @@ namespace Divvy.Consensus.Mvcc;
 /// an order sorts what was fetched, which with a limit is the first keys only.</summary>
 internal static class RangeRules
 {
-    public static MvccOutcome Check(RangeOperation operation, long current, long compactedRevision)
+    public static MvccOutcome Check(RangeOperation operation, KeySpace keys)
     {
+        var current = keys.VisibleRevision;
         if (operation.Revision > current)
             return MvccOutcome.FutureRevision;
-        return RevisionOf(operation, current) < compactedRevision ? MvccOutcome.Compacted : MvccOutcome.Ok;
+        var isGone = RevisionOf(operation, current) < keys.CompactedRevision
+            || keys.LacksHistory(operation.Keys, operation.Revision);
+        return isGone ? MvccOutcome.Compacted : MvccOutcome.Ok;
     }
+
+    public static int CompareKeys(KeyRecord left, KeyRecord right) => left.Key.Span.SequenceCompareTo(right.Key.Span);
 
     public static long RevisionOf(RangeOperation operation, long current) =>
         operation.Revision > 0 ? operation.Revision : current;
@@ -61,7 +66,7 @@ internal static class RangeRules
         {
             var order = Compare(operation.Target, left, right) * sign;
             // Equals stand in key order, whichever the direction: etcd leaves it open.
-            return order != 0 ? order : left.Key.Span.SequenceCompareTo(right.Key.Span);
+            return order != 0 ? order : CompareKeys(left, right);
         });
     }
 

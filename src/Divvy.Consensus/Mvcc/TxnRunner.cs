@@ -47,7 +47,7 @@ internal sealed class TxnRunner(KeySpace keys, LeaseBook leases)
                 continue;
             if (range.Revision > keys.Revision)
                 return MvccOutcome.FutureRevision;
-            if (range.Revision < keys.CompactedRevision)
+            if (range.Revision < keys.CompactedRevision || keys.LacksHistory(range.Keys, range.Revision))
                 return MvccOutcome.Compacted;
         }
         return MvccOutcome.Ok;
@@ -56,7 +56,9 @@ internal sealed class TxnRunner(KeySpace keys, LeaseBook leases)
     /// <summary>etcd looks at the lease first in a single put, and last in a transaction.</summary>
     private MvccOutcome CheckPut(PutOperation put, bool leaseFirst)
     {
-        var noLease = put.Lease != 0 && leases.Find(put.Lease) is null;
+        // A value cannot have a lease.
+        var noLease = put.Lease != 0
+            && (leases.Find(put.Lease) is null || keys.Tables.Locate(put.Key.Span) is not null);
         var noKey = (put.IgnoreValue || put.IgnoreLease) && keys.Live(put.Key) is null;
         if (noLease && (leaseFirst || !noKey))
             return MvccOutcome.LeaseNotFound;

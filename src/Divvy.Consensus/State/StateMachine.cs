@@ -132,7 +132,7 @@ public sealed class StateMachine
     /// <summary>Deleting, compacting and revoking free room, so they go on under a NoSpace alarm.</summary>
     private static bool NeedsRoom(MvccCommand command) => command switch
     {
-        PutOperation or LeaseGrantCommand => true,
+        PutOperation or LeaseGrantCommand or ValueCommand => true,
         TxnOperation txn => txn.Success.Any(NeedsRoom) || txn.Failure.Any(NeedsRoom),
         _ => false,
     };

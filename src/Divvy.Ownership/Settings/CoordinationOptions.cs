@@ -90,6 +90,12 @@ public sealed record CoordinationOptions
     /// not applied. Throws <see cref="Rpc.RpcException"/> if that is unknown. Null: there is no member.</summary>
     internal Func<Rpc.Etcd.TxnRequest, Task<long?>>? WriteDirectly { get; init; }
 
+    /// <summary>The value tables of the store member in this process. Null: there is no member.</summary>
+    internal Rpc.IValueTables? ValueTables { get; init; }
+
+    /// <summary>How many keys one command moves into a value table. The store is locked meanwhile.</summary>
+    internal int KeysPerMove { get; init; } = 500;
+
     /// <summary>Measures the store member in this process. Null: there is none.</summary>
     internal Func<MemberReport>? ReadOwnMember { get; init; }
 

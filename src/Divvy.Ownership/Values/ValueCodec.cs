@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using Divvy.Core.Keys;
@@ -12,7 +13,23 @@ namespace Divvy.Coordination.Values;
 internal static class ValueCodec
 {
     public static string PathOf(KeyedValue value) =>
-        $"{KeyHash.Of(value.Key):x16}/{value.Key.Replace("%", "%25").Replace("/", "%2F")}/{value.Name}";
+        $"{KeyHash.Of(value.Key):x16}/{Escape(value.Key)}/{value.Name}";
+
+    public static string PathOfTableKey(ReadOnlySpan<byte> tableKey) =>
+        $"{BinaryPrimitives.ReadUInt64BigEndian(tableKey):x16}/{Encoding.UTF8.GetString(tableKey[sizeof(ulong)..])}";
+
+    /// <summary>The path with its hash as 8 bytes, which is the key in <see cref="IValueTables"/>.</summary>
+    public static byte[] TableKeyOf(KeyedValue value, ulong hash)
+    {
+        var escaped = Escape(value.Key);
+        var slash = sizeof(ulong) + Encoding.UTF8.GetByteCount(escaped);
+        var key = new byte[slash + 1 + Encoding.UTF8.GetByteCount(value.Name)];
+        BinaryPrimitives.WriteUInt64BigEndian(key, hash);
+        Encoding.UTF8.GetBytes(escaped, key.AsSpan(sizeof(ulong)));
+        key[slash] = (byte)'/';
+        Encoding.UTF8.GetBytes(value.Name, key.AsSpan(slash + 1));
+        return key;
+    }
 
     public static byte[] ContentOf(KeyedValue value) =>
         ValueContent.Find(value.Value.Memory, value.ExpiresMs)
@@ -46,4 +63,6 @@ internal static class ValueCodec
         };
         return PathOf(value) == path ? value : null;
     }
+
+    private static string Escape(string key) => key.Replace("%", "%25").Replace("/", "%2F");
 }

@@ -14,9 +14,15 @@ namespace Divvy.Coordination.Values;
 /// generation, so nothing of a former owner lands once the next one is named. And the shard's stamp, the generation and
 /// sequence of its last write, is below that of this one, so a write may be repeated until it is answered, and a copy
 /// that comes late changes nothing. The mirror only proposes the record: a writer is refused by the store's. The
-/// parent of a split or merge has no record, and is fenced by <see cref="ParentFence"/> instead.</remarks>
+/// parent of a split or merge has no record, and is fenced by <see cref="ParentFence"/> instead. Once the namespace has
+/// a value table, the first attempt is a command of that table with the same two compares.</remarks>
 internal sealed class ValueService(
-    IEtcdClient store, StoreLayout layout, StoreMirror mirror, CoordinationOptions options)
+    IEtcdClient store,
+    StoreLayout layout,
+    StoreMirror mirror,
+    HistoryTrimmer history,
+    TableSwitch tables,
+    CoordinationOptions options)
 {
     private const int MaxAttempts = 5;
     private const int PageSize = 500;
@@ -25,7 +31,6 @@ internal sealed class ValueService(
     private readonly ParentFence parents = new(layout, mirror);
     private readonly EngineSwitch engines = new(store, layout);
     private readonly ScanWindows windows = new(PageSize);
-    private readonly HistoryTrimmer history = new(store, options.CompactAfterBytes);
 
     public async ValueTask<WriteValuesResponse> WriteAsync(WriteValuesRequest request, RpcServerContext context)
     {
@@ -55,13 +60,26 @@ internal sealed class ValueService(
     {
         Require(StoreLayout.IsName(request.Namespace), "a namespace");
         Require(request.Hashes.Count <= ValueMethods.MaxChanges, $"at most {ValueMethods.MaxChanges} hashes");
+        var isKnown = mirror.Current.Get(request.Namespace).Shards.Count > 0;
+        if (DuePages.CanRead(request) && isKnown && tables.Find(request.Namespace) is { } table)
+            return await ReadDueAsync(table, request, context).ConfigureAwait(false);
         return await ReadUpToAsync(request, windows.EndOf(request), context).ConfigureAwait(false);
     }
 
-    private async Task<ReadValuesResponse> ReadUpToAsync(ReadValuesRequest request, ulong end, RpcServerContext context)
+    private async Task<ReadValuesResponse> ReadDueAsync(
+        IValueTables table, ReadValuesRequest request, RpcServerContext context)
     {
-        var prefix = layout.ValuePrefix(request.Namespace);
-        var ranges = RangesOf(request, end, prefix).ToList();
+        // After this read, the member has applied every write that was acknowledged.
+        var result = await ReadWithStampAsync(request, [], context).ConfigureAwait(false);
+        var page = DuePages.Read(table, layout.ValuePrefix(request.Namespace), request);
+        page.Stamp = StampOf(request, result);
+        return page;
+    }
+
+    /// <summary>Reads the database's mark, the shard's stamp, and then some ranges.</summary>
+    private async Task<TxnResult> ReadWithStampAsync(
+        ReadValuesRequest request, List<EtcdRange> ranges, RpcServerContext context)
+    {
         var limit = new GetOptions { Limit = PageSize };
         var read = EtcdTxn.If().Then(
         [
@@ -72,11 +90,22 @@ internal sealed class ValueService(
         var result = await RunAsync(read, context).ConfigureAwait(false);
         if (result.Range(0).First is not null)
             throw EngineSwitch.HasDatabase(request.Namespace);
+        return result;
+    }
+
+    private static ValueStamp? StampOf(ReadValuesRequest request, TxnResult read) => request.Shard.Length == 0
+        ? null
+        : ValueCodec.ReadStamp(read.Range(1).First is { } stamp ? stamp.Value.Span : default);
+
+    private async Task<ReadValuesResponse> ReadUpToAsync(ReadValuesRequest request, ulong end, RpcServerContext context)
+    {
+        var prefix = layout.ValuePrefix(request.Namespace);
+        var ranges = RangesOf(request, end, prefix).ToList();
+        var result = await ReadWithStampAsync(request, ranges, context).ConfigureAwait(false);
         if (request.Hashes.Count == 0 && !windows.Learn(request, end, ranges.Count > 0 ? result.Range(2).Count : 0))
             return await ReadUpToAsync(request, request.LastHash, context).ConfigureAwait(false);
         var page = PageOf(Enumerable.Range(2, ranges.Count).Select(result.Range), prefix);
-        if (request.Shard.Length > 0)
-            page.Stamp = ValueCodec.ReadStamp(result.Range(1).First is { } stamp ? stamp.Value.Span : default);
+        page.Stamp = StampOf(request, result);
         return page;
     }
 
@@ -152,10 +181,17 @@ internal sealed class ValueService(
         var (stampKey, stamp) = (stamps + shard, ValueCodec.StampOf(request.Generation, request.Sequence));
         var known = mirror.Current.Get(request.Namespace).Shards.GetValueOrDefault(shard);
         var (isFirst, bytes) = (false, request.CalculateSize());
+        var table = IsOwner(request, known.Record) ? tables.Find(request.Namespace) : null;
+
         // The write before a load has no changes, and is often the first of its shard.
-        if (request.Changes.Count > 0 && bytes <= ValueMethods.MaxBytes && IsOwner(request, known.Record)
-            && await joint.TryAsync(Write(), bytes).ConfigureAwait(false) is { } revision)
-            return Wrote(revision, null);
+        if (request.Changes.Count > 0 && bytes <= ValueMethods.MaxBytes && IsOwner(request, known.Record))
+        {
+            var first = table is null
+                ? joint.TryAsync(Write(), bytes)
+                : table.TryWriteAsync(TableWriteOf(request, known, stamp));
+            if (await first.ConfigureAwait(false) is { } revision)
+                return Wrote(revision, null);
+        }
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             EtcdOp[] look = [EtcdOp.Get(recordKey), EtcdOp.Get(stampKey), EtcdOp.Get(Mark())];
@@ -195,7 +231,11 @@ internal sealed class ValueService(
 
         WriteValuesResponse Wrote(long at, RangeResult? before)
         {
-            history.Wrote(request.Changes.Count + 1, bytes, at);
+            // Beside a table, only the stamp has a history.
+            if (table is null)
+                history.Wrote(request.Changes.Count + 1, bytes, at);
+            else
+                history.Wrote(1, stamp.Length, at);
             return new() { Previous = before?.First is { } former ? ValueCodec.ReadStamp(former.Value.Span) : null };
         }
     }
@@ -236,6 +276,28 @@ internal sealed class ValueService(
             var key = prefix + ValueCodec.PathOf(change);
             yield return change.HasValue ? EtcdOp.PutShared(key, ValueCodec.ContentOf(change)) : EtcdOp.Delete(key);
         }
+    }
+
+    private TableWrite TableWriteOf(WriteValuesRequest request, VersionedShard shard, byte[] stamp)
+    {
+        var changes = new (ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Content)[request.Changes.Count];
+        for (var index = 0; index < changes.Length; index++)
+        {
+            var change = request.Changes[index];
+            var hash = KeyHash.Of(change.Key);
+            Require(shard.Record.Range.Contains(hash), "keys of its own shard");
+            changes[index].Key = ValueCodec.TableKeyOf(change, hash);
+            if (change.HasValue)
+                changes[index].Content = ValueCodec.ContentOf(change);
+        }
+
+        return new TableWrite(
+            layout.ValuePrefix(request.Namespace),
+            layout.Shard(request.Namespace, shard.Record.Shard),
+            shard.Revision.Value,
+            layout.StampPrefix(request.Namespace) + request.Shard,
+            stamp,
+            changes);
     }
 
     public static void Require(bool holds, string what)

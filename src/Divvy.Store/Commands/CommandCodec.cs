@@ -94,6 +94,12 @@ internal static class CommandCodec
             case MvccOperation operation:
                 Write(writer, operation);
                 break;
+            case WriteValuesCommand write:
+                ValueCommandCodec.Write(writer, write);
+                break;
+            case MoveValuesCommand move:
+                ValueCommandCodec.Write(writer, move);
+                break;
             case CompactCommand compact:
                 writer.Byte((byte)CommandKind.Compact);
                 writer.Signed(compact.Revision);
@@ -142,6 +148,10 @@ internal static class CommandCodec
         var kind = (CommandKind)reader.Byte();
         switch (kind)
         {
+            case CommandKind.WriteValues:
+                return ValueCommandCodec.ReadWrite(ref reader);
+            case CommandKind.MoveValues:
+                return ValueCommandCodec.ReadMove(ref reader);
             case CommandKind.Compact:
                 return new CompactCommand(reader.Signed());
             case CommandKind.LeaseGrant:

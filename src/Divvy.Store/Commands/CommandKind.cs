@@ -11,6 +11,8 @@ internal enum CommandKind : byte
     LeaseGrant = 6,
     LeaseRevoke = 7,
     LeaseCheckpoint = 8,
+    MoveValues = 9,
+    WriteValues = 10,
     Alarm = 16,
     MemberPublish = 17,
     MemberUpdate = 18,

@@ -11,13 +11,17 @@ namespace Divvy.Store.Node;
 /// <remarks>Nothing of this is in the log, which earlier releases must be able to apply. A member is asked whenever it
 /// connects, and responds with the members that it knows to be current. A member that restarts while another is down
 /// therefore learns of that one from the rest.</remarks>
-internal sealed class ClusterVersion(NodeId self, GuardedState state, Replica replica, TimeProvider time)
+internal sealed class ClusterVersion(
+    NodeId self, GuardedState state, Replica replica, Func<bool> offersValueTables, TimeProvider time)
 {
     /// <summary>No <see cref="LeaderQuestion"/> begins with this byte; earlier releases reject it.</summary>
     private static readonly byte[] request = [0x41];
 
     /// <summary>Follows the members in a response. Earlier releases ignore it, and do not send it.</summary>
     private const byte KnowsExtensions = 1;
+
+    /// <summary>In the same place, from a member that can also hold value tables.</summary>
+    private const byte KnowsValueTables = 2;
 
     private static readonly TimeSpan interval = TimeSpan.FromSeconds(5);
 
@@ -44,7 +48,7 @@ internal sealed class ClusterVersion(NodeId self, GuardedState state, Replica re
     {
         var current = state.Members().Members.FindAll(member => isCurrent.GetValueOrDefault(member.Id));
         var response = new byte[(current.Count * sizeof(ulong)) + 1];
-        response[^1] = KnowsExtensions;
+        response[^1] = offersValueTables() ? KnowsValueTables : KnowsExtensions;
         foreach (var (index, member) in current.Index())
             BinaryPrimitives.WriteUInt64LittleEndian(response.AsSpan(index * sizeof(ulong)), member.Id.Value);
         return response;
@@ -67,6 +71,35 @@ internal sealed class ClusterVersion(NodeId self, GuardedState state, Replica re
             Ask(member.Id);
     }
 
+    /// <summary>Asks every member now whether it can hold value tables. One that does not respond cannot.</summary>
+    /// <exception cref="Rpc.RpcException">There is no quorum.</exception>
+    public async Task<bool> AllKnowValueTablesAsync()
+    {
+        // This member might not have heard of one that was just added.
+        await replica.ReadBarrierAsync().ConfigureAwait(false);
+        using var limit = new CancellationTokenSource(interval, time);
+        try
+        {
+            foreach (var member in state.Members().Members)
+            {
+                var response = member.Id == self
+                    ? Respond()
+                    : await replica.AskPeerAsync(member.Id, request, limit.Token).ConfigureAwait(false);
+                if (response.Length % sizeof(ulong) == 0 || response.Span[^1] < KnowsValueTables)
+                    return false;
+            }
+
+            return true;
+        }
+        catch (Exception failure) when (IsUnanswered(failure))
+        {
+            return false;
+        }
+    }
+
+    private static bool IsUnanswered(Exception failure) =>
+        failure is PeerUnavailableException or OperationCanceledException or ObjectDisposedException;
+
     private async Task AskAsync(NodeId peer)
     {
         using var limit = new CancellationTokenSource(interval, time);
@@ -78,8 +111,7 @@ internal sealed class ClusterVersion(NodeId self, GuardedState state, Replica re
             for (; known.Length >= sizeof(ulong); known = known[sizeof(ulong)..])
                 isCurrent.TryAdd(new NodeId(BinaryPrimitives.ReadUInt64LittleEndian(known.Span)), true);
         }
-        catch (Exception failure)
-            when (failure is PeerUnavailableException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception failure) when (IsUnanswered(failure))
         {
             isCurrent[peer] = false;
             knowsExtensions[peer] = false;

@@ -80,6 +80,9 @@ public abstract record MemberOptions
     /// <summary>The points where faults can be injected. Default: a new registry with all failpoints off.</summary>
     public FailpointRegistry Failpoints { get; init; } = new();
 
+    /// <summary>Whether the member says that it can hold value tables. Tests play an earlier release with it.</summary>
+    internal Func<bool> OffersValueTables { get; init; } = static () => true;
+
     /// <summary>What the store counts as it works.</summary>
     internal StoreMetrics Metrics { get; init; } = new();
 

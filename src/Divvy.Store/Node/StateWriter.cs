@@ -66,7 +66,7 @@ internal sealed class StateWriter(
         }
 
         var (request, proposer, caller, command) = CommandCodec.Decode(entry.Data);
-        if (proposer == id && command is TxnOperation)
+        if (proposer == id && command is TxnOperation or WriteValuesCommand)
             command = replica.OriginalOf(request, entry.Data.Span) ?? command;
         var result = state.Machine.Apply(at, caller, command);
         if (command is MemberUpdateCommand)

@@ -57,7 +57,7 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
         Members = new MemberRequests(State, replica, leader, options.RequestTimeout, timeProvider);
         DiskReports = new DiskReports(id, State, replica, logger);
         Guests = new GuestRequests(replica);
-        Version = new ClusterVersion(id, State, replica, timeProvider);
+        Version = new ClusterVersion(id, State, replica, options.OffersValueTables, timeProvider);
         overload = new OverloadWatch(replica, Version, logger);
     }
 

@@ -50,6 +50,7 @@ internal static class Backups
         var (_, state) = Load(source, new(), share => progress?.Invoke(share / 2), skipsHashCheck);
         var users = EtcdSnapshotWriter.UsersOf(state.Auth, passwords);
         RestoreFence.Apply(state.Mvcc, bumpRevision: 0);
+        state.Mvcc.DissolveTables();
         var part = $"{target}.part";
         var options = new FileStreamOptions
         {

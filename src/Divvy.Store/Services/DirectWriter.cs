@@ -1,3 +1,4 @@
+using Divvy.Consensus;
 using Divvy.Consensus.Auth;
 using Divvy.Consensus.Mvcc;
 using Divvy.Rpc;
@@ -7,8 +8,8 @@ using Divvy.Store.Replication;
 
 namespace Divvy.Store.Services;
 
-/// <summary>Proposes a transaction of the member's own process without a call, a copy or a response message. The log
-/// entry is that of any transaction, so earlier versions can follow. Thread-safe.</summary>
+/// <summary>Proposes a command of the member's own process without a call, a copy or a response message. Thread-safe.
+/// </summary>
 internal sealed class DirectWriter(
     StoreNode node, RequestLimits limits, TimeSpan timeout, bool isForLearners, TimeProvider time)
 {
@@ -18,15 +19,23 @@ internal sealed class DirectWriter(
     public async Task<long?> TryAsync(TxnRequest request)
     {
         var txn = request.ToOperation();
-        if (!node.HasLeader || (node.IsLearner && !isForLearners) || !node.HasRoom
-            || RequestRules.Check(txn, limits.MaxTxnOperations) != MvccOutcome.Ok)
+        if (RequestRules.Check(txn, limits.MaxTxnOperations) != MvccOutcome.Ok)
+            return null;
+        var result = await TryProposeAsync(txn).ConfigureAwait(false);
+        return result is TxnResult { Outcome: MvccOutcome.Ok, Succeeded: true } done ? done.Revision : null;
+    }
+
+    /// <summary>Returns the result, or null if the command has not reached the log.</summary>
+    /// <exception cref="RpcException">Unavailable: the outcome is unknown.</exception>
+    public async Task<StoreResult?> TryProposeAsync(MvccCommand command)
+    {
+        if (!node.HasLeader || (node.IsLearner && !isForLearners) || !node.HasRoom)
             return null;
         try
         {
             // A proposal's own time limit applies only once the log's thread has taken it.
-            var result = await node.ProposeAsync(txn, Caller.Internal, CancellationToken.None).AsTask()
+            return await node.ProposeAsync(command, Caller.Internal, CancellationToken.None).AsTask()
                 .WaitAsync(timeout, time).ConfigureAwait(false);
-            return result is TxnResult { Outcome: MvccOutcome.Ok, Succeeded: true } done ? done.Revision : null;
         }
         catch (RpcException rejection) when (rejection.Code == RpcStatusCode.ResourceExhausted)
         {

@@ -29,6 +29,7 @@ internal static partial class EtcdErrors
         WatchRefusal.OldAuthRevision =>
             "rpc error: code = InvalidArgument desc = etcdserver: revision of auth store is old",
         WatchRefusal.PermissionDenied => "rpc error: code = PermissionDenied desc = etcdserver: permission denied",
+        WatchRefusal.ValuesOnly => "mvcc: the values of a namespace have no history and cannot be watched",
         _ => "etcdserver: too many requests",
     };
 

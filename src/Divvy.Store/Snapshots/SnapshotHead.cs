@@ -8,13 +8,16 @@ namespace Divvy.Store.Snapshots;
 /// <summary>Whose snapshot it is, and where in the log it stands.</summary>
 internal sealed record SnapshotHead(ulong ClusterId, Snapshot Snapshot)
 {
-    /// <summary>The format of what follows. A head begins with it.</summary>
-    public const byte Version = 1;
+    /// <summary>The newest format of what follows. A head begins with its format.</summary>
+    public const byte Version = 2;
 
-    public byte[] Encode()
+    /// <summary>A state without value tables keeps the format that all releases read.</summary>
+    private const byte VersionWithoutTables = 1;
+
+    public byte[] Encode(bool hasTables = false)
     {
         var writer = new PackedWriter();
-        writer.Byte(Version);
+        writer.Byte(hasTables ? Version : VersionWithoutTables);
         writer.Fixed(ClusterId);
         writer.Fixed(Snapshot.Last.Term.Value);
         writer.Fixed(Snapshot.Last.Index.Value);

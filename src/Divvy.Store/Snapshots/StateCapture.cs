@@ -21,7 +21,7 @@ internal sealed class StateCapture(ulong clusterId, StateMachine state)
     /// <summary>Writes everything but the data.</summary>
     public void WriteHead(SectionWriter writer)
     {
-        writer.Write(SectionKind.Head, Head.Encode());
+        writer.Write(SectionKind.Head, Head.Encode(Data.HasTables));
         writer.Write(SectionKind.Members, members);
         writer.Write(SectionKind.Alarms, alarms);
         writer.Write(SectionKind.Auth, auth);

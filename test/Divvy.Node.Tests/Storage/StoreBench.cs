@@ -29,8 +29,14 @@ internal sealed class StoreBench : IAsyncDisposable
         store.MapInternalTo(services);
         Server = new InProcessChannel(services, never);
         Etcd = EtcdClient.InProcess(Server, timeProvider: never);
-        server = new CoordinationServer(
-            new() { ServerId = "s", CompactAfterBytes = 100_000, HasRoomForValues = () => new(!IsFull) }, Etcd, never);
+        var options = new CoordinationOptions
+        {
+            ServerId = "s",
+            CompactAfterBytes = 100_000,
+            HasRoomForValues = () => new(!IsFull),
+            ValueTables = store.CreateValueTables(),
+        };
+        server = new CoordinationServer(options, Etcd, never);
         server.MapTo(services);
     }
 
@@ -42,6 +48,10 @@ internal sealed class StoreBench : IAsyncDisposable
 
     public long CompactedRevision => store.Snapshot().CompactedRevision;
 
+    public bool HasTable => store.CreateValueTables().IsComplete("/values/game/");
+
+    public long LogEntries => store.Snapshot().AppliedIndex;
+
     /// <summary>The server has neither room nor a reserve.</summary>
     public bool IsFull { get; set; }
 
@@ -51,7 +61,7 @@ internal sealed class StoreBench : IAsyncDisposable
     /// <summary>What loads have reported.</summary>
     public List<string?> Progress { get; } = [];
 
-    /// <summary>Starts the server's loops, which most tests do not need.</summary>
+    /// <summary>Starts the server's loops, which most tests do not need. Only then can values move into a table.</summary>
     public Task StartAsync() => server.StartAsync();
 
     public Task SeeAsync(long revision) => server.Mirror.WaitForAsync(new(revision), default);

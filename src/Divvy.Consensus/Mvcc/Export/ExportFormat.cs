@@ -1,7 +1,7 @@
 namespace Divvy.Consensus.Mvcc.Export;
 
 /// <summary>
-/// The bytes that a store is written to and read back from: format 1.
+/// The bytes that a store is written to and read back from: format 1, or format 2 if it has value tables.
 /// <para>A sequence of frames. A frame is: length of its content (4 bytes, little endian), CRC-32C of its content (4
 /// bytes, little endian), content. The content's first byte is its kind. Frames come in the order of the kinds, and
 /// any number of <see cref="Lease"/>, <see cref="Keys"/> and <see cref="Boundary"/> frames. <i>Number</i> is an
@@ -19,18 +19,25 @@ namespace Divvy.Consensus.Mvcc.Export;
 /// <item><see cref="Boundary"/>: records in the same form, by place. They are the changes of the compacted revision
 /// that no history keeps, and stay in the log alone: a watch may start there and has to be told of them.</item>
 /// <item><see cref="End"/>: the numbers of leases, records and boundary records (numbers).</item>
+/// <item><see cref="Table"/>, in format 2 only, one or more for each table: its prefix and the key from which values
+/// have yet to be moved (number, bytes), a count of pairs of revision and checksum and those pairs (numbers), and then
+/// values in key order, each as key and content (number, bytes).</item>
+/// <item><see cref="TablesEnd"/>, in format 2 only: the numbers of tables and values (numbers).</item>
 /// </list>
 /// <para>The log of changes is not written a second time: revision and place of the records say its order.</para>
 /// </summary>
 internal static class ExportFormat
 {
     public const byte Version = 1;
+    public const byte VersionWithTables = 2;
 
     public const byte Header = 1;
     public const byte Lease = 2;
     public const byte Keys = 3;
     public const byte Boundary = 4;
     public const byte End = 5;
+    public const byte Table = 6;
+    public const byte TablesEnd = 7;
 
     /// <summary>Length and checksum before a frame's content.</summary>
     public const int PrefixBytes = 8;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Divvy.Consensus.Mvcc.Hashing;
 using Divvy.Consensus.Packing;
 
 namespace Divvy.Consensus.Mvcc.Export;

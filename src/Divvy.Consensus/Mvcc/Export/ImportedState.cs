@@ -13,6 +13,7 @@ internal sealed class ImportedState(MvccOptions options)
     private readonly KeyIndex index = new();
     private readonly MvccCounters counters = new();
     private readonly List<KeyRecord> logged = [];
+    private readonly ValueTables tables = new();
     private KeyHistory? history;
     private byte[] frameKey = [];
     private long appliedIndex;
@@ -20,13 +21,18 @@ internal sealed class ImportedState(MvccOptions options)
     private long compactedRevision;
     private long boundaryRecords;
 
+    /// <summary>The kind of the last frame, once the header is read.</summary>
+    public byte LastKind { get; private set; } = ExportFormat.End;
+
     public void ReadHeader(ref PackedReader reader)
     {
         if (!reader.Take(ExportFormat.Magic.Length).SequenceEqual(ExportFormat.Magic))
             throw Damage("it is not an export of a store");
         var version = reader.Byte();
-        if (version != ExportFormat.Version)
-            throw Damage($"it has format {version}, and this version reads format {ExportFormat.Version}");
+        if (version == ExportFormat.VersionWithTables)
+            LastKind = ExportFormat.TablesEnd;
+        else if (version != ExportFormat.Version)
+            throw Damage($"it has format {version}, and this version reads formats 1 and 2");
         appliedIndex = reader.FixedSigned();
         revision = reader.FixedSigned();
         compactedRevision = reader.FixedSigned();
@@ -86,9 +92,32 @@ internal sealed class ImportedState(MvccOptions options)
         Expect("boundary records", boundaryRecords, ref reader);
     }
 
+    public void ReadTable(ref PackedReader reader)
+    {
+        var prefix = reader.Bytes();
+        if (prefix.IsEmpty)
+            throw Damage("a value table has no prefix");
+        var table = tables.GetOrAdd(prefix);
+        table.MoveFrom = reader.Bytes().ToArray();
+        table.History.Read(ref reader);
+        while (!reader.IsAtEnd)
+        {
+            var key = reader.Bytes();
+            if (key.Length is < TableKeys.HashBytes or > TableKeys.MaxBytes)
+                throw Damage($"a value has a key of {key.Length} bytes");
+            table.Set(key, reader.Memory());
+        }
+    }
+
+    public void ReadTablesEnd(ref PackedReader reader)
+    {
+        Expect("value tables", tables.All.Count, ref reader);
+        Expect("values", tables.ValueCount, ref reader);
+    }
+
     public MvccStore ToStore()
     {
-        var keys = new KeySpace(leases, index, OrderLog(), counters);
+        var keys = new KeySpace(leases, index, OrderLog(), counters) { Tables = tables };
         keys.Load(revision, compactedRevision);
         return new MvccStore(leases, keys, appliedIndex);
     }

@@ -22,6 +22,7 @@ public sealed class MvccExport
     private readonly (long Id, long Ttl, long Checkpoint)[] leases;
     private readonly FrameWriter frame = new();
     private readonly RecordWalk walk;
+    private readonly TableExport tables;
     private byte phase = ExportFormat.Header;
     private int leasesWritten;
     private long recordsWritten;
@@ -37,6 +38,7 @@ public sealed class MvccExport
         Revision = keys.Revision;
         CompactedRevision = keys.CompactedRevision;
         walk = new RecordWalk(keys.Index, CompactedRevision, Revision);
+        tables = new TableExport(keys.Tables);
         keys.Pins.Add(CompactedRevision);
         isPinned = true;
     }
@@ -48,12 +50,17 @@ public sealed class MvccExport
 
     public long CompactedRevision { get; }
 
+    /// <summary>Whether it has the format that releases without value tables cannot read.</summary>
+    internal bool HasTables => tables.TableCount > 0;
+
+    private byte LastPhase => HasTables ? ExportFormat.TablesEnd : ExportFormat.End;
+
     /// <summary>The next chunk, of about so many bytes: it may be longer by one record. It is good until the next
     /// call. Empty at the end.
     /// <exception cref="InvalidOperationException">The export was released before its end.</exception></summary>
     public ReadOnlyMemory<byte> Next(int maxBytes)
     {
-        if (phase > ExportFormat.End)
+        if (phase > LastPhase)
             return default;
         if (!isPinned)
             throw new InvalidOperationException("This export was released: what it had to write may be gone");
@@ -64,11 +71,13 @@ public sealed class MvccExport
             ExportFormat.Lease => WriteLeases(maxBytes),
             ExportFormat.Keys => WriteKeys(maxBytes),
             ExportFormat.Boundary => WriteBoundary(maxBytes),
-            _ => WriteEnd(),
+            ExportFormat.End => WriteEnd(),
+            ExportFormat.Table => tables.Write(frame.Content, maxBytes),
+            _ => WriteTablesEnd(),
         };
         if (isPhaseOver)
             phase++;
-        if (phase > ExportFormat.End)
+        if (phase > LastPhase)
             Release();
         return frame.Finish();
     }
@@ -79,13 +88,14 @@ public sealed class MvccExport
     {
         if (isPinned)
             keys.Pins.Remove(CompactedRevision);
+        tables.Release();
         isPinned = false;
     }
 
     private bool WriteHeader()
     {
         frame.Content.Raw(ExportFormat.Magic);
-        frame.Content.Byte(ExportFormat.Version);
+        frame.Content.Byte(HasTables ? ExportFormat.VersionWithTables : ExportFormat.Version);
         frame.Content.FixedSigned(AppliedIndex);
         frame.Content.FixedSigned(Revision);
         frame.Content.FixedSigned(CompactedRevision);
@@ -142,6 +152,13 @@ public sealed class MvccExport
         frame.Content.Count(leases.Length);
         frame.Content.Count(recordsWritten);
         frame.Content.Count(boundaryWritten);
+        return true;
+    }
+
+    private bool WriteTablesEnd()
+    {
+        frame.Content.Count(tables.TableCount);
+        frame.Content.Count(tables.ValueCount);
         return true;
     }
 }

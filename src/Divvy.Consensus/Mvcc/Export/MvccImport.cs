@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Divvy.Consensus.Mvcc.Hashing;
 using Divvy.Consensus.Packing;
 
 namespace Divvy.Consensus.Mvcc.Export;
@@ -37,7 +36,7 @@ public sealed class MvccImport(MvccOptions options)
     /// <exception cref="InvalidDataException">Something is missing or does not fit together.</exception></summary>
     public MvccStore Finish()
     {
-        if (phase != ExportFormat.End || pendingLength > 0)
+        if (phase != state.LastKind || pendingLength > 0)
             throw Damage($"it is cut off after {offset + pendingLength} bytes");
         return state.ToStore();
     }
@@ -92,7 +91,8 @@ public sealed class MvccImport(MvccOptions options)
         var isInOrder = phase == 0
             ? kind == ExportFormat.Header
             : kind > phase || (kind == phase && IsRepeatable(kind));
-        if (!isInOrder || kind > ExportFormat.End)
+        var skipsEnd = kind > ExportFormat.End && phase < ExportFormat.End;
+        if (!isInOrder || skipsEnd || kind > state.LastKind)
             throw Damage($"the frame at byte {offset} is of kind {kind} and comes after one of kind {phase}");
         phase = kind;
         Read(kind, new PackedReader(content[1..], "a frame of the export is damaged"));
@@ -100,7 +100,7 @@ public sealed class MvccImport(MvccOptions options)
     }
 
     private static bool IsRepeatable(byte kind) =>
-        kind is ExportFormat.Lease or ExportFormat.Keys or ExportFormat.Boundary;
+        kind is ExportFormat.Lease or ExportFormat.Keys or ExportFormat.Boundary or ExportFormat.Table;
 
     private void Read(byte kind, PackedReader reader)
     {
@@ -117,6 +117,12 @@ public sealed class MvccImport(MvccOptions options)
                 break;
             case ExportFormat.Boundary:
                 state.ReadBoundary(ref reader);
+                break;
+            case ExportFormat.Table:
+                state.ReadTable(ref reader);
+                break;
+            case ExportFormat.TablesEnd:
+                state.ReadTablesEnd(ref reader);
                 break;
             default:
                 state.ReadEnd(ref reader);

@@ -1,4 +1,5 @@
 using Divvy.Consensus.Mvcc.Leases;
+using Divvy.Consensus.Packing;
 
 namespace Divvy.Consensus.Mvcc.Hashing;
 
@@ -10,7 +11,8 @@ namespace Divvy.Consensus.Mvcc.Hashing;
 /// hashed one, which is the newest at the compacted revision unless that is a tombstone, and all after it. A record
 /// goes in as key, mod revision, place within the revision, create revision, version, lease, value. The hash of the
 /// whole state begins with the revision, the compacted revision, and of each lease the id, the time to live and the
-/// checkpoint. The function is CRC-32C, as for etcd's HashKV.</para>
+/// checkpoint. Either hash ends with the sum of the value tables' checksums, unless that is 0. The function is CRC-32C,
+/// as for etcd's HashKV.</para>
 /// <para>The owner of the store serialises <see cref="Step"/> and <see cref="Release"/> with everything
 /// else.</para>
 /// </summary>
@@ -19,7 +21,9 @@ public sealed class HashCursor
 {
     private readonly KeySpace keys;
     private readonly RecordWalk walk;
+    private readonly TableWalk? values;
     private StateHash hash = new();
+    private uint valueSum;
     private bool isPinned;
 
     internal HashCursor(KeySpace keys, long revision)
@@ -31,8 +35,14 @@ public sealed class HashCursor
         walk = new RecordWalk(keys.Index, CompactedRevision, Revision);
         IsDone = Outcome != MvccOutcome.Ok;
         isPinned = !IsDone;
-        if (isPinned)
-            keys.Pins.Add(CompactedRevision);
+        if (!isPinned)
+            return;
+        keys.Pins.Add(CompactedRevision);
+
+        // The values are summed as they are now, less what has changed since the revision.
+        values = keys.Tables.Walk(KeyRange.From(default));
+        foreach (var table in keys.Tables.All)
+            valueSum = unchecked(valueSum + table.History.At(Revision) - table.History.At(long.MaxValue));
     }
 
     /// <summary>Compacted and FutureRevision are etcd's rejections.</summary>
@@ -55,9 +65,17 @@ public sealed class HashCursor
     {
         for (var left = maxRecords; left > 0 && !IsDone; left--)
         {
+            if (values?.MoveNext() == true)
+            {
+                valueSum = unchecked(valueSum + values.Checksum);
+                continue;
+            }
+
             IsDone = !walk.Step(out var record);
             if (record is not null)
                 Add(record);
+            else if (IsDone && valueSum != 0)
+                hash.Add(valueSum);
         }
         if (IsDone)
             Release();
@@ -69,6 +87,7 @@ public sealed class HashCursor
     {
         if (isPinned)
             keys.Pins.Remove(CompactedRevision);
+        values?.Release();
         isPinned = false;
         IsDone = true;
     }
@@ -78,6 +97,7 @@ public sealed class HashCursor
     {
         if (IsDone)
             return;
+        valueSum = 0;
         hash.Add(Revision);
         hash.Add(CompactedRevision);
         hash.Add(leases.Count);

@@ -19,4 +19,7 @@ public enum WatchRefusal
     OldAuthRevision,
 
     PermissionDenied,
+
+    /// <summary>The range has only the values of a namespace, whose changes no watch sees.</summary>
+    ValuesOnly,
 }

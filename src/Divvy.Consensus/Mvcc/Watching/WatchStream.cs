@@ -166,6 +166,8 @@ public sealed class WatchStream
             return WatchRefusal.EmptyRange;
         if (spec.WatchId != 0 && watchers.ContainsKey(spec.WatchId))
             return WatchRefusal.DuplicateId;
+        if (hub.Store.Tables.Enclose(spec.Keys))
+            return WatchRefusal.ValuesOnly;
         return watchers.Count >= hub.Limits.MaxWatchersPerStream ? WatchRefusal.TooManyWatchers : WatchRefusal.None;
     }
 

@@ -1,5 +1,5 @@
 using Divvy.Consensus.Mvcc;
-using Divvy.Consensus.Mvcc.Hashing;
+using Divvy.Consensus.Packing;
 using static Divvy.Consensus.Tests.Mvcc.Driver;
 
 namespace Divvy.Consensus.Tests.Mvcc.Hashing;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 
-namespace Divvy.Consensus.Mvcc.Hashing;
+namespace Divvy.Consensus.Packing;
 
 /// <summary>CRC-32C (Castagnoli; RFC 3720 appendix B.4) over a sequence of numbers and byte strings. Byte strings go
 /// in with their length, so two different sequences do not run together.</summary>

@@ -1,0 +1,149 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+
+namespace Divvy.Consensus.Packing;
+
+/// <summary>Neighboring entries of a <see cref="PackedMap"/>, in key order, in one array.</summary>
+/// <remarks>An entry has a head of four bytes (22 bits for the length of the key, 10 for that of the value), the key,
+/// and the value. A large value has an array of its own, which the leaf lists in the order of the entries.</remarks>
+internal sealed class PackedLeaf
+{
+    /// <summary>A leaf of more than one entry is split at this size.</summary>
+    public const int FullBytes = 4096;
+
+    public const int MaxKeyBytes = (1 << (32 - ValueBits)) - 1;
+
+    private const int HeadBytes = 4;
+    private const int ValueBits = 10;
+
+    /// <summary>The size from which a value is large. As the length in a head, it marks such a value.</summary>
+    private const int Large = (1 << ValueBits) - 1;
+
+    private byte[] bytes = new byte[FullBytes];
+    private List<byte[]>? largeValues;
+
+    /// <summary>The bytes that are in use.</summary>
+    public int Length { get; private set; }
+
+    /// <summary>How many walks have yet to read the leaf. While there are any, nobody may change it.</summary>
+    public int Readers { get; set; }
+
+    public ReadOnlySpan<byte> FirstKey => KeyAt(default);
+
+    /// <summary>The bytes that an entry takes in a leaf.</summary>
+    public static int SizeOf(int keyBytes, int valueBytes) =>
+        HeadBytes + keyBytes + (valueBytes < Large ? valueBytes : 0);
+
+    /// <summary>The bytes of a value that <see cref="ValueAt"/> has returned, in an array that never changes.</summary>
+    public static byte[] Keep(ReadOnlyMemory<byte> value) => value.Length < Large ? value.ToArray() : ArrayOf(value);
+
+    public ReadOnlySpan<byte> KeyAt(Position position) =>
+        bytes.AsSpan(position.Offset + HeadBytes, (int)(HeadAt(position) >> ValueBits));
+
+    /// <summary>A small value is valid only until the leaf changes.</summary>
+    public ReadOnlyMemory<byte> ValueAt(Position position)
+    {
+        var head = HeadAt(position);
+        var length = (int)(head & Large);
+        return length == Large
+            ? largeValues![position.LargeValues]
+            : bytes.AsMemory(position.Offset + HeadBytes + (int)(head >> ValueBits), length);
+    }
+
+    public Position After(Position position)
+    {
+        var head = HeadAt(position);
+        var length = (int)(head & Large);
+        return new Position(
+            position.Offset + SizeOf((int)(head >> ValueBits), length),
+            position.LargeValues + (length == Large ? 1 : 0));
+    }
+
+    /// <summary>Finds where a key is, or would be.</summary>
+    public bool Search(ReadOnlySpan<byte> key, out Position position)
+    {
+        for (position = default; position.Offset < Length; position = After(position))
+        {
+            var order = KeyAt(position).SequenceCompareTo(key);
+            if (order >= 0)
+                return order == 0;
+        }
+
+        return false;
+    }
+
+    /// <summary>Inserts an entry. A large value that is a whole array is not copied.</summary>
+    public void Insert(Position position, ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value)
+    {
+        var size = SizeOf(key.Length, value.Length);
+        if (Length + size > bytes.Length)
+            Array.Resize(ref bytes, Length + size);
+        var entry = bytes.AsSpan(position.Offset);
+        entry[..(Length - position.Offset)].CopyTo(entry[size..]);
+        Length += size;
+
+        var head = ((uint)key.Length << ValueBits) | (uint)Math.Min(value.Length, Large);
+        BinaryPrimitives.WriteUInt32LittleEndian(entry, head);
+        key.CopyTo(entry[HeadBytes..]);
+        if (value.Length < Large)
+        {
+            value.Span.CopyTo(entry[(HeadBytes + key.Length)..]);
+            return;
+        }
+
+        largeValues ??= [];
+        largeValues.Insert(position.LargeValues, ArrayOf(value));
+    }
+
+    public void Remove(Position position)
+    {
+        var next = After(position);
+        bytes.AsSpan(next.Offset..Length).CopyTo(bytes.AsSpan(position.Offset));
+        Length -= next.Offset - position.Offset;
+        if (next.LargeValues > position.LargeValues)
+            largeValues!.RemoveAt(position.LargeValues);
+    }
+
+    /// <summary>The first entry in the second half of the bytes, or else the last entry.</summary>
+    public Position Middle()
+    {
+        var position = default(Position);
+        while (position.Offset < Length / 2 && After(position).Offset < Length)
+            position = After(position);
+        return position;
+    }
+
+    /// <summary>Copies the entries of another leaf, from one of them on, behind those of this one.</summary>
+    public void Append(PackedLeaf other, Position first = default)
+    {
+        var added = other.bytes.AsSpan(first.Offset..other.Length);
+        if (Length + added.Length > bytes.Length)
+            Array.Resize(ref bytes, Length + added.Length);
+        added.CopyTo(bytes.AsSpan(Length));
+        Length += added.Length;
+        if (other.largeValues is not { } values)
+            return;
+        largeValues ??= [];
+        largeValues.AddRange(CollectionsMarshal.AsSpan(values)[first.LargeValues..]);
+    }
+
+    /// <summary>Removes the entries from one of them on.</summary>
+    public void Truncate(Position first)
+    {
+        Length = first.Offset;
+        largeValues?.RemoveRange(first.LargeValues, largeValues.Count - first.LargeValues);
+    }
+
+    /// <summary>A slice would keep the whole message alive that it came in, so it is copied.</summary>
+    private static byte[] ArrayOf(ReadOnlyMemory<byte> value) =>
+        MemoryMarshal.TryGetArray(value, out var part) && part.Count == part.Array!.Length
+            ? part.Array
+            : value.ToArray();
+
+    private uint HeadAt(Position position) => BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(position.Offset));
+
+    /// <summary>The start of an entry, or the end of the leaf. The default is the first entry.</summary>
+    /// <param name="Offset">The bytes before it.</param>
+    /// <param name="LargeValues">The large values before it.</param>
+    public readonly record struct Position(int Offset, int LargeValues);
+}

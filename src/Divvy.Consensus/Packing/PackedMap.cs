@@ -1,0 +1,129 @@
+using System.Runtime.InteropServices;
+
+namespace Divvy.Consensus.Packing;
+
+/// <summary>An ordered map from bytes to bytes that has no object for a small entry. Not thread-safe.</summary>
+/// <remarks>Entries are changed in place, so a write leaves no garbage. A <see cref="PackedWalk"/> reads the map as it
+/// was when the walk began: a leaf that a walk still needs is copied before it is changed.</remarks>
+internal sealed class PackedMap
+{
+    /// <summary>In key order. None is empty.</summary>
+    private readonly List<PackedLeaf> leaves = [];
+
+    /// <summary>Finds a value, which is valid until the next change.</summary>
+    public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
+    {
+        value = default;
+        if (leaves.Count == 0)
+            return false;
+        var leaf = leaves[IndexOf(key)];
+        if (!leaf.Search(key, out var position))
+            return false;
+        value = leaf.ValueAt(position);
+        return true;
+    }
+
+    /// <summary>Adds or replaces an entry. The map can keep the array of a large value.</summary>
+    public void Set(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(key.Length, PackedLeaf.MaxKeyBytes);
+        if (leaves.Count == 0)
+            leaves.Add(new PackedLeaf());
+        var index = IndexOf(key);
+        var leaf = Writable(index);
+        if (leaf.Search(key, out var position))
+            leaf.Remove(position);
+
+        var size = PackedLeaf.SizeOf(key.Length, value.Length);
+        if (leaf.Length > 0 && leaf.Length + size > PackedLeaf.FullBytes)
+        {
+            leaf = Split(index, position);
+            leaf.Search(key, out position);
+        }
+
+        leaf.Insert(position, key, value);
+    }
+
+    public void Remove(ReadOnlySpan<byte> key)
+    {
+        if (leaves.Count == 0)
+            return;
+        var index = IndexOf(key);
+        if (!leaves[index].Search(key, out var position))
+            return;
+
+        var leaf = Writable(index);
+        leaf.Remove(position);
+        if (leaf.Length == 0)
+            leaves.RemoveAt(index);
+        else if (!TryMerge(index))
+            TryMerge(index - 1);
+    }
+
+    public void Clear() => leaves.Clear();
+
+    /// <summary>Begins to read the entries from one key up to another, which it excludes. Null: to the end.</summary>
+    public PackedWalk Walk(byte[] first, byte[]? end)
+    {
+        if (leaves.Count == 0)
+            return new PackedWalk([], first, end);
+        var start = IndexOf(first);
+        var last = end is null ? leaves.Count - 1 : Math.Max(start, IndexOf(end));
+        return new PackedWalk([.. CollectionsMarshal.AsSpan(leaves)[start..(last + 1)]], first, end);
+    }
+
+    /// <summary>The last leaf that begins at or before the key, or else the first.</summary>
+    private int IndexOf(ReadOnlySpan<byte> key)
+    {
+        var low = 1;
+        var high = leaves.Count;
+        while (low < high)
+        {
+            var middle = (low + high) >>> 1;
+            if (key.SequenceCompareTo(leaves[middle].FirstKey) >= 0)
+                low = middle + 1;
+            else
+                high = middle;
+        }
+
+        return low - 1;
+    }
+
+    private PackedLeaf Writable(int index)
+    {
+        if (leaves[index].Readers == 0)
+            return leaves[index];
+        var copy = new PackedLeaf();
+        copy.Append(leaves[index]);
+        leaves[index] = copy;
+        return copy;
+    }
+
+    /// <summary>Splits a leaf, and returns the part that takes a new entry. Only that part can be empty.</summary>
+    private PackedLeaf Split(int index, PackedLeaf.Position insertion)
+    {
+        var left = leaves[index];
+
+        // Keys that arrive in order leave full leaves behind.
+        var isAtEnd = insertion.Offset == left.Length;
+        var middle = left.Middle();
+        var cut = (isAtEnd && index == leaves.Count - 1) || middle.Offset == 0 ? insertion : middle;
+
+        var right = new PackedLeaf();
+        right.Append(left, cut);
+        left.Truncate(cut);
+        leaves.Insert(index + 1, right);
+        return isAtEnd || insertion.Offset > cut.Offset ? right : left;
+    }
+
+    /// <summary>Merges a leaf with the next if they are small, so that deletions give memory back.</summary>
+    private bool TryMerge(int index)
+    {
+        if (index < 0 || index + 1 >= leaves.Count
+            || leaves[index].Length + leaves[index + 1].Length > PackedLeaf.FullBytes / 2)
+            return false;
+        Writable(index).Append(leaves[index + 1]);
+        leaves.RemoveAt(index + 1);
+        return true;
+    }
+}

@@ -1,0 +1,54 @@
+namespace Divvy.Consensus.Packing;
+
+/// <summary>Reads entries of a <see cref="PackedMap"/> in key order, as they were when the walk began. It can pause
+/// while the map changes, but its calls must be serialized with the map's.</summary>
+internal sealed class PackedWalk
+{
+    private readonly PackedLeaf[] leaves;
+    private readonly byte[]? end;
+    private int index;
+    private PackedLeaf.Position current;
+    private PackedLeaf.Position next;
+
+    public PackedWalk(PackedLeaf[] leaves, byte[] first, byte[]? end)
+    {
+        this.leaves = leaves;
+        this.end = end;
+        foreach (var leaf in leaves)
+            leaf.Readers++;
+        if (leaves.Length > 0)
+            leaves[0].Search(first, out next);
+    }
+
+    /// <summary>Valid until the next move.</summary>
+    public ReadOnlySpan<byte> Key => leaves[index].KeyAt(current);
+
+    /// <inheritdoc cref="Key"/>
+    public ReadOnlyMemory<byte> Value => leaves[index].ValueAt(current);
+
+    /// <summary>Moves to the next entry. At the end, it releases the walk and returns false.</summary>
+    public bool MoveNext()
+    {
+        while (index < leaves.Length && next.Offset == leaves[index].Length)
+        {
+            leaves[index++].Readers--;
+            next = default;
+        }
+
+        if (index == leaves.Length)
+            return false;
+        current = next;
+        next = leaves[index].After(current);
+        if (end is null || Key.SequenceCompareTo(end) < 0)
+            return true;
+        Release();
+        return false;
+    }
+
+    /// <summary>Ends the walk early, so that the map need not copy its leaves.</summary>
+    public void Release()
+    {
+        while (index < leaves.Length)
+            leaves[index++].Readers--;
+    }
+}

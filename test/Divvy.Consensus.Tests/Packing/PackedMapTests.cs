@@ -1,0 +1,76 @@
+using System.Text;
+using Divvy.Consensus.Packing;
+
+namespace Divvy.Consensus.Tests.Packing;
+
+public sealed class PackedMapTests
+{
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Changes_AtRandom_AreThoseOfASortedDictionary_AndPausedWalksSeeNone(int seed)
+    {
+        var dice = new Random(seed);
+        var map = new PackedMap();
+        var model = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var paused = new Queue<(PackedWalk Walk, List<KeyValuePair<string, string>> Expected)>();
+        for (var step = 0; step < 20_000; step++)
+        {
+            var key = KeyOf(dice.Next(2000));
+
+            // Phases of growth and of shrinking, so that leaves split and merge.
+            if (dice.Next(100) < (step / 4000 % 2 == 0 ? 85 : 5))
+            {
+                model[key] = new string((char)('a' + (step % 26)), dice.GetItems([0, 1, 9, 9, 9, 40, 1022, 1023, 5000], 1)[0]);
+                map.Set(Bytes(key), Bytes(model[key]));
+            }
+            else
+            {
+                model.Remove(key);
+                map.Remove(Bytes(key));
+            }
+
+            var other = KeyOf(dice.Next(2000));
+            (map.TryGet(Bytes(other), out var value) ? Encoding.ASCII.GetString(value.Span) : null).ShouldBe(model.GetValueOrDefault(other));
+            if (step % 200 != 0)
+                continue;
+
+            var between = model.Where(entry => string.CompareOrdinal(entry.Key, key) >= 0 && string.CompareOrdinal(entry.Key, other) < 0);
+            paused.Enqueue((map.Walk(Bytes(key), Bytes(other)), [.. between]));
+            if (paused.Count > 3 && paused.Dequeue() is var (walk, expected))
+                Read(walk).ShouldBe(expected);
+        }
+
+        Read(map.Walk([], null)).ShouldBe(model);
+    }
+
+    [Fact]
+    public void Overwrite_AfterAWalkHasEnded_AllocatesNothing()
+    {
+        var map = new PackedMap();
+        var keys = Enumerable.Range(0, 1000).Select(number => Bytes($"{number:d4}")).ToList();
+        keys.ForEach(key => map.Set(key, key));
+        Read(map.Walk([], keys[500])).Count.ShouldBe(500);
+        map.Walk([], null).Release();
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        foreach (var key in keys)
+            map.Set(key, keys[0]);
+
+        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBe(0);
+    }
+
+    /// <summary>Some keys are larger than a leaf.</summary>
+    private static string KeyOf(int number) => $"{number}" + new string('k', number % 97 == 0 ? 6000 : 0);
+
+    private static byte[] Bytes(string text) => Encoding.ASCII.GetBytes(text);
+
+    private static List<KeyValuePair<string, string>> Read(PackedWalk walk)
+    {
+        List<KeyValuePair<string, string>> entries = [];
+        while (walk.MoveNext())
+            entries.Add(new(Encoding.ASCII.GetString(walk.Key), Encoding.ASCII.GetString(walk.Value.Span)));
+        return entries;
+    }
+}

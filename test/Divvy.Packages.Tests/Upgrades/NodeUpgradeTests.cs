@@ -33,7 +33,7 @@ public sealed class NodeUpgradeTests(ITestOutputHelper output)
             if (node > 0)
             {
                 (await VersionAsync()).ShouldContain("3.4.23", customMessage: "a member is still of the release");
-                (await HasUnmovedValuesAsync()).ShouldBeTrue("the release cannot hold a value table");
+                (await HasUnmovedValuesAsync(stage, admins[0])).ShouldBeTrue("the release cannot hold a value table");
             }
 
             // As behind a load balancer: requests go to the other two nodes, which forward to the one that is replaced.
@@ -66,21 +66,7 @@ public sealed class NodeUpgradeTests(ITestOutputHelper output)
         }
         (await nodes.ScoreAsync(0, "p1", "tallies")).ShouldBe(scores.Count(score => score.Player == "tallies/p1") + 1);
         await stage.UntilAsync("the current version", async () => (await VersionAsync()).Contains("3.6.0"));
-
-        var extra = 0;
-        await stage.UntilAsync("the move into a value table", async () =>
-        {
-            (await nodes.ScoreAsync(1, "extra", "players")).ShouldBe(++extra);
-            return !await HasUnmovedValuesAsync();
-        });
-
-        // A value in the table has revision 1.
-        async Task<bool> HasUnmovedValuesAsync()
-        {
-            var range = new { key = "/values/"u8.ToArray(), range_end = "/values0"u8.ToArray(), min_mod_revision = 2, limit = 1 };
-            using var response = await stage.Http.PostAsJsonAsync($"http://{admins[0]}/v3/kv/range", range);
-            return (await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync()).Contains("\"kvs\"");
-        }
+        await AwaitValueTableAsync(stage, nodes, admins[0]);
 
         Task<string> VersionAsync() => stage.Http.GetStringAsync($"http://{admins[0]}/version");
 
@@ -89,5 +75,23 @@ public sealed class NodeUpgradeTests(ITestOutputHelper output)
             var wanted = load.Answers.Count + 400;
             return stage.UntilAsync("responses", () => Task.FromResult(load.Answers.Count >= wanted));
         }
+    }
+
+    private static Task AwaitValueTableAsync(Stage stage, NodeSet nodes, string admin)
+    {
+        var score = 0;
+        return stage.UntilAsync("the move into a value table", async () =>
+        {
+            (await nodes.ScoreAsync(1, "extra", "players")).ShouldBe(++score);
+            return !await HasUnmovedValuesAsync(stage, admin);
+        });
+    }
+
+    /// <summary>A value in the table has revision 1.</summary>
+    private static async Task<bool> HasUnmovedValuesAsync(Stage stage, string admin)
+    {
+        var range = new { key = "/values/"u8.ToArray(), range_end = "/values0"u8.ToArray(), min_mod_revision = 2, limit = 1 };
+        using var response = await stage.Http.PostAsJsonAsync($"http://{admin}/v3/kv/range", range);
+        return (await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync()).Contains("\"kvs\"");
     }
 }

@@ -104,8 +104,10 @@ def fill_store(run, cluster):
     """At 40 kB a second, the last fifth of the 8 MiB lasts 40 s."""
     node = cluster.nodes[0]
     for number in range(10_000):
-        if ask(node.port, "POST", f"/fill/k{number}?bytes=40000")[0] == 507 or run.stopped.wait(1):
+        if ask(node.port, "POST", f"/fill/k{number}?bytes=40000")[0] == 507:
             break
+        if run.stopped.wait(1):
+            return
     rejected = now() - run.began
     print(f"{rejected:4.0f} s  full: the first 507; safe: {call(node.admin, 'GET', '/api/v1/safety')['sentence']}", flush=True)
     for one in cluster.nodes:

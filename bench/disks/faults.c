@@ -42,6 +42,9 @@ static char *path_of(int fd, char *path) {
     sprintf(link, "/proc/self/fd/%d", fd);
     ssize_t length = readlink(link, path, MAX_PATH - 1);
     path[length < 0 ? 0 : length] = 0;
+    // A node opens its files under a second name, which it then deletes.
+    char *suffix = strstr(path, ".unwatched (deleted)");
+    if (suffix) *suffix = 0;
     return path;
 }
 
@@ -85,12 +88,15 @@ ssize_t pwrite64(int fd, const void *data, size_t length, off64_t at) {
     return REAL(pwrite64)(fd, data, length, at);
 }
 
-int fsync(int fd) {
+static int sync_with(int (*real)(int), int fd) {
     int failed = fails("fsync", PATH_OF(fd)), error = errno;
     if (fd < MAX_FILES) {
         if (failed) (void)!REAL(pwrite64)(fd, undo[fd].data, undo[fd].length, undo[fd].at);
         undo[fd].length = 0;
     }
     errno = error;
-    return failed ? -1 : REAL(fsync)(fd);
+    return failed ? -1 : real(fd);
 }
+
+int fsync(int fd) { return sync_with(REAL(fsync), fd); }
+int fdatasync(int fd) { return sync_with(REAL(fdatasync), fd); }

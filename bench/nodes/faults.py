@@ -312,6 +312,7 @@ HANGING_SYNC = """
 #include <sys/syscall.h>
 #include <unistd.h>
 int fsync(int file) { while (!access(getenv("HANG_FILE"), F_OK)) usleep(10000); return syscall(SYS_fsync, file); }
+int fdatasync(int file) { return fsync(file); }
 """
 
 

@@ -9,10 +9,11 @@ extra = sys.argv[4:]                       # passed to the nodes
 OUT = os.environ.get("PEERS", os.path.join(tempfile.gettempdir(), "divvy-peers"))
 run = f"{OUT}/runs/{system}-{scenarios}-{tag}"
 shutil.rmtree(run, ignore_errors=True); os.makedirs(run)
-env = dict(os.environ, DOTNET_TieredPGO="1", DOTNET_EnableDiagnostics="0")
+env = dict(os.environ, DOTNET_EnableDiagnostics="0")
+system, at, version = system.partition("@")
 web, system = system.startswith("web-"), system.removeprefix("web-")
 peer = "divvy" if system in ("calls", "h2c", "multiplex") else system
-exe = f"{peer}/{peer}-peer"
+exe = f"{peer}{at}{version}/{peer}-peer"
 base = {"orleans": 21000, "akka": 22000, "divvy": 24100, "bare": 24200}[peer]
 if system == "h2c": extra.append("--h2c")
 if web and peer == "divvy": extra.append("--embedded")

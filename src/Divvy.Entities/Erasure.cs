@@ -51,7 +51,7 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
             if (index < MaxValues && HasRoom && TryErase(new(entity.Key, name), state))
                 continue;
             state.Next = name;
-            transaction.Store(KeyOf(entity.Type, entity.Key), new(state.ToByteArray(), Bookkeeping.ExpiryOf(0)));
+            transaction.Store(KeyOf(entity.Type, entity.Key), StoredValue.Due(state.ToByteArray()));
             return;
         }
 

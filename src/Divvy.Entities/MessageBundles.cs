@@ -69,7 +69,7 @@ internal sealed class MessageBundles
     public static void WriteQueue(ShardTransaction transaction, Address sender, BundleQueue queue)
     {
         if (queue.First < queue.Next)
-            transaction.Store(QueueKeyOf(sender), new(queue.ToByteArray(), Bookkeeping.ExpiryOf(0)));
+            transaction.Store(QueueKeyOf(sender), StoredValue.Due(queue.ToByteArray()));
         else
             transaction.Remove(QueueKeyOf(sender));
     }

@@ -41,5 +41,5 @@ internal sealed class StagedEffects(string type, string key)
         }
     }
 
-    private static StoredValue DueAtOnce(Message effect) => new(effect.ToByteArray(), Bookkeeping.ExpiryOf(0));
+    private static StoredValue DueAtOnce(Message effect) => StoredValue.Due(effect.ToByteArray());
 }

@@ -113,6 +113,9 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     public void Set(string kind, string rest, IMessage value, long expiresMs) =>
         Set(ValueNames.Of(type, kind, rest), new(value.ToByteArray(), expiresMs));
 
+    public void SetDue(string kind, string rest, IMessage value, long dueMs) =>
+        Set(ValueNames.Of(type, kind, rest), StoredValue.Due(value.ToByteArray(), dueMs));
+
     public void Delete(string kind, string rest) => Set(ValueNames.Of(type, kind, rest), null);
 
     public void StartTimer(string name, StoredTimer timer)
@@ -130,7 +133,7 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     }
 
     public void SetTimer(string name, StoredTimer timer, DateTimeOffset wake) =>
-        Set(ValueNames.Timer, name, timer, Bookkeeping.ExpiryOf(wake.ToUnixTimeMilliseconds()));
+        SetDue(ValueNames.Timer, name, timer, wake.ToUnixTimeMilliseconds());
 
     /// <summary>The values that the turn has set or deleted so far, whose names have a prefix.</summary>
     public List<KeyValuePair<string, StoredValue?>> List(string prefix)

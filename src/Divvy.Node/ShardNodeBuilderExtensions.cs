@@ -55,6 +55,10 @@ public static class ShardNodeBuilderExtensions
         Server.ShardServer.WarmUp();
         var registration = new NodeRegistration(space, HostedNamespaces.Of(services));
         NodeSection.AddTo(services);
+        // It is first, so that every setting overrides it. A node's owner holds no copy of small values.
+        var storeDefaults = new ConfigureNamedOptions<ShardStoreOptions>(
+            null, store => store.MaxBytes = ShardStoreOptions.WithinMemory(1L << 30));
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ShardStoreOptions>>(storeDefaults));
         services.AddTransient<IOptionsFactory<ShardNodeOptions>, NamespaceOptionsFactory<ShardNodeOptions>>();
         services.AddSingleton(registration).AddSingleton(registration.CreateNode);
         services.AddSingleton(provider =>

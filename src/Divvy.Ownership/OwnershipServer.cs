@@ -97,19 +97,23 @@ internal sealed class OwnershipServer : IDisposable
     public ServerLease Lease { get; }
 
     /// <summary>Binds the services of instances, routers and listed shards.</summary>
-    public void MapTo(RpcServices services) => services
-        .Duplex(ShardingMethods.Session, sessionService.HandleAsync)
-        .ServerStream(ShardingMethods.WatchRouting, Routers.HandleAsync)
-        .Unary(ShardingMethods.ReportProbes, probes.ReportAsync)
-        .Unary(ValueMethods.Write, values.WriteAsync)
-        .Unary(ValueMethods.Release, values.ReleaseAsync)
-        .Unary(ValueMethods.Read, values.ReadAsync)
-        .Unary(ValueMethods.SyncDatabase, databases.SyncAsync)
-        .Unary(ShardingMethods.AddShards, listing.AddAsync)
-        .Unary(ShardingMethods.ReadShards, listing.ReadAsync)
-        .Unary(ShardingMethods.WriteShardState, listing.WriteAsync)
-        .Unary(ShardingMethods.FinishShard, listing.FinishAsync)
-        .Unary(ShardingMethods.ForgetShards, listing.ForgetAsync);
+    public void MapTo(RpcServices services)
+    {
+        services.FindTable = values.FindTable;
+        services
+            .Duplex(ShardingMethods.Session, sessionService.HandleAsync)
+            .ServerStream(ShardingMethods.WatchRouting, Routers.HandleAsync)
+            .Unary(ShardingMethods.ReportProbes, probes.ReportAsync)
+            .Unary(ValueMethods.Write, values.WriteAsync)
+            .Unary(ValueMethods.Release, values.ReleaseAsync)
+            .Unary(ValueMethods.Read, values.ReadAsync)
+            .Unary(ValueMethods.SyncDatabase, databases.SyncAsync)
+            .Unary(ShardingMethods.AddShards, listing.AddAsync)
+            .Unary(ShardingMethods.ReadShards, listing.ReadAsync)
+            .Unary(ShardingMethods.WriteShardState, listing.WriteAsync)
+            .Unary(ShardingMethods.FinishShard, listing.FinishAsync)
+            .Unary(ShardingMethods.ForgetShards, listing.ForgetAsync);
+    }
 
     /// <summary>Starts the loops. It does not wait for the store, which may be down.</summary>
     public void Start(LoopSupervisor loops)

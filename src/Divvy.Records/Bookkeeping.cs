@@ -1,8 +1,6 @@
 namespace Divvy.Records;
 
 /// <summary>The values that Divvy keeps beside the application's: timers, messages and stored replies.</summary>
-/// <remarks>A value that is due at a time has an expiry of that time plus <see cref="DueBaseMs"/>. So every engine
-/// finds it through its index of expiries, an export carries it, and no version ever takes it for expired.</remarks>
 internal static class Bookkeeping
 {
     /// <summary>Begins their names, which are <c>~divvy/TYPE/KIND/REST</c>. A <c>ShardStore</c> neither lists
@@ -11,13 +9,6 @@ internal static class Bookkeeping
 
     /// <summary>Begins the names of the pages of collections.</summary>
     public const string PagePrefix = $"{Prefix}/page:";
-
-    /// <summary>Like <see cref="DueBaseMs"/>, for the times at which idle entities expire. They have a period of their
-    /// own, so that a backlog of them hides no timer.</summary>
-    public const long IdleBaseMs = DueBaseMs / 2;
-
-    /// <summary>In the year 8307.</summary>
-    public const long DueBaseMs = 200_000_000_000_000;
 
     /// <summary>Whether a name is reserved. Only the kinds that entities use are, because an application can have
     /// stored other names with the prefix before entities existed.</summary>
@@ -59,12 +50,6 @@ internal static class Bookkeeping
         var kind = name.AsSpan(end + 1);
         return kind.StartsWith("out/") || kind.StartsWith("effect:") || kind.StartsWith("parked/") || kind is "bundle:";
     }
-
-    public static long ExpiryOf(long dueMs) => DueBaseMs + Math.Max(1, dueMs);
-
-    /// <summary>Null: the value is never due.</summary>
-    public static long? DueOf(string name, long expiresMs) =>
-        expiresMs > DueBaseMs && Includes(name) ? expiresMs - DueBaseMs : null;
 
     private static bool IsKind(ReadOnlySpan<char> kind) => kind
         is "slot" or "reply" or "once" or "timer" or "out" or "from" or "parked" or "retry" or "event" or "last"

@@ -25,7 +25,7 @@ internal sealed record EntityItem(
 
     /// <summary>The value that has the owner try a parked message again.</summary>
     public static (string Name, long ExpiresMs) RetryOrder(string type, string id) =>
-        (ValueNames.Of(type, ValueNames.Retry, id), Bookkeeping.ExpiryOf(0));
+        (ValueNames.Of(type, ValueNames.Retry, id), DueTimes.Encode(0));
 
     /// <summary>The names of the values to delete, in this order, to drop a parked message. Its journal follows it, so
     /// that the message never exists without the journal.</summary>
@@ -54,7 +54,7 @@ internal sealed record EntityItem(
             return null;
         try
         {
-            var dueMs = Bookkeeping.DueOf(name, expiresMs);
+            var dueMs = DueTimes.Decode(expiresMs);
             var due = dueMs > 1 ? dueMs : null;
             return kind switch
             {

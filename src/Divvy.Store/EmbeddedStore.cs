@@ -94,7 +94,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
         options.Validate();
         if (options.DataDirectory is not { } folder)
             return new EmbeddedStore(options, timeProvider);
-        var disks = MemberDisks.Open(folder);
+        var disks = MemberDisks.Open(folder, options.HidesWrites);
         var watch = new PeerWatch(options.Metrics, LoggerOf(loggers)) { LogsRemoval = options.LogsRemoval };
         var timers = timeProvider is null || timeProvider == TimeProvider.System ? new TimerThread("divvy raft") : null;
         Func<TimeSpan> grace = timers is null ? static () => TimeSpan.Zero : MachineLoad.ExpectedPause;

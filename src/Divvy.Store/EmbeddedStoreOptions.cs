@@ -52,6 +52,9 @@ public sealed record EmbeddedStoreOptions : MemberOptions
     /// snapshot. etcd's is 5,000.</summary>
     internal int TrailingEntries { get; init; } = 5000;
 
+    /// <summary>Whether the application's file watchers are spared the writes to the data directory.</summary>
+    internal bool HidesWrites { get; init; }
+
     /// <summary>Bytes of log entries in one message to a member; at least one entry always goes. etcd's is 1 MiB.
     /// </summary>
     internal ulong MaxAppendBytes { get; init; } = 1 << 20;

@@ -265,7 +265,7 @@ public sealed class EffectTests
             Effect = new() { Id = $"{Guid.NewGuid():N}", OnResult = new() { Method = handler, ArgumentCount = 1 } },
         };
 
-        await world.WriteAsync("k", EffectNames.Of(nameof(Clerk), effect), new(effect.ToByteArray(), Bookkeeping.ExpiryOf(0)));
+        await world.WriteAsync("k", EffectNames.Of(nameof(Clerk), effect), StoredValue.Due(effect.ToByteArray()));
         await world.AdvanceAsync(TimeSpan.FromSeconds(1), times: 1);
 
         (await ParkedAsync(world)).Error.ShouldContain(cause);

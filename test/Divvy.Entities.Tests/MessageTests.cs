@@ -72,7 +72,7 @@ public sealed class MessageTests
         await using var world = await World.StartAsync(1, options => options.MaxAttempts = 1);
         var envelope = new Envelope { Receiver = new() { Type = type, Key = "to" }, Message = new() { Invocation = new() { Method = method }, Position = "1" } };
 
-        await world.WriteAsync("from", ValueNames.Of("Probe", ValueNames.Outbox, "x/1"), new(envelope.ToByteArray(), Bookkeeping.ExpiryOf(0)));
+        await world.WriteAsync("from", ValueNames.Of("Probe", ValueNames.Outbox, "x/1"), StoredValue.Due(envelope.ToByteArray()));
         await world.Cluster.WaitForEntitiesAsync();
 
         world.Log.Lines.ShouldContain(line => line.StartsWith($"{type}/to.{method} is parked", StringComparison.Ordinal) && line.Contains(cause));
@@ -132,7 +132,7 @@ public sealed class MessageTests
 
         // The sender has not heard of that, and is down for a day.
         await world.WriteAsync("from", ValueNames.Of("Probe", ValueNames.Outbox, $"{to.Digest}/1"), new(
-            new Envelope { Receiver = to, Message = message }.ToByteArray(), Bookkeeping.ExpiryOf(old.SentMs + 86_400_000)));
+            new Envelope { Receiver = to, Message = message }.ToByteArray(), DueTimes.Encode(old.SentMs + 86_400_000)));
         foreach (var hours in new[] { 1, 1, 22, 1, 1 })
             await world.AdvanceAsync(TimeSpan.FromHours(hours));
 

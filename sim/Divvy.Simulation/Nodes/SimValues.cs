@@ -24,6 +24,7 @@ internal sealed class SimValues
         Loading = random.Chance(0.35) ? ValueLoading.OnDemand : ValueLoading.Resident,
         CacheBytes = 2000,
         MinValuesForNote = 0,
+        PlainKeys = 0,
     };
 
     public IStateEngine? Connect(SimProcess process) => database is null ? null : new SimDatabase(database, new(process, random));

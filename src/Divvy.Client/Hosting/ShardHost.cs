@@ -398,6 +398,9 @@ public sealed class ShardHost : IAsyncDisposable
         return IsListed || directory.Find(hash) == shard || directory.Find(shard)?.Range.Contains(hash) != false;
     }
 
+    /// <summary>Whether this instance has the shard, expects it, or has had it lately.</summary>
+    internal bool Knows(ShardId shard) => shell.FindGate(shard) is not null;
+
     /// <summary>Whether requests for the shard are let in as they come.</summary>
     internal bool IsOpen(ShardId shard) => shell.FindGate(shard)?.IsOpen == true;
 

@@ -14,7 +14,17 @@ namespace Divvy.Client.Storage;
 internal sealed class BatchSender(
     OpenShard shard, Lock gate, ShardValues values, ValueWatchers watchers, long claimed, IShardServices services)
 {
+    private readonly DeferredWrites deferred = new(shard);
+
+    /// <summary>Without a table, a shard does not wait for other shards.</summary>
+    private readonly SendRounds ownRounds = new();
+
     private RecentWrites? recent;
+
+    /// <summary>It waits for a round, or its batch is in flight.</summary>
+    private bool isSending;
+
+    private bool hasExpired;
     private long sequence = claimed;
 
     /// <summary>One more than the timestamp at which the batch in flight was sent to a database; 0: there is none.
@@ -24,35 +34,63 @@ internal sealed class BatchSender(
     /// <summary>The sequence number of the last stored batch, or of the claim.</summary>
     public long Sequence => Volatile.Read(ref sequence);
 
-    /// <summary>Sends a batch, and then those that became ready meanwhile. It never throws.</summary>
-    public async Task SendAsync(WriteBatch? batch)
+    /// <summary>The table in this process that had the last batch or the claim; null: there is none.</summary>
+    public ShardTable? Table { get; private set; } = values.Table;
+
+    /// <summary>Has the queued and deferred transactions sent. If the shard's lock is held, a send must be under way.
+    /// </summary>
+    public void Send()
     {
-        while (batch is not null)
+        if (!Interlocked.Exchange(ref isSending, true))
+            Join();
+    }
+
+    /// <summary>Runs a transaction with the next batch, or at the next tick.</summary>
+    public Task<WriteBatch?> Defer(string key, Action<ShardTransaction> body)
+    {
+        Task<WriteBatch?> run;
+        bool isDue;
+        lock (gate)
         {
-            try
-            {
-                Volatile.Write(ref sentAt, services.Client.IsDatabase ? services.Time.GetTimestamp() + 1 : 0);
-                var stored = await services.Client.CommitAsync(shard.Claim, sequence, batch, shard.Closed)
-                    .ConfigureAwait(false);
-                batch = Commit(batch, stored);
-                services.Trim();
-            }
-            catch (ShardStoreException rejection)
-                when (rejection.Failure is not (ShardStoreFailure.NotOwner or ShardStoreFailure.OutcomeUnknown))
-            {
-                lock (gate)
-                {
-                    sentAt = 0;
-                    values.Reject(rejection, shard.NowMs);
-                    batch = values.TakeReady();
-                }
-            }
-            catch (Exception end)
-            {
-                // The shard is fenced or closed, or the engine is gone. Memory no longer shows what is stored.
-                services.Fence(shard, end as ShardStoreException);
+            run = deferred.Add(key, body);
+            isDue = deferred.Count >= DeferredWrites.MaxCount || !shard.IsOpen;
+        }
+
+        if (isDue)
+            Flush();
+        return run;
+    }
+
+    /// <summary>Queues and sends the deferred transactions now.</summary>
+    public void Flush()
+    {
+        bool hasTakenTurn;
+        lock (gate)
+        {
+            if (deferred.Count == 0)
                 return;
-            }
+            hasTakenTurn = !Interlocked.Exchange(ref isSending, true);
+            deferred.Run();
+        }
+
+        if (hasTakenTurn)
+            Join();
+    }
+
+    /// <summary>Sends one batch, and joins the next round if another is ready. It never throws.</summary>
+    public async Task SendNextAsync()
+    {
+        try
+        {
+            if (Take() is { } batch)
+                await SendAsync(batch).ConfigureAwait(false);
+            if (HasMore())
+                Join();
+        }
+        catch (Exception end)
+        {
+            // The shard is fenced or closed, or the engine is gone. Memory no longer shows what is stored.
+            services.Fence(shard, end as ShardStoreException);
         }
     }
 
@@ -69,11 +107,25 @@ internal sealed class BatchSender(
         }
     }
 
-    /// <summary>Ages the record of recent writes. Call it once a second.</summary>
+    /// <summary>Sends the cleanup that no other write has carried, and looks for a table. Call it once a second.
+    /// </summary>
     public void Tick()
     {
+        var canWait = true;
         lock (gate)
+        {
             recent?.Tick(sequence);
+            if (shard.IsOpen)
+                (hasExpired, canWait) = values.FindExpired(shard.NowMs);
+            // A send looks for the table when it ends.
+            canWait &= services.Client.FindTable(shard.Claim.Namespace) == Table?.Source;
+        }
+
+        if (!canWait && hasExpired)
+            shard.Expire();
+        else if (!canWait)
+            Send();
+        Flush();
     }
 
     /// <summary>Adds the recently written keys to the note for the next owner.</summary>
@@ -88,14 +140,72 @@ internal sealed class BatchSender(
         }
     }
 
-    /// <summary>Applies a batch that was stored, and returns the next batch if one is ready.</summary>
-    private WriteBatch? Commit(WriteBatch batch, long stored)
+    private void Join() => (Table is null ? ownRounds : services.Rounds).Join(this);
+
+    /// <summary>Adds the cleanup to the next batch, and takes that.</summary>
+    private WriteBatch? Take()
+    {
+        lock (gate)
+        {
+            deferred.Run();
+            if (hasExpired && shard.IsOpen)
+                values.Expire(shard.NowMs);
+            hasExpired = false;
+            return values.TakeReady();
+        }
+    }
+
+    private async ValueTask SendAsync(WriteBatch batch)
+    {
+        try
+        {
+            Volatile.Write(ref sentAt, services.Client.IsDatabase ? services.Time.GetTimestamp() + 1 : 0);
+            var stored = await services.Client.CommitAsync(shard.Claim, sequence, batch, shard.Closed)
+                .ConfigureAwait(false);
+            Commit(batch, stored);
+            services.Trim();
+        }
+        catch (ShardStoreException rejection)
+            when (rejection.Failure is not (ShardStoreFailure.NotOwner or ShardStoreFailure.OutcomeUnknown))
+        {
+            lock (gate)
+            {
+                sentAt = 0;
+                values.Reject(rejection, shard.NowMs);
+            }
+        }
+    }
+
+    /// <summary>Ends a send, unless another batch is ready.</summary>
+    private bool HasMore()
+    {
+        lock (gate)
+        {
+            if (!shard.Closed.IsCancellationRequested)
+                FollowTable();
+            var hasMore = values.HasReady;
+            Volatile.Write(ref isSending, hasMore);
+            return hasMore;
+        }
+    }
+
+    /// <summary>The member of this process can leave, and another can take its place.</summary>
+    private void FollowTable()
+    {
+        var source = services.Client.FindTable(shard.Claim.Namespace);
+        var table = source == Table?.Source ? Table : ShardTable.Of(source, shard.Claim);
+        Table = table?.HasApplied(sequence) == true ? table : null;
+        values.Follow(Table);
+    }
+
+    /// <summary>Applies a batch that was stored.</summary>
+    private void Commit(WriteBatch batch, long stored)
     {
         lock (gate)
         {
             batch.Complete(null);
             if (shard.Closed.IsCancellationRequested)
-                return null;
+                return;
             values.Commit();
             if (shard.Loader is null && values.Count >= services.Options.MinValuesForNote)
                 recent ??= new(sequence);
@@ -103,15 +213,20 @@ internal sealed class BatchSender(
             sequence = stored;
             sentAt = 0;
             var follower = shard.Follower;
+            var delaysWork = false;
             foreach (var (key, value) in batch.Changes)
             {
                 watchers.Wake(key);
                 follower?.NoteStored(key);
-                if (Bookkeeping.DueOf(key.Name, value?.ExpiresMs ?? 0) is { } dueMs)
-                    shard.Worker?.NoteDue(key, dueMs);
+                if (value?.DueMs is not { } dueMs || !Bookkeeping.Includes(key.Name))
+                    continue;
+                shard.Worker?.NoteDue(key, dueMs);
+                delaysWork |= deferred.Concern(key.Key);
             }
 
-            return values.TakeReady();
+            // A message is delivered only after the deletion of the one before it.
+            if (delaysWork)
+                deferred.Run();
         }
     }
 }

@@ -1,4 +1,5 @@
 using Divvy.Client.Hosting;
+using Divvy.Rpc;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Storage;
@@ -38,6 +39,9 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
     /// <summary>How long a call is retried before its callers hear that the engine is unavailable. It leaves time for
     /// the last attempt.</summary>
     public TimeSpan RetryWindow => timeout / 2;
+
+    /// <summary>The namespace's value table, if the engine keeps it in this process.</summary>
+    public ILocalTable? FindTable(string space) => (engine as ServerEngine)?.FindTable(space);
 
     /// <summary>Fences off former owners, and earlier writes of this instance: a shard can come back in the same
     /// generation while a write of its last stay is still in flight.</summary>

@@ -4,7 +4,7 @@ namespace Divvy.Client.Storage;
 /// an ordinary write that cannot overtake a newer value. <see cref="Tick"/> is thread-safe.</summary>
 internal sealed class ExpirySweep(OpenShard shard, KeyLoader loader, TimeProvider time)
 {
-    private const int IdleTicks = 5;
+    private const int IdleTicks = 3;
     private const int MaxPages = 20;
 
     private string from = "";

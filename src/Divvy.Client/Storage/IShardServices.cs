@@ -7,6 +7,9 @@ internal interface IShardServices
 {
     EngineClient Client { get; }
 
+    /// <summary>The rounds of the shards whose table is in this process.</summary>
+    SendRounds Rounds { get; }
+
     ShardStoreOptions Options { get; }
 
     TimeProvider Time { get; }

@@ -12,6 +12,8 @@ internal struct NamedValues
 
     public readonly bool IsEmpty => only.Value is null && several is null;
 
+    public readonly int Count => several?.Count ?? (only.Value is null ? 0 : 1);
+
     /// <summary>Has no value unless there is exactly one.</summary>
     public readonly (string Name, StoredValue? Value) Only => only;
 

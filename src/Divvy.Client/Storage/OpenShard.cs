@@ -46,6 +46,9 @@ internal sealed class OpenShard
     /// <summary>Loads keys on demand. Null if all values are resident.</summary>
     public KeyLoader? Loader { get; }
 
+    /// <inheritdoc cref="BatchSender.Table"/>
+    public ShardTable? Table => sender.Table;
+
     public IShardWorker? Worker { get; set; }
 
     /// <summary>The worker, if it follows the changes of all values.</summary>
@@ -143,6 +146,17 @@ internal sealed class OpenShard
         return true;
     }).Batch;
 
+    /// <summary>Runs a transaction that only cleans up with the shard's next batch, or within a second, and waits
+    /// until it is stored. The key must stay in memory.</summary>
+    public async Task WriteLaterAsync(string key, Action<ShardTransaction> body)
+    {
+        if (await sender.Defer(key, body).ConfigureAwait(false) is { } batch)
+            await ConfirmAsync(batch, key, default).ConfigureAwait(false);
+    }
+
+    /// <summary>Ends the wait of <see cref="WriteLaterAsync"/>. Call it without the shard's lock.</summary>
+    public void WriteDeferred() => sender.Flush();
+
     /// <summary>Waits until a batch is stored.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask ConfirmAsync(WriteBatch batch, string key, CancellationToken cancellationToken)
@@ -166,7 +180,6 @@ internal sealed class OpenShard
     /// <summary>Call it once a second.</summary>
     public void Tick()
     {
-        Expire();
         sender.Tick();
         if (!IsOpen)
             return;
@@ -188,16 +201,17 @@ internal sealed class OpenShard
     /// <summary>Deletes the values that have expired.</summary>
     public void Expire()
     {
-        WriteBatch? ready;
+        bool isReady;
         lock (gate)
         {
             if (!IsOpen)
                 return;
             values.Expire(NowMs);
-            ready = values.TakeReady();
+            isReady = values.HasReady;
         }
 
-        _ = sender.SendAsync(ready);
+        if (isReady)
+            sender.Send();
     }
 
     /// <summary>Lists the keys that the next owner should load first. Null if there are none.</summary>
@@ -236,6 +250,7 @@ internal sealed class OpenShard
             watchers.WakeAll();
         }
 
+        sender.Flush();
         Worker?.Close();
     }
 
@@ -252,7 +267,7 @@ internal sealed class OpenShard
     private (T Result, WriteBatch? Batch) Run<T>(string? onlyKey, Func<ShardTransaction, T> body)
     {
         (T, WriteBatch?) outcome;
-        WriteBatch? ready;
+        bool isReady;
         lock (gate)
         {
             if (!IsOpen)
@@ -272,7 +287,7 @@ internal sealed class OpenShard
                     ? values.Add(transaction.Changes, transaction.ReadKeys)
                     : values.Newest;
                 outcome = (result, awaited);
-                ready = values.TakeReady();
+                isReady = values.HasReady;
             }
             finally
             {
@@ -280,7 +295,8 @@ internal sealed class OpenShard
             }
         }
 
-        _ = sender.SendAsync(ready);
+        if (isReady)
+            sender.Send();
         return outcome;
     }
 }

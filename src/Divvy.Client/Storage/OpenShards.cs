@@ -63,6 +63,8 @@ internal sealed class OpenShards : IShardServices, IDisposable
 
     public EngineClient Client { get; }
 
+    public SendRounds Rounds { get; } = new();
+
     public ShardLifecycle Lifecycle { get; }
 
     public StoreMonitor Monitor { get; }
@@ -194,6 +196,7 @@ internal sealed class OpenShards : IShardServices, IDisposable
     private void Tick()
     {
         Array.ForEach(all, shard => shard.Tick());
+        Rounds.Tick();
         Lifecycle.Tick();
     }
 }

@@ -43,7 +43,7 @@ internal sealed class RawValues(OpenShards shards)
     public void Check(StateKey key, StoredValue value)
     {
         ShardTransaction.CheckSize(key, value.Memory.Length, shards.Options);
-        if (value.Memory.Length > 0 && Bookkeeping.DueOf(key.Name, value.ExpiresMs) is not null
+        if (value.Memory.Length > 0 && value.DueMs is not null && Bookkeeping.Includes(key.Name)
             && shards.Require(KeyHash.Of(key.Key)).Worker?.IsActive == true)
         {
             throw new ArgumentException(

@@ -14,6 +14,9 @@ internal sealed class ServerEngine(ServerChannels servers) : IStateEngine
 
     private readonly ServerRotation rotation = new(servers, _ => TimeSpan.Zero);
 
+    /// <inheritdoc cref="EngineClient.FindTable"/>
+    public ILocalTable? FindTable(string space) => (servers[0] as ILocalChannel)?.Local?.FindTable?.Invoke(space);
+
     public async ValueTask<WriteStamp> ClaimAsync(ShardClaim claim, long sequence, CancellationToken cancellationToken)
     {
         var response = await CallAsync(ValueMethods.Write, WriteOf(claim, sequence), false, cancellationToken)

@@ -47,6 +47,9 @@ internal sealed class ShardArrival(EngineClient client, ShardStoreOptions option
             // On a busy machine even the first page may outlast a short timeout.
             shard.ReportProgress();
             var (own, previous) = await client.ClaimAsync(shard, cancellationToken).ConfigureAwait(false);
+            var table = ShardTable.Of(client.FindTable(shard.Namespace), ShardClaim.Of(shard));
+            if (table?.HasApplied(own.Sequence) == true)
+                return (LoadFromTable(shard, table, cancellationToken), own);
             if (early is var (known, stamp) && RecentWrites.Between(note, stamp, previous) is { } changed
                 && await RefreshAsync(shard, known, changed, own, cancellationToken).ConfigureAwait(false))
                 return (known, own);
@@ -64,7 +67,22 @@ internal sealed class ShardArrival(EngineClient client, ShardStoreOptions option
     private long MaxBytesOf(ShardContext shard) =>
         Math.Min(options.MaxBytes, 4 * Math.Min(long.MaxValue / 4, options.ShareOf(shard.Range)));
 
-    private ShardValues NewValues(ShardContext shard) => new(shard.Shard.Value, options.ShareOf(shard.Range));
+    private ShardValues NewValues(ShardContext shard) =>
+        new(shard.Shard.Value, options.ShareOf(shard.Range), new ResidentValues(options.PlainKeys));
+
+    private ShardValues LoadFromTable(ShardContext shard, ShardTable table, CancellationToken cancellationToken)
+    {
+        const int KeysPerReport = 10_000;
+        var values = NewValues(shard);
+        var keys = 0;
+        values.Load(table, () =>
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (++keys % KeysPerReport == 0)
+                shard.ReportProgress($"{values.Count} values read");
+        });
+        return values;
+    }
 
     private async Task<bool> ScanAsync(
         ShardContext shard, ShardValues into, StatePage? first, WriteStamp stamp, CancellationToken cancellationToken)

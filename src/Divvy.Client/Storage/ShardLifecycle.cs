@@ -28,7 +28,8 @@ internal sealed class ShardLifecycle(OpenShards shards, ServerEngine servers)
             }, cancellationToken).ConfigureAwait(false);
         }
 
-        if (shards.Budget is null)
+        // Values in this process are counted in a moment, once the shard is claimed.
+        if (shards.Budget is null && Client.FindTable(shard.Namespace) is null)
         {
             var arrival = new ShardArrival(Client, shards.Options);
             await arrival.PreloadAsync(shard, cancellationToken).ConfigureAwait(false);
@@ -64,7 +65,7 @@ internal sealed class ShardLifecycle(OpenShards shards, ServerEngine servers)
         WriteStamp claimed;
         if (shards.Budget is { } budget)
         {
-            values = new ShardValues(shard.Shard.Value, long.MaxValue, new KeyCache(budget));
+            values = new ShardValues(shard.Shard.Value, long.MaxValue, new ResidentValues(), new KeyCache(budget));
             var claim = await Client.ClaimAsync(shard, cancellation).ConfigureAwait(false);
             claimed = claim.Own;
         }
@@ -106,6 +107,7 @@ internal sealed class ShardLifecycle(OpenShards shards, ServerEngine servers)
         if (shards.Find(shard.Range.Start) is not { } open)
             return;
         await WaitAsync(open.Loader?.Turns ?? Task.CompletedTask).ConfigureAwait(false);
+        open.WriteDeferred();
         // The next owner's clock may be behind this one, and would bring back what has just expired.
         open.Expire();
         await WaitAsync(open.Written).ConfigureAwait(false);

@@ -52,36 +52,55 @@ internal static class ShardScans
     /// <summary>The stored values that are due until a time. It can miss those that are written meanwhile.</summary>
     /// <param name="shard">The shard.</param>
     /// <param name="untilMs">Unix time.</param>
-    /// <param name="baseMs">What their expiries add to their due times.</param>
+    /// <param name="purpose">What they are due for.</param>
     public static async IAsyncEnumerable<List<(StateKey Key, long DueMs)>> FindDueAsync(
-        this OpenShard shard, long untilMs, long baseMs = Bookkeeping.DueBaseMs)
+        this OpenShard shard, long untilMs, DuePurpose purpose = DuePurpose.Work)
     {
-        var after = (AtMs: baseMs, Key: new StateKey(""));
-        var until = baseMs + Math.Max(1, untilMs);
+        var start = DueTimes.StartOf(purpose);
+        var end = DueTimes.Encode(untilMs, purpose);
+        await foreach (var page in FindExpiringAsync(shard, start, end).ConfigureAwait(false))
+        {
+            var due = page.Where(one => Bookkeeping.Includes(one.Key.Name));
+            yield return [.. due.Select(one => (one.Key, one.AtMs - start))];
+        }
+    }
+
+    private static async IAsyncEnumerable<IReadOnlyList<(long AtMs, StateKey Key)>> FindExpiringAsync(
+        OpenShard shard, long afterMs, long untilMs)
+    {
+        var after = (AtMs: afterMs, Key: new StateKey(""));
         var from = "";
         for (var hasMore = true; hasMore;)
         {
             List<(long AtMs, StateKey Key)> found;
+            if (shard.Table is { } table)
+            {
+                // If the table has only just come, values of the last time are found twice.
+                foreach (var page in table.Expiring(Math.Max(afterMs, after.AtMs - 1), untilMs).Chunk(PageSize))
+                    yield return shard.IsOpen ? page : throw shard.Left(wasSent: false);
+                yield break;
+            }
+
             if (shard.Loader is null)
             {
                 using var view = shard.View();
-                found = [.. view.Expiring(after, until).Take(PageSize)];
-                (hasMore, after) = (found.Count == PageSize, found.LastOrDefault());
+                if (shard.Table is not null)
+                    continue;
+                found = [.. view.Expiring(after, untilMs).Take(PageSize)];
+                hasMore = found.Count == PageSize;
+                after = found.LastOrDefault();
             }
             else
             {
                 var page = await shard.Reader.ReadAsync(
-                    (engine, claim, token) => engine.FindDueAsync(claim, baseMs, until, from, token))
+                    (engine, claim, token) => engine.FindDueAsync(claim, afterMs, untilMs, from, token))
                     .ConfigureAwait(false);
                 found = [.. page.Entries.Select(entry => (entry.ExpiresMs, entry.Key))];
-                (hasMore, from) = (page.Next.Length > 0, page.Next);
+                hasMore = page.Next.Length > 0;
+                from = page.Next;
             }
 
-            yield return
-            [
-                .. found.Where(one => Bookkeeping.Includes(one.Key.Name))
-                    .Select(one => (one.Key, one.AtMs - baseMs)),
-            ];
+            yield return found;
         }
     }
 }

@@ -14,9 +14,9 @@ public sealed class ShardStoreOptions
     public int MaxValueBytes { get; set; } = 256 * 1024;
 
     /// <summary>The maximum total size of the namespace's resident values, in bytes. At least 1 MiB. Each shard gets a
-    /// share proportional to its range, and at least 1 MiB. Default: 512 MiB (a quarter of the store's default quota),
-    /// or half of the process's available memory if that is less, because one instance might own every shard.</summary>
-    public long MaxBytes { get; set; } = Math.Min(512L << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2);
+    /// share proportional to its range, and at least 1 MiB. Default: 512 MiB, or 1 GiB on a node. It is at most half
+    /// of the process's available memory, because one instance might own every shard.</summary>
+    public long MaxBytes { get; set; } = WithinMemory(512L << 20);
 
     /// <summary>Whether values are <c>Resident</c> or loaded <c>OnDemand</c>. Default: <c>Resident</c>.</summary>
     public ValueLoading Loading { get; set; }
@@ -51,6 +51,9 @@ public sealed class ShardStoreOptions
     /// <summary>A smaller shard is loaded again as quickly as its recent writes are.</summary>
     internal int MinValuesForNote { get; init; } = 500;
 
+    /// <summary>How many small keys of a shard are kept as objects.</summary>
+    internal int PlainKeys { get; init; } = ResidentValues.PlainKeys;
+
     /// <summary>Each is an <see cref="IValueMigration{T}"/>.</summary>
     internal List<object> Migrations { get; } = [];
 
@@ -63,6 +66,9 @@ public sealed class ShardStoreOptions
         Migrations.Add(new ValueMigration<TOld, TNew>(convert));
         return this;
     }
+
+    internal static long WithinMemory(long bytes) =>
+        Math.Min(bytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2);
 
     internal long ShareOf(HashRange range) =>
         Math.Max(ValueMethods.MaxBytes, (long)((range.Width * (ulong)MaxBytes) >> 64));

@@ -9,15 +9,20 @@ namespace Divvy.Client.Storage;
 /// thread-safe.</summary>
 /// <param name="shard">Its name, for messages.</param>
 /// <param name="maxBytes">How much it may hold.</param>
+/// <param name="resident">Empty if there is a cache, whose keys then hold their values.</param>
 /// <param name="cache">The keys that are loaded, which alone may be used; null: all are.</param>
-internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache = null)
+internal sealed class ShardValues(string shard, long maxBytes, ResidentValues resident, KeyCache? cache = null)
 {
     public const int MaxBatches = 64;
 
-    /// <summary>Empty if there is a cache, whose keys then hold their values.</summary>
-    private readonly ResidentValues resident = new();
+    /// <summary>How long the deletion of what Divvy has stored for itself can wait for another write.</summary>
+    private const long CleanupWaitMs = 2000;
 
-    private readonly SortedSet<(long AtMs, StateKey Key)> expiries = [];
+    /// <summary>So many deletions are worth a batch of their own.</summary>
+    private const int MaxWaitingDeletions = 64;
+
+
+    private readonly ExpiryIndex expiries = new(resident);
     private readonly List<WriteBatch> batches = [];
     private readonly FullStoreBackoff backoff = new();
     private WorkIndex? work;
@@ -29,6 +34,12 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     private long lastNowMs;
 
     public KeyCache? Cache => cache;
+
+    /// <inheritdoc cref="ResidentValues.Table"/>
+    public ShardTable? Table => resident.Table;
+
+    /// <summary>Whether a batch waits to be sent, and none is in flight.</summary>
+    public bool HasReady => batches is [{ IsSent: false }, ..];
 
     public int Count { get; private set; }
 
@@ -51,13 +62,18 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     {
         if (nowMs < lastNowMs)
         {
-            foreach (var (_, key) in expiries.TakeWhile(expiry => expiry.AtMs <= lastNowMs).ToList())
-                Store(key, Of(key).Find(key.Name)! with { ExpiresMs = 1 });
+            var inFlight = batches.Take(1).SelectMany(batch => batch.Changes.Keys);
+            foreach (var key in expiries.Expired(lastNowMs).Select(expiry => expiry.Key).Concat(inFlight).ToList())
+            {
+                if (Of(key).Find(key.Name) is { } stored && !stored.IsLive(lastNowMs))
+                    Store(key, stored with { ExpiresMs = ResidentValues.LongAgoMs });
+            }
+
             var queued = batches.SelectMany(batch => batch.Writes.Select(one => one.Changes).Append(batch.Changes));
             foreach (var changes in queued)
             {
                 foreach (var (key, value) in changes.Where(one => one.Value?.IsLive(lastNowMs) == false).ToList())
-                    changes[key] = value! with { ExpiresMs = 1 };
+                    changes[key] = value! with { ExpiresMs = ResidentValues.LongAgoMs };
             }
         }
 
@@ -110,9 +126,9 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
         Of(first).Between(first.Name, prefix + char.MaxValue).Where(one => one.Value.IsLive(nowMs))
             .Select(one => (first with { Name = one.Name }, one.Value));
 
-    /// <summary>The stored values that expire in a period, in order.</summary>
+    /// <inheritdoc cref="ExpiryIndex.Between"/>
     public IEnumerable<(long AtMs, StateKey Key)> Expiring((long AtMs, StateKey Key) after, long untilMs) =>
-        expiries.GetViewBetween(after, (untilMs + 1, "")).Where(one => one != after && one.AtMs <= untilMs);
+        expiries.Between(after, untilMs);
 
     /// <summary>The stored values that are unfinished work, if all values are resident.</summary>
     public IEnumerable<StateKey> WorkFrom((ulong Hash, StateKey Key) first) => work?.From(first) ?? [];
@@ -172,13 +188,23 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     /// <summary>Queues the deletion of what has expired, and leaves most of the queue to writers.</summary>
     public void Expire(long nowMs)
     {
-        foreach (var (atMs, key) in expiries)
+        foreach (var (_, key) in expiries.Expired(nowMs))
         {
-            if (atMs > nowMs || batches.Count > MaxBatches / 4)
+            if (batches.Count > MaxBatches / 4)
                 return;
             if (ReadAhead(key)?.IsLive(nowMs) == false)
                 Add(new() { [key] = null });
         }
+    }
+
+    /// <summary>Whether values have expired, and whether their deletion can wait for another write. Watchers wait for
+    /// the deletion of the application's values.</summary>
+    public (bool HasAny, bool CanWait) FindExpired(long nowMs)
+    {
+        var expired = expiries.Expired(nowMs).Take(MaxWaitingDeletions).ToList();
+        var canWait = expired.Count < MaxWaitingDeletions
+            && expired.TrueForAll(one => one.AtMs > nowMs - CleanupWaitMs && Bookkeeping.Includes(one.Key.Name));
+        return (expired.Count > 0, canWait);
     }
 
     /// <summary>The batch to send; null: there is none, or one is on its way.</summary>
@@ -187,6 +213,12 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
         if (batches is not [{ IsSent: false } first, ..])
             return null;
         first.IsSent = true;
+        if (resident.Table is not null)
+        {
+            foreach (var key in first.Changes.Keys)
+                resident.Hold(key.Key);
+        }
+
         return first;
     }
 
@@ -262,6 +294,51 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     public void Store(StateEntry entry) =>
         Store(entry.Key, StoredValue.Of(entry.Value.GetValueOrDefault(), entry.ExpiresMs));
 
+    /// <summary>Loads an empty shard from a table that has applied the owner's claim.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="goOn">Called for each key. It throws to end the load.</param>
+    public void Load(ShardTable table, Action goOn)
+    {
+        resident.Attach(table);
+        string? key = null;
+        var values = default(NamedValues);
+        foreach (var (found, value) in table.Scan())
+        {
+            if (key is not null && found.Key != key)
+            {
+                resident.Load(key, values);
+                values = default;
+                goOn();
+            }
+
+            key = found.Key;
+            values.Set(found.Name, value);
+            Tally(found, null, value);
+        }
+
+        if (key is not null)
+            resident.Load(key, values);
+    }
+
+    /// <summary>Chooses where resident values are read from. No batch may be in flight.</summary>
+    /// <param name="table">A table that has applied the last batch. Null: there is none.</param>
+    public void Follow(ShardTable? table)
+    {
+        if (cache is not null)
+            return;
+        if (table == resident.Table)
+        {
+            resident.Release();
+            return;
+        }
+
+        if (table is null)
+            resident.Detach();
+        else
+            resident.Attach(table);
+        expiries.Rebuild();
+    }
+
     /// <summary>Removes the values of a key from memory. No batch may change them.</summary>
     public void Forget(StateKey part)
     {
@@ -275,18 +352,18 @@ internal sealed class ShardValues(string shard, long maxBytes, KeyCache? cache =
     private void Store(StateKey key, StoredValue? value)
     {
         var former = cache is null ? resident.Set(key, value) : cache.Find(key)!.Values.Set(key.Name, value);
+        Tally(key, former, value);
+    }
+
+    private void Tally(StateKey key, StoredValue? former, StoredValue? value)
+    {
         Count += (value is null ? 0 : 1) - (former is null ? 0 : 1);
         var growth = SpaceUse.RoomOf(key, value) - SpaceUse.RoomOf(key, former);
         storedBytes += growth;
         cache?.Resize(key, growth);
         if (cache is null && (former is null || value is null) && Bookkeeping.IsWork(key.Name))
             IndexWork(key, exists: value is not null);
-        if (former?.ExpiresMs == value?.ExpiresMs)
-            return;
-        if (former is { ExpiresMs: not 0 })
-            expiries.Remove((former.ExpiresMs, key));
-        if (value is { ExpiresMs: not 0 })
-            expiries.Add((value.ExpiresMs, key));
+        expiries.Move(key, former?.ExpiresMs ?? 0, value?.ExpiresMs ?? 0);
     }
 
     private void IndexWork(StateKey key, bool exists)

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Divvy.Records;
 using Divvy.Rpc;
 
 namespace Divvy.Client.Storage;
@@ -31,6 +32,16 @@ internal sealed record StoredValue
     /// and writes.</summary>
     public Type? Fits { get; set; }
 
+    /// <summary>The Unix time at which the value's work is due. Null: it is no work.</summary>
+    public long? DueMs => DueTimes.Decode(ExpiresMs);
+
+    /// <summary>A value that never expires, and that the owner finds when a time has come.</summary>
+    /// <param name="bytes">Its bytes.</param>
+    /// <param name="dueMs">Unix time. 0: at once.</param>
+    /// <param name="purpose">What it is due for.</param>
+    public static StoredValue Due(byte[] bytes, long dueMs = 0, DuePurpose purpose = DuePurpose.Work) =>
+        new(bytes, DueTimes.Encode(dueMs, purpose));
+
     public static StoredValue CopyOf(ReadOnlySpan<byte> value, long expiresMs) =>
         value.Length < ValueContent.MinSharedBytes
             ? new(value.ToArray(), expiresMs)
@@ -44,6 +55,12 @@ internal sealed record StoredValue
         var isWholeArray = MemoryMarshal.TryGetArray(value, out var part) && part.Count == part.Array!.Length;
         return new(isWholeArray ? part.Array! : value.ToArray(), expiresMs);
     }
+
+    /// <summary>By content, because a value can be read from the store's table again.</summary>
+    public bool Equals(StoredValue? other) =>
+        other is not null && ExpiresMs == other.ExpiresMs && Memory.Span.SequenceEqual(other.Memory.Span);
+
+    public override int GetHashCode() => HashCode.Combine(ExpiresMs, Memory.Length);
 
     public bool IsLive(long nowMs) => ExpiresMs == 0 || nowMs < ExpiresMs;
 

@@ -1,4 +1,6 @@
+using Divvy.Core.Keys;
 using Divvy.Records;
+using Divvy.Rpc;
 
 namespace Divvy.Client.Storage;
 
@@ -19,6 +21,8 @@ internal static class WorkScans
         from = ShardScans.HashOf(from) < shard.Shard.Range.Start ? "" : from;
         if (shard.Loader is null)
             return FindResident(shard, from);
+        if (shard.Table is { } table && from.Length is 0 or OperatorProtocol.HashDigits)
+            return FindInTable(table, ShardScans.HashOf(from));
         try
         {
             if (shard.Engine is IMonitoredEngine indexed)
@@ -30,6 +34,25 @@ internal static class WorkScans
         {
             throw shard.Left(wasSent: false);
         }
+    }
+
+    /// <summary>Its cursor is a hash, which every engine accepts. So a page ends only between two hashes.</summary>
+    private static StatePage FindInTable(ShardTable table, ulong firstHash)
+    {
+        List<StateEntry> entries = [];
+        var bytes = 0;
+        var lastHash = firstHash;
+        foreach (var (key, value) in table.Scan(firstHash, Bookkeeping.IsWork))
+        {
+            var hash = KeyHash.Of(key.Key);
+            if (hash != lastHash && (entries.Count >= PageSize || bytes >= PageBytes))
+                return new(entries, $"{hash:x16}", null);
+            entries.Add(new(key, value.Memory, value.ExpiresMs));
+            bytes += value.Memory.Length;
+            lastHash = hash;
+        }
+
+        return new(entries, "", null);
     }
 
     private static StatePage FindResident(OpenShard shard, string from)

@@ -4,16 +4,18 @@ using Divvy.Consensus.Packing;
 
 namespace Divvy.Consensus.Mvcc;
 
-/// <summary>The keys of a <see cref="ValueTable"/> whose values have a time, by that time.</summary>
-/// <remarks>An entry is the first byte of the key's hash, the time, and the key. So the hashes form 256 buckets, and a
-/// shard reads only its own, whatever backlog other shards have. A split or merge changes nothing here.</remarks>
-internal sealed class DueIndex
+/// <summary>Finds the values of a <see cref="ValueTable"/> that have a time, by that time.</summary>
+/// <remarks><para>An entry is the first byte of a hash, a time, and the rest of the hash. So the hashes form 256
+/// buckets, and a shard reads only its own, whatever backlog other shards have. A split or merge changes nothing here.
+/// </para>
+/// <para>An entry has no key, which would triple its size. It counts the values with its hash and time, and a search
+/// looks them up in the table.</para></remarks>
+/// <param name="contents">The table's values.</param>
+internal sealed class DueIndex(PackedMap contents)
 {
-    private const int KeyOffset = 1 + sizeof(long);
+    private const int HashOffset = 1 + sizeof(long);
+    private const int EntryBytes = HashOffset + TableKeys.HashBytes - 1;
     private const int BucketShift = 56;
-
-    private static readonly Comparer<PackedWalk> byTime =
-        Comparer<PackedWalk>.Create(static (one, other) => one.Key[1..].SequenceCompareTo(other.Key[1..]));
 
     private readonly PackedMap entries = new();
 
@@ -33,9 +35,9 @@ internal sealed class DueIndex
         if (formerMs == newMs)
             return;
         if (formerMs != 0)
-            entries.Remove(EntryOf(key[0], (ulong)formerMs, key));
+            Count(TableKeys.HashOf(key), formerMs, -1);
         if (newMs != 0)
-            entries.Set(EntryOf(key[0], (ulong)newMs, key), default);
+            Count(TableKeys.HashOf(key), newMs, 1);
     }
 
     public void Clear() => entries.Clear();
@@ -48,39 +50,89 @@ internal sealed class DueIndex
     public List<(long Ms, byte[] Key)> Find(
         (ulong First, ulong Last) hashes, (long Ms, byte[]? Key) after, long untilMs, int count)
     {
-        var walks = new PriorityQueue<PackedWalk, PackedWalk>(byTime);
-        for (var bucket = hashes.First >> BucketShift; bucket <= hashes.Last >> BucketShift; bucket++)
+        // The keys of the first entry can all be before the start.
+        var wanted = FindEntries(hashes, after, untilMs, count + 1);
+        List<(long Ms, byte[] Key)> found = [];
+        foreach (var hash in wanted.Select(entry => entry.Hash).Distinct())
         {
-            var first = after.Key is null
-                ? EntryOf((byte)bucket, (ulong)after.Ms + 1, [])
-                : EntryOf((byte)bucket, (ulong)after.Ms, [.. after.Key, 0]);
-            var walk = entries.Walk(first, EntryOf((byte)bucket, (ulong)untilMs + 1, []));
-            if (walk.MoveNext())
-                walks.Enqueue(walk, walk);
+            var values = contents.Walk(BytesOf(hash), hash == ulong.MaxValue ? null : BytesOf(hash + 1));
+            while (values.MoveNext())
+            {
+                var ms = TimeOf(values.Value.Span);
+                if (wanted.Contains((ms, hash)) && (ms > after.Ms || values.Key.SequenceCompareTo(after.Key) > 0))
+                    found.Add((ms, values.Key.ToArray()));
+            }
         }
 
-        List<(long, byte[])> found = [];
-        while (found.Count < count && walks.TryDequeue(out var earliest, out _))
+        found.Sort(static (one, other) =>
+            one.Ms != other.Ms ? one.Ms.CompareTo(other.Ms) : one.Key.AsSpan().SequenceCompareTo(other.Key));
+        return found.Count > count ? found[..count] : found;
+    }
+
+    private static byte[] BytesOf(ulong hash)
+    {
+        var bytes = new byte[TableKeys.HashBytes];
+        BinaryPrimitives.WriteUInt64BigEndian(bytes, hash);
+        return bytes;
+    }
+
+    private static Span<byte> Write(Span<byte> entry, ulong hash, ulong ms)
+    {
+        BinaryPrimitives.WriteUInt64BigEndian(entry[(HashOffset - 1)..], hash);
+        BinaryPrimitives.WriteUInt64BigEndian(entry[1..], ms);
+        entry[0] = (byte)(hash >> BucketShift);
+        return entry;
+    }
+
+    private static (long Ms, ulong Hash) Read(ReadOnlySpan<byte> entry)
+    {
+        var rest = BinaryPrimitives.ReadUInt64BigEndian(entry[(HashOffset - 1)..]) & ((1UL << BucketShift) - 1);
+        return (BinaryPrimitives.ReadInt64BigEndian(entry[1..]), ((ulong)entry[0] << BucketShift) | rest);
+    }
+
+    /// <summary>An entry without a value counts one.</summary>
+    private void Count(ulong hash, long ms, int change)
+    {
+        var entry = Write(stackalloc byte[EntryBytes], hash, (ulong)ms);
+        var count = change;
+        if (entries.TryGet(entry, out var stored))
+            count += stored.IsEmpty ? 1 : BitConverter.ToInt32(stored.Span);
+        if (count == 0)
+            entries.Remove(entry);
+        else
+            entries.Set(entry, count == 1 ? default : BitConverter.GetBytes(count));
+    }
+
+    /// <summary>The earliest entries from the start on.</summary>
+    private SortedSet<(long Ms, ulong Hash)> FindEntries(
+        (ulong First, ulong Last) hashes, (long Ms, byte[]? Key) after, long untilMs, int count)
+    {
+        var firstMs = (ulong)after.Ms + (after.Key is null ? 1UL : 0);
+        var firstHash = after.Key is { Length: >= TableKeys.HashBytes } ? TableKeys.HashOf(after.Key) : 0;
+        var walks = new PriorityQueue<PackedWalk, (long Ms, ulong Hash)>();
+        for (var bucket = hashes.First >> BucketShift; bucket <= hashes.Last >> BucketShift; bucket++)
         {
-            var key = earliest.Key[KeyOffset..];
-            var hash = TableKeys.HashOf(key);
-            if (hash >= hashes.First && hash <= hashes.Last)
-                found.Add((BinaryPrimitives.ReadInt64BigEndian(earliest.Key[1..]), key.ToArray()));
+            var lowest = bucket << BucketShift;
+            var first = bucket < firstHash >> BucketShift
+                ? Write(new byte[EntryBytes], lowest, firstMs + 1)
+                : Write(new byte[EntryBytes], Math.Max(lowest, firstHash), firstMs);
+            var end = Write(new byte[EntryBytes], lowest, (ulong)untilMs + 1);
+            var walk = entries.Walk(first.ToArray(), end.ToArray());
+            if (walk.MoveNext())
+                walks.Enqueue(walk, Read(walk.Key));
+        }
+
+        SortedSet<(long Ms, ulong Hash)> found = [];
+        while (found.Count < count && walks.TryDequeue(out var earliest, out var entry))
+        {
+            if (entry.Hash >= hashes.First && entry.Hash <= hashes.Last)
+                found.Add(entry);
             if (earliest.MoveNext())
-                walks.Enqueue(earliest, earliest);
+                walks.Enqueue(earliest, Read(earliest.Key));
         }
 
         foreach (var (unfinished, _) in walks.UnorderedItems)
             unfinished.Release();
         return found;
-    }
-
-    private static byte[] EntryOf(byte bucket, ulong ms, ReadOnlySpan<byte> key)
-    {
-        var entry = new byte[KeyOffset + key.Length];
-        entry[0] = bucket;
-        BinaryPrimitives.WriteUInt64BigEndian(entry.AsSpan(1), ms);
-        key.CopyTo(entry.AsSpan(KeyOffset));
-        return entry;
     }
 }

@@ -18,7 +18,7 @@ internal sealed class ValueTable(byte[] prefix)
 
     public TableKeys Keys { get; } = new(prefix);
 
-    public DueIndex Due { get; } = new();
+    public DueIndex Due => field ??= new(contents);
 
     public long Count { get; private set; }
 
@@ -63,6 +63,10 @@ internal sealed class ValueTable(byte[] prefix)
 
     /// <inheritdoc cref="PackedMap.Walk"/>
     public PackedWalk Walk(byte[] first, byte[]? end) => contents.Walk(first, end);
+
+    /// <inheritdoc cref="PackedMap.Visit"/>
+    public void Visit(byte[] first, byte[]? end, Func<ReadOnlySpan<byte>, ReadOnlyMemory<byte>, bool> visitor) =>
+        contents.Visit(first, end, visitor);
 
     /// <summary>Adds or replaces a value. The table can keep the array of a large one.</summary>
     public void Set(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> content)

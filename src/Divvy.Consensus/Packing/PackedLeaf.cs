@@ -127,6 +127,37 @@ internal sealed class PackedLeaf
         largeValues.AddRange(CollectionsMarshal.AsSpan(values)[first.LargeValues..]);
     }
 
+    /// <summary>Moves the first entries to the end of the leaf before this one.</summary>
+    /// <param name="previous">That leaf.</param>
+    /// <param name="maxBytes">The most to move. Less than <see cref="Length"/>.</param>
+    public void MoveHeadTo(PackedLeaf previous, int maxBytes)
+    {
+        while (After(default).Offset <= maxBytes)
+        {
+            previous.Insert(new(previous.Length, previous.largeValues?.Count ?? 0), FirstKey, ValueAt(default));
+            maxBytes -= After(default).Offset;
+            Remove(default);
+        }
+    }
+
+    /// <summary>Moves the last entries to the start of the leaf after this one.</summary>
+    /// <param name="next">That leaf.</param>
+    /// <param name="maxBytes">The most to move. Less than <see cref="Length"/>.</param>
+    public void MoveTailTo(PackedLeaf next, int maxBytes)
+    {
+        var cut = default(Position);
+        while (Length - cut.Offset > maxBytes)
+            cut = After(cut);
+        var target = default(Position);
+        for (var source = cut; source.Offset < Length; source = After(source))
+        {
+            next.Insert(target, KeyAt(source), ValueAt(source));
+            target = next.After(target);
+        }
+
+        Truncate(cut);
+    }
+
     /// <summary>Removes the entries from one of them on.</summary>
     public void Truncate(Position first)
     {

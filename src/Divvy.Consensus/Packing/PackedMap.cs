@@ -7,6 +7,9 @@ namespace Divvy.Consensus.Packing;
 /// was when the walk began: a leaf that a walk still needs is copied before it is changed.</remarks>
 internal sealed class PackedMap
 {
+    /// <summary>The least that is worth moving into a neighbor.</summary>
+    private const int MinSharedBytes = PackedLeaf.FullBytes / 16;
+
     /// <summary>In key order. None is empty.</summary>
     private readonly List<PackedLeaf> leaves = [];
 
@@ -35,6 +38,13 @@ internal sealed class PackedMap
             leaf.Remove(position);
 
         var size = PackedLeaf.SizeOf(key.Length, value.Length);
+        if (leaf.Length + size > PackedLeaf.FullBytes && TryShare(index))
+        {
+            index = IndexOf(key);
+            leaf = Writable(index);
+            leaf.Search(key, out position);
+        }
+
         if (leaf.Length > 0 && leaf.Length + size > PackedLeaf.FullBytes)
         {
             leaf = Split(index, position);
@@ -61,6 +71,26 @@ internal sealed class PackedMap
     }
 
     public void Clear() => leaves.Clear();
+
+    /// <summary>Reads like a <see cref="Walk"/> without a pause, until the visitor returns false. The visitor must not
+    /// change the map.</summary>
+    public void Visit(byte[] first, byte[]? end, Func<ReadOnlySpan<byte>, ReadOnlyMemory<byte>, bool> visitor)
+    {
+        var start = leaves.Count == 0 ? 0 : IndexOf(first);
+        for (var index = start; index < leaves.Count; index++)
+        {
+            var leaf = leaves[index];
+            var position = default(PackedLeaf.Position);
+            if (index == start)
+                leaf.Search(first, out position);
+            for (; position.Offset < leaf.Length; position = leaf.After(position))
+            {
+                var key = leaf.KeyAt(position);
+                if ((end is not null && key.SequenceCompareTo(end) >= 0) || !visitor(key, leaf.ValueAt(position)))
+                    return;
+            }
+        }
+    }
 
     /// <summary>Begins to read the entries from one key up to another, which it excludes. Null: to the end.</summary>
     public PackedWalk Walk(byte[] first, byte[]? end)
@@ -97,6 +127,22 @@ internal sealed class PackedMap
         copy.Append(leaves[index]);
         leaves[index] = copy;
         return copy;
+    }
+
+    /// <summary>Moves entries into a neighbor that has room. Splits alone would leave a third of the memory unused.
+    /// </summary>
+    private bool TryShare(int index)
+    {
+        var leaf = leaves[index];
+        var forLeft = index > 0 ? (leaf.Length - leaves[index - 1].Length) / 2 : 0;
+        var forRight = index + 1 < leaves.Count ? (leaf.Length - leaves[index + 1].Length) / 2 : 0;
+        if (Math.Max(forLeft, forRight) < MinSharedBytes || leaf.Length > PackedLeaf.FullBytes)
+            return false;
+        if (forLeft >= forRight)
+            leaf.MoveHeadTo(Writable(index - 1), forLeft);
+        else
+            leaf.MoveTailTo(Writable(index + 1), forRight);
+        return true;
     }
 
     /// <summary>Splits a leaf, and returns the part that takes a new entry. Only that part can be empty.</summary>

@@ -71,5 +71,5 @@ internal static class TrashSweep
     }
 
     private static void Store(ShardTransaction transaction, StateKey key, Trash trash) =>
-        transaction.Store(key, new(trash.ToByteArray(), Bookkeeping.ExpiryOf(0)));
+        transaction.Store(key, StoredValue.Due(trash.ToByteArray()));
 }

@@ -106,7 +106,7 @@ internal sealed class EffectWork(
             return default;
         var step = EffectStep.After(effect, ending.Reply, ending.Policy, context);
         if (step.Next is { } next)
-            transaction.Store(key, new(next.ToByteArray(), Bookkeeping.ExpiryOf(step.DueMs)));
+            transaction.Store(key, StoredValue.Due(next.ToByteArray(), step.DueMs));
         else
             transaction.Remove(key);
         if (step.Parked is { } failed)

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Divvy.Client.Storage;
-using Divvy.Records;
 
 namespace Divvy.Entities.Projections;
 
@@ -40,7 +39,7 @@ internal readonly record struct ChangeMark(long FirstVersion, long Writer, long 
             return;
         var first = Math.Max(now.UtcTicks, (Read(stored)?.FirstVersion + BlockSize).GetValueOrDefault());
         var mark = new ChangeMark(first, writer, batch);
-        transaction.Store(key, new(mark.ToBytes(), Bookkeeping.ExpiryOf(now.ToUnixTimeMilliseconds())));
+        transaction.Store(key, StoredValue.Due(mark.ToBytes(), now.ToUnixTimeMilliseconds()));
     }
 
     /// <summary>Makes a mark no longer due.</summary>
@@ -53,7 +52,7 @@ internal readonly record struct ChangeMark(long FirstVersion, long Writer, long 
         transaction.Store(key, stored with { ExpiresMs = Math.Max(nowMs, firstMs) + KeptMs });
     }
 
-    public static bool IsDue(StoredValue? stored) => stored?.ExpiresMs > Bookkeeping.DueBaseMs;
+    public static bool IsDue(StoredValue? stored) => stored?.DueMs is not null;
 
     private static ChangeMark? Read(StoredValue? stored)
     {

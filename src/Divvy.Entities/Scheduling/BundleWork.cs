@@ -60,7 +60,7 @@ internal sealed class BundleWork(EntityContext context, OpenShard shard, Address
             if (receiver is null || !key.Name.StartsWith(receiver, StringComparison.Ordinal))
             {
                 receiver = key.Name[..key.Name.LastIndexOf('/')];
-                placesLeft = value.ExpiresMs > Bookkeeping.ExpiryOf(nowMs) ? 0 : MaxReadyForOne;
+                placesLeft = value.DueMs > nowMs ? 0 : MaxReadyForOne;
             }
 
             ready += placesLeft-- > 0 ? 1 : 0;

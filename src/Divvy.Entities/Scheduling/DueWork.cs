@@ -31,7 +31,7 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
             var own = new Address { Type = type, Key = value.Key };
             if (kind == ValueNames.Outbox)
                 return await DeliverAsync(own, value).ConfigureAwait(false);
-            if (Read(value) is not { } stored || Bookkeeping.DueOf(value.Name, stored.ExpiresMs) is not { } dueMs)
+            if (Read(value) is not { } stored || stored.DueMs is not { } dueMs)
                 return null;
             if (dueMs > context.NowMs)
                 return dueMs;
@@ -50,7 +50,7 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
     public async Task<long?> RunEffectAsync(StateKey lane)
     {
         if (await effects.FindFirstAsync(lane).ConfigureAwait(false) is not var (value, stored)
-            || Bookkeeping.DueOf(value.Name, stored.ExpiresMs) is not { } dueMs)
+            || stored.DueMs is not { } dueMs)
             return null;
         if (dueMs > context.NowMs)
             return dueMs;
@@ -153,14 +153,14 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
         // The session is checked after the clock was read: at that time no later owner had deleted the messages.
         if (queued.Count == 0 || !context.HasSession())
             return null;
-        if (Bookkeeping.DueOf(queued[0].Key.Name, queued[0].Value.ExpiresMs) is { } dueMs && dueMs > context.NowMs)
+        if (queued[0].Value.DueMs is { } dueMs && dueMs > context.NowMs)
             return dueMs;
         var envelopes = queued.ConvertAll(one => Envelope.Parser.ParseFrom(one.Value.Bytes));
         delivery.Messages.AddRange(envelopes.Select(envelope => envelope.Message));
         var receiver = envelopes[0].Receiver;
         var request = new EntityRequest { Type = receiver.Type, Delivery = delivery };
         var reply = await context.Transport.SendAsync(receiver.Key, request, default).ConfigureAwait(false);
-        await WriteAsync(own.Key, transaction =>
+        var acknowledgement = shard.WriteLaterAsync(own.Key, transaction =>
         {
             foreach (var (key, _) in queued.Take(reply.Delivered))
                 transaction.Remove(key);
@@ -169,13 +169,25 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
             var failed = envelopes[reply.Delivered];
             failed.Message = FailedAttempts.Add(failed.Message, reply, context.NowMs);
             var retryMs = (context.Now + FailedAttempts.DelayOf(failed.Message, reply)).ToUnixTimeMilliseconds();
-            transaction.Store(queued[reply.Delivered].Key, new(failed.ToByteArray(), Bookkeeping.ExpiryOf(retryMs)));
-        }).ConfigureAwait(false);
+            transaction.Store(queued[reply.Delivered].Key, StoredValue.Due(failed.ToByteArray(), retryMs));
+        });
+        if (reply.Delivered < queued.Count || IsAwaited(own, outbox, queued.Count))
+            shard.WriteDeferred();
+        await acknowledgement.ConfigureAwait(false);
         if (reply.Delivered > 0 && Read(MessageBundles.QueueKeyOf(own)) is not null)
             shard.Worker!.NoteDue(MessageBundles.QueueKeyOf(own), 0);
         return reply.IsDone || reply.WasAttempted
             ? 0
             : await DelayAsync($"{own.Text} to {receiver.Text}", reply, delivery.SentMs).ConfigureAwait(false);
+    }
+
+    /// <summary>Whether other messages wait for the deletion of the delivered ones, or may need their room.</summary>
+    private bool IsAwaited(Address own, StateKey outbox, int delivered)
+    {
+        using var view = shard.View();
+        return view.From(outbox, outbox.Name).Skip(delivered).Any()
+            || view.Ahead(MessageBundles.QueueKeyOf(own)) is not null
+            || delivered * DeferredWrites.MaxCount > context.Options.MaxOutbox / 4;
     }
 
     private ValueTask WriteAsync(string key, Action<ShardTransaction> body) =>

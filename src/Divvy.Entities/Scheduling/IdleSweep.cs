@@ -86,7 +86,7 @@ internal sealed partial class IdleSweep(EntityContext context, OpenShard shard, 
 
     private async Task ExpireDueAsync()
     {
-        await foreach (var page in shard.FindDueAsync(context.NowMs, Bookkeeping.IdleBaseMs).ConfigureAwait(false))
+        await foreach (var page in shard.FindDueAsync(context.NowMs, DuePurpose.IdleCheck).ConfigureAwait(false))
         {
             foreach (var marks in page.Select(one => one.Key).Chunk(EntitiesAtOnce).TakeWhile(_ => MayRun))
                 await PaceAsync(() => CheckAllAsync(marks)).ConfigureAwait(false);

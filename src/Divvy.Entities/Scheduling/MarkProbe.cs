@@ -24,7 +24,8 @@ internal sealed class MarkProbe(EntityContext context, OpenShard shard, StateKey
         if (!reply.IsDone || reply.IsPending)
         {
             var dueMs = context.ExpiryAfter(MessageSource.ProbeAfter, key.Key);
-            await SetExpiryAsync(key, Bookkeeping.ExpiryOf(dueMs)).ConfigureAwait(false);
+            await WriteIfUnchangedAsync(transaction => transaction.Store(key, StoredValue.Due(stored.Bytes, dueMs)))
+                .ConfigureAwait(false);
         }
         else if (mark.Call is { } call)
         {
@@ -55,20 +56,16 @@ internal sealed class MarkProbe(EntityContext context, OpenShard shard, StateKey
 
     private long After(TimeSpan span) => context.NowMs + (long)span.TotalMilliseconds;
 
-    private ValueTask SetExpiryAsync(StateKey value, long expiresMs) => WriteIfUnchangedAsync(transaction =>
+    private Task SetExpiryAsync(StateKey value, long expiresMs) => WriteIfUnchangedAsync(transaction =>
     {
         if (transaction.Find(value) is { } found)
             transaction.Store(value, new(found.Bytes, expiresMs));
     });
 
     /// <summary>A newer message or call has its own probe.</summary>
-    private ValueTask WriteIfUnchangedAsync(Action<ShardTransaction> write)
+    private Task WriteIfUnchangedAsync(Action<ShardTransaction> write) => shard.WriteLaterAsync(key.Key, transaction =>
     {
-        var batch = shard.Write(key.Key, transaction =>
-        {
-            if (Resident.AreEqual(transaction.Find(key)?.Bytes, stored.Bytes))
-                write(transaction);
-        });
-        return batch is null ? default : shard.ConfirmAsync(batch, key.Key, default);
-    }
+        if (Resident.AreEqual(transaction.Find(key)?.Bytes, stored.Bytes))
+            write(transaction);
+    });
 }

@@ -60,6 +60,7 @@ internal sealed partial class Scheduler(
         get
         {
             Run();
+            shard.WriteDeferred();
             lock (gate)
             {
                 var running = timers.RunningCount + messages.RunningCount + effects.All.Sum(one => one.RunningCount);

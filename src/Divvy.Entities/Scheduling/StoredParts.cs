@@ -43,7 +43,7 @@ internal sealed class StoredParts(EntityContext context, OpenShard shard)
                 return false;
             if (reply is { IsDone: true, IsPending: false })
                 return transaction.Remove(value);
-            transaction.Store(value, new(stored.Bytes, Bookkeeping.ExpiryOf(dueMs)));
+            transaction.Store(value, StoredValue.Due(stored.Bytes, dueMs));
             return true;
         }
     }
@@ -56,7 +56,7 @@ internal sealed class StoredParts(EntityContext context, OpenShard shard)
     private EntityReply Write(ShardTransaction transaction, StateKey value, ArgumentPart part)
     {
         var stored = new ArgumentPart(part) { StoredMs = context.NowMs };
-        transaction.Store(value, new(stored.ToByteArray(), Bookkeeping.ExpiryOf(context.NowMs + FirstProbeMs)));
+        transaction.Store(value, StoredValue.Due(stored.ToByteArray(), context.NowMs + FirstProbeMs));
         return new();
     }
 

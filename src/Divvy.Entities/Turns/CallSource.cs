@@ -15,25 +15,19 @@ namespace Divvy.Entities.Turns;
 internal sealed class CallSource(EntityRequest request) : ITurnSource
 {
     private readonly Call call = request.Call;
-    private StateKey pageKey;
-    private byte[] page = [];
-
-    /// <summary>The name of its receipt; null: the call has no name.</summary>
-    private string? receiptName;
+    private readonly CallReceipts receipts = new(request.Call);
 
     public Invocation Invocation => call.Invocation;
 
     public TurnIdentity Identity => call.Once is { IsOptional: false } once
-        ? new(receiptName!, once.Id is "" ? "key" : once.Id)
-        : new(SlotName, ValueNames.Position(call.Number));
+        ? new(receipts.Name!, once.Id is "" ? "key" : once.Id)
+        : new(receipts.SlotName, ValueNames.Position(call.Number));
 
     public bool IsCall => true;
 
     public EntityRequest? JournalHolder => request.KeepsJournal ? request : null;
 
     public IEnumerable<string> Chain => call.Chain;
-
-    private string SlotName => $"{call.Page}/{call.Slot}";
 
     private TimeSpan SlotLife => TimeSpan.FromMilliseconds(call.RetryWindowMs) + EntityOptions.ReceiptMargin;
 
@@ -50,26 +44,18 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         if (call.Once is not { Caller: { } caller } once)
             return null;
         var mark = new Mark { Sender = caller, Call = once };
-        var expiresMs = Bookkeeping.ExpiryOf(turn.Context.ExpiryAfter(MessageSource.ProbeAfter, turn.Key));
-        return (ValueNames.Of(turn.Type, ValueNames.Mark, once.Name), new(mark.ToByteArray(), expiresMs));
+        var dueMs = turn.Context.ExpiryAfter(MessageSource.ProbeAfter, turn.Key);
+        return (ValueNames.Of(turn.Type, ValueNames.Mark, once.Name), StoredValue.Due(mark.ToByteArray(), dueMs));
     }
 
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
         if (turn.IsReadOnly)
             return null;
-        pageKey = turn.KeyOf(ValueNames.Slot, call.Page);
-        page = view.Ahead(pageKey)?.Bytes ?? [];
-        var last = ReceiptPage.Find(page, call.Slot);
+        var last = receipts.FindInSlot(turn, view);
         if (last.Number >= call.Number)
-        {
-            var reply = last.Reply?.ToArray() ?? view.Ahead(turn.KeyOf(ValueNames.Reply, SlotName))?.Bytes;
-            return last.Number == call.Number && reply is not null
-                ? EntityReply.Recall(EntityReply.Parser.ParseFrom(reply))
-                : Obsolete();
-        }
-
-        if (call.Once is not { } once || FindReceipt(turn, view, once) is not { } first)
+            return last.Reply is { } reply ? EntityReply.Recall(reply) : Obsolete();
+        if (call.Once is not { } once || receipts.FindNamed(turn, view, once) is not { } first)
             return null;
         if (first.Once.Id != once.Id || first.Reply is null)
             return IsBefore(once, first.Once) ? Obsolete() : null;
@@ -87,11 +73,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         var isRetried = request.IsRetry || (turn.Calls is not null && turn.Caller.Token.IsCancellationRequested);
         if (turn.Staged is null && !isRetried)
             return;
-        var (next, hasReply) = ReceiptPage.With(page, call, reply, turn.Context.Store.MaxValueBytes);
-        var expiresMs = turn.Context.ExpiryAfter(SlotLife, turn.Key);
-        turn.Changes.Set(pageKey.Name, new(next, expiresMs));
-        if (!hasReply)
-            turn.Changes.Set(ValueNames.Reply, SlotName, reply, expiresMs);
+        receipts.KeepInSlot(turn, reply, SlotLife);
     }
 
     /// <summary>Whether a call was sent before the one that has left a receipt. After an import into another cluster,
@@ -113,26 +95,6 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     private static EntityReply Reused(Once once) => once.Id is ""
         ? EntityReply.Failed(Outcome.KeyReused, "The idempotency key was used for another request.")
         : EntityReply.Unknown("An earlier run of the calling turn has made this call with other arguments.");
-
-    private static Receipt? Read(EntityTurn turn, scoped in ShardView view, string name) =>
-        view.Ahead(turn.KeyOf(ValueNames.Once, name)) is { } stored ? Receipt.Parser.ParseFrom(stored.Bytes) : null;
-
-    /// <summary>Finds the receipt and its name. HTTP requests of different callers can have the same name for a call,
-    /// and the later one then adds the key of its record.</summary>
-    private Receipt? FindReceipt(EntityTurn turn, scoped in ShardView view, Once once)
-    {
-        var receipt = Read(turn, view, once.Name);
-        receiptName = once.Name;
-        if (once.Record is "")
-            return receipt;
-        var ownName = $"{once.Name}-{once.Record}";
-        var own = Read(turn, view, ownName);
-        var isOfAnotherCaller = receipt is { Once.Record: not "" } && receipt.Once.Record != once.Record;
-        if (own is null && !isOfAnotherCaller)
-            return receipt;
-        receiptName = ownName;
-        return own;
-    }
 
     /// <summary>Whether the named receipt alone stops every other attempt: it lasts as long as that of a slot, and only
     /// a later call of its lane replaces it. An older owner does not compare sequences, and needs the slot.</summary>
@@ -156,8 +118,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         if (!(reply.IsDone || once.IsResent) || (once.IsOptional && !context.Transport.OlderInstances.MayBePresent))
             return;
         var receipt = new Receipt { Reply = reply.IsDone ? reply : null, Once = once, RequestHash = Hash };
-        var expiresMs = ReceiptLife(context.Options) is { } life ? context.ExpiryAfter(life, turn.Key) : 0;
-        turn.Changes.Set(ValueNames.Once, receiptName!, receipt, expiresMs);
+        receipts.KeepNamed(turn, receipt, ReceiptLife(context.Options));
         if (MarkOf(turn) is var (name, mark))
             turn.Changes.Set(name, mark);
     }

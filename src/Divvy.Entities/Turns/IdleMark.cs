@@ -15,7 +15,7 @@ internal static class IdleMark
     /// <param name="usedUntilMs">The Unix time until which the entity counts as used.</param>
     /// <param name="checkMs">When to look at it again.</param>
     public static StoredValue Of(long usedUntilMs, long checkMs) =>
-        new(new Counter { Value = usedUntilMs }.ToByteArray(), Bookkeeping.IdleBaseMs + checkMs);
+        StoredValue.Due(new Counter { Value = usedUntilMs }.ToByteArray(), checkMs, DuePurpose.IdleCheck);
 
     /// <summary>The mark of an entity that is in use.</summary>
     public static StoredValue UsedNow(EntityTurn turn)

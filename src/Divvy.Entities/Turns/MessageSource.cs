@@ -69,10 +69,15 @@ internal sealed class MessageSource(Delivery delivery, int index, string sender,
         HasFailedFinally = !reply.IsDone;
         if (HasFailedFinally && !Parking.TryHandOver(turn, message, reply, delivery.Sender))
             Parking.Park(turn, ParkedIdOf(sender, message.Position), message, reply, delivery.Sender.Text);
-        var expiresMs = delivery.KeepMs > 0
-            ? context.ExpiryAfter(TimeSpan.FromMilliseconds(delivery.KeepMs), turn.Key)
-            : Bookkeeping.ExpiryOf(context.ExpiryAfter(ProbeAfter, turn.Key));
-        turn.Changes.Set(
-            ValueNames.Mark, sender, new Mark { Sender = delivery.Sender, Position = message.Position }, expiresMs);
+        var mark = new Mark { Sender = delivery.Sender, Position = message.Position };
+        if (delivery.KeepMs > 0)
+        {
+            var expiresMs = context.ExpiryAfter(TimeSpan.FromMilliseconds(delivery.KeepMs), turn.Key);
+            turn.Changes.Set(ValueNames.Mark, sender, mark, expiresMs);
+        }
+        else
+        {
+            turn.Changes.SetDue(ValueNames.Mark, sender, mark, context.ExpiryAfter(ProbeAfter, turn.Key));
+        }
     }
 }

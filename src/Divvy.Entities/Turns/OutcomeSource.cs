@@ -22,7 +22,7 @@ internal sealed class OutcomeSource(string rest) : ITurnSource
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
         var key = turn.KeyOf(ValueNames.Effect, rest);
-        if (view.Ahead(key) is not { } stored || Bookkeeping.DueOf(key.Name, stored.ExpiresMs) > turn.Context.NowMs)
+        if (view.Ahead(key) is not { } stored || stored.DueMs > turn.Context.NowMs)
             return new();
         message = Message.Parser.ParseFrom(stored.Bytes);
         return message.Effect is null ? null : new();
@@ -34,7 +34,7 @@ internal sealed class OutcomeSource(string rest) : ITurnSource
         if (!reply.IsDone && Parking.RetryDelayMs(turn, message, reply) is { } delayMs)
         {
             var failed = FailedAttempts.Add(message, reply, nowMs);
-            turn.Changes.Set(ValueNames.Effect, rest, failed, Bookkeeping.ExpiryOf(nowMs + delayMs));
+            turn.Changes.SetDue(ValueNames.Effect, rest, failed, nowMs + delayMs);
             return;
         }
 

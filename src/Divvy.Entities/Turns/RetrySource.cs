@@ -51,7 +51,7 @@ internal sealed class RetrySource(string id, Invocation? loaded) : ITurnSource
         turn.Changes.Delete(ValueNames.Parked, id);
         effect.Effect.IsLastAttempt = true;
         effect.Effect.IsCancelled = false;
-        turn.Changes.Set(EffectNames.Of(turn.Type, effect), new(effect.ToByteArray(), Bookkeeping.ExpiryOf(0)));
+        turn.Changes.Set(EffectNames.Of(turn.Type, effect), StoredValue.Due(effect.ToByteArray()));
         return new();
     }
 }

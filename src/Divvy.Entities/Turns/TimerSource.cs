@@ -24,7 +24,7 @@ internal sealed class TimerSource(string name) : ITurnSource
     {
         var (context, key) = (turn.Context, turn.KeyOf(ValueNames.Timer, name));
         var now = context.Now;
-        if (view.Ahead(key) is not { } stored || Bookkeeping.DueOf(key.Name, stored.ExpiresMs) > context.NowMs)
+        if (view.Ahead(key) is not { } stored || stored.DueMs > context.NowMs)
             return new();
         timer = StoredTimer.Parser.ParseFrom(stored.Bytes);
         if (now < TimerPolicy.DueOf(timer))

@@ -199,6 +199,7 @@ internal sealed class NodeLoop
             AppliesOnThreadPool = true,
             ExpiresLeasesOffPool = true,
             SnapshotsAtStop = true,
+            HidesWrites = true,
             // The first start fills a segment, and every later start reads one.
             Wal = new() { SegmentSize = 16_000_000 },
             // A node knows the new leader at once, and the old one's shards wait for the end of its lease.

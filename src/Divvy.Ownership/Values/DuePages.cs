@@ -16,18 +16,18 @@ internal static class DuePages
     public static bool CanRead(ReadValuesRequest request) =>
         request.DueUntilMs > 0 && (request.From.Length == 0 || request.From[0] == Mark);
 
-    public static ReadValuesResponse Read(IValueTables tables, string prefix, ReadValuesRequest request)
+    public static ReadValuesResponse Read(ILocalTable table, ReadValuesRequest request)
     {
         ValueService.Require(request.DueAfterMs >= 0, "a period from 0 on");
         var after = request.From.Length == 0 ? (request.DueAfterMs, null) : Parse(request.From);
-        var found = tables.FindDue(prefix, (request.FirstHash, request.LastHash), after, request.DueUntilMs, PageSize);
+        var found = table.FindDue((request.FirstHash, request.LastHash), after, request.DueUntilMs, PageSize);
 
         var page = new ReadValuesResponse();
         var bytes = 0;
         foreach (var (index, (expiresMs, key)) in found.Index())
         {
             // A scan reports a value that no ShardStore has written.
-            if (ValueCodec.Read(ValueCodec.PathOfTableKey(key), ValueContent.Create([], expiresMs)) is { } value)
+            if (ValueCodec.Read(TableKey.PathOf(key), ValueContent.Create([], expiresMs)) is { } value)
                 page.Values.Add(value);
             bytes += key.Length;
             if (index + 1 < PageSize && bytes < ValueMethods.MaxBytes)

@@ -17,22 +17,22 @@ internal sealed partial class TableSwitch(
     private readonly Lock gate = new();
 
     /// <summary>The namespaces whose table is complete.</summary>
-    private readonly ConcurrentDictionary<string, bool> switched = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, LocalTable> switched = new(StringComparer.Ordinal);
 
     /// <summary>When the last attempt for a namespace ended. Null: it is in progress.</summary>
     private readonly Dictionary<string, long?> attempts = new(StringComparer.Ordinal);
 
-    /// <summary>The tables, if the namespace's is complete. Otherwise it starts the move when that is due.</summary>
-    public IValueTables? Find(string space)
+    /// <summary>The namespace's table, if it is complete. Otherwise it starts the move when that is due.</summary>
+    public ILocalTable? Find(string space)
     {
         if (options.ValueTables is not { } tables)
             return null;
-        if (switched.ContainsKey(space))
-            return tables;
+        if (switched.TryGetValue(space, out var table))
+            return table;
 
         if (TryBeginAttempt(space))
             _ = MoveAsync(tables, space);
-        return switched.ContainsKey(space) ? tables : null;
+        return switched.GetValueOrDefault(space);
     }
 
     private bool TryBeginAttempt(string space)
@@ -64,7 +64,7 @@ internal sealed partial class TableSwitch(
                 hasMoved |= count > 0;
             }
 
-            switched[space] = true;
+            switched[space] = new LocalTable(tables, prefix, layout.StampPrefix(space));
             if (hasMoved)
                 LogMoved(logger, space);
         }

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using Divvy.Core.Keys;
@@ -13,23 +12,7 @@ namespace Divvy.Coordination.Values;
 internal static class ValueCodec
 {
     public static string PathOf(KeyedValue value) =>
-        $"{KeyHash.Of(value.Key):x16}/{Escape(value.Key)}/{value.Name}";
-
-    public static string PathOfTableKey(ReadOnlySpan<byte> tableKey) =>
-        $"{BinaryPrimitives.ReadUInt64BigEndian(tableKey):x16}/{Encoding.UTF8.GetString(tableKey[sizeof(ulong)..])}";
-
-    /// <summary>The path with its hash as 8 bytes, which is the key in <see cref="IValueTables"/>.</summary>
-    public static byte[] TableKeyOf(KeyedValue value, ulong hash)
-    {
-        var escaped = Escape(value.Key);
-        var slash = sizeof(ulong) + Encoding.UTF8.GetByteCount(escaped);
-        var key = new byte[slash + 1 + Encoding.UTF8.GetByteCount(value.Name)];
-        BinaryPrimitives.WriteUInt64BigEndian(key, hash);
-        Encoding.UTF8.GetBytes(escaped, key.AsSpan(sizeof(ulong)));
-        key[slash] = (byte)'/';
-        Encoding.UTF8.GetBytes(value.Name, key.AsSpan(slash + 1));
-        return key;
-    }
+        $"{KeyHash.Of(value.Key):x16}/{TableKey.Escape(value.Key)}/{value.Name}";
 
     public static byte[] ContentOf(KeyedValue value) =>
         ValueContent.Find(value.Value.Memory, value.ExpiresMs)
@@ -50,19 +33,15 @@ internal static class ValueCodec
     /// <summary>Null: somebody else has put it there.</summary>
     public static KeyedValue? Read(string path, ReadOnlyMemory<byte> content)
     {
-        var colon = content.Span.IndexOf((byte)':');
-        if (path.Split('/', 3) is not [_, var key, var name] || colon < 0
-            || !long.TryParse(content.Span[..colon], NumberStyles.None, CultureInfo.InvariantCulture, out var expires))
+        if (path.Split('/', 3) is not [_, var key, var name] || ValueContent.Parse(content) is not var (expires, bytes))
             return null;
         var value = new KeyedValue
         {
-            Key = key.Replace("%2F", "/").Replace("%25", "%"),
+            Key = TableKey.Unescape(key),
             Name = name,
-            Value = UnsafeByteOperations.UnsafeWrap(content[(colon + 1)..]),
+            Value = UnsafeByteOperations.UnsafeWrap(bytes),
             ExpiresMs = expires,
         };
         return PathOf(value) == path ? value : null;
     }
-
-    private static string Escape(string key) => key.Replace("%", "%25").Replace("/", "%2F");
 }

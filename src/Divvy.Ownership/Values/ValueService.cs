@@ -32,6 +32,10 @@ internal sealed class ValueService(
     private readonly EngineSwitch engines = new(store, layout);
     private readonly ScanWindows windows = new(PageSize);
 
+    /// <summary>The table of a namespace that this server knows, if it is complete.</summary>
+    public ILocalTable? FindTable(string space) =>
+        mirror.Current.Get(space).Shards.Count > 0 ? tables.Find(space) : null;
+
     public async ValueTask<WriteValuesResponse> WriteAsync(WriteValuesRequest request, RpcServerContext context)
     {
         Require(StoreLayout.IsName(request.Namespace) && StoreLayout.IsName(request.Shard), "a namespace and a shard");
@@ -60,18 +64,17 @@ internal sealed class ValueService(
     {
         Require(StoreLayout.IsName(request.Namespace), "a namespace");
         Require(request.Hashes.Count <= ValueMethods.MaxChanges, $"at most {ValueMethods.MaxChanges} hashes");
-        var isKnown = mirror.Current.Get(request.Namespace).Shards.Count > 0;
-        if (DuePages.CanRead(request) && isKnown && tables.Find(request.Namespace) is { } table)
+        if (DuePages.CanRead(request) && FindTable(request.Namespace) is { } table)
             return await ReadDueAsync(table, request, context).ConfigureAwait(false);
         return await ReadUpToAsync(request, windows.EndOf(request), context).ConfigureAwait(false);
     }
 
     private async Task<ReadValuesResponse> ReadDueAsync(
-        IValueTables table, ReadValuesRequest request, RpcServerContext context)
+        ILocalTable table, ReadValuesRequest request, RpcServerContext context)
     {
         // After this read, the member has applied every write that was acknowledged.
         var result = await ReadWithStampAsync(request, [], context).ConfigureAwait(false);
-        var page = DuePages.Read(table, layout.ValuePrefix(request.Namespace), request);
+        var page = DuePages.Read(table, request);
         page.Stamp = StampOf(request, result);
         return page;
     }
@@ -188,7 +191,7 @@ internal sealed class ValueService(
         {
             var first = table is null
                 ? joint.TryAsync(Write(), bytes)
-                : table.TryWriteAsync(TableWriteOf(request, known, stamp));
+                : options.ValueTables!.TryWriteAsync(TableWriteOf(request, known, stamp));
             if (await first.ConfigureAwait(false) is { } revision)
                 return Wrote(revision, null);
         }
@@ -286,7 +289,7 @@ internal sealed class ValueService(
             var change = request.Changes[index];
             var hash = KeyHash.Of(change.Key);
             Require(shard.Record.Range.Contains(hash), "keys of its own shard");
-            changes[index].Key = ValueCodec.TableKeyOf(change, hash);
+            changes[index].Key = TableKey.Of(hash, change.Key, change.Name);
             if (change.HasValue)
                 changes[index].Content = ValueCodec.ContentOf(change);
         }

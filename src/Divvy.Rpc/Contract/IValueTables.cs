@@ -1,7 +1,7 @@
 namespace Divvy.Rpc;
 
 /// <summary>The value tables of the store member in a server's own process. A table is named by the prefix of its
-/// namespace's values. Its keys are a hash (8 bytes, big endian) and a path. Thread-safe.</summary>
+/// namespace's values. Its keys are <see cref="TableKey"/>s. Thread-safe.</summary>
 internal interface IValueTables
 {
     /// <summary>Whether the table exists and has all values, as far as this member has applied. It stays so.</summary>
@@ -17,13 +17,19 @@ internal interface IValueTables
     /// <exception cref="RpcException">The outcome is unknown.</exception>
     Task<long?> TryWriteAsync(TableWrite write);
 
-    /// <summary>Finds keys of a complete table by their expiry, the earliest first, as far as this member has applied.
+    /// <summary>Runs code that starts several writes and does not block. They then share one sync of the log.
     /// </summary>
-    /// <param name="prefix">The table.</param>
-    /// <param name="hashes">The first and the last hash to include.</param>
-    /// <param name="after">The start, which is excluded. Without a key, all keys of that time are.</param>
-    /// <param name="untilMs">The last time to include.</param>
-    /// <param name="count">The most keys to return.</param>
+    void ProposeTogether(Action startWrites);
+
+    /// <summary>The value of one of the store's keys, as far as this member has applied. Empty: it has none.</summary>
+    ReadOnlyMemory<byte> ReadKey(string key);
+
+    /// <summary>Visits values in the order of their keys, from the first key up to the end, which is excluded. Without
+    /// an end, it reads to the last value.</summary>
+    void Read(string prefix, byte[] first, byte[]? end, TableVisitor visit);
+
+    /// <summary>Finds the keys with some hashes by their expiry, the earliest first, as far as this member has applied.
+    /// The start is excluded. If it has no key, so are all keys of its time.</summary>
     List<(long Ms, byte[] Key)> FindDue(
         string prefix, (ulong First, ulong Last) hashes, (long Ms, byte[]? Key) after, long untilMs, int count);
 }

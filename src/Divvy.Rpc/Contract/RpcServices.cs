@@ -37,6 +37,9 @@ public sealed class RpcServices
         return this;
     }
 
+    /// <summary>Finds the value table of a namespace, for callers in this process. Null: there is none.</summary>
+    internal Func<string, ILocalTable?>? FindTable { get; set; }
+
     /// <summary>Calls whose handlers have not ended, over all transports.</summary>
     internal int ActiveCalls => Volatile.Read(ref activeCalls);
 

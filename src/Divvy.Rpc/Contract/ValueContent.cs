@@ -23,6 +23,16 @@ internal static class ValueContent
             ? part.Array
             : null;
 
+    /// <summary>Null: the bytes are no such content.</summary>
+    public static (long ExpiresMs, ReadOnlyMemory<byte> Value)? Parse(ReadOnlyMemory<byte> content)
+    {
+        var colon = content.Span.IndexOf((byte)':');
+        var head = content.Span[..Math.Max(0, colon)];
+        return long.TryParse(head, NumberStyles.None, CultureInfo.InvariantCulture, out var expiresMs)
+            ? (expiresMs, content[(colon + 1)..])
+            : null;
+    }
+
     private static Span<byte> HeadOf(long expiresMs, Span<byte> buffer)
     {
         expiresMs.TryFormat(buffer, out var length, provider: CultureInfo.InvariantCulture);

@@ -25,14 +25,14 @@ internal static partial class DiskSync
         static (name, _, _) => name == "libc" && OperatingSystem.IsLinux() ? NativeLibrary.GetMainProgramHandle() : 0);
 
     /// <exception cref="DiskException">The content may not be durable.</exception>
-    public static void SyncFile(SafeFileHandle file, string path) => Check(Sync(file), path);
+    public static void SyncFile(SafeFileHandle file, string path) => Check(Sync(file, isDataOnly: true), path);
 
     /// <summary>Makes the creations, renames and deletions in a directory durable.</summary>
     /// <exception cref="DiskException">They may not be durable.</exception>
     public static void SyncDirectory(string path)
     {
         using var directory = OpenDirectory(path);
-        var error = Sync(directory);
+        var error = Sync(directory, isDataOnly: false);
         // Network shares cannot flush a directory; their server commits each name change itself.
         if (!(OperatingSystem.IsWindows() && error == WindowsInvalidFunction))
             Check(error, $"the directory {path}");
@@ -45,7 +45,10 @@ internal static partial class DiskSync
     }
 
     /// <summary>Returns the system's error code, or 0.</summary>
-    private static int Sync(SafeFileHandle file)
+    /// <param name="file">A file or a directory.</param>
+    /// <param name="isDataOnly">The content and the size suffice. On Linux, that saves writing the file's times.
+    /// </param>
+    private static int Sync(SafeFileHandle file, bool isDataOnly)
     {
         if (OperatingSystem.IsWindows())
             return FlushFileBuffers(file) ? 0 : Marshal.GetLastPInvokeError();
@@ -55,7 +58,7 @@ internal static partial class DiskSync
             // On macOS, fsync leaves the data in the drive's cache; it is the fallback for file systems without more.
             error = OperatingSystem.IsMacOS() && ErrorOf(Fcntl(file, MacFullSync)) is var full and not MacNotSupported
                 ? full
-                : ErrorOf(Fsync(file));
+                : ErrorOf(isDataOnly && OperatingSystem.IsLinux() ? Fdatasync(file) : Fsync(file));
         }
         while (error == Interrupted);
         return error;
@@ -74,6 +77,9 @@ internal static partial class DiskSync
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int Fsync(SafeFileHandle file);
+
+    [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
+    private static partial int Fdatasync(SafeFileHandle file);
 
     [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
     private static partial int Fcntl(SafeFileHandle file, int command);

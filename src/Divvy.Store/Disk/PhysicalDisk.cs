@@ -18,6 +18,7 @@ public sealed class PhysicalDisk : IDisk
 
     private readonly FileStream held;
     private readonly SyncGuard guard;
+    private bool hidesWrites;
 
     /// <summary>Takes a directory, making it when it is missing.
     /// <exception cref="DiskException">It cannot be made or written, or another process holds it.</exception></summary>
@@ -57,13 +58,13 @@ public sealed class PhysicalDisk : IDisk
     public IReadOnlyList<string> List() => Try<IReadOnlyList<string>>($"list {Place}", () =>
     [
         .. Directory.EnumerateFiles(Place).Select(path => Path.GetFileName(path))
-            .Where(name => name != LockName)
+            .Where(name => name != LockName && !name.EndsWith(UnwatchedFiles.Suffix, StringComparison.Ordinal))
             .Order(StringComparer.Ordinal),
     ]);
 
     public IDiskFile Open(string name) => Try(
         $"open {PathOf(name)}",
-        () => new PhysicalFile(name, PathOf(name), FileMode.Open, guard));
+        () => OpenFile(name, FileMode.Open));
 
     public Stream OpenRead(string name) => Try(
         $"open {PathOf(name)}",
@@ -71,7 +72,7 @@ public sealed class PhysicalDisk : IDisk
 
     public IDiskFile Create(string name, long size) => Try($"create {PathOf(name)} of {size} bytes", () =>
     {
-        var file = new PhysicalFile(name, PathOf(name), FileMode.Create, guard);
+        var file = OpenFile(name, FileMode.Create);
         try
         {
             file.FillWithZeros(size);
@@ -99,6 +100,14 @@ public sealed class PhysicalDisk : IDisk
     public void SyncFolder() => guard.SyncDirectory(Place);
 
     public void Dispose() => held.Dispose();
+
+    /// <summary>From now on, files are opened as <see cref="UnwatchedFiles"/> where that works.</summary>
+    internal void HideWrites() => Try($"prepare {Place}", () =>
+    {
+        foreach (var leftover in Directory.GetFiles(Place, $"*{UnwatchedFiles.Suffix}"))
+            File.Delete(leftover);
+        hidesWrites = UnwatchedFiles.WorkIn(Place);
+    });
 
     internal static void Try(string what, Action action) => Try(what, () =>
     {
@@ -172,15 +181,20 @@ public sealed class PhysicalDisk : IDisk
 
     private string PathOf(string name) => Path.Combine(Place, name);
 
-    private sealed class PhysicalFile(string name, string path, FileMode mode, SyncGuard guard) : IDiskFile
+    private PhysicalFile OpenFile(string name, FileMode mode)
+    {
+        var path = PathOf(name);
+        var handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, Sharing);
+        return new PhysicalFile(name, path, hidesWrites ? UnwatchedFiles.Reopen(handle, path) : handle, guard);
+    }
+
+    private sealed class PhysicalFile(string name, string path, SafeFileHandle handle, SyncGuard guard) : IDiskFile
     {
         private const int ZerosPerSync = 4 << 20;
 
         /// <summary>Linux caches a large write in pages as large, and then goes through all blocks of such a page for
         /// every small write and sync.</summary>
         private const int ZerosPerWrite = 32 << 10;
-
-        private readonly SafeFileHandle handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, Sharing);
 
         public string Name => name;
 

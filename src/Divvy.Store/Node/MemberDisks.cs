@@ -28,7 +28,7 @@ internal sealed class MemberDisks : IDisposable
     public SnapshotFolder? Snapshots { get; }
 
     /// <exception cref="DiskException">A folder cannot be made or written, or another process holds it.</exception>
-    public static MemberDisks Open(string dataDirectory)
+    public static MemberDisks Open(string dataDirectory, bool hidesWrites = false)
     {
         // etcd's folders have the same names, and its database would be swept away as an unfinished snapshot.
         if (File.Exists(Path.Combine(dataDirectory, "member", "snap", "db")))
@@ -42,12 +42,21 @@ internal sealed class MemberDisks : IDisposable
             throw new DiskException($"the restore into {dataDirectory} did not finish: empty it, and restore again");
 
         var wal = new PhysicalDisk(Path.Combine(dataDirectory, "member", "wal"));
+        PhysicalDisk? snapshots = null;
         try
         {
-            return new MemberDisks(wal, new PhysicalDisk(Path.Combine(dataDirectory, "member", "snap"), wal));
+            snapshots = new PhysicalDisk(Path.Combine(dataDirectory, "member", "snap"), wal);
+            if (hidesWrites)
+            {
+                wal.HideWrites();
+                snapshots.HideWrites();
+            }
+
+            return new MemberDisks(wal, snapshots);
         }
         catch
         {
+            snapshots?.Dispose();
             wal.Dispose();
             throw;
         }

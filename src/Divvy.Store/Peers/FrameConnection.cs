@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Divvy.Store.Metrics;
+using Divvy.Store.Replication;
 
 namespace Divvy.Store.Peers;
 
@@ -79,8 +80,7 @@ internal sealed class FrameConnection : IDisposable
             int read;
             do
             {
-                while (reader.TryTake(out var kind, out var payload))
-                    handler.OnFrame(kind, payload);
+                HandleArrived(handler);
                 read = reader.Fill();
                 Volatile.Write(ref lastReceived, time.GetTimestamp());
                 counters.CountRead(read);
@@ -95,6 +95,20 @@ internal sealed class FrameConnection : IDisposable
         catch (Exception failure) when (IsOfConnection(failure))
         {
             End(Describe(failure));
+        }
+    }
+
+    private void HandleArrived(IFrameHandler handler)
+    {
+        HeldWakes.Begin();
+        try
+        {
+            while (reader.TryTake(out var kind, out var payload))
+                handler.OnFrame(kind, payload);
+        }
+        finally
+        {
+            HeldWakes.End();
         }
     }
 

@@ -31,7 +31,7 @@ internal sealed partial class Replica
                 raft.ApplyMembership(accepted ? entry : entry with { Data = default });
             if (batch.Peers is { } peers)
                 SetPeers(peers);
-            if (trailing.Applied(new EntryId(last.Term, last.Index), bytes) is { } upTo)
+            if (trailing.Applied(new EntryId(last.Term, last.Index), bytes, Now) is { } upTo)
                 raft.Compacted(new Snapshot(new EntryId(last.Term, last.Index), raft.Membership), upTo);
             ReleaseBarriers(done);
             if (batch.Memberships.Count > 0 || raft.HasReady)

@@ -158,6 +158,8 @@ internal sealed partial class Replica : IPeerReceiver, IUrgentReceiver, IAsyncDi
             RepeatBarrier(now, done);
             ExpireProposals(now, done);
             trailing.Forget(now);
+            if (trailing.Age(now) is var (last, upTo))
+                raft.Compacted(new Snapshot(last, raft.Membership), upTo);
         });
         applier.Finish(done);
         applier.RunCompletions();

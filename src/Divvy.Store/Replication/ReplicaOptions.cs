@@ -60,6 +60,12 @@ internal sealed record ReplicaOptions
     /// <summary>Bytes of such entries.</summary>
     public const long TrailingBytes = 32 << 20;
 
+    /// <summary>Bytes of such entries that are kept however old they are.</summary>
+    public const long RestingBytes = 4 << 20;
+
+    /// <summary>Beyond <see cref="RestingBytes"/>, an entry is kept for one to two such periods.</summary>
+    public static readonly TimeSpan TrailingAge = TimeSpan.FromSeconds(15);
+
     /// <summary>How long entries after a snapshot that was sent are kept, so that its receiver can go on from
     /// it.</summary>
     public static readonly TimeSpan SnapshotCatchUp = TimeSpan.FromSeconds(30);

@@ -19,7 +19,7 @@ internal sealed class ThreadLoop : IWorkLoop
 
     public void Wake()
     {
-        if (isAwake)
+        if (isAwake || (!stopping && HeldWakes.TryHold(this)))
             return;
         lock (sync)
         {

@@ -7,24 +7,34 @@ namespace Divvy.Store.Replication;
 internal sealed class TrailingLog(ReplicaOptions options, LogIndex start)
 {
     private readonly SortedDictionary<NodeId, (LogIndex From, TimeSpan Until)> pins = [];
-    private LogIndex previousMark = start;
     private LogIndex mark = start;
+    private EntryId last;
+    private long previousBytes;
     private long bytes;
+    private TimeSpan markedAt;
 
     /// <summary>Notes applied entries. Returns up to where the log may be released now.</summary>
-    public LogIndex? Applied(EntryId last, long size)
+    public LogIndex? Applied(EntryId entry, long size, TimeSpan now)
     {
+        last = entry;
         bytes += size;
-        if (last.Index - mark < (ulong)options.TrailingEntries && bytes < ReplicaOptions.TrailingBytes)
-            return null;
-        var upTo = previousMark;
-        (previousMark, mark, bytes) = (mark, last.Index, 0);
-        foreach (var (from, _) in pins.Values)
-            upTo = LogIndex.Min(upTo, from);
-        return upTo;
+        var isDue = last.Index - mark >= (ulong)options.TrailingEntries || bytes >= ReplicaOptions.TrailingBytes;
+        return isDue ? Mark(now) : null;
     }
 
-    public void Restart(LogIndex at) => (previousMark, mark, bytes) = (at, at, 0);
+    /// <summary>Releases large entries when few others follow them. Returns the last applied entry too.</summary>
+    public (EntryId Last, LogIndex UpTo)? Age(TimeSpan now)
+    {
+        var isDue = previousBytes + bytes > ReplicaOptions.RestingBytes && now - markedAt >= ReplicaOptions.TrailingAge;
+        return isDue && pins.Count == 0 ? (last, Mark(now)) : null;
+    }
+
+    public void Restart(LogIndex at)
+    {
+        mark = at;
+        previousBytes = 0;
+        bytes = 0;
+    }
 
     /// <summary>A snapshot is about to be made for a member: what follows it will be needed.</summary>
     public void Pin(NodeId member, LogIndex from) => pins[member] = (from, TimeSpan.MaxValue);
@@ -39,5 +49,17 @@ internal sealed class TrailingLog(ReplicaOptions options, LogIndex start)
     {
         foreach (var member in pins.Where(pin => pin.Value.Until <= now).Select(pin => pin.Key).ToArray())
             pins.Remove(member);
+    }
+
+    private LogIndex Mark(TimeSpan now)
+    {
+        var upTo = mark;
+        mark = last.Index;
+        previousBytes = bytes;
+        bytes = 0;
+        markedAt = now;
+        foreach (var (from, _) in pins.Values)
+            upTo = LogIndex.Min(upTo, from);
+        return upTo;
     }
 }

@@ -2,6 +2,7 @@ using System.Text;
 using Divvy.Consensus.Mvcc;
 using Divvy.Rpc;
 using Divvy.Store.Node;
+using Divvy.Store.Replication;
 
 namespace Divvy.Store.Services;
 
@@ -47,6 +48,33 @@ internal sealed class MemberValueTables(StoreNode node, DirectWriter writer) : I
             write.Changes);
         var result = await writer.TryProposeAsync(command).ConfigureAwait(false);
         return result is TxnResult { Succeeded: true } done ? done.Revision : null;
+    }
+
+    public void ProposeTogether(Action startWrites)
+    {
+        HeldWakes.Begin();
+        try
+        {
+            startWrites();
+        }
+        finally
+        {
+            HeldWakes.End();
+        }
+    }
+
+    public ReadOnlyMemory<byte> ReadKey(string key)
+    {
+        KeyRecord? record;
+        lock (node.State.Gate)
+            node.State.Machine.Mvcc.Get(BytesOf(key), 0, out record);
+        return record?.Value ?? default;
+    }
+
+    public void Read(string prefix, byte[] first, byte[]? end, TableVisitor visit)
+    {
+        lock (node.State.Gate)
+            Tables.Find(BytesOf(prefix))!.Visit(first, end, visit.Invoke);
     }
 
     public List<(long Ms, byte[] Key)> FindDue(

@@ -23,14 +23,30 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionM
     /// <summary>The stay in the shard when the request runs here; null: it has been answered.</summary>
     public async Task<ShardAdmission?> FindAsync(HttpContext context, ShardRequestHeaders headers, string key)
     {
-        using var late = new CancellationTokenSource(host.Options.ForwardTimeout, host.Time);
+        var search = new Search(context, headers, key);
+        var started = host.Time.GetTimestamp();
+        var table = router.Table;
+        // Most requests end with this attempt. It waits for nothing here, so it needs neither the host nor a deadline.
+        if (table.Find(search.Hash) is { } entry && entry.Owner?.Instance != host.InstanceId
+            && !host.Knows(entry.Shard) && ForwardTarget.Owner(entry) is { } target
+            && await SendAsync(search, target, entry, table).ConfigureAwait(false))
+            return null;
+        var left = host.Options.ForwardTimeout - host.Time.GetElapsedTime(started);
+        return await KeepSearchingAsync(search, left > TimeSpan.Zero ? left : TimeSpan.Zero).ConfigureAwait(false);
+    }
+
+    private async Task<ShardAdmission?> KeepSearchingAsync(Search search, TimeSpan timeLeft)
+    {
+        var context = search.Context;
+        var key = search.Key;
+        using var late = new CancellationTokenSource(timeLeft, host.Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(
             late.Token, router.OwnersGone, context.RequestAborted);
-        var search = new Search(context, headers, key);
         try
         {
             while (true)
             {
+                await PauseAsync(search, both.Token).ConfigureAwait(false);
                 var table = router.Table;
                 if (await StepAsync(search, table, both.Token).ConfigureAwait(false))
                     return search.Admission;
@@ -85,18 +101,14 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionM
             : isOwn ? null
             : ForwardTarget.Owner(entry);
         if (target is not null)
-            return await SendAsync(search, target, entry, table, cancellationToken).ConfigureAwait(false);
+            return await SendAsync(search, target, entry, table).ConfigureAwait(false);
         search.LastReason = $"shard {shard} currently has no owner";
         await router.WaitForChangeAsync(table, cancellationToken).ConfigureAwait(false);
         return false;
     }
 
-    private async Task<bool> SendAsync(
-        Search search,
-        ForwardTarget target,
-        RouteEntry? entry,
-        RoutingTable table,
-        CancellationToken cancellationToken)
+    /// <summary>True: the request is answered.</summary>
+    private async Task<bool> SendAsync(Search search, ForwardTarget target, RouteEntry? entry, RoutingTable table)
     {
         search.Attempts++;
         var lane = router.LanesTo(target.Address).Requests;
@@ -119,9 +131,19 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionM
                 .ConfigureAwait(false);
             return true;
         }
+        search.Retrying = (table, target);
+        return false;
+    }
+
+    /// <summary>Waits if the last step was an attempt that has failed.</summary>
+    private async Task PauseAsync(Search search, CancellationToken cancellationToken)
+    {
+        if (search.Retrying is not var (table, target))
+            return;
+        search.Retrying = null;
+        var lane = router.LanesTo(target.Address).Requests;
         await new RetryDelay(router, ShortestPause, LongestPause, host.Time, router.Random)
             .WaitAsync(search, table, target.Shard, lane, cancellationToken).ConfigureAwait(false);
-        return false;
     }
 
     /// <summary>What a host refused is searched for again; what the application said is the answer.</summary>
@@ -175,7 +197,12 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionM
 
         public ShardRequestHeaders Headers => headers;
 
+        public string Key { get; } = key;
+
         public ulong Hash { get; } = KeyHash.Of(key);
+
+        /// <summary>The attempt whose retry has yet to wait, and the table that it has used.</summary>
+        public (RoutingTable Table, ForwardTarget Target)? Retrying { get; set; }
 
         public bool IsIdempotent => HttpAttempt.IsIdempotent(HttpMethod.Parse(context.Request.Method));
 

@@ -28,6 +28,8 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
     private readonly TunnelForwarder? tunnels = usesTunnels && host.Options.MultiplexForwarding
         && (host.Options.PeerHandler is not { } own || TunnelHandler.OnlySends(own)) ? new(host) : null;
 
+    private readonly AttemptDeadlines deadlines = new(host.Time);
+
     /// <summary>One attempt.</summary>
     /// <param name="context">The request. Its response must not have begun.</param>
     /// <param name="target">Where to.</param>
@@ -50,11 +52,12 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
             Address = PeerPort.AddressFor(
                 target.Address, host.Options.Address, isCleartextHttp2, context.Connection.LocalPort),
         };
-        using var silence = new CancellationTokenSource(patience, host.Time);
+        using var attempt = deadlines.Begin(patience);
+        var silence = attempt.Source;
         var body = BodyOf(context);
         if (!body.IsComplete)
             return new ForwardResult(AttemptOutcome.NotSent, false, "its body was read and is too large to buffer");
-        body.Progress = () => silence.CancelAfter(patience);
+        body.Progress = attempt.NoteProgress;
         var isIdempotent = HttpAttempt.IsIdempotent(HttpMethod.Parse(context.Request.Method));
         if (!RetryPolicy.MayRetry(AttemptOutcome.Abandoned, isIdempotent))
             abandoned = default;
@@ -64,7 +67,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
         var exchange = new ForwardExchange(target, host.Namespace, response =>
         {
             lost.Dispose();
-            silence.CancelAfter(Timeout.InfiniteTimeSpan);
+            attempt.StopWatching();
             if (response is null)
                 return true;
             responded = HttpAttempt.OutcomeOf(response);
@@ -80,6 +83,8 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
             var error = tunnels is null || NeedsPriorKnowledge(context.Request, target, isCleartextHttp2)
                 ? null
                 : await tunnels.TrySendAsync(context, target.Address, exchange, body, silence).ConfigureAwait(false);
+            if (error is null)
+                attempt.IsReusable = false;
             error ??= await Forwarder.Value.SendAsync(
                 context, target.Address, host.Peers, ConfigOf(context, target, isCleartextHttp2), exchange,
                 silence.Token).ConfigureAwait(false);

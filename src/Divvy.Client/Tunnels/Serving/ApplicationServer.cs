@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -11,12 +12,17 @@ namespace Divvy.Client.Tunnels.Serving;
 /// Kestrel's do, so they are traced, counted and logged alike. Thread-safe.</summary>
 internal sealed partial class ApplicationServer(IServer kestrel, KestrelServerOptions options, ILogger logger) : IServer
 {
+    private const int MaxUnusedContexts = 256;
+
     public IFeatureCollection Features => kestrel.Features;
 
     public KestrelServerOptions Options => options;
 
     /// <summary>Runs a request to its end, and does not throw. Null: the server has not started.</summary>
     public Func<TunneledRequest, Task>? Run { get; private set; }
+
+    /// <summary>Reads a request that <see cref="Run"/> accepts. Null: the server has not started.</summary>
+    public Func<ServedTunnel, uint, HeadReader, TunneledRequest>? Read { get; private set; }
 
     /// <summary>Does nothing if the application has another server.</summary>
     public static void AddTo(IServiceCollection services)
@@ -34,7 +40,9 @@ internal sealed partial class ApplicationServer(IServer kestrel, KestrelServerOp
     public Task StartAsync<TContext>(IHttpApplication<TContext> application, CancellationToken cancellationToken)
         where TContext : notnull
     {
-        Run = request => RunAsync(application, request);
+        var unused = new ConcurrentQueue<TContext>();
+        Read = static (connection, number, head) => new TunneledRequest<TContext>(connection, number, head);
+        Run = request => RunAsync(application, (TunneledRequest<TContext>)request, unused);
         return kestrel.StartAsync(application, cancellationToken);
     }
 
@@ -42,12 +50,14 @@ internal sealed partial class ApplicationServer(IServer kestrel, KestrelServerOp
 
     public void Dispose() => kestrel.Dispose();
 
-    private async Task RunAsync<TContext>(IHttpApplication<TContext> application, TunneledRequest request)
+    private async Task RunAsync<TContext>(
+        IHttpApplication<TContext> application, TunneledRequest<TContext> request, ConcurrentQueue<TContext> unused)
         where TContext : notnull
     {
         var (response, failure) = (request.Response, default(Exception));
         try
         {
+            request.HostContext = unused.TryDequeue(out var used) ? used : default;
             var context = application.CreateContext(request);
             try
             {
@@ -72,6 +82,9 @@ internal sealed partial class ApplicationServer(IServer kestrel, KestrelServerOp
                 }
             }
             application.DisposeContext(context, failure);
+            // Code that is still busy with an aborted request must not meet the next one.
+            if (request.HostContext is { } kept && !response.Sender.IsAborted && unused.Count < MaxUnusedContexts)
+                unused.Enqueue(kept);
         }
         catch (Exception thrown)
         {

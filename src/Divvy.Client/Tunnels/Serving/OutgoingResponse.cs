@@ -36,6 +36,8 @@ internal sealed class OutgoingResponse : IHttpResponseFeature, IHttpResponseBody
 
     public bool HasStarted { get; private set; }
 
+    public bool IsBufferingDisabled { get; private set; }
+
     public bool MayHaveBody => status is not (StatusCodes.Status204NoContent or StatusCodes.Status205ResetContent
         or StatusCodes.Status304NotModified);
 
@@ -64,9 +66,7 @@ internal sealed class OutgoingResponse : IHttpResponseFeature, IHttpResponseBody
     public (Func<object, Task> Callback, object State)? TakeCompletedCallback() =>
         whenCompleted?.TryPop(out var next) == true ? next : null;
 
-    public void DisableBuffering()
-    {
-    }
+    public void DisableBuffering() => IsBufferingDisabled = true;
 
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {

@@ -50,7 +50,10 @@ internal sealed class ResponseBodyWriter(OutgoingResponse response, ResponseSend
         CheckLength(isFinal: false);
         await response.StartAsync(cancellationToken).ConfigureAwait(false);
         var rest = TakeUnflushed();
-        sender.SendHead(unsentHead);
+        if (unsentHead is not null && MayHold(rest) && sender.TryHold(unsentHead, rest.Span))
+            rest = default;
+        else
+            sender.SendHead(unsentHead);
         unsentHead = null;
         while (sender.SendBody(ref rest) is { } more)
             await more.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -83,6 +86,11 @@ internal sealed class ResponseBodyWriter(OutgoingResponse response, ResponseSend
     public override void CancelPendingFlush()
     {
     }
+
+    /// <summary>A stream shows itself by a flush without a body, or by its type.</summary>
+    private bool MayHold(Memory<byte> first) =>
+        !first.IsEmpty && !response.IsBufferingDisabled && !sender.IsAborted
+        && !response.Headers.ContentType.ToString().StartsWith("text/event-stream", StringComparison.OrdinalIgnoreCase);
 
     private Memory<byte> TakeUnflushed()
     {

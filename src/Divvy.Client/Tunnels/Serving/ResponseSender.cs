@@ -7,6 +7,8 @@ namespace Divvy.Client.Tunnels.Serving;
 /// </summary>
 internal sealed class ResponseSender(ServedTunnel connection, uint number)
 {
+    private const int MaxHeldBytes = 4096;
+
     private readonly Lock gate = new();
 
     // Not disposed: it has no timer, and its token may outlive the request.
@@ -32,6 +34,23 @@ internal sealed class ResponseSender(ServedTunnel connection, uint number)
             connection.Writer.Write(FrameKind.Response, number, default, head[..count]);
             head = head[count..];
         }
+    }
+
+    /// <summary>Queues the head and the start of the body without sending them, because the end usually follows at
+    /// once. The receiver then gets the whole response in one read. False: they are too large.</summary>
+    public bool TryHold(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body)
+    {
+        if (head.Length + body.Length > MaxHeldBytes)
+            return false;
+        lock (gate)
+        {
+            connection.Writer.Write(FrameKind.Response, number, head, body, isHeld: true);
+            credit -= body.Length;
+            SentBytes += body.Length;
+        }
+
+        connection.FlushSoon();
+        return true;
     }
 
     /// <summary>Sends as much of the body as the window allows, and leaves the rest in <paramref name="rest"/>.

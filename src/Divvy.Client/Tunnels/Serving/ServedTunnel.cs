@@ -14,6 +14,9 @@ internal sealed class ServedTunnel(
     Stream stream, IHttpConnectionFeature carrier, ApplicationServer server, TimeProvider time)
     : InboundConnection(stream, 0, time)
 {
+    /// <summary>How long the start of a response waits for its end at most.</summary>
+    private static readonly TimeSpan holdFor = TimeSpan.FromMilliseconds(25);
+
     private readonly Lock gate = new();
     private readonly Dictionary<uint, ResponseSender> responses = [];
     private readonly string?[] recent = new string?[HeadReader.RecentTexts];
@@ -21,6 +24,8 @@ internal sealed class ServedTunnel(
 
     /// <summary>The requests that the application has, and the reader.</summary>
     private int running = 1;
+
+    private bool isHolding;
 
     public IHttpConnectionFeature Carrier => carrier;
 
@@ -57,6 +62,13 @@ internal sealed class ServedTunnel(
         return true;
     }
 
+    /// <summary>Sends the frames that were written as held, unless other frames take them along first.</summary>
+    public void FlushSoon()
+    {
+        if (!Interlocked.Exchange(ref isHolding, true))
+            _ = FlushAfterHoldAsync();
+    }
+
     /// <summary>The application is done with a request.</summary>
     public void Finished()
     {
@@ -67,7 +79,7 @@ internal sealed class ServedTunnel(
     protected override bool OnFrame(FrameKind kind, uint number, ReadOnlySpan<byte> body)
     {
         if (kind == FrameKind.Request)
-            Start(number, new TunneledRequest(this, number, new(body, recent)));
+            Start(number, server.Read!(this, number, new(body, recent)));
         else if (kind == FrameKind.Credit && BinaryPrimitives.TryReadInt32LittleEndian(body, out var bytes))
             Find(number)?.Grant(bytes);
         return true;
@@ -81,6 +93,13 @@ internal sealed class ServedTunnel(
         lock (gate)
             open = [.. responses.Values];
         Array.ForEach(open, response => response.Abort());
+    }
+
+    private async Task FlushAfterHoldAsync()
+    {
+        await Task.Delay(holdFor, TimeProvider.System).ConfigureAwait(false);
+        Interlocked.Exchange(ref isHolding, false);
+        await Writer.FlushAsync().ConfigureAwait(false);
     }
 
     private void Start(uint number, TunneledRequest request)

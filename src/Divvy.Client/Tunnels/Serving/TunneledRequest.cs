@@ -11,7 +11,7 @@ namespace Divvy.Client.Tunnels.Serving;
 
 /// <summary>A request that has come through a tunnel, with the features and limits that Kestrel gives an HTTP/1.1
 /// request.</summary>
-internal sealed class TunneledRequest : RequestFeatures, IThreadPoolWorkItem, IHttpRequestFeature,
+internal class TunneledRequest : RequestFeatures, IThreadPoolWorkItem, IHttpRequestFeature,
     IHttpConnectionFeature, IHttpRequestIdentifierFeature, IHttpRequestBodyDetectionFeature,
     IHttpMaxRequestBodySizeFeature, IHttpBodyControlFeature, IHttpMinRequestBodyDataRateFeature,
     IHttpMinResponseDataRateFeature

@@ -1,0 +1,13 @@
+// The README's program with an entity, and the loads that run.py starts in a node. It also builds against 16519ce7.
+var builder = WebApplication.CreateBuilder(args);
+builder.AddShardNode("game").Services.AddEntity<Player>().AddEntity<Account>().AddEntity<Alarm>();
+var app = builder.Build();
+app.MapPost("/players/{player}/score", (string player, EntityClient entities) => entities.Get<Player>(player).ScoreAsync());
+
+app.MapPost("/transfers", Loads.TransferAsync);
+app.MapPost("/deposits", () => Interlocked.Read(ref Account.Deposits));
+app.MapPost("/timers", Loads.SetTimersAsync);
+app.MapPost("/lateness", () => Alarm.Lateness.ToArray());
+app.MapPost("/values", Loads.FillAsync);
+app.MapPost("/size", Loads.StoreBytes);
+app.Run();

@@ -1,0 +1,39 @@
+namespace Divvy.Client.Storage;
+
+/// <summary>Finds the stored values in an owner's memory by their expiry. Beside a table, it uses the table's index,
+/// which can already show the batch in flight. Not thread-safe.</summary>
+internal sealed class ExpiryIndex(ResidentValues resident)
+{
+    /// <summary>Beside a table, only the expiries that the table does not have.</summary>
+    private readonly SortedSet<(long AtMs, StateKey Key)> own = [];
+
+    /// <summary>Notes that the expiry of a value has changed. 0 stands for none.</summary>
+    public void Move(StateKey key, long formerMs, long newMs)
+    {
+        if (formerMs == newMs)
+            return;
+        if (IsOwn(formerMs))
+            own.Remove((formerMs, key));
+        if (IsOwn(newMs))
+            own.Add((newMs, key));
+    }
+
+    /// <summary>Call it when a table was attached or detached.</summary>
+    public void Rebuild()
+    {
+        own.Clear();
+        foreach (var (key, value) in resident.Objects)
+            Move(key, 0, value.ExpiresMs);
+    }
+
+    /// <summary>The values that have expired by a time, the earliest first.</summary>
+    public IEnumerable<(long AtMs, StateKey Key)> Expired(long nowMs) =>
+        own.TakeWhile(one => one.AtMs <= nowMs).Concat(resident.Table?.Expiring(0, nowMs) ?? []);
+
+    /// <summary>The values that expire in a period, in order, if there is no table.</summary>
+    public IEnumerable<(long AtMs, StateKey Key)> Between((long AtMs, StateKey Key) after, long untilMs) =>
+        own.GetViewBetween(after, (untilMs + 1, "")).Where(one => one != after && one.AtMs <= untilMs);
+
+    private bool IsOwn(long expiresMs) =>
+        resident.Table is null ? expiresMs != 0 : expiresMs == ResidentValues.LongAgoMs;
+}

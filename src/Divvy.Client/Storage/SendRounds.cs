@@ -1,0 +1,74 @@
+namespace Divvy.Client.Storage;
+
+/// <summary>Sends the batches of shards in rounds, one round at a time. While a round is in flight, the transactions of
+/// the next gather in their shards. So they share one sync of the store's log, however many shards they change.
+/// Thread-safe.</summary>
+internal sealed class SendRounds
+{
+    private readonly Lock gate = new();
+    private List<BatchSender> waiting = [];
+
+    /// <summary>The number of the round in flight; 0: there is none.</summary>
+    private long current;
+
+    private long started;
+    private long currentAtLastTick;
+
+    /// <summary>Includes a shard in the next round, and starts that if none is in flight. Call it without a shard's
+    /// lock.</summary>
+    public void Join(BatchSender sender)
+    {
+        lock (gate)
+            waiting.Add(sender);
+        _ = RunAsync(after: 0);
+    }
+
+    /// <summary>Call it once a second. A batch that is stuck then no longer delays other shards.</summary>
+    public void Tick()
+    {
+        long slow;
+        lock (gate)
+        {
+            slow = currentAtLastTick;
+            currentAtLastTick = current;
+        }
+
+        _ = RunAsync(slow);
+    }
+
+    private async Task RunAsync(long after)
+    {
+        while (TakeRound(ref after) is { } round)
+        {
+            var sends = new Task[round.Count];
+            if (round.Count > 1 && round[0].Table is { } table)
+                table.Source.ProposeTogether(Start);
+            else
+                Start();
+            await Task.WhenAll(sends).ConfigureAwait(false);
+
+            void Start()
+            {
+                for (var index = 0; index < sends.Length; index++)
+                    sends[index] = round[index].SendNextAsync();
+            }
+        }
+    }
+
+    /// <summary>Ends a round and begins the next. Null: nothing waits, or another round has begun.</summary>
+    private List<BatchSender>? TakeRound(ref long number)
+    {
+        lock (gate)
+        {
+            if (current != number)
+                return null;
+            current = waiting.Count == 0 ? 0 : ++started;
+            number = current;
+            if (current == 0)
+                return null;
+            var round = waiting;
+            waiting = [];
+            return round;
+        }
+    }
+}

@@ -121,6 +121,9 @@ def timers(system):
         began, tomorrow, share = now(), int(time.time() + 86_400) * 1000, -(-KEYS // 3)
         cluster.post_to_all(lambda number: f"/timers?prefix=alarm&first={number * share}&count={share}&startMs={tomorrow}")
         found = {"set, /s": KEYS / (now() - began), "MB at once": cluster.megabytes()}
+        # Each call has left a receipt, which expires within 190 s.
+        time.sleep(int(os.environ.get("WAIT", 215)))
+        found["MB at rest"] = cluster.megabytes()
         start = int(time.time() + 15)
         cluster.post(0, f"/timers?prefix=steady&first=0&count=30000&startMs={start * 1000}")
         assert time.time() < start, "the timers were set too late"

@@ -2,6 +2,7 @@ using Divvy.Coordination.Mirror;
 using Divvy.Core.Assignment;
 using Divvy.Node.Clustering;
 using Divvy.Node.Life;
+using Divvy.Node.Memory;
 using Divvy.Node.Network;
 using Divvy.Rpc;
 using Divvy.Rpc.Tls;
@@ -23,6 +24,7 @@ internal sealed class ClusterNode : INodeRuntime
     private readonly RealWorld world;
     private readonly NodeSecurity security;
     private readonly bool ownsDiscovery;
+    private readonly bool returnsMemory;
     private readonly string? consoleUrl;
 
     /// <summary>The data directory of a node without a disk; null: it has a lasting one, or none.</summary>
@@ -37,6 +39,7 @@ internal sealed class ClusterNode : INodeRuntime
     {
         HomeDirectory.EnsureNamed();
         ownsDiscovery = options.Discovery is null;
+        returnsMemory = options.ReturnMemory;
         security = CheckSecurity(settings, options, loggers);
         IDisk? disk = null;
         try
@@ -116,6 +119,8 @@ internal sealed class ClusterNode : INodeRuntime
         else
             world.Logger.Console(consoleUrl);
         _ = EndQuietStartAsync();
+        if (returnsMemory)
+            _ = new HeapTrimmer(() => Loop.Server?.Store, world.Logger).RunAsync(stopping.Token);
     }
 
     public void AnnounceStop() => Loop.AnnounceStop();

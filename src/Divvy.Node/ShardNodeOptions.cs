@@ -98,6 +98,10 @@ public sealed class ShardNodeOptions
     /// <summary>Whether the node leaves the cluster permanently when it stops. Default: false.</summary>
     public bool LeaveOnStop { get; set; }
 
+    /// <summary>Whether a node that comes to rest after many writes compacts its heap and returns the free memory. That
+    /// pauses the process once. Default: true.</summary>
+    public bool ReturnMemory { get; set; } = true;
+
     /// <summary>The number of shards in a new namespace. Maximum: 500. Default: 20.</summary>
     public int Shards { get; set; } = NamespaceConfig.DefaultShards;
 

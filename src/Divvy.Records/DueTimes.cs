@@ -12,7 +12,8 @@ internal static class DueTimes
     /// <summary>The expiry that is just before all for a purpose. The rest of an expiry is the due time.</summary>
     public static long StartOf(DuePurpose purpose) => purpose == DuePurpose.Work ? WorkStart : WorkStart / 2;
 
-    public static long Encode(long dueMs, DuePurpose purpose = DuePurpose.Work) => StartOf(purpose) + Math.Max(1, dueMs);
+    public static long Encode(long dueMs, DuePurpose purpose = DuePurpose.Work) =>
+        StartOf(purpose) + Math.Max(1, dueMs);
 
     /// <summary>The Unix time at which work is due. Null: the expiry stands for no work.</summary>
     public static long? Decode(long expiresMs) => expiresMs > WorkStart ? expiresMs - WorkStart : null;

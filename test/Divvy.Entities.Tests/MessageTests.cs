@@ -1,6 +1,9 @@
+using System.Diagnostics;
+using System.Globalization;
 using System.Text;
 using Divvy.Client.Calls;
 using Divvy.Client.Storage;
+using Divvy.Core.Keys;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.Records;
@@ -29,6 +32,33 @@ public sealed class MessageTests
         await world.AdvanceAsync(TimeSpan.FromSeconds(2));
 
         (await world["to"].ItemsAsync()).ShouldBe(items);
+        (await world.ValuesAsync("from", ValueNames.Outbox)).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Acknowledgement_OfALoneMessage_RidesOnTheSendersNextCommit()
+    {
+        const int Messages = 20;
+        await using var world = await World.StartAsync();
+        var receiver = world.KeyAwayFrom("from");
+        var shards = world.ShardsOf("from");
+        var shard = shards.Require(KeyHash.Of("from"));
+        var before = long.Parse(shard.Version.Split('/')[1], CultureInfo.InvariantCulture);
+        var watch = Stopwatch.StartNew();
+
+        for (var number = 1; number <= Messages; number++)
+        {
+            await world["from"].TellAsync(receiver, $"{number}");
+            await Eventually.Until(
+                async () => world.Script.RunsOf($"{number}") > 0
+                    && (shard.HasDeferredWrites || (await world.ValuesAsync("from", ValueNames.Outbox)).Count == 0),
+                "the delivery");
+        }
+
+        // The shard's tick, which follows the real clock, sends an acknowledgement alone.
+        var commits = long.Parse(shard.Version.Split('/')[1], CultureInfo.InvariantCulture) - before;
+        commits.ShouldBeInRange(Messages, Messages + (long)watch.Elapsed.TotalSeconds + 1);
+        await world.Cluster.WaitForEntitiesAsync();
         (await world.ValuesAsync("from", ValueNames.Outbox)).ShouldBeEmpty();
     }
 

@@ -18,7 +18,7 @@ internal sealed class SimValues
 
     public bool HasDatabase => database is not null;
 
-    /// <summary>The budget holds about two keys.</summary>
+    /// <summary>The budget holds about two keys, and beside a table no key is an object.</summary>
     public ShardStoreOptions NewOptions() => new()
     {
         Loading = random.Chance(0.35) ? ValueLoading.OnDemand : ValueLoading.Resident,

@@ -1,4 +1,5 @@
 using Divvy.Rpc;
+using Divvy.Rpc.InProcess;
 using Divvy.Rpc.Sharding;
 using Divvy.Simulation.World;
 using Google.Protobuf;
@@ -7,8 +8,11 @@ namespace Divvy.Simulation.Nodes;
 
 /// <summary>Fails some writes of values, and delivers them all the same, at once or much later: what the way to a
 /// server on another machine does.</summary>
-internal sealed class UnsureChannel(IRpcChannel inner, SimProcess process, SimRandom random) : IRpcChannel
+internal sealed class UnsureChannel(IRpcChannel inner, SimProcess process, SimRandom random) : IRpcChannel, ILocalChannel
 {
+    /// <summary>Has the member's table, and no handler, so that all calls pass through this channel.</summary>
+    public RpcServices Local { get; } = new() { FindTable = space => (inner as ILocalChannel)?.Local?.FindTable?.Invoke(space) };
+
     public string Target => inner.Target;
 
     public Func<bool> Rejects { get; init; } = () => false;

@@ -37,6 +37,8 @@ internal sealed class BatchSender(
     /// <summary>The table in this process that had the last batch or the claim; null: there is none.</summary>
     public ShardTable? Table { get; private set; } = values.Table;
 
+    public bool HasDeferred => deferred.Count > 0;
+
     /// <summary>Has the queued and deferred transactions sent. If the shard's lock is held, a send must be under way.
     /// </summary>
     public void Send()
@@ -224,6 +226,7 @@ internal sealed class BatchSender(
                 delaysWork |= deferred.Concern(key.Key);
             }
 
+            batch.Release();
             // A message is delivered only after the deletion of the one before it.
             if (delaysWork)
                 deferred.Run();

@@ -66,6 +66,9 @@ internal sealed class OpenShard
     /// <summary>Changes with every write, and with the owner.</summary>
     public string Version => $"{Claim.Generation}/{sender.Sequence}";
 
+    /// <summary>Whether a call of <see cref="WriteLaterAsync"/> waits for a batch.</summary>
+    public bool HasDeferredWrites => sender.HasDeferred;
+
     /// <inheritdoc cref="ShardValues.FillPercent"/>
     public int FillPercent => values.FillPercent;
 

@@ -5,8 +5,10 @@ namespace Divvy.Client.Storage;
 /// therefore waits for an empty batch of its own, <see cref="QueuedWrite.Own"/>, which is never sent.</remarks>
 internal sealed class WriteBatch
 {
+    private static readonly Dictionary<StateKey, StoredValue?> NoChanges = [];
+
     /// <summary>The last word on each key; null: deleted.</summary>
-    public Dictionary<StateKey, StoredValue?> Changes { get; } = [];
+    public Dictionary<StateKey, StoredValue?> Changes { get; private set; } = [];
 
     /// <summary>The transactions, in order.</summary>
     public List<QueuedWrite> Writes { get; } = [];
@@ -31,6 +33,13 @@ internal sealed class WriteBatch
             write.Own?.Outcome.TrySetResult(failure);
         // A writer can keep the batch for long, but has no use for overwritten values.
         Writes.Clear();
+    }
+
+    /// <summary>Call it when its changes are applied. An idle entity keeps its last batch for long.</summary>
+    public void Release()
+    {
+        Changes = NoChanges;
+        Writes.Capacity = 0;
     }
 
     public StateEntry[] ToEntries() =>

@@ -3,10 +3,11 @@ using System.Runtime.InteropServices;
 
 namespace Divvy.Consensus.Packing;
 
-/// <summary>Neighboring entries of a <see cref="PackedMap"/>, in key order, in one array.</summary>
+/// <summary>Neighboring entries of a <see cref="PackedMap"/>, in key order, in one piece of memory.</summary>
 /// <remarks>An entry has a head of four bytes (22 bits for the length of the key, 10 for that of the value), the key,
 /// and the value. A large value has an array of its own, which the leaf lists in the order of the entries.</remarks>
-internal sealed class PackedLeaf
+/// <param name="slot">Its memory. A leaf that outgrows it gets an array of its own.</param>
+internal sealed class PackedLeaf(ArraySegment<byte> slot)
 {
     /// <summary>A leaf of more than one entry is split at this size.</summary>
     public const int FullBytes = 4096;
@@ -19,7 +20,7 @@ internal sealed class PackedLeaf
     /// <summary>The size from which a value is large. As the length in a head, it marks such a value.</summary>
     private const int Large = (1 << ValueBits) - 1;
 
-    private byte[] bytes = new byte[FullBytes];
+    private ArraySegment<byte> bytes = slot;
     private List<byte[]>? largeValues;
 
     /// <summary>The bytes that are in use.</summary>
@@ -27,6 +28,9 @@ internal sealed class PackedLeaf
 
     /// <summary>How many walks have yet to read the leaf. While there are any, nobody may change it.</summary>
     public int Readers { get; set; }
+
+    /// <summary>Its place in <see cref="LeafMemory"/>.</summary>
+    public int Slot { get; set; }
 
     public ReadOnlySpan<byte> FirstKey => KeyAt(default);
 
@@ -40,7 +44,7 @@ internal sealed class PackedLeaf
     public ReadOnlySpan<byte> KeyAt(Position position) =>
         bytes.AsSpan(position.Offset + HeadBytes, (int)(HeadAt(position) >> ValueBits));
 
-    /// <summary>A small value is valid only until the leaf changes.</summary>
+    /// <summary>A small value is valid only until its map changes.</summary>
     public ReadOnlyMemory<byte> ValueAt(Position position)
     {
         var head = HeadAt(position);
@@ -62,9 +66,14 @@ internal sealed class PackedLeaf
     /// <summary>Finds where a key is, or would be.</summary>
     public bool Search(ReadOnlySpan<byte> key, out Position position)
     {
+        // Most keys differ in their first bytes, which compare as one number.
+        BinaryPrimitives.TryReadUInt64BigEndian(key, out var start);
         for (position = default; position.Offset < Length; position = After(position))
         {
-            var order = KeyAt(position).SequenceCompareTo(key);
+            var other = KeyAt(position);
+            if (BinaryPrimitives.TryReadUInt64BigEndian(other, out var otherStart) && otherStart < start)
+                continue;
+            var order = other.SequenceCompareTo(key);
             if (order >= 0)
                 return order == 0;
         }
@@ -76,8 +85,8 @@ internal sealed class PackedLeaf
     public void Insert(Position position, ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value)
     {
         var size = SizeOf(key.Length, value.Length);
-        if (Length + size > bytes.Length)
-            Array.Resize(ref bytes, Length + size);
+        if (Length + size > bytes.Count)
+            MoveTo(new byte[Length + size]);
         var entry = bytes.AsSpan(position.Offset);
         entry[..(Length - position.Offset)].CopyTo(entry[size..]);
         Length += size;
@@ -117,8 +126,8 @@ internal sealed class PackedLeaf
     public void Append(PackedLeaf other, Position first = default)
     {
         var added = other.bytes.AsSpan(first.Offset..other.Length);
-        if (Length + added.Length > bytes.Length)
-            Array.Resize(ref bytes, Length + added.Length);
+        if (Length + added.Length > bytes.Count)
+            MoveTo(new byte[Length + added.Length]);
         added.CopyTo(bytes.AsSpan(Length));
         Length += added.Length;
         if (other.largeValues is not { } values)
@@ -127,17 +136,24 @@ internal sealed class PackedLeaf
         largeValues.AddRange(CollectionsMarshal.AsSpan(values)[first.LargeValues..]);
     }
 
+    /// <summary>Uses other memory from now on, unless the entries do not fit.</summary>
+    public void MoveTo(ArraySegment<byte> memory)
+    {
+        if (bytes.AsSpan(0, Length).TryCopyTo(memory))
+            bytes = memory;
+    }
+
     /// <summary>Moves the first entries to the end of the leaf before this one.</summary>
     /// <param name="previous">That leaf.</param>
     /// <param name="maxBytes">The most to move. Less than <see cref="Length"/>.</param>
     public void MoveHeadTo(PackedLeaf previous, int maxBytes)
     {
-        while (After(default).Offset <= maxBytes)
-        {
-            previous.Insert(new(previous.Length, previous.largeValues?.Count ?? 0), FirstKey, ValueAt(default));
-            maxBytes -= After(default).Offset;
-            Remove(default);
-        }
+        var cut = default(Position);
+        for (; After(cut).Offset <= maxBytes; cut = After(cut))
+            previous.Insert(new(previous.Length, previous.largeValues?.Count ?? 0), KeyAt(cut), ValueAt(cut));
+        bytes.AsSpan(cut.Offset..Length).CopyTo(bytes);
+        Length -= cut.Offset;
+        largeValues?.RemoveRange(0, cut.LargeValues);
     }
 
     /// <summary>Moves the last entries to the start of the leaf after this one.</summary>

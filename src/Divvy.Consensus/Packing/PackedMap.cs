@@ -10,8 +10,22 @@ internal sealed class PackedMap
     /// <summary>The least that is worth moving into a neighbor.</summary>
     private const int MinSharedBytes = PackedLeaf.FullBytes / 16;
 
+    /// <summary>So many neighbors become one less if their entries then fit.</summary>
+    private const int RepackedLeaves = 6;
+
+    /// <summary>How far they are filled. The rest keeps the next additions from splitting them again.</summary>
+    private const int RepackedBytes = PackedLeaf.FullBytes * 85 / 100;
+
     /// <summary>In key order. None is empty.</summary>
     private readonly List<PackedLeaf> leaves = [];
+
+    private LeafMemory memory = new();
+
+    /// <summary>The result of the last search, which the next one often repeats.</summary>
+    private int lastIndex;
+
+    /// <summary>The memory of the leaves, without large values.</summary>
+    public long Bytes => memory.Bytes;
 
     /// <summary>Finds a value, which is valid until the next change.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
@@ -31,14 +45,14 @@ internal sealed class PackedMap
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(key.Length, PackedLeaf.MaxKeyBytes);
         if (leaves.Count == 0)
-            leaves.Add(new PackedLeaf());
+            leaves.Add(memory.Add());
         var index = IndexOf(key);
         var leaf = Writable(index);
         if (leaf.Search(key, out var position))
             leaf.Remove(position);
 
         var size = PackedLeaf.SizeOf(key.Length, value.Length);
-        if (leaf.Length + size > PackedLeaf.FullBytes && TryShare(index))
+        if (leaf.Length > 0 && leaf.Length + size > PackedLeaf.FullBytes && TryShare(index))
         {
             index = IndexOf(key);
             leaf = Writable(index);
@@ -65,12 +79,16 @@ internal sealed class PackedMap
         var leaf = Writable(index);
         leaf.Remove(position);
         if (leaf.Length == 0)
-            leaves.RemoveAt(index);
-        else if (!TryMerge(index))
-            TryMerge(index - 1);
+            RemoveLeaf(index);
+        else if (!TryMerge(index) && !TryMerge(index - 1))
+            Repack(Math.Min(Math.Max(0, index - (RepackedLeaves / 2)), leaves.Count - RepackedLeaves));
     }
 
-    public void Clear() => leaves.Clear();
+    public void Clear()
+    {
+        leaves.Clear();
+        memory = new();
+    }
 
     /// <summary>Reads like a <see cref="Walk"/> without a pause, until the visitor returns false. The visitor must not
     /// change the map.</summary>
@@ -105,6 +123,11 @@ internal sealed class PackedMap
     /// <summary>The last leaf that begins at or before the key, or else the first.</summary>
     private int IndexOf(ReadOnlySpan<byte> key)
     {
+        var isRepeated = lastIndex + 1 < leaves.Count
+            && key.SequenceCompareTo(leaves[lastIndex].FirstKey) >= 0
+            && key.SequenceCompareTo(leaves[lastIndex + 1].FirstKey) < 0;
+        if (isRepeated)
+            return lastIndex;
         var low = 1;
         var high = leaves.Count;
         while (low < high)
@@ -116,17 +139,21 @@ internal sealed class PackedMap
                 high = middle;
         }
 
-        return low - 1;
+        lastIndex = low - 1;
+        return lastIndex;
     }
 
     private PackedLeaf Writable(int index)
     {
-        if (leaves[index].Readers == 0)
-            return leaves[index];
-        var copy = new PackedLeaf();
-        copy.Append(leaves[index]);
-        leaves[index] = copy;
-        return copy;
+        if (leaves[index].Readers > 0)
+            leaves[index] = memory.Replace(leaves[index]);
+        return leaves[index];
+    }
+
+    private void RemoveLeaf(int index)
+    {
+        memory.Remove(leaves[index]);
+        leaves.RemoveAt(index);
     }
 
     /// <summary>Moves entries into a neighbor that has room. Splits alone would leave a third of the memory unused.
@@ -155,7 +182,7 @@ internal sealed class PackedMap
         var middle = left.Middle();
         var cut = (isAtEnd && index == leaves.Count - 1) || middle.Offset == 0 ? insertion : middle;
 
-        var right = new PackedLeaf();
+        var right = memory.Add();
         right.Append(left, cut);
         left.Truncate(cut);
         leaves.Insert(index + 1, right);
@@ -169,7 +196,33 @@ internal sealed class PackedMap
             || leaves[index].Length + leaves[index + 1].Length > PackedLeaf.FullBytes / 2)
             return false;
         Writable(index).Append(leaves[index + 1]);
-        leaves.RemoveAt(index + 1);
+        RemoveLeaf(index + 1);
         return true;
+    }
+
+    /// <summary>Frees one of several leaves, so that scattered deletions give memory back too.</summary>
+    private void Repack(int first)
+    {
+        if (first < 0)
+            return;
+        var bytes = 0;
+        foreach (var leaf in CollectionsMarshal.AsSpan(leaves).Slice(first, RepackedLeaves))
+            bytes += leaf.Length;
+        if (bytes > (RepackedLeaves - 1) * RepackedBytes)
+            return;
+        for (var index = first; index < first + RepackedLeaves - 1; index++)
+        {
+            var next = leaves[index + 1];
+            if (leaves[index].Length + next.Length <= PackedLeaf.FullBytes)
+            {
+                Writable(index).Append(next);
+                RemoveLeaf(index + 1);
+                return;
+            }
+
+            var room = RepackedBytes - leaves[index].Length;
+            if (room >= MinSharedBytes)
+                Writable(index + 1).MoveHeadTo(Writable(index), room);
+        }
     }
 }

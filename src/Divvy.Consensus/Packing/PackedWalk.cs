@@ -20,7 +20,7 @@ internal sealed class PackedWalk
             leaves[0].Search(first, out next);
     }
 
-    /// <summary>Valid until the next move.</summary>
+    /// <summary>Valid until the next move, or the next change of the map.</summary>
     public ReadOnlySpan<byte> Key => leaves[index].KeyAt(current);
 
     /// <inheritdoc cref="Key"/>
@@ -31,7 +31,7 @@ internal sealed class PackedWalk
     {
         while (index < leaves.Length && next.Offset == leaves[index].Length)
         {
-            leaves[index++].Readers--;
+            LeaveLeaf();
             next = default;
         }
 
@@ -49,6 +49,13 @@ internal sealed class PackedWalk
     public void Release()
     {
         while (index < leaves.Length)
-            leaves[index++].Readers--;
+            LeaveLeaf();
+    }
+
+    /// <summary>A leaf that the map has replaced is garbage from here on.</summary>
+    private void LeaveLeaf()
+    {
+        leaves[index].Readers--;
+        leaves[index++] = null!;
     }
 }

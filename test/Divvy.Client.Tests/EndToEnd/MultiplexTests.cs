@@ -17,7 +17,7 @@ namespace Divvy.Client.Tests.EndToEnd;
 [Trait("Category", "Slow")]
 public sealed class MultiplexTests : IAsyncLifetime
 {
-    private const string Tunneled = nameof(TunneledRequest);
+    private const string Tunneled = $"{nameof(TunneledRequest)}`1";
 
     private LocalCluster cluster = null!;
     private ServiceProvider? caller;

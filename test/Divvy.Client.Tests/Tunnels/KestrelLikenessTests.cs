@@ -116,7 +116,7 @@ public sealed class KestrelLikenessTests
         foreach (var name in Handlers.Keys.Except(["throws late", "too short", "aborts"])
             .Where(name => method != "HEAD" || name is "mirror" or "exact" or "throws" or "large body"))
         {
-            var tunneled = await ObserveAsync(fixture, frames, method, name, http => http.Features.ShouldBeOfType<TunneledRequest>());
+            var tunneled = await ObserveAsync(fixture, frames, method, name, http => http.Features.ShouldBeAssignableTo<TunneledRequest>());
             tunneled.ShouldBe(await ObserveAsync(fixture, yarp, method, name), name);
         }
     }

@@ -37,6 +37,37 @@ public sealed class TunnelTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Requests_OneAfterTheOther_ReuseAContextWithoutItsItems()
+    {
+        HashSet<HttpContext> contexts = [];
+        fixture.Handler = http =>
+        {
+            contexts.Add(http);
+            return http.Response.WriteAsync($"{http.Items.TryAdd("seen", true)}");
+        };
+
+        for (var count = 0; count < 50; count++)
+            (await fixture.Sender.GetStringAsync("/t/")).ShouldBe("True");
+
+        contexts.Count.ShouldBeLessThan(25);
+    }
+
+    [Fact]
+    public async Task SmallFirstPart_OfAResponseThatGoesOn_ArrivesWithoutItsEnd()
+    {
+        fixture.Handler = async http =>
+        {
+            await http.Response.WriteAsync("first\n");
+            await left.Task;
+        };
+
+        using var reader = new StreamReader(await fixture.Sender.GetStreamAsync("/t/").Within("the headers"));
+
+        (await reader.ReadLineAsync().Within("the first line")).ShouldBe("first");
+        left.SetResult();
+    }
+
+    [Fact]
     public async Task Response_NotRead_StopsItsWriterAndNoOtherRequest()
     {
         var written = 0;

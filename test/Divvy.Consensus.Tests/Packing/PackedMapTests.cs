@@ -46,6 +46,27 @@ public sealed class PackedMapTests
     }
 
     [Fact]
+    public void Leaves_AfterRandomAdditionsAndDeletions_AreMostlyFull()
+    {
+        const int EntryBytes = 64;
+        var dice = new Random(1);
+        var map = new PackedMap();
+        var keys = Enumerable.Range(0, 200_000).Select(_ => BitConverter.GetBytes(dice.NextInt64())).ToList();
+
+        keys.ForEach(key => map.Set(key, (byte[])[.. key, .. new byte[44]]));
+        (100L * 200_000 * EntryBytes / map.Bytes).ShouldBeGreaterThanOrEqualTo(80);
+
+        var paused = map.Walk([], null);
+        keys[..100_000].ForEach(key => map.Remove(key));
+        (100L * 100_000 * EntryBytes / map.Bytes).ShouldBeGreaterThanOrEqualTo(66);
+        var intact = 0;
+        map.Visit([], null, (key, value) => value.Span.StartsWith(key) && ++intact > 0);
+        while (paused.MoveNext() && paused.Value.Span.StartsWith(paused.Key))
+            intact++;
+        intact.ShouldBe(300_000);
+    }
+
+    [Fact]
     public void Overwrite_AfterAWalkHasEnded_AllocatesNothing()
     {
         var map = new PackedMap();

@@ -7,6 +7,7 @@ using Divvy.Coordination.Layout;
 using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
+using Divvy.Node.Life;
 using Divvy.Rpc;
 using Divvy.Rpc.InProcess;
 using Divvy.Rpc.Sharding;
@@ -21,10 +22,11 @@ internal sealed class StoreBench : IAsyncDisposable
 {
     private readonly EmbeddedStore store;
     private readonly CoordinationServer server;
+    private readonly RpcServices services = new();
 
     public StoreBench()
     {
-        var (services, never) = (new RpcServices(), new ManualTimeProvider());
+        var never = new ManualTimeProvider();
         store = new EmbeddedStore(new EmbeddedStoreOptions(), never);
         store.MapInternalTo(services);
         Server = new InProcessChannel(services, never);
@@ -58,6 +60,12 @@ internal sealed class StoreBench : IAsyncDisposable
     /// <summary>Runs before a write reaches the server.</summary>
     public Func<WriteValuesRequest, Task>? BeforeWrite { get; set; }
 
+    /// <summary>Runs after the store has applied a write, before its owner hears of it.</summary>
+    public Func<WriteValuesRequest, Task>? AfterWrite { get; set; }
+
+    /// <summary>How many reads have reached the server.</summary>
+    public int Reads { get; private set; }
+
     /// <summary>What loads have reported.</summary>
     public List<string?> Progress { get; } = [];
 
@@ -72,24 +80,40 @@ internal sealed class StoreBench : IAsyncDisposable
 
     public OpenShards Instance(ShardStoreOptions? options = null, TimeProvider? time = null)
     {
-        var way = new RpcServices()
-            .Unary(ValueMethods.Read, (read, _) => Server.UnaryAsync(ValueMethods.Read, read))
-            .Unary(ValueMethods.Write, async (write, _) =>
-            {
-                await (BeforeWrite?.Invoke(write) ?? Task.CompletedTask);
-                return await Server.UnaryAsync(ValueMethods.Write, write);
-            });
-        var channel = new InProcessChannel(way, new ManualTimeProvider());
+        var channel = new InProcessChannel(NewWay(), new ManualTimeProvider());
         return new OpenShards(new ServerChannels([channel, channel]), options ?? new(), time ?? Time);
     }
 
-    public async Task<ShardStore> OwnAsync(OpenShards instance, long generation, HashRange range = default, CancellationToken ended = default)
+    /// <summary>An instance in the process of the store's member, until its channel leads elsewhere.</summary>
+    public (OpenShards Shards, OwnChannel Channel) Node(ShardStoreOptions options, TimeProvider? time = null, Func<ILocalTable, ILocalTable>? wrap = null)
     {
-        await RecordAsync(generation, range);
+        var channel = new OwnChannel(new ManualTimeProvider());
+        var way = NewWay();
+        ILocalTable? table = null;
+        way.FindTable = space => table ??= services.FindTable!(space) is { } found ? wrap?.Invoke(found) ?? found : null;
+        channel.LeadTo(way);
+        channel.UseAsync(new InProcessChannel(NewWay(), new ManualTimeProvider())).IsCompleted.ShouldBeTrue();
+        return (new OpenShards(new ServerChannels([channel]), options, time ?? Time), channel);
+    }
+
+    /// <summary>Moves the namespace's values into a table. The store must own its shard.</summary>
+    public async Task SwitchAsync(ShardStore owner)
+    {
+        await StartAsync();
+        await SeeAsync((await Etcd.GetAsync(EtcdRange.Prefix("/shards/"))).Items[^1].ModRevision);
+        HasTable.ShouldBeFalse();
+        await owner.SetAsync("first", 0);
+        await Eventually.Until(() => services.FindTable!("game") is not null, "a complete table");
+    }
+
+    public async Task<ShardStore> OwnAsync(
+        OpenShards instance, long generation, HashRange range = default, CancellationToken ended = default, string name = "0")
+    {
+        await RecordAsync(generation, range, name);
         var shard = new ShardContext
         {
             Namespace = "game",
-            Shard = new ShardId("0"),
+            Shard = new ShardId(name),
             Range = range,
             Generation = new Generation(generation),
             Attempt = 1,
@@ -101,8 +125,8 @@ internal sealed class StoreBench : IAsyncDisposable
         return new ShardStore(instance, () => true);
     }
 
-    public Task RecordAsync(long generation, HashRange range = default) => Etcd.PutAsync(
-        "/shards/game/0", StoreCodec.Encode(new ShardRecord { Shard = new("0"), Range = range, Generation = new(generation) }));
+    public Task RecordAsync(long generation, HashRange range = default, string name = "0") => Etcd.PutAsync(
+        $"/shards/game/{name}", StoreCodec.Encode(new ShardRecord { Shard = new(name), Range = range, Generation = new(generation) }));
 
     public async ValueTask DisposeAsync()
     {
@@ -110,4 +134,18 @@ internal sealed class StoreBench : IAsyncDisposable
         await Etcd.DisposeAsync();
         await store.DisposeAsync();
     }
+
+    private RpcServices NewWay() => new RpcServices()
+        .Unary(ValueMethods.Read, (read, _) =>
+        {
+            Reads++;
+            return Server.UnaryAsync(ValueMethods.Read, read);
+        })
+        .Unary(ValueMethods.Write, async (write, _) =>
+        {
+            await (BeforeWrite?.Invoke(write) ?? Task.CompletedTask);
+            var response = await Server.UnaryAsync(ValueMethods.Write, write);
+            await (AfterWrite?.Invoke(write) ?? Task.CompletedTask);
+            return response;
+        });
 }

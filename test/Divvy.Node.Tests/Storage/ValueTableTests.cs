@@ -4,7 +4,6 @@ using Divvy.Client.Storage;
 using Divvy.Core.Keys;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
-using Divvy.TestKit;
 
 namespace Divvy.Node.Tests.Storage;
 
@@ -25,7 +24,7 @@ public sealed class ValueTableTests : IAsyncLifetime
         var odd = new StateKey("a/%2F\0é😀", "/%n");
         await store.SetAsync(odd, 1);
 
-        await SwitchAsync(store);
+        await bench.SwitchAsync(store);
         await store.SetAsync(odd, 2);
         await store.DeleteAsync("k7");
 
@@ -41,7 +40,7 @@ public sealed class ValueTableTests : IAsyncLifetime
     {
         var owner = bench.Instance();
         var store = await bench.OwnAsync(owner, 1);
-        await SwitchAsync(store);
+        await bench.SwitchAsync(store);
         var before = bench.LogEntries;
 
         await store.SetAsync("large", new string('x', 5_000));
@@ -55,7 +54,7 @@ public sealed class ValueTableTests : IAsyncLifetime
     public async Task FindDue_InATable_ReturnsOnlyTheShardsDueValues_TheEarliestFirst()
     {
         var store = await bench.OwnAsync(1);
-        await SwitchAsync(store);
+        await bench.SwitchAsync(store);
         await Task.WhenAll(Enumerable.Range(1, 3_000).Select(number => store.SetAsync($"k{number}", 0, TimeSpan.FromSeconds(number))));
         var nowMs = bench.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var claim = new ShardClaim("game", new("0"), HashRange.Equal(1, 3), new(1));
@@ -79,20 +78,11 @@ public sealed class ValueTableTests : IAsyncLifetime
     [InlineData("~99999999999999999999/AAAA")]
     public async Task FindDue_WithAMalformedCursor_IsRejected(string from)
     {
-        await SwitchAsync(await bench.OwnAsync(1));
+        await bench.SwitchAsync(await bench.OwnAsync(1));
         var request = new ReadValuesRequest { Namespace = "game", LastHash = ulong.MaxValue, DueUntilMs = 1, From = from };
 
         var failure = await Should.ThrowAsync<RpcException>(async () => await bench.Server.UnaryAsync(ValueMethods.Read, request));
 
         failure.Code.ShouldBe(RpcStatusCode.InvalidArgument);
-    }
-
-    private async Task SwitchAsync(ShardStore store)
-    {
-        await bench.StartAsync();
-        await bench.SeeAsync((await bench.Etcd.GetAsync(EtcdRange.Prefix("/shards/"))).Items.Single().ModRevision);
-        bench.HasTable.ShouldBeFalse();
-        await store.SetAsync("first", 0);
-        await Eventually.Until(() => bench.HasTable, "a complete table");
     }
 }

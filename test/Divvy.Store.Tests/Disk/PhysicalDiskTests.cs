@@ -1,5 +1,6 @@
 using Divvy.Store.Disk;
 using Divvy.Store.Wal;
+using Divvy.TestKit;
 
 namespace Divvy.Store.Tests.Disk;
 
@@ -13,6 +14,30 @@ public sealed class PhysicalDiskTests : IDisposable
         using var first = new PhysicalDisk(folder);
         Should.Throw<DiskException>(() => new PhysicalDisk(folder)).Message.ShouldContain(folder);
         Should.Throw<DiskException>(() => new PhysicalDisk(folder)).IsInUse.ShouldBeTrue();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Write_ThatIsHidden_DoesNotReachAFileWatcher(bool isHidden)
+    {
+        using var disk = new PhysicalDisk(folder);
+        await File.WriteAllTextAsync(Path.Combine(folder, $"log{UnwatchedFiles.Suffix}"), "left by a crash");
+        if (isHidden)
+            disk.HideWrites();
+        using var file = disk.Create("log", 10);
+        using var watcher = new FileSystemWatcher(folder) { NotifyFilter = NotifyFilters.LastWrite };
+        var first = new TaskCompletionSource<string?>();
+        watcher.Changed += (_, change) => first.TrySetResult(change.Name);
+        watcher.EnableRaisingEvents = true;
+
+        file.Write(0, "entry"u8);
+        await File.WriteAllTextAsync(Path.Combine(folder, "later"), "{}");
+
+        (await first.Task.Within("a change")).ShouldBe(isHidden && UnwatchedFiles.WorkIn(folder) ? "later" : "log");
+        (await File.ReadAllTextAsync(Path.Combine(folder, "log"))).ShouldStartWith("entry");
+        disk.List().ShouldBe(["later", "log"]);
+        Directory.GetFiles(folder, $"*{UnwatchedFiles.Suffix}").Length.ShouldBe(isHidden ? 0 : 1);
     }
 
     [Fact]

@@ -91,6 +91,13 @@ internal sealed class AttemptDeadlines(TimeProvider time)
 
         public TimeSpan Deadline { get; set; }
 
+        /// <summary>Returns its token for code that may keep it.</summary>
+        public CancellationToken LendToken()
+        {
+            IsReusable = false;
+            return Source.Token;
+        }
+
         /// <summary>Starts its time again.</summary>
         public void NoteProgress()
         {

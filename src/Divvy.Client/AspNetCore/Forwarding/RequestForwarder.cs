@@ -83,11 +83,9 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
             var error = tunnels is null || NeedsPriorKnowledge(context.Request, target, isCleartextHttp2)
                 ? null
                 : await tunnels.TrySendAsync(context, target.Address, exchange, body, silence).ConfigureAwait(false);
-            if (error is null)
-                attempt.IsReusable = false;
             error ??= await Forwarder.Value.SendAsync(
                 context, target.Address, host.Peers, ConfigOf(context, target, isCleartextHttp2), exchange,
-                silence.Token).ConfigureAwait(false);
+                attempt.LendToken()).ConfigureAwait(false);
             if (context.RequestAborted.IsCancellationRequested || context.Response.HasStarted
                 || (error == ForwarderError.None && !exchange.IsRefused)
                 // The caller's body was too large, too slow or broken, and the status says which.

@@ -1,0 +1,64 @@
+namespace Divvy.Consensus.Packing;
+
+/// <summary>The memory of the leaves of a <see cref="PackedMap"/>: slots in large arrays, which are used without gaps.
+/// </summary>
+/// <remarks>The garbage collector does not copy large arrays, and does not count them when it decides how much garbage
+/// may gather. With an array for each leaf, a process needs about twice the size of its map.</remarks>
+internal sealed class LeafMemory
+{
+    /// <summary>A small map has an array for each leaf.</summary>
+    private const int SingleSlots = 256;
+
+    private const int SlotsPerArray = 64;
+
+    private readonly List<ArraySegment<byte>> slots = [];
+
+    /// <summary>The leaf in each of the first slots.</summary>
+    private readonly List<PackedLeaf> users = [];
+
+    public long Bytes => (long)slots.Count * PackedLeaf.FullBytes;
+
+    /// <summary>Creates an empty leaf.</summary>
+    public PackedLeaf Add()
+    {
+        if (users.Count == slots.Count)
+        {
+            var array = new byte[PackedLeaf.FullBytes * (slots.Count < SingleSlots ? 1 : SlotsPerArray)];
+            for (var offset = 0; offset < array.Length; offset += PackedLeaf.FullBytes)
+                slots.Add(new(array, offset, PackedLeaf.FullBytes));
+        }
+
+        var leaf = new PackedLeaf(slots[users.Count]) { Slot = users.Count };
+        users.Add(leaf);
+        return leaf;
+    }
+
+    /// <summary>Takes a leaf's slot back. The last leaf moves into it.</summary>
+    public void Remove(PackedLeaf leaf)
+    {
+        if (leaf.Readers > 0)
+            leaf.MoveTo(new byte[leaf.Length]);
+        var last = users[^1];
+        users[leaf.Slot] = last;
+        users.RemoveAt(users.Count - 1);
+        if (last != leaf)
+        {
+            last.Slot = leaf.Slot;
+            last.MoveTo(slots[leaf.Slot]);
+        }
+
+        if (slots.Count > SingleSlots && slots.Count - users.Count > 2 * SlotsPerArray)
+            slots.RemoveRange(slots.Count - SlotsPerArray, SlotsPerArray);
+    }
+
+    /// <summary>Gives the slot of a leaf to a copy. The leaf keeps its entries for the walks that still need them.
+    /// </summary>
+    public PackedLeaf Replace(PackedLeaf leaf)
+    {
+        leaf.MoveTo(new byte[leaf.Length]);
+        var copy = new PackedLeaf(slots[leaf.Slot]) { Slot = leaf.Slot };
+        copy.Append(leaf);
+        users[leaf.Slot] = copy;
+        return copy;
+    }
+}

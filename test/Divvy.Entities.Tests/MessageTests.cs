@@ -43,6 +43,9 @@ public sealed class MessageTests
         var receiver = world.KeyAwayFrom("from");
         var shards = world.ShardsOf("from");
         var shard = shards.Require(KeyHash.Of("from"));
+        // The shards of an instance share their sequence numbers, so the others must be done, and this one last.
+        await world.Cluster.WaitForEntitiesAsync();
+        await world["from"].AppendAsync("first");
         var before = long.Parse(shard.Version.Split('/')[1], CultureInfo.InvariantCulture);
         var watch = Stopwatch.StartNew();
 

@@ -27,7 +27,9 @@ public sealed class ShardGatewayTests
     public async Task IdenticalReads_CacheOn_ReachTheOwnerOnce()
     {
         // The gateway's clock stands still, so that it waits for an owner's lease however long that takes.
+        // With one instance, no shard moves meanwhile, which would end its leases.
         await using var cluster = await ValueCluster.StartAsync(
+            instances: 1,
             configure: options => (options.Cache, options.CacheTtl) = (CacheMode.On, TimeSpan.FromHours(1)),
             gatewayTime: new ManualTimeProvider());
         for (var round = 0; round < 100; round++)

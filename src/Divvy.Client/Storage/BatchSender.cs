@@ -1,4 +1,5 @@
 using Divvy.Records;
+using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 
 namespace Divvy.Client.Storage;
@@ -113,6 +114,7 @@ internal sealed class BatchSender(
     /// </summary>
     public void Tick()
     {
+        var source = services.Client.FindTable(shard.Claim.Namespace);
         var canWait = true;
         lock (gate)
         {
@@ -120,7 +122,7 @@ internal sealed class BatchSender(
             if (shard.IsOpen)
                 (hasExpired, canWait) = values.FindExpired(shard.NowMs);
             // A send looks for the table when it ends.
-            canWait &= services.Client.FindTable(shard.Claim.Namespace) == Table?.Source;
+            canWait &= source == Table?.Source;
         }
 
         if (!canWait && hasExpired)
@@ -181,10 +183,12 @@ internal sealed class BatchSender(
     /// <summary>Ends a send, unless another batch is ready.</summary>
     private bool HasMore()
     {
+        // Not under the lock, because it can start the move of values into the table.
+        var source = services.Client.FindTable(shard.Claim.Namespace);
         lock (gate)
         {
             if (!shard.Closed.IsCancellationRequested)
-                FollowTable();
+                FollowTable(source);
             var hasMore = values.HasReady;
             Volatile.Write(ref isSending, hasMore);
             return hasMore;
@@ -192,9 +196,8 @@ internal sealed class BatchSender(
     }
 
     /// <summary>The member of this process can leave, and another can take its place.</summary>
-    private void FollowTable()
+    private void FollowTable(ILocalTable? source)
     {
-        var source = services.Client.FindTable(shard.Claim.Namespace);
         var table = source == Table?.Source ? Table : ShardTable.Of(source, shard.Claim);
         Table = table?.HasApplied(sequence) == true ? table : null;
         values.Follow(Table);

@@ -21,7 +21,6 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
     /// <summary>So many deletions are worth a batch of their own.</summary>
     private const int MaxWaitingDeletions = 64;
 
-
     private readonly ExpiryIndex expiries = new(resident);
     private readonly List<WriteBatch> batches = [];
     private readonly FullStoreBackoff backoff = new();

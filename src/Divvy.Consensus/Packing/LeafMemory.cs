@@ -2,8 +2,8 @@ namespace Divvy.Consensus.Packing;
 
 /// <summary>The memory of the leaves of a <see cref="PackedMap"/>: slots in large arrays, which are used without gaps.
 /// </summary>
-/// <remarks>The garbage collector does not copy large arrays, and does not count them when it decides how much garbage
-/// may gather. With an array for each leaf, a process needs about twice the size of its map.</remarks>
+/// <remarks>The garbage collector never copies pinned arrays, and does not count them when it decides how much garbage
+/// may gather. Only the newest are ever freed, so they need no compaction.</remarks>
 internal sealed class LeafMemory
 {
     /// <summary>A small map has an array for each leaf.</summary>
@@ -23,7 +23,9 @@ internal sealed class LeafMemory
     {
         if (users.Count == slots.Count)
         {
-            var array = new byte[PackedLeaf.FullBytes * (slots.Count < SingleSlots ? 1 : SlotsPerArray)];
+            var array = slots.Count < SingleSlots
+                ? new byte[PackedLeaf.FullBytes]
+                : GC.AllocateArray<byte>(PackedLeaf.FullBytes * SlotsPerArray, pinned: true);
             for (var offset = 0; offset < array.Length; offset += PackedLeaf.FullBytes)
                 slots.Add(new(array, offset, PackedLeaf.FullBytes));
         }

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Divvy.Core.Hosting;
+using Divvy.Core.Keys;
 
 internal static class Loads
 {
@@ -23,10 +25,11 @@ internal static class Loads
             await entities.Get<Alarm>($"{prefix}-{number}").SetAsync(DateTimeOffset.FromUnixTimeMilliseconds(startMs + number), token));
 
     /// <summary>Stores those of some keys that this node owns, and returns their number. They expire at a Unix time, if it is given.</summary>
-    public static async Task<int> FillAsync(ShardStore store, ShardHost host, ShardRouter router, string prefix, int count, int bytes, long? expiresMs)
+    public static async Task<int> FillAsync(ShardStore store, ShardHost host, string prefix, int count, int bytes, long? expiresMs)
     {
+        var owned = host.Shards.Where(shard => shard.Held == HeldState.Added).Select(shard => shard.Shard).ToHashSet();
         var keys = Enumerable.Range(0, count).Select(number => $"{prefix}-{number}")
-            .Where(key => router.Table.Find(Divvy.Core.Keys.KeyHash.Of(key))?.Owner?.Instance == host.InstanceId);
+            .Where(key => host.FindShard(KeyHash.Of(key)) is { } shard && owned.Contains(shard));
         var stored = 0;
         await Parallel.ForEachAsync(keys, new ParallelOptions { MaxDegreeOfParallelism = 512 }, async (key, token) =>
         {

@@ -137,8 +137,8 @@ def demand(system):
     with Cluster(system, 3, flags=["--Divvy:Store:Loading=OnDemand"]) as cluster:
         cluster.start_all()
         stored = sum(cluster.post_to_all(lambda _: f"/values?prefix=value&count={KEYS}&bytes=8"))
-        expires = int(time.time() + 70)
-        cluster.post_to_all(lambda _: f"/values?prefix=brief&count=200&bytes=50000&expiresMs={expires * 1000}")
+        expires = int(time.time() + 60)
+        brief = sum(cluster.post_to_all(lambda _: f"/values?prefix=brief&count=100&bytes=200000&expiresMs={expires * 1000}"))
         # Afterwards, no node has the expiring values in its cache.
         for number in range(3):
             cluster.processes[number].kill()
@@ -150,10 +150,10 @@ def demand(system):
         time.sleep(20)
         found = {"values": stored, "% of a core": (cluster.processor_seconds() - before) * 5, "kB allocated a second": (cluster.allocated() - allocated) / 60_000}
         if size := cluster.post(0, "/size"):
-            assert time.time() < expires, "the nodes have restarted too slowly"
-            while cluster.post(0, "/size") > size - 9_900_000 and time.time() < expires + 60:
+            assert brief == 100 and time.time() < expires, "values are missing, or the nodes have restarted too slowly"
+            while cluster.post(0, "/size") > size - (brief - 1) * 200_000 and time.time() < expires + 30:
                 time.sleep(0.05)
-            found["all expired, s"] = time.time() - expires
+            found |= {"all expired, s": time.time() - expires, "MB freed": (size - cluster.post(0, "/size")) / 1e6}
         return found
 
 

@@ -40,8 +40,8 @@ internal sealed class BatchSender(
 
     public bool HasDeferred => deferred.Count > 0;
 
-    /// <summary>Has the queued and deferred transactions sent. If the shard's lock is held, a send must be under way.
-    /// </summary>
+    /// <summary>Starts sending the queued and deferred transactions. Call it without the shard's lock, unless a send is
+    /// already in progress.</summary>
     public void Send()
     {
         if (!Interlocked.Exchange(ref isSending, true))

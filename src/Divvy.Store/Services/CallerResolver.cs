@@ -105,10 +105,12 @@ internal sealed class CallerResolver(IAuthNode node, TokenBook tokens, bool trus
     {
         // The revision first: if users change in between, the caller is older than they are, and refused.
         var revision = node.AuthRevision;
+        // The index too: the entry that gives out the token can be applied right after the lookup.
+        var applied = node.AppliedIndex;
         if (tokens.Use(token) is { } user)
             return new Caller(user, revision);
         // Another member may have given it out, in an entry that is still on its way here.
-        if (TokenBook.IndexOf(token) > node.AppliedIndex)
+        if (TokenBook.IndexOf(token) > applied)
         {
             await node.ReadBarrierAsync(cancellationToken).ConfigureAwait(false);
             revision = node.AuthRevision;

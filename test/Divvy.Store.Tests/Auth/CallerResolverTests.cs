@@ -56,6 +56,18 @@ public sealed class CallerResolverTests
     }
 
     [Fact]
+    public async Task Resolve_TokenThatArrivesWhileItIsLookedUp_IsAccepted()
+    {
+        Enable();
+        var token = $"secret.{member.AppliedIndex + 1}";
+        member.BeforeIndexIsRead = () => Authenticate("alice");
+
+        var caller = await callers.ResolveAsync(new CallContext(null, ("token", token)));
+
+        caller.ShouldBe(new Caller("alice", member.AuthRevision));
+    }
+
+    [Fact]
     public async Task Resolve_Certificate_IsItsCommonName_WhereCertificatesAreChecked()
     {
         using var certificate = Certificate("O=people, CN=alice");

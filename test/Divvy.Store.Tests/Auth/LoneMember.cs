@@ -34,12 +34,24 @@ internal sealed class LoneMember : IAuthNode, IMemberState
 
     public long AppliedIndex { get; private set; }
 
+    long IAuthNode.AppliedIndex
+    {
+        get
+        {
+            BeforeIndexIsRead?.Invoke();
+            return AppliedIndex;
+        }
+    }
+
     public int Proposals { get; private set; }
 
     public int Barriers { get; private set; }
 
     /// <summary>Happens once, between a proposal and its place in the log.</summary>
     public Action? BeforeApply { get; set; }
+
+    /// <summary>Happens whenever the code under test asks for the applied index.</summary>
+    public Action? BeforeIndexIsRead { get; set; }
 
     /// <summary>Entries that a barrier waits for.</summary>
     public void HoldBack(AuthCommand command) => coming.Enqueue(command);

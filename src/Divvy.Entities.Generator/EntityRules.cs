@@ -174,5 +174,5 @@ internal static class EntityRules
 
     public static DiagnosticDescriptor Rule(
         string id, string title, string message, DiagnosticSeverity severity = DiagnosticSeverity.Error) =>
-        new(id, title, message, "Divvy", severity, isEnabledByDefault: true);
+        new(id, title, message, "Divvy", severity, isEnabledByDefault: true, helpLinkUri: HelpLink.Of(id));
 }

@@ -133,8 +133,8 @@ public sealed class ShardHostOptions
     /// headers. Default: true, so that no request fails during a rolling upgrade.</summary>
     public bool AcceptOlderPeers { get; set; } = true;
 
-    /// <summary>The HTTP handler for requests to other instances. Hosts can share it and do not dispose it. Default:
-    /// the host creates its own.</summary>
+    /// <summary>The HTTP handler for requests to other instances. Hosts can share it and do not dispose it. They
+    /// turn off its cookies and redirects. Default: the host creates its own.</summary>
     public HttpMessageHandler? PeerHandler { get; set; }
 
     /// <summary>Whether a key of a shard that is served here has stored values; null: there is no store.</summary>

@@ -39,7 +39,7 @@ public sealed class ShardRoutingOptions
     /// unknown length, are retried only if nothing was sent. Default: 1 MiB.</summary>
     public long MaxBufferedBytes { get; set; } = 1024 * 1024;
 
-    /// <summary>Whether small requests to an instance without TLS share one connection, which is faster. They are not
+    /// <summary>Whether small requests to an instance share one connection, which is faster. They are not
     /// counted in HttpClient's metrics, and the client neither follows redirects nor keeps cookies. Requires
     /// <c>AddShardRouting</c>. Default: false.</summary>
     public bool Multiplex { get; set; }

@@ -5,6 +5,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
@@ -33,6 +34,16 @@ jobs:
         with:
           global-json-file: global.json
       - run: ./test.sh ${{ matrix.length }}
+
+  site:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - run: eng/site.sh
 
   quick:
     strategy:

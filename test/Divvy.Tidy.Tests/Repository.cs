@@ -8,10 +8,10 @@ internal static class Repository
 {
     private static readonly string[] GeneratedFolders = ["bin", "obj", "node_modules", "artifacts"];
 
-    /// <summary>Applications for others to begin with, and programs that need other systems' packages: they are no part of the
+    /// <summary>Applications for others to begin with, the site, and programs that need other systems' packages: they are no part of the
     /// solution.</summary>
     private static readonly string[] Apart =
-        ["templates/content/", "bench/app/", "bench/chat/", "bench/collections/", "bench/effects/", "bench/operators/", "bench/entities/", "bench/nodes/", "bench/peers/", "bench/platform/", "bench/sources/"];
+        ["templates/content/", "eng/site/", "bench/app/", "bench/chat/", "bench/collections/", "bench/effects/", "bench/operators/", "bench/entities/", "bench/nodes/", "bench/peers/", "bench/platform/", "bench/sources/"];
 
     private static readonly CSharpParseOptions ParseOptions = new(LanguageVersion.Preview);
 

@@ -1,0 +1,4 @@
+- {name: Manual, href: docs/, homepage: docs/README.md}
+- {name: API, href: api/, homepage: api/Divvy.Entities.yml}
+- {name: Samples, href: samples/README.md}
+- {name: Changelog, href: CHANGELOG.md}

@@ -1,7 +1,7 @@
 var builder = WebApplication.CreateBuilder(args);
 builder.AddShardNode("demo");
 builder.Services.AddEntity<Account>().AddEntity<Cart>().AddEntity<Room>().AddEntity<Tracker>()
-    .AddEntity<Reminders>().AddEntity<Limiter>().AddEntity<Leaderboard>();
+    .AddEntity<Reminders>().AddEntity<Limiter>().AddEntity<Leaderboard>().AddEntity<Auction>();
 builder.Services.AddEntityJob<Leaderboard>("weekly", Recurrence.Cron("0 0 * * MON"), board => board.Reset());
 
 var app = builder.Build();
@@ -29,6 +29,11 @@ app.MapPost("/carts/{id}/{item}", (string id, string item) => entities.Get<Cart>
 app.MapGet("/rooms/{id}", (string id) => entities.Get<Room>(id).ToEventStream());
 app.MapGet("/rooms/{id}/history", (string id, long before = long.MaxValue) => entities.Get<Room>(id).ScrollAsync(before));
 app.MapPost("/rooms/{id}", (string id, Line line) => entities.Get<Room>(id).SayAsync(line.User, line.Text));
+
+app.MapGet("/auctions/{id}", (string id) => entities.Get<Auction>(id).ShowAsync());
+app.MapGet("/auctions/{id}/events", (string id) => entities.Get<Auction>(id).ToEventStream());
+app.MapPut("/auctions/{id}", (string id, DateTimeOffset until) => entities.Get<Auction>(id).OpenAsync(until));
+app.MapPost("/auctions/{id}/bids", (string id, string bidder, decimal amount) => entities.Get<Auction>(id).BidAsync(bidder, amount));
 
 app.MapGet("/devices/{id}", (string id) => entities.Get<Tracker>(id).FindAsync());
 app.MapPut("/devices/{id}", (string id, Position at) => entities.Get<Tracker>(id).ReportAsync(at.Latitude, at.Longitude));

@@ -13,7 +13,7 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : 
     private static readonly TimeSpan built = TimeSpan.FromMinutes(4);
 
     [Fact]
-    public async Task ReadmeProgram_InANewWebProjectWithOnePackage_Counts()
+    public async Task ReadmeProgram_InANewWebProjectWithOnePackage_DepositsOnce()
     {
         var web = $"http://127.0.0.1:{FreePort.Probe()}";
         await feed.RunAsync("dotnet", "new", "web", "-o", feed.Place("Readme"));
@@ -23,9 +23,11 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : 
         await application.WaitForLineAsync(line => line.Contains("Application started"), "the start", built);
 
         using var client = new HttpClient();
-        using var response = await client.PostAsync($"{web}/players/ann/score", null);
+        client.DefaultRequestHeaders.Add("Idempotency-Key", "1");
+        using var first = await client.PostAsync($"{web}/accounts/ann/deposit?amount=100", null);
+        using var retry = await client.PostAsync($"{web}/accounts/ann/deposit?amount=100", null);
 
-        (await response.Content.ReadAsStringAsync()).ShouldBe("1", application.Tail());
+        (await retry.Content.ReadAsStringAsync()).ShouldBe("100", application.Tail());
         var precompiled = Directory.GetFiles(feed.Place("Readme/bin"), "Divvy.Client.dll", SearchOption.AllDirectories)
             .Single(path => path.Contains("linux-x64"));
         using var image = new PEReader(File.OpenRead(precompiled));
@@ -57,10 +59,11 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : 
     }
 
     [Fact]
-    public Task EntitiesTemplate_Test_Passes() => TestTemplateAsync("divvy-entities", "TestedEntities");
+    public Task DefaultTemplate_Test_Passes() => TestTemplateAsync("divvy", "TestedEntities");
 
     /// <summary>Other tests build and run these templates' applications.</summary>
     [Theory]
+    [InlineData("divvy-entities", "TestedAlias")]
     [InlineData("divvy-node", "TestedNode")]
     [InlineData("divvy-service", "TestedService")]
     [InlineData("divvy-streams", "TestedWorker")]

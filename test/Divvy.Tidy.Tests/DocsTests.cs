@@ -35,6 +35,13 @@ public sealed partial class DocsTests
          from Match word in NonstandardTerm().Matches(Code().Replace(Read(path), ""))
          select $"{path}: {word.Value}").ShouldBeEmpty();
 
+    /// <summary>Only the changelog says which commit a release is.</summary>
+    [Fact]
+    public void Releases_AreNamedByVersion() =>
+        (from path in Pages.Append("README.md")
+         from Match commit in CommitName().Matches(Code().Replace(Read(path), ""))
+         select $"{path}: {commit.Value}").ShouldBeEmpty();
+
     private static string Read(string path) => File.ReadAllText(Path.Combine(Repository.Root, path));
 
     private static bool Exists(string target)
@@ -52,6 +59,9 @@ public sealed partial class DocsTests
     [GeneratedRegex(@"(?<![\w/.])docs/[\w/-]+\.md(#[\w-]+)?")]
     private static partial Regex PagePath();
 
+    [GeneratedRegex(@"\b(?=\w*[a-f])(?=\w*\d)[0-9a-f]{7,8}\b")]
+    private static partial Regex CommitName();
+
     [GeneratedRegex(@"[^\w -]")]
     private static partial Regex Punctuation();
 
@@ -59,7 +69,7 @@ public sealed partial class DocsTests
     private static partial Regex Code();
 
     [GeneratedRegex(
-        @"\b(goes before|answer(s|ed)?|sen[dt]s? on|repeatable|under way|lets? go|takes? up a shard|anew|mend(s|ed)?|verbs?|lends?|sick|folders?)\b",
+        @"\b(goes before|answer(s|ed)?|sen[dt]s? on|repeatable(?! reads)|under way|lets? go|takes? up a shard|anew|mend(s|ed)?|verbs?|lends?|sick|folders?)\b",
         RegexOptions.IgnoreCase)]
     private static partial Regex NonstandardTerm();
 }

@@ -21,7 +21,7 @@ internal static class HotCommand
         var gateway = TypedOption.Servers("--gateway", $"The gateway's operator address. Default: {Standard}.");
         var once = TypedOption.Flag("--once", "Print once and exit.");
         var cool = TypedOption.Text("--cool", "KEY", "Resume caching this key while it is hot.");
-        var leave = TypedOption.Text("--leave", "KEY", "Never mitigate this key, even when it is hot.");
+        var leave = TypedOption.Text("--leave", "KEY", "Use no cache or replica for this key, even when it is hot.");
         var cache = TypedOption.Text("--cache", "auto|on|off", "Change which reads are cached.");
         var credentials = new CredentialOptions();
         var format = OutputOption.Create();

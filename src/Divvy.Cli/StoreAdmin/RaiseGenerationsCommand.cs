@@ -40,7 +40,8 @@ internal static class RaiseGenerationsCommand
                 call.Say(
                     new { Namespaces = spaces, Sessions = sessions },
                     $"Marked the store as restored. Namespaces: {spaces}; sessions ended: {sessions}. The servers raise"
-                        + " the generations and accept sessions again after the longest session TTL.");
+                        + " the generations and accept sessions again after the longest session TTL plus 2 s, and"
+                        + " after at least 12 s.");
                 return ExitCode.Ok;
             });
     }

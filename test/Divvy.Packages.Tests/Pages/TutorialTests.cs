@@ -3,10 +3,10 @@ using Divvy.TestKit;
 
 namespace Divvy.Packages.Tests.Pages;
 
-/// <summary>Follows the tutorial: types its commands and creates its files. Only the ports differ.</summary>
+/// <summary>Follows the tutorials: types their commands and creates their files. Only the ports differ.</summary>
 [Trait("Category", "Slow")]
 [Collection(nameof(PackageFeed))]
-public sealed class GettingStartedTests : IAsyncLifetime
+public sealed class TutorialTests : IAsyncLifetime
 {
     private readonly Dictionary<string, string> ports = new()
     {
@@ -22,10 +22,10 @@ public sealed class GettingStartedTests : IAsyncLifetime
     private readonly string directory;
     private ChildProcess? lastService;
 
-    public GettingStartedTests(PackageFeed feed)
+    public TutorialTests(PackageFeed feed)
     {
         environment = new(feed.Environment) { ["Divvy__Node__Port"] = ports["7400"] };
-        directory = Directory.CreateDirectory(feed.Place("tutorial")).FullName;
+        directory = Directory.CreateDirectory(feed.Place($"tutorial-{ports["5001"]}")).FullName;
     }
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -33,20 +33,53 @@ public sealed class GettingStartedTests : IAsyncLifetime
     public async Task DisposeAsync() => await stage.DisposeAsync();
 
     [InstalledFact("curl")]
-    public async Task Tutorial_InAnEmptyDirectory_LosesNoScoreAndPassesItsTest()
+    public async Task GettingStarted_InAnEmptyDirectory_LosesNoScoreAndPassesItsTest()
     {
         // The feed has built the packages, which is the first block.
-        foreach (var (language, code) in Page.Blocks("docs/start/getting-started.md").Skip(1))
-        {
-            if (language == "csharp")
-                await File.WriteAllTextAsync(Path.Combine(directory, code["// ".Length..code.IndexOf('\n')]), code);
-            foreach (var command in language == "sh" ? code.Split('\n', StringSplitOptions.RemoveEmptyEntries) : [])
-                await RunAsync(Regex.Replace(command, string.Join('|', ports.Keys), port => ports[port.Value]));
-        }
+        await FollowAsync(Page.Blocks("docs/start/getting-started.md").Skip(1));
 
-        // Nine players, read at the start, after the stop and after the kill.
-        output.Count(line => line.Contains(": score 1, shard ")).ShouldBe(27, string.Join('\n', output));
+        // Nine players are read at the start, after the stop and after the kill. One more has retried a request.
+        output.Count(line => line.Contains(": score 1, process ")).ShouldBe(28, string.Join('\n', output));
         output.ShouldContain(line => Regex.IsMatch(line, @"Failed: +0, Passed: +2\b"));
+    }
+
+    /// <summary>Every run compiles its code, and tests the sample that it comes from.</summary>
+    [InstalledFact("curl")]
+    [Trait("Category", "Long")]
+    public async Task Checkout_InAnEmptyDirectory_ChargesOnceAndPassesItsTests()
+    {
+        await FollowAsync(Page.Blocks("docs/start/checkout.md"));
+
+        output.ShouldContain(line => line.Contains("\"status\":\"Paid\""));
+        output.ShouldContain(line => Regex.IsMatch(line, "^{\"[0-9a-f-]+\":600}$"));
+        output.ShouldContain(line => line.Contains("The card was declined."));
+        await stage.UntilAsync("the returned items", async () =>
+            (await stage.Http.GetStringAsync($"http://127.0.0.1:{ports["5001"]}/stock/tea")).Contains("\"count\":8"));
+        output.ShouldContain(line => Regex.IsMatch(line, @"Failed: +0, Passed: +3\b"));
+    }
+
+    private async Task FollowAsync(IEnumerable<(string Language, string Code)> blocks)
+    {
+        foreach (var (language, original) in blocks)
+        {
+            var code = Regex.Replace(original, string.Join('|', ports.Keys), port => ports[port.Value]);
+            if (language == "csharp")
+                await File.WriteAllTextAsync(Path.Combine(directory, Page.FileOf(code)!), code);
+            foreach (var command in language == "sh" ? code.Split('\n', StringSplitOptions.RemoveEmptyEntries) : [])
+                await (command.Contains("ORDER") ? ShowOrderAsync(command) : RunAsync(command));
+        }
+    }
+
+    /// <summary>The reader pastes the key that the last command has printed, and repeats until the order has ended.
+    /// </summary>
+    private Task ShowOrderAsync(string command)
+    {
+        var typed = command.Replace("ORDER", output[^1].Trim('"'));
+        return stage.UntilAsync("the end of the order", async () =>
+        {
+            await RunAsync(typed);
+            return Regex.IsMatch(output[^1], "\"status\":\"(Paid|Failed)\"");
+        });
     }
 
     private async Task RunAsync(string command)

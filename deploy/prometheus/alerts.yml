@@ -99,28 +99,28 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} messages, timers or effects of {{ $labels.class }} in {{ $labels.namespace }} are parked."
-          runbook: "Fix the cause that `divvy entities status` names, and run `divvy entities retry-all`, see docs/operate/entities.md#parked-work"
+          runbook: "Fix the cause that `divvy entities status -n NAMESPACE` names, and run `divvy entities retry-all -n NAMESPACE --yes`, see docs/operate/entities.md#parked-work"
       - alert: DivvyMessagesAreLate
         expr: max by (job, namespace, class) (divvy_entity_messages_age_seconds) > 300
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "A message from {{ $labels.class }} in {{ $labels.namespace }} has been undelivered for over 5 minutes."
-          runbook: "Run `divvy entities status` and `divvy entities retrying`, see docs/operate/entities.md#late-work"
+          runbook: "Run `divvy entities status -n NAMESPACE` and `divvy entities retrying -n NAMESPACE`, see docs/operate/entities.md#late-work"
       - alert: DivvyTimersAreLate
         expr: max by (job, namespace, class) (divvy_entity_timers_age_seconds) > 120
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "Timers of {{ $labels.class }} in {{ $labels.namespace }} are over 2 minutes late."
-          runbook: "Look for a pause or a slow method with `divvy entities status`, see docs/operate/entities.md#late-work"
+          runbook: "Look for a pause or a slow method with `divvy entities status -n NAMESPACE`, see docs/operate/entities.md#late-work"
       - alert: DivvyEffectsKeepFailing
         expr: max by (job, namespace, class) (divvy_entity_effects_age_seconds) > 300
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "Effects of {{ $labels.class }} in {{ $labels.namespace }} have been retried for over 5 minutes."
-          runbook: "`divvy entities retrying` shows the errors of the provider, see docs/operate/entities.md#late-work"
+          runbook: "`divvy entities retrying -n NAMESPACE` shows the errors of the provider, see docs/operate/entities.md#late-work"
       - alert: DivvyProjectionLags
         expr: max by (job, namespace, projection) (divvy_entity_projection_age_seconds) > 300
         for: 1m
@@ -134,7 +134,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Partitions of the source {{ $labels.source }} in {{ $labels.namespace }} are not being read."
-          runbook: "divvy entities status names the problem, see docs/guides/sources.md#when-a-partition-stops"
+          runbook: "`divvy entities status -n NAMESPACE` names the problem, see docs/guides/sources.md#when-a-partition-stops"
       - alert: DivvyMethodFails
         expr: >-
           max by (job, namespace, class, method)
@@ -143,21 +143,21 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Over 1 % of the runs of {{ $labels.class }}.{{ $labels.method }} in {{ $labels.namespace }} fail."
-          runbook: "`divvy entities exceptions` has an example with its stack trace, see docs/operate/entities.md#failing-methods"
+          runbook: "`divvy entities exceptions -n NAMESPACE` has an example with its stack trace, see docs/operate/entities.md#failing-methods"
       - alert: DivvyCountsAreIncomplete
         expr: min by (job, namespace) (divvy_entity_counts_incomplete) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Some shards of {{ $labels.namespace }} are not counted, so parked work can go unnoticed."
-          runbook: "`divvy entities status` names the reason, see docs/operate/entities.md#how-work-is-counted"
+          runbook: "`divvy entities status -n NAMESPACE` names the reason, see docs/operate/entities.md#how-work-is-counted"
       - alert: DivvyNamespaceIsPaused
         expr: max by (job, namespace) (divvy_namespace_paused) == 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The timers and messages of {{ $labels.namespace }} are paused."
-          runbook: "Run `divvy ns resume` unless an export or import is running, see docs/operate/entities.md#late-work"
+          runbook: "Run `divvy ns resume NAMESPACE` unless an export or import is running, see docs/operate/entities.md#late-work"
       - alert: DivvyShardFillsUp
         expr: max by (job, namespace) (divvy_values_shard_fill_ratio) > 0.8
         labels: {severity: critical}

@@ -50,7 +50,8 @@ internal static class RecoveryCommand
                 return new Restored(target, options.Name, StoreCall.Id(ids.ClusterId), StoreCall.Id(ids.MemberId));
             },
             done => $"Restored member {done.Name} ({done.MemberId}) of the new cluster {done.ClusterId} into"
-                + $" {done.Folder}. Start it with the same --name and --peers.");
+                + $" {done.Folder}. Start a server with the same --name and --peers,"
+                + " or a node with its usual settings.");
     }
 
     public static Command Recover(StoreVerb verb)

@@ -21,7 +21,8 @@ internal static class EntityCheck
             yield return new(
                 EntityProblem.Parked,
                 $"{string.Join(" and ", kinds)} in {space} {(parked.Count == 1 ? "is" : "are")} parked",
-                $"fix the cause that 'divvy entities status -n {space}' names, and run 'divvy entities retry-all'");
+                $"fix the cause that 'divvy entities status -n {space}' names, and run"
+                    + $" 'divvy entities retry-all -n {space} --yes'");
         }
 
         var stopped = view.Partitions.Where(one => one.NeedsOperator() || now - one.Since >= LateAfter);

@@ -44,7 +44,9 @@ internal sealed class PeerDialer(PeerTls? tls, TimeSpan timeout)
                 ? "does it trust this member's certificate?"
                 : "is its URL https, or another protocol's?";
             throw new PeerUnavailableException(
-                $"the peer at {url} closed the connection: {FrameConnection.Describe(failure)} ({hint})", failure);
+                $"the peer at {url} closed the connection: {FrameConnection.Describe(failure)} (this is normal while it"
+                    + $" starts or stops; if it lasts, {hint})",
+                failure);
         }
     }
 

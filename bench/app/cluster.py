@@ -8,6 +8,12 @@ now = time.monotonic
 os.environ["PATH"] += "".join(f":{path}" for path in glob.glob("/usr/lib/postgresql/*/bin"))
 
 
+def is_complete(response):
+    head, _, body = response.partition(b"\r\n\r\n")
+    length = re.search(rb"Content-Length: (\d+)", head)
+    return len(body) == int(length[1]) if length else response.endswith(b"\r\n0\r\n\r\n")
+
+
 class Cluster(contextlib.ExitStack):
     def __init__(self, system, count, port=PORT, flags=()):
         super().__init__()
@@ -106,7 +112,7 @@ class Cluster(contextlib.ExitStack):
                 number, at, response = key.data
                 response += key.fileobj.recv(4096)
                 assert response.startswith(b"HTTP/1.1 200"), response
-                if response.endswith(b"\r\n0\r\n\r\n"):
+                if is_complete(response):
                     found.append((now() - at) * 1000)
                     idle[number].append(waiting.unregister(key.fileobj).fileobj)
         return sorted(found)

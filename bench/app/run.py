@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The README's program as a user builds it, beside commit 16519ce7, the same on Orleans with PostgreSQL, and an empty application.
+"""A durable counter as a user builds it, beside commit 16519ce7, the same on Orleans with PostgreSQL, and an empty application.
 
 usage: bench/app/run.py build [PART...]            publishes the applications: current, release, peers and tools
        bench/app/run.py ROW [RUNS [SYSTEM...]]     runs the systems in turns, 5 times by default, and prints the medians

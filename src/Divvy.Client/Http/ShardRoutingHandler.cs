@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using Divvy.Client.Metering;
 using Divvy.Client.Overload;
 using Divvy.Client.Routing;
@@ -171,6 +172,9 @@ public sealed class ShardRoutingHandler : DelegatingHandler
     /// <summary>Keeps the body for another attempt. False: it is too large, or its length is not known.</summary>
     private async Task<bool> TryBufferAsync(HttpContent content, CancellationToken cancellationToken)
     {
+        // JsonContent has a length only once it is serialized. Asynchronous iterators remain streams.
+        if (content is JsonContent { Value: not (IAsyncEnumerable<object> or IAsyncDisposable) })
+            await content.LoadIntoBufferAsync(cancellationToken).ConfigureAwait(false);
         if (content.Headers.ContentLength is not { } length || length > options.MaxBufferedBytes)
             return false;
         await content.LoadIntoBufferAsync(options.MaxBufferedBytes, cancellationToken).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using Divvy.Client.Http;
 using Divvy.Client.Tests.Routing;
 using Divvy.Client.Tests.Servers;
@@ -174,6 +175,22 @@ public sealed class ShardRoutingHandlerTests : IAsyncLifetime
         using var client = Client(network, new ShardRoutingOptions { MaxBufferedBytes = 3 });
         (await client.SendAsync(Request("POST", "four"))).StatusCode.ShouldBe(HttpStatusCode.MisdirectedRequest);
         network.Sent.Count.ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData(false, HttpStatusCode.OK, 2)]
+    [InlineData(true, HttpStatusCode.MisdirectedRequest, 1)]
+    public async Task Misdirected_JsonContent_FollowsTheShard_UnlessItIsAStream(bool isStream, HttpStatusCode status, int attempts)
+    {
+        await fixture.StartAsync("http://a");
+        var network = new StubHandler((_, attempt) => attempt > 1 ? StubHandler.Answer(HttpStatusCode.OK) : Misdirected("http://b", 9));
+        using var client = Client(network);
+        using var request = Request("POST");
+        request.Content = isStream ? JsonContent.Create(AsyncEnumerable.Range(1, 2)) : JsonContent.Create(Enumerable.Range(1, 2));
+
+        (await client.SendAsync(request)).StatusCode.ShouldBe(status);
+
+        network.Sent.Select(sent => sent.Body).ShouldBe(Enumerable.Repeat("[1,2]", attempts));
     }
 
     [Fact]

@@ -180,6 +180,24 @@ public sealed class DeletionTests
         (await ExistsAsync()).ShouldBeFalse();
     }
 
+    [Fact]
+    public async Task MarkOfALongerIdleTime_IsReplacedByTheNextUse()
+    {
+        await using var world = await World.StartAsync(1, null, ValueLoading.Resident, services => services.AddEntity<Visit>());
+        var entities = world.ClientFor("a");
+        await entities.Get<Visit>("a").AddAsync();
+        var nowMs = world.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        var yearMs = (long)TimeSpan.FromDays(365).TotalMilliseconds;
+        await world.WriteAsync("a", ValueNames.Of(nameof(Visit), ValueNames.Idle), Turns.IdleMark.Of(nowMs + yearMs / 10, nowMs + yearMs));
+
+        await entities.Get<Visit>("a").AddAsync();
+
+        await world.AdvanceAsync(TimeSpan.FromMinutes(59), times: 1);
+        (await entities.ListAsync<Visit>().ToListAsync()).ShouldBe(["a"]);
+        await world.AdvanceAsync(TimeSpan.FromMinutes(8));
+        (await entities.ListAsync<Visit>().ToListAsync()).ShouldBeEmpty();
+    }
+
     /// <summary>After a rollback, the version with the expiry would otherwise take a used entity for idle.</summary>
     [Fact]
     public async Task MarkOfAnotherVersion_IsRemovedByARead()

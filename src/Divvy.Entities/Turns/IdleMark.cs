@@ -32,7 +32,7 @@ internal static class IdleMark
     public static bool IsForeign(EntityTurn turn, scoped in ShardView view) =>
         turn.Hosted?.Type.Traits.IdleMs == 0 && view.Ahead(turn.KeyOf(ValueNames.Idle)) is not null;
 
-    /// <summary>Adds the mark to the transaction of a turn if it is missing or behind, and removes a foreign one.
+    /// <summary>Adds the mark to the transaction of a turn if it is missing or outdated, and removes a foreign one.
     /// </summary>
     public static void Keep(EntityTurn turn, ShardTransaction transaction)
     {
@@ -42,7 +42,7 @@ internal static class IdleMark
             return;
         var key = turn.KeyOf(ValueNames.Idle);
         var hasData = transaction.Contains(new(turn.Key, turn.Type)) || turn.Staged?.HasOwnChanges == true;
-        if (IsBehind(turn, transaction.Find(key), hasData))
+        if (IsOutdated(turn, transaction.Find(key), hasData))
             transaction.Store(key, UsedNow(turn));
     }
 
@@ -56,7 +56,7 @@ internal static class IdleMark
             using (var view = turn.Shard.View())
             {
                 var hasState = view.Ahead(new(turn.Key, turn.Type)) is not null;
-                if (!turn.HasForeignIdleMark && !IsBehind(turn, view.Ahead(turn.KeyOf(ValueNames.Idle)), hasState))
+                if (!turn.HasForeignIdleMark && !IsOutdated(turn, view.Ahead(turn.KeyOf(ValueNames.Idle)), hasState))
                     return;
             }
 
@@ -68,7 +68,14 @@ internal static class IdleMark
         }
     }
 
-    private static bool IsBehind(EntityTurn turn, StoredValue? mark, bool hasData) => mark is null
-        ? hasData
-        : turn.Source is CallSource or MessageSource && TurnChanges.CountOf(mark) < turn.Context.NowMs;
+    /// <summary>A mark that is far ahead was written by a version with a longer idle time.</summary>
+    private static bool IsOutdated(EntityTurn turn, StoredValue? mark, bool hasData)
+    {
+        if (mark is null)
+            return hasData;
+        if (turn.Source is not (CallSource or MessageSource))
+            return false;
+        var aheadMs = TurnChanges.CountOf(mark) - turn.Context.NowMs;
+        return aheadMs < 0 || aheadMs > StepOf(IdleMsOf(turn));
+    }
 }

@@ -15,7 +15,6 @@ public sealed class InstalledSnapshotTests
     {
         using var watching = new ManualResetEventSlim();
         var failpoints = new FailpointRegistry(FailpointEffects.Real with { Sleep = _ => watching.Wait(Eventually.Patience) });
-        new MemberFailpoints(failpoints).BeforeApplySnapshot.TrySet("1*sleep(1)").ShouldBeTrue();
         await using var cluster = new StoreCluster(change: options => options.Name == "n3"
             ? options with { Failpoints = failpoints }
             : options with { SnapshotBytes = 4096, TrailingEntries = 1 });
@@ -29,6 +28,14 @@ public sealed class InstalledSnapshotTests
             await member.CallAsync(EtcdMethods.Defragment, new DefragmentRequest());
         }
 
+        // A leader keeps its log for a while if it has offered a snapshot, as it may have at the first start.
+        await cluster.StopAsync("n1");
+        await cluster.StopAsync("n2");
+        cluster.Start("n1");
+        cluster.Start("n2");
+        await cluster.ReadyAsync();
+
+        new MemberFailpoints(failpoints).BeforeApplySnapshot.TrySet("1*sleep(1)").ShouldBeTrue();
         cluster.Start("n3");
         await using var watch = cluster.Channel("n3").Open(EtcdMethods.Watch);
         await watch.WriteAsync(new WatchRequest { CreateRequest = new WatchCreateRequest { Key = Api.Bytes("key") } });

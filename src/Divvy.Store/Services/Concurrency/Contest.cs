@@ -34,11 +34,14 @@ internal sealed class Contest(StoreCalls calls, ByteString name)
         Limit = 1,
     };
 
-    /// <summary>Puts the contender's key unless it is there.</summary>
+    /// <summary>Puts the contender's key unless it is there. Once begun, it is not cancelled: the write cannot be taken
+    /// back, so a caller who gives up meanwhile must still reach <see cref="WaitForTurnAsync"/>, which deletes the key.
+    /// The store's request timeout limits the wait.</summary>
     /// <returns>The answer, whose first response is the key's range if it was there.</returns>
-    public ValueTask<TxnResponse> EnterAsync(ByteString key, ByteString value, long lease) => calls.CallAsync(
-        EtcdMethods.Txn,
-        new TxnRequest
+    public ValueTask<TxnResponse> EnterAsync(ByteString key, ByteString value, long lease)
+    {
+        calls.CancellationToken.ThrowIfCancellationRequested();
+        var txn = new TxnRequest
         {
             Compare = { IsCreatedAt(key, 0) },
             Success =
@@ -51,8 +54,17 @@ internal sealed class Contest(StoreCalls calls, ByteString name)
                 new RequestOp { RequestRange = new RangeRequest { Key = key } },
                 new RequestOp { RequestRange = Owner() },
             },
-        },
-        calls.CancellationToken);
+        };
+        return calls.CallAsync(EtcdMethods.Txn, txn, CancellationToken.None);
+    }
+
+    /// <summary>Whether the contender was the owner when it entered. It then keeps its key even if the caller has given
+    /// up, because another call with the same lease may have been told that it is the owner.</summary>
+    public static bool IsOwner(TxnResponse entered, long createRevision)
+    {
+        var owner = entered.Responses[1].ResponseRange.Kvs;
+        return owner.Count == 0 || owner[0].CreateRevision == createRevision;
+    }
 
     /// <summary>Waits until no key is left that was created before a revision; a contender that cannot wait any longer
     /// leaves the queue.</summary>

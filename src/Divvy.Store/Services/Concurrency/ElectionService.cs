@@ -31,8 +31,11 @@ internal sealed class ElectionService(IRpcChannel channel, TimeProvider timeProv
             if (own.Value != request.Value)
                 await ProclaimAsync(calls, leader, request.Value).ConfigureAwait(false);
         }
-        session.KeepAlive();
-        await contest.WaitForTurnAsync(leader.Key, leader.Rev, calls.CancellationToken).ConfigureAwait(false);
+        if (!Contest.IsOwner(entered, leader.Rev))
+        {
+            session.KeepAlive();
+            await contest.WaitForTurnAsync(leader.Key, leader.Rev, calls.CancellationToken).ConfigureAwait(false);
+        }
         return new CampaignResponse { Header = entered.Header, Leader = leader };
     }
 

@@ -24,8 +24,7 @@ internal sealed class LockService(IRpcChannel channel, TimeProvider timeProvider
         var createRevision = entered.Succeeded
             ? entered.Header.Revision
             : entered.Responses[0].ResponseRange.Kvs[0].CreateRevision;
-        var owner = entered.Responses[1].ResponseRange.Kvs;
-        if (owner.Count == 0 || owner[0].CreateRevision == createRevision)
+        if (Contest.IsOwner(entered, createRevision))
             return new LockResponse { Header = entered.Header, Key = key };
         session.KeepAlive();
         await contest.WaitForTurnAsync(key, createRevision, calls.CancellationToken).ConfigureAwait(false);

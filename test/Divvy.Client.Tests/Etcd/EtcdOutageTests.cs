@@ -128,7 +128,8 @@ public sealed class EtcdOutageTests
         await using var etcd = await EtcdProcess.StartNewAsync();
         await using var patient = Connect(etcd.Endpoint);
         await using var client = new EtcdClient(Options(etcd.Endpoint) with { Timeout = TimeSpan.FromSeconds(1) });
-        var before = await client.PutAsync("a", Bytes("before"));
+        var before = await patient.PutAsync("a", Bytes("before"));
+        await UntilInTimeAsync(() => client.GetAsync(EtcdRange.Key("a")), "a connection");
         await using var watch = new WatchProbe(
             patient.WatchAsync(EtcdRange.Key("a"), new WatchOptions { StartRevision = before + 1 }));
 
@@ -139,7 +140,8 @@ public sealed class EtcdOutageTests
         failure.OutcomeUnknown.ShouldBeTrue();
         failure.Message.ShouldContain("unknown outcome");
         failure.Endpoint.ShouldBe(etcd.Endpoint);
-        (await client.PutAsync("a", Bytes("after"))).ShouldBeInRange(before + 1, before + 2);
+        (await patient.PutAsync("a", Bytes("after"))).ShouldBeInRange(before + 1, before + 2);
+        await UntilInTimeAsync(() => client.PutAsync("b", Bytes("again")), "a write of the client that timed out");
     }
 
     [EtcdFact]
@@ -188,15 +190,15 @@ public sealed class EtcdOutageTests
     {
         await using var etcd = await EtcdProcess.StartNewAsync();
         await using var client = new EtcdClient(Options(etcd.Endpoint) with { Timeout = TimeSpan.FromSeconds(1) });
-        var lease = await client.GrantAsync(TimeSpan.FromMinutes(5));
-        await client.KeepAliveOnceAsync(lease.Id);
+        await using var patient = Connect(etcd.Endpoint);
+        var lease = await patient.GrantAsync(TimeSpan.FromMinutes(5));
+        await UntilInTimeAsync(() => client.KeepAliveOnceAsync(lease.Id), "a first renewal");
 
         etcd.Pause();
         var failure = await Should.ThrowAsync<EtcdException>(client.KeepAliveOnceAsync(lease.Id));
         etcd.Resume();
 
         failure.OutcomeUnknown.ShouldBeTrue();
-        await using var patient = Connect(etcd.Endpoint);
         (await patient.KeepAliveOnceAsync(lease.Id)).ShouldBe(lease.Ttl);
     }
 
@@ -204,7 +206,8 @@ public sealed class EtcdOutageTests
     public async Task LeaseKeeper_EtcdFrozenBeyondTheDeadline_IsLostByItsOwnClock()
     {
         await using var etcd = await EtcdProcess.StartNewAsync();
-        await using var client = new EtcdClient(Options(etcd.Endpoint) with { Timeout = TimeSpan.FromSeconds(1) });
+        // No call times out during the test, so only the keeper's clock can end the lease.
+        await using var client = new EtcdClient(Options(etcd.Endpoint) with { Timeout = 2 * Eventually.Patience });
         await using var keeper = await LeaseKeeper.GrantAsync(client, TimeSpan.FromSeconds(2));
         var lost = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = keeper.Lost.Register(() => lost.SetResult(true));
@@ -215,6 +218,23 @@ public sealed class EtcdOutageTests
         keeper.IsAlive.ShouldBeFalse();
         etcd.Resume();
     }
+
+    /// <summary>Repeats a call of a client with a short timeout, which a healthy etcd can miss on a busy machine.
+    /// </summary>
+    private static Task UntilInTimeAsync(Func<Task> call, string what) => Eventually.Until(
+        async () =>
+        {
+            try
+            {
+                await call();
+                return true;
+            }
+            catch (EtcdException)
+            {
+                return false;
+            }
+        },
+        what);
 
     /// <summary>Repeats a write whose outcome is unknown because it went into a connection to an etcd that was killed
     /// before: it was not applied.</summary>

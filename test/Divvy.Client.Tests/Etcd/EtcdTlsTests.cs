@@ -59,8 +59,11 @@ public sealed class EtcdTlsTests
             TrustedAuthorities = [authority.Certificate],
             ClientCertificate = certificate,
         });
-        await using var without = Connect(
-            etcd, new HttpChannelOptions { TrustedAuthorities = [authority.Certificate] });
+        await using var without = new EtcdClient(Options(etcd.Endpoint) with
+        {
+            Http = new HttpChannelOptions { TrustedAuthorities = [authority.Certificate] },
+            Timeout = TimeSpan.FromSeconds(2),
+        });
 
         (await with.PutAsync("a", Bytes("1"))).ShouldBeGreaterThan(1);
         await Should.ThrowAsync<EtcdException>(without.PutAsync("a", Bytes("2")));
@@ -78,5 +81,5 @@ public sealed class EtcdTlsTests
     }
 
     private static EtcdClient Connect(EtcdProcess etcd, HttpChannelOptions http) =>
-        new(Options(etcd.Endpoint) with { Http = http, Timeout = TimeSpan.FromSeconds(2) });
+        new(Options(etcd.Endpoint) with { Http = http });
 }

@@ -140,8 +140,7 @@ public sealed class EtcdOutageTests
         failure.OutcomeUnknown.ShouldBeTrue();
         failure.Message.ShouldContain("unknown outcome");
         failure.Endpoint.ShouldBe(etcd.Endpoint);
-        (await patient.PutAsync("a", Bytes("after"))).ShouldBeInRange(before + 1, before + 2);
-        await UntilInTimeAsync(() => client.PutAsync("b", Bytes("again")), "a write of the client that timed out");
+        (await client.PutAsync("a", Bytes("after"))).ShouldBeInRange(before + 1, before + 2);
     }
 
     [EtcdFact]

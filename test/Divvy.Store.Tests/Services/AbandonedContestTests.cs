@@ -53,14 +53,30 @@ public sealed class AbandonedContestTests : IAsyncLifetime, IDisposable
     [Fact]
     public Task Campaign_OwnerGivesUpAndRepeats_KeepsItsKey() => OwnerShouldStayAsync(CampaignAsync);
 
+    [Fact]
+    public async Task Campaign_LeaderGivesUpARepeat_StaysTheLeader()
+    {
+        var leader = await api.GrantAsync(100);
+        await CampaignAsync(leader.ID, CancellationToken.None);
+
+        await GiveUpWhileEnteringAsync(CampaignAsync, leader.ID);
+
+        await CampaignAsync(leader.ID, CancellationToken.None);
+        await ShouldHaveItsFirstKeyAsync(leader);
+    }
+
     private async Task OwnerShouldStayAsync(Func<long, CancellationToken, Task> contend)
     {
         var owner = await api.GrantAsync(100);
         await GiveUpWhileEnteringAsync(contend, owner.ID);
 
         await contend(owner.ID, CancellationToken.None);
-        await api.PutAsync("later", "");
+        await ShouldHaveItsFirstKeyAsync(owner);
+    }
 
+    private async Task ShouldHaveItsFirstKeyAsync(LeaseGrantResponse owner)
+    {
+        await api.PutAsync("later", ""); // Gives a wrong deletion the time to be applied.
         var key = await api.GetAsync($"{Name}/{owner.ID:x}");
         key.ShouldNotBeNull().CreateRevision.ShouldBe(owner.Header.Revision + 1);
     }

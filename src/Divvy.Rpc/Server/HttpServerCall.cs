@@ -181,12 +181,25 @@ internal sealed class HttpServerCall<TRequest, TResponse>
         if (MessageFrame.TryRead(ref buffer, handler.Method.RequestParser, maxMessageSize, out request))
         {
             handler.Observer?.Received(available - buffer.Length - MessageFrame.HeaderSize);
-            body.AdvanceTo(buffer.Start);
+            Advance(buffer.Start, buffer.Start);
             return true;
         }
 
-        body.AdvanceTo(buffer.Start, end);
+        Advance(buffer.Start, end);
         return false;
+    }
+
+    /// <summary>The stream can break between a read and this.</summary>
+    private void Advance(SequencePosition consumed, SequencePosition examined)
+    {
+        try
+        {
+            body.AdvanceTo(consumed, examined);
+        }
+        catch (Exception exception) when (HttpCallLifetime.IsClientGone(exception, default))
+        {
+            throw ClientGone(exception);
+        }
     }
 
     private async ValueTask FlushAsync(CancellationToken cancellationToken)

@@ -102,6 +102,22 @@ public sealed class StreamTests : IAsyncLifetime
         (await StatusOfAsync(call.ResponseStream)).ShouldBe(StatusCode.Unavailable);
     }
 
+    /// <summary>The handler ignores its token, so it outlives its stream.</summary>
+    [Fact]
+    public async Task GrpcServerStream_CancelledBeforeTheMove_LetsTheShardGo()
+    {
+        using var channel = GrpcChannel.ForAddress(Address(isForwarded: false));
+        var client = new Scoring.ScoringClient(channel);
+        using (var call = client.Watch(new Points { Points_ = -1 }, Player()))
+            (await call.ResponseStream.MoveNext()).ShouldBeTrue();
+        // This call follows the stream's reset on the same connection.
+        (await client.AddAsync(new Points(), Player())).Instance.ShouldBe("owner");
+
+        await DrainAsync();
+
+        (await client.AddAsync(new Points(), Player())).Instance.ShouldBe("other");
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -135,7 +135,19 @@ internal sealed class DepartureWatch : IHttpRequestLifetimeFeature
         isCancelled = true;
         // Elsewhere: the callbacks are the application's.
         _ = aborted?.CancelAsync();
-        // A gRPC service may wait for its client's next message without a token.
-        messages?.CancelPendingRead();
+        CancelRead();
+    }
+
+    /// <summary>A gRPC service may wait for its client's next message without a token.</summary>
+    private void CancelRead()
+    {
+        try
+        {
+            messages?.CancelPendingRead();
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // Kestrel throws whatever has ended the stream, so no read waits. On a timer this would end the process.
+        }
     }
 }

@@ -142,6 +142,9 @@ public sealed class ShardHost : IAsyncDisposable
         ? (problem.Error, TimeSpan.FromMilliseconds(clock.NowMs - problem.AtMs))
         : null;
 
+    /// <summary>Completes when the started host has its first session.</summary>
+    internal Task Granted => session!.Granted;
+
     /// <summary>How long the host has been known to the servers.</summary>
     internal TimeSpan Age => session?.Age ?? TimeSpan.Zero;
 
@@ -234,8 +237,7 @@ public sealed class ShardHost : IAsyncDisposable
         var started = session!;
         try
         {
-            await started.Granted.WaitAsync(options.RegisterTimeout, clock.Time, cancellationToken)
-                .ConfigureAwait(false);
+            await Granted.WaitAsync(options.RegisterTimeout, clock.Time, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

@@ -46,12 +46,13 @@ internal sealed class HostFixture : IAsyncDisposable
 
     public IEnumerable<JournalEvent> JournalEvents => journal.Select(happened => happened.Event);
 
-    /// <summary>Starts the host and grants its session.</summary>
+    /// <summary>Starts the host, grants its session, and waits until the host has it.</summary>
     public async Task<FakeSession> StartAsync(long session = 100, int ttlMs = 60_000, params Divvy.Rpc.Sharding.Role[] roles)
     {
         Host.Start();
         var stream = await NextSessionAsync();
         await stream.GrantAsync(session, ttlMs, roles);
+        await Eventually.Within(Host.Granted, "the host's session");
         return stream;
     }
 

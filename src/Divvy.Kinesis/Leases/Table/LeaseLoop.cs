@@ -67,6 +67,10 @@ internal sealed partial class LeaseLoop : IDisposable
         return answer;
     }
 
+    /// <summary>Whether nothing is held or under way, so that <see cref="Stop"/> reports no lease as lost. The rules
+    /// give up a lease before this loop ends its term.</summary>
+    public bool IsIdle() => Ask((rules, _) => rules.IsIdle && terms.Count == 0);
+
     /// <summary>Runs until it is stopped.</summary>
     public async Task RunAsync(ILeaseHolder leaseHolder)
     {

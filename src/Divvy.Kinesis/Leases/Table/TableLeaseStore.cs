@@ -82,7 +82,7 @@ public sealed class TableLeaseStore : ILeaseStore
         if (ending.IsCancellationRequested || running.IsCompleted)
             return;
         await loop.BeginLeavingAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
-        while (!loop.Ask(static (rules, _) => rules.IsIdle))
+        while (!loop.IsIdle())
         {
             await Task.Delay(options.PollInterval / 16, options.TimeProvider, cancellationToken)
                 .ConfigureAwait(false);

@@ -29,6 +29,7 @@ internal sealed class FrameConnection : IDisposable
         socket.Raw.Limit(null);
         reader.MaxPayload = options.Limits.FrameBytes;
         sender = new FrameSender(socket, options.Limits, counters, failure => End(Describe(failure)));
+        counters.CountConnected();
     }
 
     public OutgoingLanes Lanes => sender.Lanes;
@@ -38,19 +39,10 @@ internal sealed class FrameConnection : IDisposable
     /// <summary>Reads frames on this thread until the connection ends; returns why it did.</summary>
     public string Run(IFrameHandler handler, CancellationToken cancellationToken)
     {
-        counters.CountConnected();
         Volatile.Write(ref lastReceived, time.GetTimestamp());
         using var closing = cancellationToken.Register(() => End("closed"));
         using var ticks = time.CreateTimer(_ => Tick(handler), null, TimeSpan.Zero, options.PingInterval);
-        try
-        {
-            Read(handler);
-        }
-        finally
-        {
-            counters.CountDisconnected();
-        }
-
+        Read(handler);
         return endReason!;
     }
 
@@ -67,6 +59,7 @@ internal sealed class FrameConnection : IDisposable
 
     public void Dispose()
     {
+        counters.CountDisconnected();
         End("closed");
         sender.Dispose();
         reader.Dispose();

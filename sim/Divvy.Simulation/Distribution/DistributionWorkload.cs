@@ -109,7 +109,9 @@ internal sealed class DistributionWorkload : IWorkload
             // The budget of moves decides how long balancing takes. A dead end, or a cycle, brings no new minimum.
             var most = cluster.Records.Shards.Values.CountBy(shard => shard.Record.Owner?.Session.Value ?? 0)
                 .Select(owner => owner.Value).DefaultIfEmpty().Max();
-            if (most < least)
+            // A count from before the shards have their records would be a minimum that no balance reaches.
+            var needed = cluster.Settings.IsReshaped ? 1 : cluster.Settings.Namespace.Shards;
+            if (most < least && cluster.Records.Shards.Count >= needed)
                 (progressed, least) = (world.Now, most);
             if (world.Now - progressed > within)
             {

@@ -6,7 +6,7 @@ namespace Divvy.Core.Planning;
 
 /// <summary>
 /// Whether each move made for balance's sake is worth it where loads are known. The shard must have been where it is
-/// for a while, or go to an instance that has none.
+/// for a while, or go to an instance that has owned no shard for that long.
 /// Of the two instances, whoever carries more once the plan is carried out must carry less than whoever
 /// does without it; else the load has only been carried round. And one of the two must have been out of balance: one
 /// above its share, or one far below.
@@ -43,12 +43,12 @@ internal static class LoadChecker
             before.Add(BalanceChecker.Settles(cluster, shard, move is null ? change : null), shard);
             if (move is { } made) moves.Add((shard, made.From, made.To));
         }
-        HashSet<SessionRef?> owners = moves.Exists(move => move.Shard.MovedOfLate)
-            ? [.. cluster.Input.Shards.Select(shard => shard.Owner)]
+        HashSet<SessionRef?> established = moves.Exists(move => move.Shard.MovedOfLate)
+            ? [.. cluster.Input.Shards.Where(shard => !shard.MovedOfLate).Select(shard => shard.Owner)]
             : [];
         foreach (var (shard, from, to) in moves)
         {
-            if (shard.MovedOfLate && owners.Contains(to.Session))
+            if (shard.MovedOfLate && established.Contains(to.Session))
             {
                 violations.Add(new(PlanViolationKind.MovedTooSoon, shard.Shard, "it changed owner recently"));
             }

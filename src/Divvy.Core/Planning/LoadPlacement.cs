@@ -152,7 +152,6 @@ internal sealed class LoadPlacement
         reachable = Reachable();
         var newcomers = FindNewcomers();
         if (sources.Count == 0 && newcomers.Count == 0) return;
-        var empty = newcomers.FindAll(i => draft.Held[i] == 0 && !model.Owner.Contains(i));
         free = FreeShards(evenMovedOfLate: false);
         sources.Sort((left, right) =>
         {
@@ -168,9 +167,22 @@ internal sealed class LoadPlacement
         foreach (var from in sources) Exchange(from);
         foreach (var to in newcomers) Fill(to);
         // In a rolling deployment all shards have just moved, and those who were replaced must not stay idle for it.
-        if (empty.Count == 0 || !model.Shards.Any(shard => shard.MovedOfLate)) return;
+        if (newcomers.Count == 0 || !model.Shards.Any(shard => shard.MovedOfLate)) return;
+        var established = FindEstablished();
         free = FreeShards(evenMovedOfLate: true);
-        foreach (var to in empty) Fill(to);
+        foreach (var to in newcomers.Where(i => !established[i])) Fill(to);
+    }
+
+    /// <summary>By instance: whether it owns a shard that has not moved recently. Owning any shard is no such sign,
+    /// because a new instance gets a single one on trial, and the others from later plans.</summary>
+    private bool[] FindEstablished()
+    {
+        var established = new bool[loads.Length];
+        for (var s = 0; s < weights.Length; s++)
+        {
+            if (model.Owner[s] >= 0 && !model.Shards[s].MovedOfLate) established[model.Owner[s]] = true;
+        }
+        return established;
     }
 
     /// <summary>By instance: its shards that may move, the heaviest first.</summary>

@@ -162,6 +162,22 @@ public sealed class LoadPlacementTests(ITestOutputHelper output)
         Planner.Plan(input).Plan.Changes.ShouldNotBeEmpty();
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Plan_InstanceWithOneShard_GetsThoseThatMovedOfLateOnlyIfItIsNew(bool isNew)
+    {
+        var input = Workloads.Of(2, [(1, 50), .. Enumerable.Range(1, 12).Select(s => (0, 100.0 * s))]);
+        input = input with { Shards = [.. input.Shards.Select((shard, s) => shard with { MovedOfLate = s > 0 || isNew })] };
+
+        var (state, moves) = Workloads.Settle(input);
+
+        if (isNew)
+            Workloads.Loads(state).Max().ShouldBeLessThanOrEqualTo(Limit);
+        else
+            moves.ShouldBe(0);
+    }
+
     [Fact]
     public void Plan_ExpensiveRequests_WeighAsMuchAsManyCheapOnes()
     {

@@ -48,7 +48,9 @@ internal sealed class DemoFleet : IAsyncDisposable
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         Logger.Registering(instances.Count, settings.Namespace);
-        await Task.WhenAll(instances.Select(instance => instance.StartAsync(cancellationToken)));
+        await Task.WhenAll(instances.Select(instance => instance.PrepareAsync(cancellationToken)));
+        // They register together, so that one plan includes them all and no shard moves twice.
+        await Task.WhenAll(instances.Select(instance => instance.RegisterAsync(cancellationToken)));
         for (var index = 0; index < instances.Count && settings.FirstPort is not null; index++)
             Logger.Serves(instances[index].Id, settings.FirstPort.Value + index);
         Logger.Registered(instances.Count, settings.Namespace);

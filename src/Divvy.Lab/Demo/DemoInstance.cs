@@ -1,6 +1,8 @@
 using System.Globalization;
 using Divvy.Client.AspNetCore;
+using Divvy.Client.AspNetCore.PeerRoutes;
 using Divvy.Client.Hosting;
+using Divvy.Client.Hosting.WarmUp;
 using Divvy.Client.Servers;
 using Divvy.Commands.Output;
 using Divvy.Rpc;
@@ -57,16 +59,21 @@ internal sealed class DemoInstance : IAsyncDisposable
 
     public ShardHost Host { get; }
 
-    /// <summary>Begins to listen, warms up, then waits for a session.
-    /// <exception cref="CommandException">The port is in use, the id is taken, or no server
-    /// answers.</exception></summary>
-    public async Task StartAsync(CancellationToken cancellationToken)
+    /// <summary>Begins to listen, and warms up as an application with <c>AddShardHost</c> does.</summary>
+    /// <exception cref="CommandException">The port is in use.</exception>
+    public async Task PrepareAsync(CancellationToken cancellationToken)
     {
-        if (web is not null)
-        {
-            await ListenAsync(web, cancellationToken);
-            await EchoEndpoint.WarmUpAsync(port, cancellationToken);
-        }
+        if (web is null)
+            return;
+        await ListenAsync(web, cancellationToken);
+        await EchoEndpoint.WarmUpAsync(port, cancellationToken);
+        await new WarmStart(Host, web.Services, web.Logger.Escaped()).RunAsync(web.Urls, cancellationToken);
+    }
+
+    /// <summary>Waits for a session.</summary>
+    /// <exception cref="CommandException">The ID is taken, or no server responds.</exception>
+    public async Task RegisterAsync(CancellationToken cancellationToken)
+    {
         try
         {
             await Host.StartAsync(cancellationToken);
@@ -110,6 +117,8 @@ internal sealed class DemoInstance : IAsyncDisposable
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.ListenLocalhost(port));
         builder.Services.AddSingleton(loggers);
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();
+        builder.Services.AddSingleton<IWarmUp, RequestWarmUp>();
+        builder.Services.AddSingleton<IWarmUp, MoveWarmUp>();
         var application = builder.Build();
         application.UseShardHost(
             host, options => options.KeySelector = context => context.GetRouteValue("key") as string);

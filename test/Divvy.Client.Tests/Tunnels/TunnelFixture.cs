@@ -29,6 +29,9 @@ internal sealed class TunnelFixture : DisposableGroup
 
     public int Upgrades { get; private set; }
 
+    /// <summary>Whether forwarders send requests as a former owner does during a handoff.</summary>
+    public bool IsHandOff { get; set; }
+
     /// <summary>Handles all paths below <c>/t</c>.</summary>
     public RequestDelegate Handler { get; set; } = _ => Task.CompletedTask;
 
@@ -55,7 +58,8 @@ internal sealed class TunnelFixture : DisposableGroup
         {
             RequestArrival.Of(http);
             middleware?.Invoke(http);
-            var result = await forwarder.SendAsync(http, target, TimeSpan.FromSeconds(1), response => (int)response.StatusCode != 421);
+            var result = await forwarder.SendAsync(
+                http, target with { IsHandOff = IsHandOff }, TimeSpan.FromSeconds(1), response => (int)response.StatusCode != 421);
             if (result.Outcome != AttemptOutcome.Completed)
                 await Results.Text($"{result.Outcome} {result.MayRetry}", statusCode: 599).ExecuteAsync(http);
         });
@@ -63,7 +67,7 @@ internal sealed class TunnelFixture : DisposableGroup
         var client = Own(new HttpClient(new SocketsHttpHandler { UseCookies = false }) { BaseAddress = new(app.Urls.Single()) });
         client.DefaultRequestHeaders.Host = "localhost";
         Handler = http => http.Response.WriteAsync($"{http.Features is TunneledRequest}");
-        (await client.GetStringAsync("/t/")).ShouldBe($"{usesTunnels}");
+        (await client.GetStringAsync("/t/")).ShouldBe($"{usesTunnels && !IsHandOff}");
         return client;
     }
 

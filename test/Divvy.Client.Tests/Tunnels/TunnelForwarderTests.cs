@@ -9,6 +9,22 @@ namespace Divvy.Client.Tests.Tunnels;
 /// <summary>A forwarded request meets a fault. The result is the same with and without a tunnel.</summary>
 public sealed class TunnelForwarderTests
 {
+    [Fact]
+    public async Task HandOff_OpensNoTunnel_ButUsesAnOpenOne()
+    {
+        await using var fixture = await TunnelFixture.StartAsync();
+        fixture.IsHandOff = true;
+        var client = await fixture.StartForwarderAsync(usesTunnels: true);
+        fixture.Handler = http => http.Response.WriteAsync(http.Features is TunneledRequest ? "tunnel" : "HTTP");
+        (await client.GetStringAsync("/t/")).ShouldBe("HTTP");
+
+        fixture.IsHandOff = false;
+        (await client.GetStringAsync("/t/")).ShouldBe("tunnel");
+
+        fixture.IsHandOff = true;
+        (await client.GetStringAsync("/t/")).ShouldBe("tunnel");
+    }
+
     [Theory]
     [InlineData(true, "silence", "Unanswered False")]
     [InlineData(false, "silence", "Unanswered False")]

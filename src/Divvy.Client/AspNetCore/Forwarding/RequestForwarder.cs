@@ -82,7 +82,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
         {
             var error = tunnels is null || NeedsPriorKnowledge(context.Request, target, isCleartextHttp2)
                 ? null
-                : await tunnels.TrySendAsync(context, target.Address, exchange, body, silence).ConfigureAwait(false);
+                : await tunnels.TrySendAsync(context, target, exchange, body, silence).ConfigureAwait(false);
             error ??= await Forwarder.Value.SendAsync(
                 context, target.Address, host.Peers, ConfigOf(context, target, isCleartextHttp2), exchange,
                 attempt.LendToken()).ConfigureAwait(false);

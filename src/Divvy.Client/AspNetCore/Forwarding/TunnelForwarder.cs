@@ -24,13 +24,19 @@ internal sealed class TunnelForwarder(ShardHost host)
 
     /// <summary>Null: nothing was sent, and the request has to use HTTP.</summary>
     public async ValueTask<ForwarderError?> TrySendAsync(
-        HttpContext context, string address, ForwardExchange exchange, RepeatableBody body,
+        HttpContext context, ForwardTarget destination, ForwardExchange exchange, RepeatableBody body,
         CancellationTokenSource attempt)
     {
         var target = RawTarget.Of(context);
         if (!TunnelProtocol.IsPlain(target) || !Fits(context, exchange.Arrival, out var length)
-            || OriginOf(address, context.Request) is not { } origin
-            || (tunnels.Find(origin) ?? await tunnels.WaitAsync(origin).ConfigureAwait(false)) is not { } tunnel)
+            || OriginOf(destination.Address, context.Request) is not { } origin)
+            return null;
+        // A handoff forwards a few requests that are already late. Opening a tunnel would cost them a round trip, and
+        // in a new process the compilation of both its ends. The warm-up has prepared HTTP.
+        var tunnel = destination.IsHandOff
+            ? tunnels.FindOpen(origin)
+            : tunnels.Find(origin) ?? await tunnels.WaitAsync(origin).ConfigureAwait(false);
+        if (tunnel is null)
             return null;
         using var link = context.RequestAborted.UnsafeRegister(
             static source => ((CancellationTokenSource)source!).Cancel(), attempt);

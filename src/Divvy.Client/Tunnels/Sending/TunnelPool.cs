@@ -43,6 +43,9 @@ internal sealed class TunnelPool
         pool = new ConnectionPool<Tunnel>(OpenAsync, credential, openWithin, time);
     }
 
+    /// <summary>Returns a usable tunnel if there is one, and opens none.</summary>
+    public Tunnel? FindOpen(string origin) => pool.Find(origin) is { } tunnel && tunnel.IsUsable() ? tunnel : null;
+
     /// <summary>Null: there is no usable tunnel. One is opened for later requests.</summary>
     public Tunnel? Find(string origin)
     {
@@ -65,7 +68,7 @@ internal sealed class TunnelPool
     {
         if ((attempts.GetValueOrDefault(origin) ?? pool.Find(origin)?.Pinging) is { } pending)
             await pending.ConfigureAwait(false);
-        return pool.Find(origin) is { } tunnel && tunnel.IsUsable() ? tunnel : null;
+        return FindOpen(origin);
     }
 
     private async Task AttemptAsync(string origin, TaskCompletionSource answered)

@@ -25,6 +25,7 @@ internal sealed class SessionLoads(bool isNew, long nowMs)
 
     private readonly Dictionary<string, SmoothedLoad> shards = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ShardDemand> last = new(StringComparer.Ordinal);
+    private readonly StallFilter stalls = new();
     private long lastMs = nowMs;
     private bool hasBegun = isNew;
 
@@ -57,9 +58,13 @@ internal sealed class SessionLoads(bool isNew, long nowMs)
         }
         foreach (var shard in shards.Keys.Where(shard => !reported.ContainsKey(shard)).ToList())
             Set(shard, shards[shard].Towards(default, [], keep));
+        var total = default(ShardDemand);
+        foreach (var load in reported.Values)
+            total += new ShardDemand(load.RequestsPerSecond, load.Busy);
+        var counted = stalls.Take(total);
         foreach (var (shard, load) in reported)
         {
-            var demand = new ShardDemand(load.RequestsPerSecond, load.Busy);
+            var demand = new ShardDemand(load.RequestsPerSecond, counted * load.Busy);
             last[shard] = demand;
             Set(shard, (shards.TryGetValue(shard, out var known) ? known : SmoothedLoad.None)
                 .Towards(demand, load.Parts, keep));

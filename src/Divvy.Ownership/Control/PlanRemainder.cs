@@ -40,9 +40,10 @@ internal sealed class PlanRemainder
         isWhole = policy.Standbys == 0 && waiting.Count == report.DeferredMoves;
     }
 
-    /// <summary>What a few more moves end is planned anew at once: loads and trials change with each.</summary>
+    /// <summary>Whether the plan has left moves for later, or many shards are on their way. Planning again for each
+    /// move that ends would take longer than the moves themselves.</summary>
     public static bool IsWorthIt(NamespaceSnapshot planned, PlanReport report) =>
-        report.DeferredMoves + planned.Unsettled.Count > planned.Config!.ToPolicy().MaxMovesInFlight;
+        report.DeferredMoves > 0 || planned.Unsettled.Count > planned.Config!.ToPolicy().MaxMovesInFlight;
 
     /// <summary>Whether there is something left that can be done, or waited for, without another plan.</summary>
     public bool Lasts(NamespaceSnapshot now, long nowMs) =>

@@ -27,6 +27,15 @@ public sealed class PlanRemainderTests
         [a]);
 
     [Fact]
+    public void IsWorthIt_ForTheLastMovesOfADrain_IsTrue()
+    {
+        var space = Draining() with { Config = config with { MaxMovesInFlight = 2 * Shards } };
+        var report = Planner.Plan(PlanningView.Of(space, health)).Report;
+
+        PlanRemainder.IsWorthIt(space, report).ShouldBeTrue();
+    }
+
+    [Fact]
     public void Begin_MovesEnd_TheDrainGoesOnWithinItsBudgetWithoutAnotherPlan()
     {
         var space = Draining();

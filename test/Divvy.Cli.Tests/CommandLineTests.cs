@@ -85,6 +85,8 @@ public sealed class CommandLineTests
     [InlineData("--to", "move s1")]
     [InlineData("uniform", "load --profile zipf")]
     [InlineData("nothing", "lab failover --only nothing")]
+    [InlineData("--lease-store dynamodb uses none", "lab kcl --lease-store dynamodb --etcd start")]
+    [InlineData("not a list of addresses", "lab hot-partition run --etcd ftp://127.0.0.1")]
     [InlineData("last instance would have port 65537", "client --http 65535")]
     [InlineData("'a/b'", "server --namespace a/b --listen 127.0.0.1:0 --http 127.0.0.1:0")]
     [InlineData("fixed port", "up --listen 127.0.0.1:0")]

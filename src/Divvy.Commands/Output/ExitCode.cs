@@ -25,6 +25,9 @@ internal enum ExitCode
     /// <summary>The server wants a user, or another role.</summary>
     Denied = 6,
 
+    /// <summary>A lab's checks of safety have passed, but the machine was too busy to judge its times.</summary>
+    Overloaded = 7,
+
     /// <summary>Ended by a second Ctrl-C, before it had finished draining (128 + SIGINT).</summary>
     Interrupted = 130,
 }

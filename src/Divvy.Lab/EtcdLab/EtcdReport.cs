@@ -9,7 +9,9 @@ namespace Divvy.Lab.EtcdLab;
 internal sealed record EtcdReport(
     string Subject, IReadOnlyList<ScenarioReport> Scenarios, IReadOnlyList<string> LeftOut)
 {
-    public bool Passed => Scenarios.Count > 0 && Scenarios.All(scenario => scenario.Passed);
+    public Verdict Verdict => Verdicts.Of(Scenarios);
+
+    public bool Passed => Verdict == Verdict.Pass;
 
     public ReportPages Pages(IReadOnlyList<ReportPicture> pictures) => new(
         "The etcd lab",

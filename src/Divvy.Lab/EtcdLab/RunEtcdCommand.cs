@@ -16,7 +16,7 @@ internal static class RunEtcdCommand
             "--report", "DIR", "Write report.html, report.md with pictures, and report.json there.");
         var format = OutputOption.Create();
         var command = CommandSymbols.Create(
-            "run", "Run the scenarios as a test; exit code 1 if a target is missed.",
+            "run", $"Run the scenarios as a test; {Verdicts.ExitCodes}",
             [.. options.All, report, format]);
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -33,10 +33,10 @@ internal static class RunEtcdCommand
                 result.Pages(run.Pictures).Write(folder, result);
             if (isJson)
                 console.WriteJson(result);
-            LabPrinter.PrintSum(text, result.Scenarios, result.Passed, folder);
+            LabPrinter.PrintSum(text, result.Scenarios, folder);
             foreach (var part in result.LeftOut)
                 await text.WriteLineAsync($"left out: {part}");
-            return (int)(result.Passed ? ExitCode.Ok : ExitCode.Failed);
+            return (int)result.Verdict.ToExitCode();
         });
         return command;
     }

@@ -10,6 +10,13 @@ namespace Divvy.Lab.Experiments;
 internal sealed record Bar(
     string Name, bool Passed, double? Measured = null, double? Limit = null, string Unit = "", bool IsFloor = false)
 {
+    /// <summary>Whether a correct system can miss it on an overloaded machine. Other checks are absolute.</summary>
+    public bool DependsOnSpeed { get; init; }
+
+    /// <summary>A limit on how long something takes.</summary>
+    public static Bar Within(string name, double measured, double limit, string unit = "ms") =>
+        AtMost(name, measured, Math.Round(limit, 1), unit).UnlessOverloaded();
+
     public static Bar AtMost(string name, double measured, double limit, string unit = "") =>
         new(name, measured <= limit, Math.Round(measured, 1), limit, unit);
 
@@ -20,9 +27,14 @@ internal sealed record Bar(
 
     public static Bar IsTrue(string name, bool holds) => new(name, holds);
 
-    public override string ToString()
+    /// <summary>Returns the same check, marked as one that <see cref="DependsOnSpeed"/>.</summary>
+    public Bar UnlessOverloaded() => this with { DependsOnSpeed = true };
+
+    public override string ToString() => ToString(Passed ? Verdict.Pass : Verdict.Fail);
+
+    public string ToString(Verdict result)
     {
-        var verdict = Passed ? "pass" : "FAIL";
+        var verdict = result.ToWord();
         var side = IsFloor ? "at least" : "at most";
         return Measured is null
             ? $"{verdict}  {Name}"

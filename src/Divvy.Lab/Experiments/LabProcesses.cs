@@ -16,13 +16,16 @@ internal sealed class LabProcesses(string folder) : IAsyncDisposable
 
     public string Folder { get; } = folder;
 
+    /// <summary>The environment variables of each <c>divvy</c> that is started without its own.</summary>
+    public IReadOnlyDictionary<string, string>? Variables { get; init; }
+
     public IReadOnlyList<ChildProcess> Children => children;
 
     /// <summary>Starts <c>divvy</c> with these arguments and waits until it logs the line that says it is ready.
     /// <exception cref="CommandException">It did not; the message ends with its last lines.</exception></summary>
     public Task<ChildProcess> StartAsync(
         string name, IEnumerable<string> arguments, string ready, CancellationToken cancellationToken) =>
-        StartAsync(name, arguments, ready, null, cancellationToken);
+        StartAsync(name, arguments, ready, Variables, cancellationToken);
 
     /// <summary>The same, with environment variables of its own.</summary>
     public async Task<ChildProcess> StartAsync(

@@ -17,10 +17,10 @@ internal sealed class ReportPages(
         "body{font:16px/1.5 system-ui,sans-serif;max-width:60rem;margin:2rem auto;padding:0 1rem;color:#222}"
         + "svg{width:100%;height:auto}table{border-collapse:collapse;margin:1rem 0}"
         + "td,th{padding:.25rem .75rem;text-align:left;border-bottom:1px solid #ddd}"
-        + ".pass{color:#00704f}.fail{color:#b3261e;font-weight:600}"
+        + ".pass{color:#00704f}.overloaded{color:#8a5a00;font-weight:600}.fail{color:#b3261e;font-weight:600}"
         + "pre{background:#f6f6f6;padding:.75rem;overflow:auto}";
 
-    private string Title => $"{title}: {Verdict(scenarios.Count > 0 && scenarios.All(scenario => scenario.Passed))}";
+    private string Title => $"{title}: {Verdicts.Of(scenarios).ToWord()}";
 
     /// <summary>Makes the folder that <c>--report</c> names, if it names one.</summary>
     public static string? FolderOf(string? given) => given is null ? null : CommandException.Writing(
@@ -41,11 +41,14 @@ internal sealed class ReportPages(
         text.AppendLine($"# {Title}").AppendLine().AppendLine(setting).AppendLine().AppendJoin("", Links(null));
         foreach (var scenario in scenarios)
         {
-            text.AppendLine($"## {scenario.Name}: {Verdict(scenario.Passed)}").AppendLine();
+            text.AppendLine($"## {scenario.Name}: {scenario.Verdict.ToWord()}").AppendLine();
             if (scenario.Bars.Count > 0)
                 text.AppendLine("| | measured | target | |").AppendLine("|---|---|---|---|");
             foreach (var bar in scenario.Bars)
-                text.AppendLine($"| {bar.Name} | {Measured(bar)} | {Limit(bar)} | {Verdict(bar.Passed)} |");
+            {
+                var verdict = scenario.VerdictOf(bar).ToWord();
+                text.AppendLine($"| {bar.Name} | {Measured(bar)} | {Limit(bar)} | {verdict} |");
+            }
             text.AppendLine().AppendLine("```").AppendJoin('\n', Notes(scenario)).AppendLine();
             text.AppendLine("```").AppendLine();
             if (scenario.Failure is not null)
@@ -63,12 +66,12 @@ internal sealed class ReportPages(
         text.AppendJoin("", Figures(null));
         foreach (var scenario in scenarios)
         {
-            text.Append($"<h2>{Escape(scenario.Name)}: {Marked(scenario.Passed)}</h2>\n<table>");
+            text.Append($"<h2>{Escape(scenario.Name)}: {Marked(scenario.Verdict)}</h2>\n<table>");
             text.Append("<tr><th></th><th>measured</th><th>target</th><th></th></tr>");
             foreach (var bar in scenario.Bars)
             {
                 text.Append($"<tr><td>{Escape(bar.Name)}</td><td>{Escape(Measured(bar))}</td>");
-                text.Append($"<td>{Escape(Limit(bar))}</td><td>{Marked(bar.Passed)}</td></tr>");
+                text.Append($"<td>{Escape(Limit(bar))}</td><td>{Marked(scenario.VerdictOf(bar))}</td></tr>");
             }
             text.Append($"</table>\n<pre>{Escape(string.Join('\n', Notes(scenario)))}</pre>\n");
             if (scenario.Failure is not null)
@@ -86,12 +89,10 @@ internal sealed class ReportPages(
 
     private static IEnumerable<string> Notes(ScenarioReport scenario) =>
         scenario.Timeline.Select((mark, number) => $"step {number + 1}, at {mark.AtMs / 1000:0.0} s: {mark.What}")
-            .Concat(scenario.Facts);
+            .Concat(scenario.Facts).Append(scenario.OverloadNote).OfType<string>();
 
-    private static string Verdict(bool passed) => passed ? "pass" : "FAIL";
-
-    private static string Marked(bool passed) =>
-        $"<span class=\"{(passed ? "pass" : "fail")}\">{Verdict(passed)}</span>";
+    private static string Marked(Verdict verdict) =>
+        $"<span class=\"{verdict.ToWord().ToLowerInvariant()}\">{verdict.ToWord()}</span>";
 
     private static string Measured(Bar bar) => bar.Measured is null ? "" : $"{bar.Measured:0.#} {bar.Unit}".TrimEnd();
 

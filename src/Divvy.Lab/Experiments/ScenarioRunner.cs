@@ -1,4 +1,5 @@
 using Divvy.Commands.Output;
+using Divvy.Lab.Measurement;
 
 namespace Divvy.Lab.Experiments;
 
@@ -7,6 +8,9 @@ namespace Divvy.Lab.Experiments;
 internal sealed class ScenarioRunner(Action<ScenarioReport> finished)
 {
     private readonly List<ScenarioReport> reports = [];
+
+    /// <summary>The scenarios that keep later ones from running, by the reason that those are given.</summary>
+    private readonly Dictionary<string, ScenarioReport> causes = [];
 
     /// <summary>In the order the scenarios ran.</summary>
     public IReadOnlyList<ScenarioReport> Reports => reports;
@@ -17,17 +21,31 @@ internal sealed class ScenarioRunner(Action<ScenarioReport> finished)
         Scenario<TStage> scenario, string? failed, Func<ScenarioReport, Task> run)
     {
         var report = new ScenarioReport($"{scenario.Name}: {scenario.Title}") { Failure = failed };
+        if (failed is not null)
+        {
+            var cause = causes.GetValueOrDefault(failed);
+            report.HasTimedOut = cause?.HasTimedOut == true;
+            report.Overload = cause?.Overload;
+            Add(report);
+            return failed;
+        }
+        var meter = new ProcessorMeter();
         try
         {
-            if (failed is null)
-                await run(report);
+            await run(report);
         }
         catch (CommandException failure)
         {
             report.Failure = failure.Message;
+            report.HasTimedOut = failure.InnerException is TimeoutException;
         }
+        report.Overload ??= meter.Read().Overload;
         Add(report);
-        return failed ?? (report.Failure is null ? null : $"{scenario.Name} left the stage unsettled");
+        if (report.Failure is null)
+            return null;
+        var reason = $"{scenario.Name} left the stage unsettled";
+        causes[reason] = report;
+        return reason;
     }
 
     public void Add(ScenarioReport report)

@@ -4,7 +4,6 @@ using Divvy.Commands.Parsing;
 using Divvy.Commands.Processes;
 using Divvy.Lab.Experiments;
 using Divvy.Lab.Failover.Stages;
-using Divvy.Server.Addresses;
 
 namespace Divvy.Lab.Failover;
 
@@ -14,29 +13,23 @@ internal static class FailoverCommand
     public static Command Create(CommandConsole console)
     {
         var standard = new LabSettings { Folder = "" };
-        var etcd = TypedOption.Text(
-            "--etcd", "ENDPOINTS|start",
-            "Run on this etcd, or with 'start' on the etcd on the PATH; by default, on the embedded store.");
-        etcd.Validators.Add(result =>
-        {
-            if (result.GetValueOrDefault<string?>() is { } text and not "start"
-                && !ServerList.TryParse(text, out _, out var error))
-                result.AddError(error);
-        });
+        var etcd = LabEtcd.CreateOption();
         var nodes = Nodes();
         var rounds = TypedOption.Number("--rounds", standard.Rounds, 0, 10_000, "Random rounds at the end.");
         var seed = TypedOption.Number(
             "--seed", standard.Seed, int.MinValue, int.MaxValue, "The seed for the random rounds.");
         var instances = TypedOption.Number("--instances", standard.Instances, 2, 100, "Instances, one process each.");
         var shards = TypedOption.Number("--shards", standard.Shards, 1, 100_000, "Shards of the namespace.");
-        var rps = TypedOption.Number(
-            "--rps", standard.RequestsPerSecond, 1, 100_000, "Requests per second while shards are moved on purpose.");
+        var rps = TypedOption.OptionalNumber(
+            "--rps", 1, 100_000,
+            "Requests per second while shards are moved on purpose. Default: what the machine sustains, up to 2000.");
+        var delay = HandoffDelayOption.Create("drain");
         var only = OnlyOption.Create("Only these scenarios", FailoverLab.Names);
         var keep = TypedOption.Flag("--keep", "Keep logs and journals, and print their location.");
         var format = OutputOption.Create();
-        var command = new Command("failover", "Run the runbook as a test; exit code 1 if a target is missed.")
+        var command = new Command("failover", $"Run the runbook as a test; {Verdicts.ExitCodes}")
         {
-            etcd, nodes, rounds, seed, instances, shards, rps, only, keep, format,
+            etcd, nodes, rounds, seed, instances, shards, rps, delay, only, keep, format,
         };
         command.Validators.Add(result =>
         {
@@ -54,6 +47,7 @@ internal static class FailoverCommand
                 Instances = parsed.GetValue(instances),
                 Shards = parsed.GetValue(shards),
                 RequestsPerSecond = parsed.GetValue(rps),
+                HandoffDelay = parsed.GetValue(delay).Value,
                 Only = TypedOption.Split(parsed.GetValue(only)),
                 Folder = Directory.CreateTempSubdirectory("divvy-lab-").FullName,
             },
@@ -84,7 +78,7 @@ internal static class FailoverCommand
                 console, format,
                 finished => new FailoverLab(settings, console.Error, finished).RunAsync(keep, stop.Token),
                 PrintSummary, stop.Token);
-            return (int)(report.Passed ? ExitCode.Ok : ExitCode.Failed);
+            return (int)report.Verdict.ToExitCode();
         }
         finally
         {
@@ -95,13 +89,7 @@ internal static class FailoverCommand
 
     private static void PrintSummary(TextWriter writer, LabReport report)
     {
-        var bars = report.Scenarios.SelectMany(scenario => scenario.Bars).ToList();
-        var failed = report.Scenarios.Count(scenario => !scenario.Passed);
-        writer.WriteLine();
-        writer.WriteLine(
-            $"{(report.Passed ? "PASS" : "FAIL")}: "
-            + $"{report.Scenarios.Count - failed} of {report.Scenarios.Count} scenarios, "
-            + $"{bars.Count(bar => bar.Passed)} of {bars.Count} targets; store: {report.Store}, seed {report.Seed}");
+        LabPrinter.PrintSum(writer, report.Scenarios, null, $"; store: {report.Store}, seed {report.Seed}");
         if (report.Folder is not null)
             writer.WriteLine($"logs and journals: {report.Folder}");
     }

@@ -1,11 +1,10 @@
+using System.Diagnostics;
 using System.Globalization;
-using Divvy.Client.Etcd;
 using Divvy.Commands.Output;
 using Divvy.Commands.Processes;
 using Divvy.Lab.Experiments;
 using Divvy.Lab.Failover.Scenarios;
 using Divvy.Lab.Failover.Stages;
-using Divvy.Server.Addresses;
 
 namespace Divvy.Lab.Failover;
 
@@ -15,10 +14,10 @@ namespace Divvy.Lab.Failover;
 /// </summary>
 internal sealed class FailoverLab(LabSettings settings, TextWriter progress, Action<ScenarioReport> finished)
 {
-    private const string StartEtcd = "start";
-
     private readonly ScenarioRunner runner = new(finished);
-    private readonly string prefix = string.Create(CultureInfo.InvariantCulture, $"/divvy-lab-{Environment.ProcessId}");
+
+    /// <summary>The load of all stages; null: the first stage with a load has yet to choose it.</summary>
+    private int? requestsPerSecond = settings.RequestsPerSecond;
 
     private static Scenario<LabStage>[] OfManyShards => [new FirstAssignment()];
 
@@ -33,24 +32,14 @@ internal sealed class FailoverLab(LabSettings settings, TextWriter progress, Act
 
     public async Task<LabReport> RunAsync(bool keep, CancellationToken cancellationToken)
     {
-        await using var processes = new LabProcesses(settings.Folder);
-        var etcd = settings.Etcd == StartEtcd
-            ? await OwnEtcd.StartAsync(processes, cancellationToken)
-            : settings.Etcd;
-        try
-        {
-            await RunStageAsync("many", OfManyShards, etcd, 1, cancellationToken);
-            await RunStageAsync("one", OfOneServer, etcd, 1, cancellationToken);
-            await RunStageAsync("three", OfThreeServers, etcd, 3, cancellationToken);
-        }
-        finally
-        {
-            if (settings.Etcd is not null and not StartEtcd && !keep)
-                await CleanAsync(settings.Etcd);
-        }
+        await using var etcd = new LabEtcd(settings.Etcd, settings.Folder, progress) { KeepsKeys = keep };
+        await etcd.StartAsync(cancellationToken);
+        await RunStageAsync("many", OfManyShards, etcd.Endpoints, 1, cancellationToken);
+        await RunStageAsync("one", OfOneServer, etcd.Endpoints, 1, cancellationToken);
+        await RunStageAsync("three", OfThreeServers, etcd.Endpoints, 3, cancellationToken);
         var store = settings.Nodes switch
         {
-            _ when settings.Etcd is not null => $"etcd at {etcd}",
+            _ when settings.Etcd is not null => $"etcd at {etcd.Endpoints}",
             0 => "embedded, in memory",
             1 => "embedded, one durable node",
             _ => $"embedded, {settings.Nodes} durable nodes",
@@ -66,14 +55,19 @@ internal sealed class FailoverLab(LabSettings settings, TextWriter progress, Act
             return;
         var folder = Path.Combine(settings.Folder, name);
         Directory.CreateDirectory(folder);
-        await using var processes = new LabProcesses(folder);
         var hasMany = scenarios[0] is FirstAssignment;
+        await using var processes = new LabProcesses(folder)
+        {
+            Variables = hasMany ? null : LabRuntime.WithoutRecompiling,
+        };
         var stage = new LabStage(settings, processes, name, hasMany ? LabSettings.ManyShards : settings.Shards);
         string? failed = null;
         try
         {
             await progress.WriteLineAsync($"starting stage {name}");
+            var start = Stopwatch.GetTimestamp();
             await StartServersAsync(stage, processes, etcd, servers, cancellationToken);
+            stage.ServerStartTime = Stopwatch.GetElapsedTime(start);
             if (!hasMany)
                 await SetAsync(stage, cancellationToken);
         }
@@ -95,13 +89,27 @@ internal sealed class FailoverLab(LabSettings settings, TextWriter progress, Act
     /// </summary>
     private async Task SetAsync(LabStage stage, CancellationToken cancellationToken)
     {
-        for (var instance = 0; instance < settings.Instances; instance++)
-            await stage.StartInstancesAsync(1, http: true, cancellationToken);
+        foreach (var batch in Enumerable.Range(1, settings.Instances - 1).Chunk(2 * Environment.ProcessorCount))
+            await Task.WhenAll(batch.Select(_ => stage.StartInstancesAsync(1, http: true, cancellationToken)));
+        await stage.StartInstancesAsync(1, http: true, settings.HandoffDelay, cancellationToken);
         await stage.SettleAsync(cancellationToken);
         var extra = await stage.StartInstancesAsync(1, http: true, cancellationToken);
         await stage.SettleAsync(cancellationToken);
         await stage.DrainAsync(extra);
         await stage.SettleAsync(cancellationToken);
+        await MeasureBaselineAsync(stage, cancellationToken);
+    }
+
+    private async Task MeasureBaselineAsync(LabStage stage, CancellationToken cancellationToken)
+    {
+        if (requestsPerSecond is not { } rate)
+        {
+            var trial = await LabLoad.MeasureAsync(stage, Baseline.TrialPerSecond, cancellationToken);
+            rate = trial.SustainedPerSecond;
+            requestsPerSecond = rate;
+        }
+        stage.Baseline = await Baseline.MeasureAsync(() => LabLoad.MeasureAsync(stage, rate, cancellationToken));
+        await progress.WriteLineAsync(stage.Baseline.ToString());
     }
 
     private async Task StartServersAsync(
@@ -110,7 +118,7 @@ internal sealed class FailoverLab(LabSettings settings, TextWriter progress, Act
         List<string> arguments =
         [
             "--namespace", stage.Name, "--shards", stage.Shards.ToString(CultureInfo.InvariantCulture),
-            "--prefix", $"{prefix}-{stage.Name}",
+            "--prefix", $"{LabEtcd.Prefix}{stage.Name}",
         ];
         if (etcd is null && settings.Nodes > 1)
         {
@@ -144,20 +152,6 @@ internal sealed class FailoverLab(LabSettings settings, TextWriter progress, Act
         var starting = nodes.Select(node => processes.StartServerAsync(
             node.Name, LabSettings.SessionTtl, [.. arguments, .. node.Arguments], cancellationToken)).ToList();
         stage.Servers.AddRange(await Task.WhenAll(starting));
-    }
-
-    private async Task CleanAsync(string endpoints)
-    {
-        ServerList.TryParse(endpoints, out var list, out _);
-        await using var client = new EtcdClient(new EtcdClientOptions { Endpoints = [.. list!.Servers] });
-        try
-        {
-            await client.DeleteAsync(EtcdRange.Prefix(prefix));
-        }
-        catch (EtcdException failure)
-        {
-            await progress.WriteLineAsync($"could not remove the keys under {prefix}: {failure.Message}");
-        }
     }
 
     private bool IsWanted(Scenario<LabStage> scenario) =>

@@ -10,5 +10,7 @@ namespace Divvy.Lab.Failover;
 internal sealed record LabReport(
     string Store, int Seed, IReadOnlyList<ScenarioReport> Scenarios, string? Folder)
 {
-    public bool Passed => Scenarios.All(scenario => scenario.Passed);
+    public Verdict Verdict => Verdicts.Of(Scenarios);
+
+    public bool Passed => Verdict == Verdict.Pass;
 }

@@ -31,8 +31,10 @@ internal sealed class HotPartitionLab(
     {
         await using var collector = await TraceCollector.StartAsync(cancellationToken);
         await progress.WriteLineAsync("starting the lab");
+        await using var etcd = new LabEtcd(settings.Etcd, settings.Folder, progress);
+        await etcd.StartAsync(cancellationToken);
         await using var stack = await HotStack.StartAsync(
-            settings with { Collector = collector.Address }, cancellationToken);
+            settings with { Collector = collector.Address, ServerArguments = etcd.ServerArguments }, cancellationToken);
         using var client = new HotClient(settings);
         await using var watch = new ShardWatch(client);
         var stage = new HotStage(settings, client, watch, duration);

@@ -16,13 +16,14 @@ internal static class RunHotPartitionCommand
         var duration = TypedOption.Duration("--duration", Duration.Seconds(15), "How long each load runs.").Require(
             given => given.Value >= TimeSpan.FromSeconds(5),
             "--duration must be at least 5s: heat takes a while to show.");
+        var etcd = LabEtcd.CreateOption();
         var only = OnlyOption.Create("Only these scenarios", HotPartitionLab.Names);
         var report = TypedOption.Text(
             "--report", "DIR", "Write report.html, report.md with pictures, and report.json there.");
         var format = OutputOption.Create();
-        var command = new Command("run", "Run the runbook as a test; exit code 1 if a target is missed.")
+        var command = new Command("run", $"Run the runbook as a test; {Verdicts.ExitCodes}")
         {
-            duration, only, report, format,
+            duration, etcd, only, report, format,
         };
         options.AddTo(command);
         command.SetAction(async (parsed, cancellationToken) =>
@@ -31,6 +32,7 @@ internal static class RunHotPartitionCommand
             var settings = options.Read(parsed) with
             {
                 Folder = Directory.CreateTempSubdirectory("divvy-hot-").FullName,
+                Etcd = parsed.GetValue(etcd),
             };
             try
             {
@@ -40,9 +42,9 @@ internal static class RunHotPartitionCommand
                     finished => new HotPartitionLab(
                         settings, parsed.GetValue(duration).Value, TypedOption.Split(parsed.GetValue(only)),
                         ReportPages.FolderOf(parsed.GetValue(report)), console.Error, finished).RunAsync(stop.Token),
-                    (writer, done) => LabPrinter.PrintSum(writer, done.Scenarios, done.Passed, done.Folder),
+                    (writer, done) => LabPrinter.PrintSum(writer, done.Scenarios, done.Folder),
                     stop.Token);
-                return (int)(result.Passed ? ExitCode.Ok : ExitCode.Failed);
+                return (int)result.Verdict.ToExitCode();
             }
             finally
             {

@@ -64,6 +64,7 @@ internal static class LoadCommand
                 WarmUp = parsed.GetValue(warmUp).Value,
                 Keys = parsed.GetValue(keys),
                 Timeout = parsed.GetValue(timeout).Value,
+                IsSupervised = parsed.GetValue(supervised),
             };
             var asked = ServerListOption.Read(parsed.GetValue(servers), console);
             var routing = new ShardRouterOptions { Namespace = parsed.GetRequiredValue(space), Servers = [.. asked] };
@@ -120,6 +121,8 @@ internal static class LoadCommand
             Whereabouts = key => Whereabouts(router, key),
         };
         var running = runner.RunAsync(stop);
+        if (settings.IsSupervised)
+            await console.Error.WriteLineAsync(ReadyPhrases.Load);
         if (console.IsInteractive && format == OutputFormat.Table)
             await OpenLoop.ShowAsync(() => recorder.Progress, runner.Total, running);
         return recorder.Report(await running);

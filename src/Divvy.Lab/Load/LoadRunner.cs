@@ -8,6 +8,8 @@ internal sealed class LoadRunner(
     LoadSettings settings, HttpClient client, Func<string, string?> shardOf, LoadRecorder recorder, TimeProvider time)
 {
     private const int MaxCauseLength = 400;
+    private const string TimedOut = "timeout";
+    private const string MissedDeadline = "no response in time";
 
     private readonly RequestSchedule schedule = new(settings.RequestsPerSecond, settings.Duration);
     private readonly Random dice = new(settings.Seed);
@@ -16,6 +18,9 @@ internal sealed class LoadRunner(
 
     /// <summary>Says where a key is, for the report of a failure.</summary>
     public Func<string, string>? Whereabouts { get; init; }
+
+    /// <summary>Whether a kind of failure means that the request has run out of time.</summary>
+    public static bool IsLate(string kind) => kind is TimedOut or MissedDeadline;
 
     /// <summary>Runs to the end of the schedule or until told to stop, waits for what is under way, and returns the
     /// time it took.</summary>
@@ -50,7 +55,7 @@ internal sealed class LoadRunner(
         }
         catch (OperationCanceledException)
         {
-            return Failed("timeout", $"no response within {settings.Timeout.TotalSeconds} s");
+            return Failed(TimedOut, $"no response within {settings.Timeout.TotalSeconds} s");
         }
         catch (HttpRequestException failure)
         {
@@ -72,7 +77,7 @@ internal sealed class LoadRunner(
 
     private static string Kind(HttpRequestException failure) =>
         failure.HttpRequestError == HttpRequestError.Unknown
-            ? "no response in time"
+            ? MissedDeadline
             : $"connection: {failure.HttpRequestError}";
 
     private static long Generation(HttpResponseMessage response) =>

@@ -18,6 +18,9 @@ internal sealed record LoadSettings
     /// <summary>A request that has no answer after this time, retries included, has failed.</summary>
     public required TimeSpan Timeout { get; init; }
 
+    /// <summary>Whether a lab waits to be told that the load has begun.</summary>
+    public bool IsSupervised { get; init; }
+
     /// <summary>Seeds the choice of keys, so that two runs ask for the same.</summary>
     public int Seed { get; init; } = 1;
 }

@@ -21,8 +21,16 @@ internal static class KclCommand
             "--lease-store", LeaseOptions.Table, $"{LeaseOptions.Table}|{LeaseOptions.Distributor}",
             $"{LeaseOptions.Table}: the lease table on an emulator; {LeaseOptions.Distributor}: a server.");
         store.AcceptOnlyFromAmong(LeaseOptions.Table, LeaseOptions.Distributor);
-        var rate = TypedOption.Number(
-            "--rps", standard.RecordsPerSecond, 1, 100_000, "Records written per second from phase 2 on.");
+        var etcd = LabEtcd.CreateOption($"implies --lease-store {LeaseOptions.Distributor}");
+        etcd.Validators.Add(result =>
+        {
+            if (result.GetResult(store) is { Tokens: [{ Value: LeaseOptions.Table }] })
+                result.AddError($"--etcd is the store of a server; --lease-store {LeaseOptions.Table} uses none.");
+        });
+        var rate = TypedOption.OptionalNumber(
+            "--rps", 1, 100_000,
+            "Records written per second from phase 2 on. Default: what the machine sustains, up to 2000.");
+        var delay = HandoffDelayOption.Create("leave");
         var lease = TypedOption.Duration(
             "--lease-duration", new Duration(standard.LeaseDuration), "When a silent worker's leases expire.");
         lease.Validators.Add(result =>
@@ -38,15 +46,17 @@ internal static class KclCommand
         var format = OutputOption.Create();
         var supervised = SupervisedOption.Create();
         var command = new Command(
-            "kcl", "Run the Kinesis rebalancing experiment as a test; exit code 1 if a target is missed.")
+            "kcl", $"Run the Kinesis rebalancing experiment as a test; {Verdicts.ExitCodes}")
         {
-            store, rate, lease, only, report, format, supervised,
+            store, etcd, rate, lease, delay, only, report, format, supervised,
         };
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var settings = standard with
             {
-                LeaseStore = parsed.GetRequiredValue(store),
+                LeaseStore = parsed.GetValue(etcd) is null ? parsed.GetRequiredValue(store) : LeaseOptions.Distributor,
+                Etcd = parsed.GetValue(etcd),
+                HandoffDelay = parsed.GetValue(delay).Value,
                 RecordsPerSecond = parsed.GetValue(rate),
                 LeaseDuration = parsed.GetValue(lease).Value,
                 Only = TypedOption.Split(parsed.GetValue(only)),
@@ -59,17 +69,13 @@ internal static class KclCommand
                 console, parsed.GetValue(format),
                 finished => new KclLab(settings, console, console.Error, finished).RunAsync(stop.Token),
                 PrintSummary, stop.Token);
-            return (int)(result.Passed ? ExitCode.Ok : ExitCode.Failed);
+            return (int)result.Verdict.ToExitCode();
         });
         return command;
     }
 
-    private static void PrintSummary(TextWriter writer, KclReport report)
-    {
-        var passed = report.Scenarios.Count(scenario => scenario.Passed);
-        writer.WriteLine();
-        writer.WriteLine(
-            $"{(report.Passed ? "PASS" : "FAIL")}: {passed} of {report.Scenarios.Count} scenarios; leases in "
-            + $"{report.LeaseStore}; report: {Path.Combine(report.Folder, "report.md")}");
-    }
+    private static void PrintSummary(TextWriter writer, KclReport report) => LabPrinter.PrintVerdict(
+        writer,
+        report.Scenarios,
+        $"; leases in {report.LeaseStore}; report: {Path.Combine(report.Folder, "report.md")}");
 }

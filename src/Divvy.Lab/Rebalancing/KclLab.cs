@@ -42,9 +42,12 @@ internal sealed class KclLab(
 
     public async Task<KclReport> RunAsync(CancellationToken cancellationToken)
     {
-        await using (var processes = new LabProcesses(Folder("servers")))
+        var servers = Folder("servers");
+        await using (var etcd = new LabEtcd(settings.Etcd, servers, progress))
+        await using (var processes = new LabProcesses(servers) { Variables = LabRuntime.WithoutRecompiling })
         {
-            var server = settings.UsesTable ? null : await StartServerAsync(processes, cancellationToken);
+            await etcd.StartAsync(cancellationToken);
+            var server = settings.UsesTable ? null : await StartServerAsync(processes, etcd, cancellationToken);
             await RunStageAsync("guide", OfTheGuide, settings.Shards, [], server, cancellationToken);
             string[] quiet = ["--max-idle", new Duration(settings.ManyMaxIdle).ToString()];
             await RunStageAsync("many", OfMany, settings.ManyShards, quiet, server, cancellationToken);
@@ -71,7 +74,7 @@ internal sealed class KclLab(
         using var kinesis = new KinesisClient(KinesisClientOptions.ForEmulator(addresses.Kinesis));
         var stream = $"{KclSettings.Stream}-{name}";
         await CreateAsync(kinesis, stream, shards, cancellationToken);
-        await using var processes = new LabProcesses(Folder(name));
+        await using var processes = new LabProcesses(Folder(name)) { Variables = LabRuntime.WithoutRecompiling };
         var options = addresses.ToOptions(settings, stream);
         await using var leases = LeaseStores.Create(
             options, kinesis, TimeProvider.System, NullLoggerFactory.Instance);
@@ -82,10 +85,16 @@ internal sealed class KclLab(
         string? failed = null;
         foreach (var scenario in all.Take(last + 1))
         {
-            if (scenario is SplitUnderLoad)
-                producing = stage.ProduceAsync(enough.Token);
-            failed = await runner.RunAsync(
-                scenario, failed, report => RunAsync(scenario, stage, report, cancellationToken));
+            failed = await runner.RunAsync(scenario, failed, async report =>
+            {
+                if (scenario is SplitUnderLoad)
+                {
+                    var rate = settings.RecordsPerSecond ?? await KclBaseline.ChooseRateAsync(stage, cancellationToken);
+                    producing = stage.ProduceAsync("lab", rate, enough.Token);
+                    stage.Baseline = await KclBaseline.MeasureAsync(stage, rate, cancellationToken);
+                }
+                await RunAsync(scenario, stage, report, cancellationToken);
+            });
         }
         if (producing is not null)
         {
@@ -102,16 +111,18 @@ internal sealed class KclLab(
         var looks = stage.Looks.Count;
         await scenario.RunAsync(stage, report, cancellationToken);
         if (scenario is SplitUnderLoad or ScaleUpWorkers or LeaveInOrder)
-            RequireOwners(stage.Watch(looks), report);
+            RequireOwners(stage.Watch(looks), stage.Baseline, report);
     }
 
     /// <summary>A lease that had an owner has one at every look. A child's exists from its parent's end on and is taken
     /// at its owner's next reading: it may be seen without for as long as a child may take to begin.</summary>
-    private static void RequireOwners(OwnershipWatch watch, ScenarioReport report)
+    private static void RequireOwners(OwnershipWatch watch, Baseline baseline, ScenarioReport report)
     {
         report.Add(Bar.None("times a lease was seen that had lost its owner", watch.Abandoned));
-        report.Add(Bar.AtMost("longest time a new lease was seen without owner", watch.LongestNewMs,
-            SplitUnderLoad.ChildLimitMs, "ms"));
+        report.Add(Bar.Within(
+            "longest time a new lease was seen without owner",
+            watch.LongestNewMs,
+            SplitUnderLoad.ChildLimitMs(baseline)));
         report.Fact(string.Create(
             CultureInfo.InvariantCulture,
             $"{watch.Looks} looks; {watch.New} leases were seen before they had their first owner"));
@@ -133,9 +144,12 @@ internal sealed class KclLab(
         runner.Add(report);
     }
 
-    private async Task<string> StartServerAsync(LabProcesses processes, CancellationToken cancellationToken)
+    private async Task<string> StartServerAsync(
+        LabProcesses processes, LabEtcd etcd, CancellationToken cancellationToken)
     {
-        return (await processes.StartServerAsync("server-1", settings.LeaseDuration, [], cancellationToken)).Address;
+        var server = await processes.StartServerAsync(
+            "server-1", settings.LeaseDuration, etcd.ServerArguments, cancellationToken);
+        return server.Address;
     }
 
     private static async Task CreateAsync(

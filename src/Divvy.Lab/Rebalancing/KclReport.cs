@@ -8,5 +8,7 @@ namespace Divvy.Lab.Rebalancing;
 /// <param name="Folder">Where the reports are.</param>
 internal sealed record KclReport(string LeaseStore, IReadOnlyList<ScenarioReport> Scenarios, string Folder)
 {
-    public bool Passed => Scenarios.All(scenario => scenario.Passed);
+    public Verdict Verdict => Verdicts.Of(Scenarios);
+
+    public bool Passed => Verdict == Verdict.Pass;
 }

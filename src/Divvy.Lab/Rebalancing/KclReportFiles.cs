@@ -1,5 +1,6 @@
 using System.Text;
 using Divvy.Commands.Output;
+using Divvy.Lab.Experiments;
 using Divvy.Lab.Rebalancing.Stages;
 using Divvy.Lab.Streams.Consuming;
 
@@ -23,19 +24,21 @@ internal static class KclReportFiles
     private static string Markdown(KclReport report)
     {
         var text = new StringBuilder();
-        text.AppendLine($"# divvy lab kcl: {(report.Passed ? "PASS" : "FAIL")}, leases in {report.LeaseStore}");
+        text.AppendLine($"# divvy lab kcl: {report.Verdict.ToHeading()}, leases in {report.LeaseStore}");
         foreach (var scenario in report.Scenarios)
         {
-            text.AppendLine().AppendLine($"## {scenario.Name}: {(scenario.Passed ? "PASS" : "FAIL")}").AppendLine();
+            text.AppendLine().AppendLine($"## {scenario.Name}: {scenario.Verdict.ToHeading()}").AppendLine();
             if (scenario.Bars.Count > 0)
                 text.AppendLine("| target | measured | at most | |").AppendLine("|---|---|---|---|");
             foreach (var bar in scenario.Bars)
             {
-                var verdict = bar.Passed ? "pass" : "FAIL";
+                var verdict = scenario.VerdictOf(bar).ToWord();
                 text.AppendLine($"| {bar.Name} | {bar.Measured} {bar.Unit} | {bar.Limit} {bar.Unit} | {verdict} |");
             }
             if (scenario.Facts.Count > 0)
                 text.AppendLine().AppendLine("```").AppendJoin('\n', scenario.Facts).AppendLine().AppendLine("```");
+            if (scenario.OverloadNote is { } note)
+                text.AppendLine().AppendLine(note);
             if (scenario.Failure is not null)
                 text.AppendLine().AppendLine($"Not carried out: {scenario.Failure}");
         }

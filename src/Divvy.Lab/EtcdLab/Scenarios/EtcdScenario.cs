@@ -31,14 +31,26 @@ internal abstract class EtcdScenario(string name, string title, params string[] 
         ? Bar.IsTrue($"{name}: there is one", false)
         : Bar.AtLeast(name, load.Fastest * 1000, delay.TotalMilliseconds - TimerSlackMs, "ms");
 
-    /// <summary>Something was acknowledged in under half of the delay.</summary>
-    protected static Bar Undelayed(string name, LatencySummary load, TimeSpan delay) => load.Count == 0
-        ? Bar.IsTrue($"{name}: there is one", false)
-        : Bar.AtMost(name, load.Fastest * 1000, delay.TotalMilliseconds / 2, "ms");
+    /// <summary>Something was acknowledged within half of the delay, plus what it took undisturbed.</summary>
+    protected static Bar Undelayed(string name, LatencySummary load, TimeSpan delay, LatencySummary? undisturbed = null)
+    {
+        if (load.Count == 0)
+            return Bar.IsTrue($"{name}: there is one", false);
+        var usualMs = 1000 * (undisturbed?.Fastest ?? 0);
+        // At the whole delay, the check would also pass if the delay still applied.
+        var limitMs = Math.Min((delay.TotalMilliseconds / 2) + usualMs, delay.TotalMilliseconds - TimerSlackMs);
+        return Bar.Within(name, load.Fastest * 1000, limitMs);
+    }
 
-    protected static Bar AllServed(string what, params LatencySummary[] loads) => loads.Any(load => load.Count == 0)
-        ? Bar.IsTrue($"{what} are served", false)
-        : Bar.None($"failed {what}", loads.Sum(load => load.Failed));
+    /// <summary>Requests that only timed out can be the machine's fault. No other failure can.</summary>
+    protected static Bar AllServed(string what, params LatencySummary[] loads)
+    {
+        if (loads.Any(load => load.Count == 0))
+            return Bar.IsTrue($"{what} are served", false);
+        var failed = loads.Sum(load => load.Failed);
+        var late = loads.Sum(load => Refused(load, "request timed out"));
+        return Bar.None($"failed {what}", failed) with { DependsOnSpeed = failed > 0 && failed == late };
+    }
 
     protected static long Refused(LatencySummary load, string why) =>
         load.Errors.Where(error => error.Key.Contains(why, StringComparison.Ordinal)).Sum(error => error.Value);

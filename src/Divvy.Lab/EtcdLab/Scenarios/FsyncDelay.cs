@@ -20,7 +20,8 @@ internal sealed class FsyncDelay()
     {
         var puts = LoadPlan.Puts(stage.Scale.Clients);
         stage.Step($"{stage.Scale.Clients} clients put");
-        report.Add(AllServed("puts before", await stage.RunAsync(puts)));
+        var undisturbed = await stage.RunAsync(puts);
+        report.Add(AllServed("puts before", undisturbed));
 
         stage.Step("every fsync of the log takes 100 ms more");
         await DelayedAsync(stage, report, small, puts);
@@ -30,12 +31,13 @@ internal sealed class FsyncDelay()
         var loads = await DelayedAsync(
             stage, report, large, puts, LoadPlan.Ranges(few, isSerializable: true), LoadPlan.Ranges(few));
         report.Add(AllServed("serializable ranges", loads[1]));
-        report.Add(Bar.AtMost("their mean", loads[1].Average * 1000, large.TotalMilliseconds / 4, "ms"));
+        report.Add(Bar.Within("their mean", loads[1].Average * 1000, large.TotalMilliseconds / 4));
 
         stage.Step("the delay is removed");
         await stage.Faults.HealAsync();
         await stage.Members.SettleAsync();
-        report.Add(Undelayed("fastest put afterwards", await stage.RunAsync(puts with { Clients = few }), small));
+        var afterwards = await stage.RunAsync(puts with { Clients = few });
+        report.Add(Undelayed("fastest put afterwards", afterwards, small, undisturbed));
     }
 
     /// <summary>The first load is the puts.</summary>

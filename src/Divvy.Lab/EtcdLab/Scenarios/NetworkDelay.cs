@@ -20,7 +20,8 @@ internal sealed class NetworkDelay()
     {
         var (puts, few) = (LoadPlan.Puts(stage.Scale.Clients), stage.Scale.FewClients);
         stage.Step($"{stage.Scale.Clients} clients put");
-        report.Add(Undelayed("fastest put before", await stage.RunAsync(puts), roundTrip));
+        var undisturbed = await stage.RunAsync(puts);
+        report.Add(Undelayed("fastest put before", undisturbed, roundTrip));
 
         stage.Step($"the bridges add 500 ms each way, and {few} clients read in each way");
         await stage.Faults.DelayPeersAsync(roundTrip / 2);
@@ -32,13 +33,14 @@ internal sealed class NetworkDelay()
         // The mean, because etcd 3.4.23 now and then answers one in less than a round trip.
         report.Add(Bar.AtLeast("mean linearizable range", loads[1].Average * 1000, roundTrip.TotalMilliseconds, "ms"));
         stage.Note($"the fastest linearizable range took {loads[1].Fastest * 1000:0} ms");
-        report.Add(Undelayed("fastest serializable range", loads[2], roundTrip));
+        report.Add(Undelayed("fastest serializable range", loads[2], roundTrip, undisturbed));
         report.Add(Bar.AtLeast("round trip as the members report it", await reported, noticedMs, "ms"));
         stage.Note($"{LeaderChanges(before, await stage.Members.MetricsAsync())} changes of leader");
 
         stage.Step("the delay is removed");
         await stage.Faults.HealAsync();
-        report.Add(Undelayed("fastest put afterwards", await stage.RunAsync(puts with { Clients = few }), roundTrip));
+        var afterwards = await stage.RunAsync(puts with { Clients = few });
+        report.Add(Undelayed("fastest put afterwards", afterwards, roundTrip, undisturbed));
     }
 
     /// <summary>Waits phase by phase until the members have noticed.</summary>

@@ -14,6 +14,7 @@ internal sealed class FastActivation()
 
     public override async Task RunAsync(LabStage stage, ScenarioReport report, CancellationToken cancellationToken)
     {
+        report.CompareWith(stage.Baseline);
         using var admin = new LabAdmin(stage.Servers[0]);
         var since = LabStage.NowNs;
         await admin.SetStandbysAsync(stage.Name, 1, cancellationToken);
@@ -37,11 +38,10 @@ internal sealed class FastActivation()
             .Where(change => change.From == victim.Id && takeovers.ContainsKey(change.Shard))
             .Select(change => (change.ActivatedNs - takeovers[change.Shard]) / 1e6)
             .ToList();
-        report.Add(Bar.AtMost(
+        report.Add(Bar.Within(
             "activation itself, slowest shard",
             times.DefaultIfEmpty(double.MaxValue).Max(),
-            LongestActivationMs,
-            "ms"));
+            stage.Baseline.HandoffLimitMs(LongestActivationMs)));
         report.Add(Bar.None("shards without a recorded takeover", had.Count - times.Count));
         report.Fact($"activation itself: {Quantile.Describe(times)}");
         report.DescribeChanges(stage, disturbance, changes);

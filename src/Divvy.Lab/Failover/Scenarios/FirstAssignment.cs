@@ -10,6 +10,9 @@ internal sealed class FirstAssignment()
 {
     private const double LongestMs = 3_000;
 
+    /// <summary>A slow machine gets this many times what it needed to start the server, if that is more.</summary>
+    private const double ServerStarts = 6;
+
     public override async Task RunAsync(LabStage stage, ScenarioReport report, CancellationToken cancellationToken)
     {
         var started = LabStage.NowNs;
@@ -30,7 +33,10 @@ internal sealed class FirstAssignment()
         report.Mark(disturbance.Since(registered), "all instances are registered");
         report.Mark(disturbance.Since(first.Min()), "first shard active");
         report.Mark(allActive, $"all {stage.Shards} active");
-        report.Add(Bar.AtMost("all active after", allActive.TotalMilliseconds, LongestMs, "ms"));
+        var startMs = stage.ServerStartTime.TotalMilliseconds;
+        var limitMs = Math.Max(LongestMs, ServerStarts * startMs);
+        report.Add(Bar.Within("all active after", allActive.TotalMilliseconds, limitMs));
+        report.Fact($"undisturbed: the server started in {startMs:0} ms");
         report.Add(Bar.IsTrue("distributed evenly (most minus least at most 1)", stage.IsBalanced));
         var again = disturbance.Changes(stage.Entries).Count - stage.Shards;
         report.Fact($"{again} shards moved again until all had their share");

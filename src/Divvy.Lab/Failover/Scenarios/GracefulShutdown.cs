@@ -7,13 +7,13 @@ namespace Divvy.Lab.Failover.Scenarios;
 internal sealed class GracefulShutdown()
     : Scenario<LabStage>("drain", "graceful shutdown: one instance drains under load")
 {
-    private const double LongestGapMs = 50;
     private const double LongestDrainMs = 2_000;
 
     public override async Task RunAsync(LabStage stage, ScenarioReport report, CancellationToken cancellationToken)
     {
-        var load = await LabLoad.StartAsync(stage, stage.Settings.RequestsPerSecond, cancellationToken);
-        var leaving = stage.Instances[0];
+        report.CompareWith(stage.Baseline);
+        var load = await LabLoad.StartAsync(stage, stage.Baseline.PerSecond, cancellationToken);
+        var leaving = stage.Instances[^1];
         var disturbance = stage.Disturb();
         var had = disturbance.ShardsOf(leaving.Id);
         report.Mark(TimeSpan.Zero, $"SIGTERM to {leaving.Id}, which holds {had.Count} shards");
@@ -25,13 +25,12 @@ internal sealed class GracefulShutdown()
 
         var changes = disturbance.Changes(stage.Entries);
         report.Add(Bar.IsTrue("the process exited with 0", code == 0));
-        report.Add(Bar.AtMost(
+        report.Add(Bar.Within(
             "all active elsewhere after",
             disturbance.Since(changes[^1].ActivatedNs).TotalMilliseconds,
-            LongestDrainMs,
-            "ms"));
-        report.Add(Bar.AtMost("moves", changes.Count, had.Count));
-        report.RequireNoFailure(seen, LongestGapMs);
+            stage.Baseline.HandoffLimitMs(LongestDrainMs)));
+        report.Add(FailoverBars.FewestMoves(changes.Count, had.Count));
+        report.RequireNoFailure(seen, stage.Baseline);
         report.RequireNoOverlap(stage, disturbance);
         report.DescribeChanges(stage, disturbance, changes);
 

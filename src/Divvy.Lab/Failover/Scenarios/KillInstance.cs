@@ -11,6 +11,7 @@ internal sealed class KillInstance() : Scenario<LabStage>("kill", "ungraceful fa
 
     public override async Task RunAsync(LabStage stage, ScenarioReport report, CancellationToken cancellationToken)
     {
+        report.CompareWith(stage.Baseline);
         var victim = stage.Instances[0];
         var disturbance = stage.Disturb();
         var had = disturbance.ShardsOf(victim.Id);
@@ -25,12 +26,11 @@ internal sealed class KillInstance() : Scenario<LabStage>("kill", "ungraceful fa
 
         var changes = disturbance.Changes(stage.Entries);
         var bar = LabSettings.SessionTtl + Allowance;
-        report.Add(Bar.AtMost(
+        report.Add(Bar.Within(
             "all active elsewhere after",
             disturbance.Since(changes[^1].ActivatedNs).TotalMilliseconds,
-            bar.TotalMilliseconds,
-            "ms"));
-        report.Add(Bar.AtMost("moves", changes.Count, had.Count));
+            stage.Baseline.HandoffLimitMs(bar.TotalMilliseconds)));
+        report.Add(FailoverBars.FewestMoves(changes.Count, had.Count));
         report.RequireNoOverlap(stage, disturbance);
         report.DescribeChanges(stage, disturbance, changes);
 

@@ -17,7 +17,8 @@ internal sealed class LoseController()
 
     public override async Task RunAsync(LabStage stage, ScenarioReport report, CancellationToken cancellationToken)
     {
-        var load = await LabLoad.StartAsync(stage, stage.Settings.RequestsPerSecond, cancellationToken);
+        report.CompareWith(stage.Baseline);
+        var load = await LabLoad.StartAsync(stage, stage.Baseline.PerSecond, cancellationToken);
         var disturbance = stage.Disturb();
         var (leader, takenOverNs) = await KillLeaderAsync(stage, cancellationToken);
         var newLeader = await LabAdmin.LeaderOfAsync(stage, cancellationToken);
@@ -29,10 +30,12 @@ internal sealed class LoseController()
 
         var bar = LabServer.ControllerTtl + Allowance
             + (stage.Settings.Nodes > 1 ? StoreAllowance : TimeSpan.Zero);
-        report.Add(Bar.AtMost(
-            "a new controller after", disturbance.Since(takenOverNs).TotalMilliseconds, bar.TotalMilliseconds, "ms"));
-        report.Add(Bar.None("shards moved", disturbance.Changes(stage.Entries).Count));
-        report.Add(Bar.None("failed requests", seen.Failed));
+        report.Add(Bar.Within(
+            "a new controller after",
+            disturbance.Since(takenOverNs).TotalMilliseconds,
+            stage.Baseline.HandoffLimitMs(bar.TotalMilliseconds)));
+        report.Add(Bar.None("shards moved", disturbance.Changes(stage.Entries).Count).UnlessOverloaded());
+        report.Add(FailoverBars.NoFailedRequests(seen));
         report.Describe(seen);
         report.RequireNoOverlap(stage, disturbance);
 

@@ -6,12 +6,12 @@ namespace Divvy.Lab.Failover.Scenarios;
 /// <summary>Two instances join under load: no request fails, and no shard moves that did not have to.</summary>
 internal sealed class ScaleUp() : Scenario<LabStage>("scale", "scale-up: two instances join under load")
 {
-    private const double LongestGapMs = 50;
     private const int Added = 2;
 
     public override async Task RunAsync(LabStage stage, ScenarioReport report, CancellationToken cancellationToken)
     {
-        var load = await LabLoad.StartAsync(stage, stage.Settings.RequestsPerSecond, cancellationToken);
+        report.CompareWith(stage.Baseline);
+        var load = await LabLoad.StartAsync(stage, stage.Baseline.PerSecond, cancellationToken);
         var disturbance = stage.Disturb();
         report.Mark(TimeSpan.Zero, $"{Added} instances start beside {stage.Instances.Count}");
 
@@ -22,9 +22,9 @@ internal sealed class ScaleUp() : Scenario<LabStage>("scale", "scale-up: two ins
 
         var changes = disturbance.Changes(stage.Entries);
         var minimum = MoveMinimum.Count(disturbance.Counts, [.. stage.InstanceIds]);
-        report.Add(Bar.AtMost("moves", changes.Count, minimum));
+        report.Add(FailoverBars.FewestMoves(changes.Count, minimum));
         report.Add(Bar.IsTrue("distributed evenly (most minus least at most 1)", stage.IsBalanced));
-        report.RequireNoFailure(seen, LongestGapMs);
+        report.RequireNoFailure(seen, stage.Baseline);
         report.RequireNoOverlap(stage, disturbance);
         report.DescribeChanges(stage, disturbance, changes);
 

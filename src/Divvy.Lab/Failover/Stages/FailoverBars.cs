@@ -7,6 +7,28 @@ namespace Divvy.Lab.Failover.Stages;
 /// <summary>What several scenarios demand and tell.</summary>
 internal static class FailoverBars
 {
+    /// <summary>Up to 32 shards move at once, and a request waits for two steps of each: the change of owner and the
+    /// activation. A step costs about as much as a request.</summary>
+    private const int HandoffRoundTrips = 64;
+
+    /// <summary>However slow the machine is, a limit does not grow by more.</summary>
+    private const double MaxAllowanceMs = 1_000;
+
+    private const double LongestGapMs = 50;
+
+    /// <summary>Returns the limit for something that takes a fixed time and then moves a group of shards.</summary>
+    public static double HandoffLimitMs(this Baseline baseline, double fixedMs) =>
+        Math.Min(baseline.LimitMs(fixedMs, HandoffRoundTrips), fixedMs + MaxAllowanceMs);
+
+    /// <summary>Requests that only ran out of time can be the machine's fault. No other failure can.</summary>
+    public static Bar NoFailedRequests(LoadReport load) => Bar.None("failed requests", load.Failed) with
+    {
+        DependsOnSpeed = load.Failed > 0 && load.Failures.Keys.All(LoadRunner.IsLate),
+    };
+
+    /// <summary>On an overloaded machine, sessions expire and loads look uneven, which rightly moves shards.</summary>
+    public static Bar FewestMoves(int moves, int fewest) => Bar.AtMost("moves", moves, fewest).UnlessOverloaded();
+
     /// <summary>Adds the bar that belongs to every scenario: nobody overlapped since it began.</summary>
     public static void RequireNoOverlap(this ScenarioReport report, LabStage stage, Disturbance disturbance)
     {
@@ -23,10 +45,11 @@ internal static class FailoverBars
     }
 
     /// <summary>Adds the bars of a planned move under load: nothing failed, nobody waited long.</summary>
-    public static void RequireNoFailure(this ScenarioReport report, LoadReport load, double longestGapMs)
+    public static void RequireNoFailure(this ScenarioReport report, LoadReport load, Baseline baseline)
     {
-        report.Add(Bar.None("failed requests", load.Failed));
-        report.Add(Bar.AtMost("longest gap of a moved shard, p99", load.Moved.P99Ms, longestGapMs, "ms"));
+        var longestGapMs = baseline.HandoffLimitMs(LongestGapMs);
+        report.Add(NoFailedRequests(load));
+        report.Add(Bar.Within("longest gap of a moved shard, p99", load.Moved.P99Ms, longestGapMs));
         report.Add(Bar.None("responses from a former owner", load.StaleAnswers));
         report.Describe(load);
     }

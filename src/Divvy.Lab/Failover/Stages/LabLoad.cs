@@ -5,18 +5,17 @@ using Divvy.Commands.Admin;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Commands.Processes;
+using Divvy.Lab.Experiments;
 using Divvy.Lab.Load;
+using Divvy.Lab.Measurement;
 
 namespace Divvy.Lab.Failover.Stages;
 
 /// <summary>A <c>divvy load</c> process that runs while a scenario disturbs.</summary>
 internal sealed class LabLoad
 {
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(3);
-
-    /// <summary>The process has to start before its warm-up can be over.</summary>
-    private static readonly TimeSpan StartUp = TimeSpan.FromSeconds(1);
-
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Undisturbed = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CoolDown = TimeSpan.FromSeconds(1);
 
     private readonly ChildProcess process;
@@ -34,6 +33,7 @@ internal sealed class LabLoad
     {
         var output = new StringBuilder();
         var log = stage.Processes.Log("load");
+        var began = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var process = ChildProcess.StartSupervised(
             "load",
             [
@@ -42,10 +42,32 @@ internal sealed class LabLoad
                 "-o", "json",
             ],
             line => output.AppendLine(line),
-            log);
+            TakeError,
+            stage.Processes.Variables);
         stage.Processes.Adopt(process);
-        await Task.Delay(StartUp + WarmUp, cancellationToken);
+        // It exits if it gets no routing table, which StopAsync reports.
+        await Task.WhenAny(began.Task, process.Exited).WaitAsync(cancellationToken);
+        await Task.Delay(WarmUp, cancellationToken);
         return new LabLoad(process, output);
+
+        void TakeError(string line)
+        {
+            log(line);
+            if (line == ReadyPhrases.Load)
+                began.TrySetResult();
+        }
+    }
+
+    /// <summary>Runs a load for a few seconds while nothing is disturbed.</summary>
+    public static async Task<Baseline> MeasureAsync(
+        LabStage stage, int requestsPerSecond, CancellationToken cancellationToken)
+    {
+        var load = await StartAsync(stage, requestsPerSecond, cancellationToken);
+        var meter = new ProcessorMeter();
+        await Task.Delay(Undisturbed, cancellationToken);
+        var use = meter.Read();
+        var seen = await load.StopAsync(cancellationToken);
+        return new Baseline(requestsPerSecond, seen.P99Ms, use);
     }
 
     /// <summary>Lets it run a little longer, ends it, and returns what it saw.</summary>

@@ -21,8 +21,11 @@ internal sealed record LabSettings
 
     public int Shards { get; init; } = 1_000;
 
-    /// <summary>Requests per second while shards are moved on purpose.</summary>
-    public int RequestsPerSecond { get; init; } = 2_000;
+    /// <summary>Requests per second while shards are moved on purpose; null: what the machine sustains.</summary>
+    public int? RequestsPerSecond { get; init; }
+
+    /// <summary>How long the last of a stage's first instances takes to release each shard.</summary>
+    public TimeSpan HandoffDelay { get; init; }
 
     /// <summary>Random rounds after the scenarios.</summary>
     public int Rounds { get; init; } = 5;

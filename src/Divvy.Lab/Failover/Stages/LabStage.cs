@@ -1,5 +1,6 @@
 using System.Globalization;
 using Divvy.Commands.Output;
+using Divvy.Commands.Parsing;
 using Divvy.Commands.Processes;
 using Divvy.Lab.Experiments;
 using Divvy.Lab.Journals;
@@ -50,6 +51,16 @@ internal sealed class LabStage
 
     public List<LabServer> Servers { get; } = [];
 
+    /// <summary>How long the servers took to start, which shows how fast this machine runs new processes.</summary>
+    public TimeSpan ServerStartTime { get; set; }
+
+    /// <summary>The undisturbed phase, whose load the scenarios use too.</summary>
+    public Baseline Baseline
+    {
+        get => field ?? throw new InvalidOperationException($"Stage {Name} has had no undisturbed phase.");
+        set;
+    }
+
     public IReadOnlyList<LabInstance> Instances => instances;
 
     public IEnumerable<string> InstanceIds => instances.SelectMany(instance => instance.Ids);
@@ -65,20 +76,27 @@ internal sealed class LabStage
 
     /// <summary>Starts a process with this many new instances; without HTTP nobody can ask them for
     /// anything.</summary>
-    public async Task<LabInstance> StartInstancesAsync(int count, bool http, CancellationToken cancellationToken)
+    public Task<LabInstance> StartInstancesAsync(int count, bool http, CancellationToken cancellationToken) =>
+        StartInstancesAsync(count, http, TimeSpan.Zero, cancellationToken);
+
+    /// <summary>The same, with instances that take this long to release a shard.</summary>
+    public async Task<LabInstance> StartInstancesAsync(
+        int count, bool http, TimeSpan yieldDelay, CancellationToken cancellationToken)
     {
         var id = string.Create(CultureInfo.InvariantCulture, $"i{++started:00}");
         List<string> arguments =
         [
             "client", "--server", Addresses, "--namespace", Name, "--id", id, "--clients", $"{count}",
             "--duration", "0s", "--journal", Path.Combine(Folder, $"{id}.journal"),
+            "--yield-delay", new Duration(yieldDelay).ToString(),
         ];
         if (http)
             arguments.AddRange(["--http", $"{FreePort.Find(count)}"]);
         var process = await Processes.StartAsync(id, arguments, ReadyPhrases.Instances, cancellationToken);
         var ids = count == 1 ? [id] : Enumerable.Range(1, count).Select(number => $"{id}-{number}").ToArray();
         var instance = new LabInstance(ids, process);
-        instances.Add(instance);
+        lock (instances)
+            instances.Add(instance);
         return instance;
     }
 
@@ -125,7 +143,9 @@ internal sealed class LabStage
             if (NowNs > deadline)
             {
                 throw new CommandException(
-                    ExitCode.Failed, $"timed out after {Patience.TotalSeconds:0} s waiting for: {what}. {Describe()}");
+                    ExitCode.Failed,
+                    $"timed out after {Patience.TotalSeconds:0} s waiting for: {what}. {Describe()}",
+                    new TimeoutException());
             }
             await Task.Delay(Poll, cancellationToken);
         }

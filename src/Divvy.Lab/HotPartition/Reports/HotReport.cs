@@ -8,7 +8,9 @@ namespace Divvy.Lab.HotPartition.Reports;
 /// <param name="Folder">Where the report is.</param>
 internal sealed record HotReport(IReadOnlyList<ScenarioReport> Scenarios, string Capacity, string? Folder)
 {
-    public bool Passed => Scenarios.Count > 0 && Scenarios.All(scenario => scenario.Passed);
+    public Verdict Verdict => Verdicts.Of(Scenarios);
+
+    public bool Passed => Verdict == Verdict.Pass;
 
     public ReportPages Pages(IReadOnlyList<ReportPicture> pictures) => new(
         "Hot partitions",

@@ -13,14 +13,16 @@ internal sealed class CelebrityLoad()
 
     public override async Task RunAsync(HotStage stage, ScenarioReport report, CancellationToken cancellationToken)
     {
+        var baseline = await stage.BaselineAsync(cancellationToken);
         await stage.Client.SetCacheAsync(false, cancellationToken);
         var seen = TimeSpan.Zero;
         var run = await stage.LoadAsync(
             "without cache", "celebrity",
             async () => seen = await HeatSight.WaitAsync(stage.Client, LoadProfile.Celebrity, cancellationToken),
             cancellationToken);
-        report.Add(run.Load);
-        report.Add(Bar.AtMost("time until the gateway calls the key hot", seen.TotalMilliseconds, SeenWithinMs, "ms"));
+        report.Add(run.Load, baseline);
+        var limitMs = baseline.LimitMs(SeenWithinMs, roundTrips: 2);
+        report.Add(Bar.Within("time until the gateway calls the key hot", seen.TotalMilliseconds, limitMs));
         // Who is refused and asks again at once makes an overloaded shard's trouble worse.
         report.Add(Bar.None("requests that reached a shard twice", run.Accesses - run.Load.Overall.Count));
         report.Add(Bar.AtLeast("share of the busiest shard", run.HottestShare, 70, "%"));

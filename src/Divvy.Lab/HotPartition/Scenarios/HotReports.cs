@@ -8,10 +8,11 @@ namespace Divvy.Lab.HotPartition.Scenarios;
 internal static class HotReports
 {
     /// <summary>The limits of the load's profile, and its numbers.</summary>
-    public static void Add(this ScenarioReport report, ProfileReport load)
+    public static void Add(this ScenarioReport report, ProfileReport load, Baseline baseline)
     {
+        report.CompareWith(baseline);
         foreach (var limit in load.Limits)
-            report.Add(limit);
+            report.Add(limit.UnlessOverloaded());
         var all = load.Overall;
         report.Fact($"{all.Count} requests, {load.ErrorRate:P1} failed, {load.CacheHitRate:P1} from memory;"
             + $" p50 {all.P50Ms:0.#} ms, p95 {all.P95Ms:0.#} ms, p99 {all.P99Ms:0.#} ms");

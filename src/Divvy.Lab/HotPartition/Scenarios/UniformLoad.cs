@@ -8,8 +8,9 @@ internal sealed class UniformLoad() : Scenario<HotStage>("uniform", "1,000 unifo
 {
     public override async Task RunAsync(HotStage stage, ScenarioReport report, CancellationToken cancellationToken)
     {
+        var baseline = await stage.BaselineAsync(cancellationToken);
         var run = await stage.LoadAsync("uniform", "uniform", null, cancellationToken);
-        report.Add(run.Load);
+        report.Add(run.Load, baseline);
         report.Add(Bar.AtMost("share of the busiest shard", run.HottestShare, 35, "%"));
         report.Add(Bar.None("hot keys", run.Shards.Sum(shard => shard.HotKeys.Count)));
         report.Add(run.Shards);

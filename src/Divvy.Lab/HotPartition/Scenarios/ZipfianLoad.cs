@@ -10,8 +10,9 @@ internal sealed class ZipfianLoad() : Scenario<HotStage>("zipfian", "few keys ge
 
     public override async Task RunAsync(HotStage stage, ScenarioReport report, CancellationToken cancellationToken)
     {
+        var baseline = await stage.BaselineAsync(cancellationToken);
         var run = await stage.LoadAsync("zipfian", "zipfian", null, cancellationToken);
-        report.Add(run.Load);
+        report.Add(run.Load, baseline);
         report.Add(Bar.IsTrue(
             $"{First} is named as hot", run.Shards.Any(shard => shard.HotKeys.Any(key => key.Key == First))));
         report.Add(Bar.AtLeast("share of the busiest shard", run.HottestShare, 35, "%"));

@@ -11,6 +11,12 @@ internal sealed record HotSettings
     /// <summary>Where logs and Prometheus' data go.</summary>
     public required string Folder { get; init; }
 
+    /// <summary>The value of <c>--etcd</c>; null: the embedded store.</summary>
+    public string? Etcd { get; init; }
+
+    /// <summary>Further arguments of the server.</summary>
+    public IReadOnlyList<string> ServerArguments { get; init; } = [];
+
     public int GatewayPort { get; init; } = 8000;
 
     /// <summary>The port of shard 0; the others have those after it.</summary>

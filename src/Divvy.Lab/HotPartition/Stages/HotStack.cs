@@ -24,7 +24,7 @@ internal sealed class HotStack : IAsyncDisposable
     private readonly HotSettings settings;
     private readonly LabProcesses processes;
     private readonly List<ChildProcess> own = [];
-    private readonly Dictionary<string, string> environment = [];
+    private readonly Dictionary<string, string> environment = new(LabRuntime.WithoutRecompiling);
 
     private HotStack(HotSettings settings)
     {
@@ -102,7 +102,7 @@ internal sealed class HotStack : IAsyncDisposable
         "server",
         [
             "server", "--listen", $"127.0.0.1:{settings.ListenPort}", "--http", $"127.0.0.1:{settings.HttpPort}",
-            "--namespace", HotSettings.Namespace, "--shards", $"{HotSettings.Shards}",
+            "--namespace", HotSettings.Namespace, "--shards", $"{HotSettings.Shards}", .. settings.ServerArguments,
         ],
         ShardServer.ReadyPhrase,
         environment,

@@ -1,5 +1,7 @@
+using Divvy.Lab.Experiments;
 using Divvy.Lab.HotPartition.Shards;
 using Divvy.Lab.Load.Profiles;
+using Divvy.Lab.Measurement;
 
 namespace Divvy.Lab.HotPartition.Stages;
 
@@ -7,8 +9,11 @@ namespace Divvy.Lab.HotPartition.Stages;
 internal sealed class HotStage(HotSettings settings, HotClient client, ShardWatch watch, TimeSpan duration)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Undisturbed = TimeSpan.FromSeconds(3);
 
     private readonly List<HotRun> runs = [];
+    private Baseline? baseline;
 
     public HotSettings Settings => settings;
 
@@ -20,6 +25,26 @@ internal sealed class HotStage(HotSettings settings, HotClient client, ShardWatc
     /// <summary>What the loads measured, in their order.</summary>
     public IReadOnlyList<HotRun> Runs => runs;
 
+    /// <summary>Returns the undisturbed phase, which the first call measures: as many requests as in the heaviest
+    /// load, but for uniform keys. The loads are not adapted to the machine, because they have to exceed a shard's
+    /// capacity.</summary>
+    public async Task<Baseline> BaselineAsync(CancellationToken cancellationToken)
+    {
+        if (baseline is not null)
+            return baseline;
+        watch.Mark("undisturbed");
+        var load = LoadProfile.Of(LoadProfile.Uniform, LoadProfile.Of("celebrity").PerSecond);
+        await SendAsync(load, WarmUp, null, cancellationToken);
+        baseline = await Baseline.MeasureAsync(async () =>
+        {
+            var meter = new ProcessorMeter();
+            var seen = await SendAsync(load, Undisturbed, null, cancellationToken);
+            var roundTripMs = Math.Max(0, seen.Overall.P99Ms - settings.ServiceTime.TotalMilliseconds);
+            return new Baseline((int)Math.Round(load.PerSecond), roundTripMs, meter.Read());
+        });
+        return baseline;
+    }
+
     /// <summary>Sends a load to the gateway, with all counts set back before it.</summary>
     /// <param name="name">As pictures call it.</param>
     /// <param name="profile">The load.</param>
@@ -30,19 +55,25 @@ internal sealed class HotStage(HotSettings settings, HotClient client, ShardWatc
     {
         await client.ResetAsync(cancellationToken);
         watch.Mark(name);
-        var load = LoadProfile.Of(profile);
+        var seen = await SendAsync(LoadProfile.Of(profile), duration, meanwhile, cancellationToken);
+        var run = new HotRun(name, seen, await client.StatsAsync(cancellationToken));
+        runs.Add(run);
+        return run;
+    }
+
+    private async Task<ProfileReport> SendAsync(
+        LoadProfile load, TimeSpan length, Func<Task>? meanwhile, CancellationToken cancellationToken)
+    {
         var recorder = new ProfileRecorder(load);
         using var http = ProfileLoad.ClientOf(settings.Gateway, RequestTimeout);
-        var runner = new ProfileRunner(load, http, duration, recorder, TimeProvider.System);
+        var runner = new ProfileRunner(load, http, length, recorder, TimeProvider.System);
         await runner.PrepareAsync(cancellationToken);
         var running = runner.RunAsync(cancellationToken);
         var watching = meanwhile?.Invoke() ?? Task.CompletedTask;
         // The counts of the last seconds are still those of the load.
         await Task.WhenAll(running, watching);
         cancellationToken.ThrowIfCancellationRequested();
-        var run = new HotRun(name, recorder.Report(await running), await client.StatsAsync(cancellationToken));
-        runs.Add(run);
-        return run;
+        return recorder.Report(await running);
     }
 }
 

@@ -19,7 +19,7 @@ internal sealed class InitialSetup() : Scenario<KclStage>("phase-1", "three work
             await stage.StartWorkerAsync(number, [], cancellationToken);
         var look = await stage.WaitForBalanceAsync(stage.Settings.Shards, cancellationToken);
         report.Add(Bar.IsTrue($"7/7/6 (it is {look.Counts})", look.Counts == "7/7/6"));
-        report.Add(Bar.AtMost("balanced after", (look.AtMs - began) / 1000, limit.TotalSeconds, "s"));
+        report.Add(Bar.Within("balanced after", (look.AtMs - began) / 1000, limit.TotalSeconds, "s"));
         foreach (var line in LeaseText.Monitor(look.Leases))
             report.Fact(line);
     }

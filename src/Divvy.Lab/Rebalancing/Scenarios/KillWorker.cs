@@ -8,6 +8,7 @@ internal sealed class KillWorker() : Scenario<KclStage>("kill", "a worker is kil
 {
     public override async Task RunAsync(KclStage stage, ScenarioReport report, CancellationToken cancellationToken)
     {
+        report.CompareWith(stage.Baseline);
         var unfinished = stage.Settings.Shards + stage.Settings.Splits;
         await stage.WaitUntilSettledAsync(unfinished, cancellationToken);
         var victim = stage.Workers[^1];
@@ -16,9 +17,9 @@ internal sealed class KillWorker() : Scenario<KclStage>("kill", "a worker is kil
         await stage.WaitAsync(
             $"the {held} leases of {victim.Id} are processed again", _ => Taken().Count >= held, cancellationToken);
         var times = Taken();
-        var lease = stage.Settings.LeaseDuration.TotalSeconds;
-        report.Add(Bar.AtMost("first lease taken again after", times[0], lease + 1, "s"));
-        report.Add(Bar.AtMost("last lease taken again after", times[^1], lease + 3, "s"));
+        var lease = stage.Baseline.LimitSeconds(stage.Settings.LeaseDuration, KclBaseline.HandoffRoundTrips);
+        report.Add(Bar.Within("first lease taken again after", times[0], lease + 1, "s"));
+        report.Add(Bar.Within("last lease taken again after", times[^1], lease + 3, "s"));
         await stage.WaitUntilSettledAsync(unfinished, cancellationToken);
 
         List<double> Taken() =>

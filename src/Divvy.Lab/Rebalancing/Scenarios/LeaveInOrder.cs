@@ -12,6 +12,7 @@ internal sealed class LeaveInOrder() : Scenario<KclStage>("leave", "a worker lea
 
     public override async Task RunAsync(KclStage stage, ScenarioReport report, CancellationToken cancellationToken)
     {
+        report.CompareWith(stage.Baseline);
         var unfinished = stage.Settings.Shards + stage.Settings.Splits;
         await stage.WaitUntilSettledAsync(unfinished, cancellationToken);
         var duplicates = stage.Audit.Duplicates;
@@ -19,7 +20,8 @@ internal sealed class LeaveInOrder() : Scenario<KclStage>("leave", "a worker lea
         await stage.StopAsync(stage.Workers[^1]);
         await stage.WaitUntilSettledAsync(unfinished, cancellationToken);
         var gaps = stage.History.HandoffGaps(before).Order().ToList();
-        report.Add(Bar.AtMost("longest handoff", gaps.Count == 0 ? double.NaN : gaps[^1], GapLimitMs, "ms"));
+        var limitMs = stage.Baseline.LimitMs(GapLimitMs, KclBaseline.HandoffRoundTrips);
+        report.Add(Bar.Within("longest handoff", gaps.Count == 0 ? double.NaN : gaps[^1], limitMs));
         report.Fact($"handoffs: {gaps.Count}, {Quantile.Describe(gaps)}");
         report.Add(Bar.None("records processed twice", stage.Audit.Duplicates - duplicates));
         await stage.StartWorkerAsync(InitialSetup.Workers + 3, [], cancellationToken);

@@ -12,10 +12,11 @@ namespace Divvy.Lab.Rebalancing.Scenarios;
 internal sealed class SplitUnderLoad() : Scenario<KclStage>("phase-2", "ten splits while records flow")
 {
     /// <summary>From a parent's end to its child's beginning.</summary>
-    public const double ChildLimitMs = 1000;
+    public static double ChildLimitMs(Baseline baseline) => baseline.LimitMs(1000, KclBaseline.HandoffRoundTrips);
 
     public override async Task RunAsync(KclStage stage, ScenarioReport report, CancellationToken cancellationToken)
     {
+        report.CompareWith(stage.Baseline);
         var began = stage.Mark("ten splits");
         var chosen = SplitChoice.Choose(
             await stage.Kinesis.ListShardsAsync(stage.Stream, cancellationToken), stage.Settings.Splits);
@@ -28,8 +29,8 @@ internal sealed class SplitUnderLoad() : Scenario<KclStage>("phase-2", "ten spli
         report.Add(Bar.AtMost("coefficient of variation", look.Leases.Variation, 5, "%"));
         report.Fact($"balanced after {(look.AtMs - began) / 1000:0.0} s");
         var delays = Delays(stage, look).ToList();
-        report.Add(Bar.AtMost(
-            "child begins after its parent's end", delays.Count == 0 ? double.NaN : delays.Max(), ChildLimitMs, "ms"));
+        var longest = delays.Count == 0 ? double.NaN : delays.Max();
+        report.Add(Bar.Within("child begins after its parent's end", longest, ChildLimitMs(stage.Baseline)));
         foreach (var line in LeaseText.Analyze(look.Leases))
             report.Fact(line);
     }

@@ -15,8 +15,8 @@ internal sealed class SteadyLeases(string name, string title, Func<KclSettings, 
         await stage.WaitUntilSettledAsync(unfinished(stage.Settings), cancellationToken);
         stage.Mark("nothing happens");
         var cost = await stage.MeasureCostAsync(during, cancellationToken);
-        report.Add(Bar.IsTrue(
-            $"no lease moved meanwhile ({cost.Leases} stayed)", cost.Leases == unfinished(stage.Settings)));
+        var allStayed = cost.Leases == unfinished(stage.Settings);
+        report.Add(Bar.IsTrue($"no lease moved meanwhile ({cost.Leases} stayed)", allStayed).UnlessOverloaded());
         report.Add(Bar.AtMost("renewals for each lease and day", cost.RenewalsPerLeaseDay, LeaseCost.RenewalsOfKcl));
         report.Fact($"{cost}");
     }

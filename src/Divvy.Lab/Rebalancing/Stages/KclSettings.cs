@@ -18,7 +18,14 @@ internal sealed record KclSettings
 
     public int Splits { get; init; } = 10;
 
-    public int RecordsPerSecond { get; init; } = 2_000;
+    /// <summary>The value of <c>--etcd</c>; null: a server uses the embedded store.</summary>
+    public string? Etcd { get; init; }
+
+    /// <summary>Null: what the machine sustains.</summary>
+    public int? RecordsPerSecond { get; init; }
+
+    /// <summary>How long the workers that join in phase 3 keep each lease after they have stopped processing.</summary>
+    public TimeSpan HandoffDelay { get; init; }
 
     public int Keys { get; init; } = 200;
 

@@ -57,8 +57,12 @@ internal sealed class KclStage(
 
     public IReadOnlyList<ConsumeEntry> Refusals => refusals;
 
-    /// <summary>Variables of the workers that are started from now on.</summary>
-    public Dictionary<string, string> WorkerEnvironment { get; } = [];
+    /// <summary>The undisturbed phase.</summary>
+    public Baseline Baseline
+    {
+        get => field ?? throw new InvalidOperationException($"Stream {stream} has had no undisturbed phase.");
+        set;
+    }
 
     /// <summary>Checkpoints the workers made.</summary>
     public long Checkpoints { get; private set; }
@@ -88,10 +92,11 @@ internal sealed class KclStage(
 
     /// <summary>Starts workers side by side and looks at the leases meanwhile.</summary>
     /// <returns>By how many milliseconds the last of them took part later than the first.</returns>
-    public async Task<double> StartWorkersAsync(int first, int last, CancellationToken cancellationToken)
+    public async Task<double> StartWorkersAsync(
+        int first, int last, IReadOnlyList<string> more, CancellationToken cancellationToken)
     {
         var starting = Task.WhenAll(Enumerable.Range(first, last - first + 1)
-            .Select(number => StartWorkerAsync(number, [], cancellationToken)));
+            .Select(number => StartWorkerAsync(number, more, cancellationToken)));
         while (!starting.IsCompleted)
         {
             await LookAsync(cancellationToken);
@@ -116,8 +121,7 @@ internal sealed class KclStage(
             "--idle", "100ms", "--journal", Path.Combine(processes.Folder, $"{id}{Journal}"),
             .. addresses.ToArguments(settings), .. workerArguments, .. more,
         ];
-        var process = await processes.StartAsync(
-            id, arguments, ConsumeLog.ReadyPhrase, WorkerEnvironment, cancellationToken);
+        var process = await processes.StartAsync(id, arguments, ConsumeLog.ReadyPhrase, cancellationToken);
         var worker = new KclWorker(id, process, ConsumeJournal.NowMs);
         lock (workers)
             workers.Add(worker);
@@ -160,7 +164,8 @@ internal sealed class KclStage(
                 throw new CommandException(
                     ExitCode.Failed,
                     $"timed out after {Patience.TotalSeconds:0} s waiting for: {what}. Leases: {look.Counts}, "
-                        + $"{look.Leases.Unassigned.Count()} without owner");
+                        + $"{look.Leases.Unassigned.Count()} without owner",
+                    new TimeoutException());
             }
             await Task.Delay(LookPause, cancellationToken);
         }
@@ -218,12 +223,12 @@ internal sealed class KclStage(
     }
 
     /// <summary>Writes records until the token is cancelled; its result says how many.</summary>
-    public Task<ProduceReport> ProduceAsync(CancellationToken stop)
+    public Task<ProduceReport> ProduceAsync(string name, int perSecond, CancellationToken stop)
     {
-        var run = string.Create(CultureInfo.InvariantCulture, $"lab{Environment.ProcessId}");
+        var run = string.Create(CultureInfo.InvariantCulture, $"{name}{Environment.ProcessId}");
         var events = new EventSource(run, settings.Keys, new Random(1));
         var producer = new Producer(kinesis.PutRecordsAsync, stream, run, events, TimeProvider.System);
-        var (batch, pause) = ProduceSettings.ForRate(settings.RecordsPerSecond, settings.Keys);
+        var (batch, pause) = ProduceSettings.ForRate(perSecond, settings.Keys);
         return Task.Run(() => producer.RunAsync(new(batch, pause, null, null), _ => { }, stop), CancellationToken.None);
     }
 

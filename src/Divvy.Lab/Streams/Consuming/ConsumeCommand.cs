@@ -47,6 +47,8 @@ internal sealed class ConsumeCommand
         "--max-idle", Duration.Seconds(1), "The maximum delay between reads of an idle shard.");
     private readonly Option<Duration> batchTime = TypedOption.Duration(
         "--batch-time", new Duration(TimeSpan.Zero), "Simulated processing time per batch.");
+    private readonly Option<Duration> yieldDelay = TypedOption.Duration(
+        "--yield-delay", default, "Simulate taking this long to release a shard.");
     private readonly Option<string?> fanOut = TypedOption.Text(
         "--fan-out", "NAME",
         "Let the service push records to the consumer of this name (enhanced fan-out), which is "
@@ -66,7 +68,7 @@ internal sealed class ConsumeCommand
             [
                 consume.worker, .. consume.leases.All, consume.parentsFirst, consume.recreated, consume.leaseDuration,
                 consume.checkpoint, consume.idle, consume.maxIdle, consume.fanOut, consume.batchTime, consume.journal,
-                consume.logLevel,
+                consume.yieldDelay, consume.logLevel,
             ],
             consume.RunAsync);
     }
@@ -78,6 +80,7 @@ internal sealed class ConsumeCommand
         if (new StreamConsumerOptionsValidator().Validate(null, options) is { Failed: true } wrong)
             throw new CommandException(ExitCode.Usage, wrong.FailureMessage);
         var (each, work) = (parsed.GetValue(checkpoint).Value, parsed.GetValue(batchTime).Value);
+        var delay = parsed.GetValue(yieldDelay).Value;
         using var file = parsed.GetValue(journal) is { } path ? new ConsumeJournal(path) : null;
         var tally = new ConsumeTally(options.WorkerId, file);
         using var telemetry = TelemetryExport.Start();
@@ -92,7 +95,7 @@ internal sealed class ConsumeCommand
                 options,
                 LeaseStores.Create(options, call.Client, TimeProvider.System, loggers),
                 call.Client,
-                () => new ConsumeProcessor(tally, each, work, TimeProvider.System),
+                () => new ConsumeProcessor(tally, each, work, TimeProvider.System) { YieldDelay = delay },
                 TimeProvider.System,
                 loggers.CreateLogger<StreamWorker>().Escaped());
             await running.StartAsync(stop);

@@ -16,6 +16,9 @@ internal sealed class ConsumeProcessor(
     private string shard = "";
     private long checkpointed;
 
+    /// <summary>How long a lease is kept after its shard is no longer processed.</summary>
+    public TimeSpan YieldDelay { get; init; }
+
     public Task InitializeAsync(ShardStart start, CancellationToken cancellationToken)
     {
         shard = start.Shard;
@@ -52,6 +55,8 @@ internal sealed class ConsumeProcessor(
     {
         await CheckpointAsync(checkpointer);
         tally.Note(ConsumeEvent.Gave, shard);
+        if (YieldDelay > TimeSpan.Zero)
+            await Task.Delay(YieldDelay, time, cancellationToken);
     }
 
     /// <summary>Without the call's token: that of a lost lease is cancelled, and it is the lease store's answer that

@@ -1,8 +1,7 @@
 using Divvy.Commands.Output;
 using Divvy.Commands.Processes;
-using Divvy.Lab.Experiments;
 
-namespace Divvy.Lab.Failover;
+namespace Divvy.Lab.Experiments;
 
 /// <summary>Starts the <c>etcd</c> on the PATH with its data in the lab's folder, for <c>--etcd start</c>.</summary>
 internal static class OwnEtcd
@@ -19,7 +18,7 @@ internal static class OwnEtcd
         try
         {
             etcd = processes.StartOther("etcd", "etcd", [
-                "--name=lab", $"--data-dir={Path.Combine(processes.Folder, "etcd")}", "--logger=zap",
+                "--name=lab", $"--data-dir={DataOf(processes)}", "--logger=zap",
                 $"--listen-client-urls={client}", $"--advertise-client-urls={client}",
                 $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}", $"--initial-cluster=lab={peer}",
                 $"--listen-metrics-urls={metrics}",
@@ -41,6 +40,15 @@ internal static class OwnEtcd
             ExitCode.Failed,
             $"etcd did not become healthy. Its last lines:\n  {etcd.Tail}");
     }
+
+    /// <summary>Deletes its data after it has stopped.</summary>
+    public static void DeleteData(LabProcesses processes)
+    {
+        if (Directory.Exists(DataOf(processes)))
+            Directory.Delete(DataOf(processes), recursive: true);
+    }
+
+    private static string DataOf(LabProcesses processes) => Path.Combine(processes.Folder, "etcd");
 
     private static async Task<bool> IsHealthyAsync(HttpClient http, string address, CancellationToken cancellationToken)
     {

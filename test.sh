@@ -1,30 +1,33 @@
 #!/usr/bin/env bash
-# Runs every test against the real peers, installing what is missing where it can, and says loudly what was skipped.
+# Runs the tests against the real peers, installing what is missing where it can, and says loudly what was skipped.
 #
-#   ./test.sh            every kind of test, the longest in a short form (what CI runs)
-#   ./test.sh --long     everything at full length: before a release
-#   ./test.sh --quick    no installing, no analyzers, no slow tests: for daily use
-#   ./test.sh NAME ...   builds and runs only the test projects whose name contains one of the words
+#   ./test.sh            the fast tests, the simulator's seeds, the five systems, and entities on each engine
+#   ./test.sh --all      also analyzers and all slow tests: packages, browsers, Wine, proxies, upgrades (what CI runs)
+#   ./test.sh --long     the same, and the longest tests at full length: before a release
+#   ./test.sh --quick    only the fast tests, and installs nothing: for daily use
+#   ./test.sh NAME ...   only the test projects whose name contains one of the words; all their tests, unless --quick
 #
 # Ends with "N passed, N failed, N skipped" alone on a line; exits 1 when a test failed or a project did not run.
 set -u
 cd "$(dirname "$0")" || exit 1
 
-quick=false long=false
+quick=false all=false long=false
 words=()
 for argument in "$@"; do
   case "$argument" in
     --quick) quick=true ;;
-    --long) long=true ;;
-    -h|--help) sed -n '2,9s/^# \{0,1\}//p' "$0"; exit 0 ;;
+    --all) all=true ;;
+    --long) all=true long=true ;;
+    -h|--help) sed -n '2,10s/^# \{0,1\}//p' "$0"; exit 0 ;;
     -*) echo "test.sh: unknown option $argument (try --help)" >&2; exit 2 ;;
     *) words+=("$argument") ;;
   esac
 done
-$quick && $long && { echo "test.sh: --quick and --long exclude each other" >&2; exit 2; }
+$quick && $all && { echo "test.sh: --quick excludes --all and --long" >&2; exit 2; }
+$quick || [ ${#words[@]} -eq 0 ] || all=true
 
 command -v dotnet >/dev/null || { echo "test.sh: the .NET 10 SDK is missing: install it and put dotnet on PATH" >&2; exit 1; }
-$quick || ./eng/install-peers.sh
+if $all; then eng/install-peers.sh; elif ! $quick; then eng/install-peers.sh --essential; fi
 
 export AWS_EC2_METADATA_DISABLED=true DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 # The compiler and the tests run briefly and share the cores: instrumented code and spinning threads only cost them time.
@@ -34,6 +37,8 @@ rm -rf "$results" && mkdir -p "$results"
 
 names=()
 for project in test/*.Tests; do
+  # The tests of packaging need every sample built, which the default run saves.
+  if ! $all && ! $quick && [ "$project" = test/Divvy.Packages.Tests ]; then continue; fi
   for word in "${words[@]:-}"; do
     case "${project#test/}" in *"$word"*) names+=("${project#test/}"); break ;; esac
   done
@@ -43,7 +48,7 @@ is_chosen() { [[ " ${names[*]} " == *" $1 "* ]]; }
 
 echo "== build"
 solution=Divvy.slnx
-if [ ${#words[@]} -gt 0 ]; then
+if ! $all || [ ${#words[@]} -gt 0 ]; then
   solution=artifacts/tests.slnf
   projects=$(for name in "${names[@]}"; do printf '"test/%s/%s.csproj",' "$name" "$name"; done)
   echo "{\"solution\":{\"path\":\"../Divvy.slnx\",\"projects\":[${projects%,}]}}" >"$solution"
@@ -51,16 +56,17 @@ fi
 # The compiler uses two cores by itself.
 nodes=$(( ($(getconf _NPROCESSORS_ONLN) + 1) / 2 ))
 # Analyzers take much of the time of a build. What the tests pack is built in the same way.
-# A quick build also leaves out the commit's hash, so that a commit does not make it compile everything again.
-if $quick; then export RunAnalyzers=false EnableSourceControlManagerQueries=false; else export EnforceCodeStyleInBuild=true; fi
+# The other builds, like that of ./divvy, also leave out the commit's hash, so that a commit does not compile everything again.
+if $all; then export EnforceCodeStyleInBuild=true; else export RunAnalyzers=false EnableSourceControlManagerQueries=false; fi
+. eng/progress.sh
 # The compiler is precompiled. Optimizing one of its methods pays only after thousands of calls (1000 is hexadecimal).
-DOTNET_TC_CallCountThreshold=1000 dotnet build "$solution" -c Release -v quiet --nologo -m:$nodes \
-  -p:ShouldUnsetParentConfigurationAndPlatform=false \
-  || { echo "test.sh: the build failed"; echo "0 passed, 1 failed, 0 skipped"; exit 1; }
+DOTNET_TC_CallCountThreshold=1000 with_progress "   building," "$results/build.log" \
+  dotnet build "$solution" -c Release -v minimal --nologo -clp:NoSummary -m:$nodes -p:ShouldUnsetParentConfigurationAndPlatform=false \
+  || { grep -vE ' -> |^ +Restored ' "$results/build.log"; echo "test.sh: the build failed"; echo "0 passed, 1 failed, 0 skipped"; exit 1; }
 echo "   built after $SECONDS s"
 
 filter='Category!=Manual'
-$quick && filter+='&Category!=Slow'
+if $quick; then filter+='&Category!=Slow'; elif ! $all; then filter+='&(Category!=Slow|Category=Essential)'; fi
 if $long; then export DIVVY_LONG=1; else filter+='&Category!=Long'; fi
 # The tests compile much code that runs only for seconds. Mapping each page of it twice costs them time. A long run keeps
 # the runtime's default.
@@ -69,7 +75,7 @@ hang_timeout=20m
 $long && hang_timeout=60m
 # run NAME [COMMAND...]: runs the tests of one project, through the command if there is one.
 run() {
-  local name=$1
+  local name=$1 began=$SECONDS
   shift
   # These start hundreds of processes, which then optimize a method after 8,192 calls (hexadecimal 2000) instead of 30.
   case "$name" in Divvy.Cli.Tests|Divvy.Packages.Tests) set -- env DOTNET_TC_CallCountThreshold=2000 "$@" ;; esac
@@ -77,6 +83,7 @@ run() {
     --results-directory "$results" --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type none --filter "$filter" \
     >"$results/$name.log" 2>&1
   echo $? >"$results/$name.code"
+  echo $((SECONDS - began)) >"$results/$name.seconds"
   echo "   $name ended after $SECONDS s"
 }
 
@@ -91,9 +98,11 @@ pack() {
 }
 
 # Most tests wait for real processes and clocks, so three projects run at a time. Those that only compute use the idle
-# time meanwhile. Long projects come first, but Cli comes late, so that it seldom runs beside Packages: both start many processes.
+# time meanwhile. Long projects come first, but with --all, Cli comes late, so that it seldom runs beside
+# Packages: both start many processes.
 only_computes() { case "$1" in Divvy.Consensus.Tests|Divvy.Core.Tests|Divvy.Tidy.Tests) true ;; *) false ;; esac; }
 queue=()
+$all || ! is_chosen Divvy.Cli.Tests || queue+=(Divvy.Cli.Tests)
 for word in Packages WebConsole Simulation Coordination Node PostgreSql Store Cli Client Entities Streams Gateway; do
   is_chosen "Divvy.$word.Tests" && queue+=("Divvy.$word.Tests")
 done
@@ -105,7 +114,7 @@ computing_lane() { for name in "${names[@]}"; do ! only_computes "$name" || ! cl
 echo "== test"
 trap 'kill $(jobs -p) 2>/dev/null' EXIT
 computing_lane &
-if ! $quick && is_chosen Divvy.Packages.Tests; then
+if $all && is_chosen Divvy.Packages.Tests; then
   pack || { echo "test.sh: packing failed"; echo "0 passed, 1 failed, 0 skipped"; exit 1; }
 fi
 for _ in 1 2 3; do { waiting_lane; computing_lane; } & done
@@ -126,7 +135,7 @@ for name in "${names[@]}"; do
   fi
   total=$(count "$trx" total) ran=$(count "$trx" executed) bad=$(count "$trx" failed) good=$(count "$trx" passed)
   passed=$((passed + good)) failed=$((failed + bad)) skipped=$((skipped + total - ran))
-  echo "   $good passed, $bad failed, $((total - ran)) skipped"
+  echo "   $good passed, $bad failed, $((total - ran)) skipped in $(cat "$results/$name.seconds") s"
   if [ "$code" -ne 0 ]; then
     grep -vE '^\s+at (System|Xunit|Microsoft)\.' "$log" | tail -n 120
     [ "$bad" -gt 0 ] || { echo "FAILED: $name ended with exit code $code"; failed=$((failed + 1)); }
@@ -139,6 +148,10 @@ for name in "${names[@]}"; do
   fi
 done
 
+echo "== the ten slowest classes, by the sum of their tests"
+eng/slowest-classes.sh "$results"/*.trx
+echo "== took $SECONDS s"
+$all || echo "   Left out: analyzers, and slow tests such as those of packages, browsers, Wine, proxies and upgrades. ./test.sh --all runs them."
 echo
 echo "$passed passed, $failed failed, $skipped skipped"
 [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]

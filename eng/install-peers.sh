@@ -3,7 +3,11 @@
 # @grpc/grpc-js and the emulators of Kinesis and DynamoDB), procps (for pkill), Chromium, Patroni and the Python clients of etcd.
 # For samples and deployments: curl, PostgreSQL, PgBouncer, promtool, Helm, nginx, HAProxy and RabbitMQ. For disk faults and Windows: gcc and Wine.
 # What stays missing is said, and the tests that need it skip themselves.
+#
+#   eng/install-peers.sh --essential   leaves out what only ./test.sh --all needs
 set -u
+all=true
+[ "${1:-}" != --essential ] || all=false
 
 missing=()
 need() { command -v "$1" >/dev/null || missing+=("$2"); }
@@ -12,16 +16,18 @@ need etcdctl etcd-client
 need node nodejs
 need npm npm
 need pkill procps
-need chromium chromium
 need curl curl
-need promtool prometheus
 need gcc gcc
 need openssl openssl
-[ -x /usr/sbin/nginx ] || need nginx nginx-light
-[ -x /usr/sbin/haproxy ] || need haproxy haproxy
 [ -e /usr/include/stdio.h ] || missing+=(libc6-dev)
-# The Windows test runs win-x64 programs.
-if [ "$(uname -m)" = x86_64 ]; then need wine wine; need wine wine64; fi
+if $all; then
+  need chromium chromium
+  need promtool prometheus
+  [ -x /usr/sbin/nginx ] || need nginx nginx-light
+  [ -x /usr/sbin/haproxy ] || need haproxy haproxy
+  # The Windows test runs win-x64 programs.
+  if [ "$(uname -m)" = x86_64 ]; then need wine wine; need wine wine64; fi
+fi
 compgen -G "/usr/lib/postgresql/*/bin/initdb" >/dev/null || missing+=(postgresql)
 [ -x /usr/sbin/pgbouncer ] || need pgbouncer pgbouncer
 need_module() { [ -d "/usr/lib/python3/dist-packages/$1" ] || missing+=("$2"); }
@@ -50,7 +56,7 @@ if [ ${#missing[@]} -gt 0 ]; then
 fi
 
 # Debian has no Helm.
-if ! command -v helm >/dev/null && command -v micromamba >/dev/null && [ -w /usr/local/bin ]; then
+if $all && ! command -v helm >/dev/null && command -v micromamba >/dev/null && [ -w /usr/local/bin ]; then
   echo "== installing helm"
   prefix=$(mktemp -d)
   micromamba create -y -q -p "$prefix/helm" -c conda-forge kubernetes-helm >/dev/null 2>&1 && install "$prefix/helm/bin/helm" /usr/local/bin
@@ -59,13 +65,15 @@ fi
 
 # Debian's RabbitMQ is too old to create super streams for a client.
 rabbitmq=${RABBITMQ_PREFIX:-$HOME/.cache/divvy/rabbitmq}
-if [ ! -x "$rabbitmq/bin/rabbitmq-server" ] && command -v micromamba >/dev/null; then
+if $all && [ ! -x "$rabbitmq/bin/rabbitmq-server" ] && command -v micromamba >/dev/null; then
   echo "== installing rabbitmq"
   micromamba create -y -q -p "$rabbitmq" -c conda-forge rabbitmq-server >/dev/null 2>&1
 fi
-[ -x "$rabbitmq/bin/rabbitmq-server" ] || echo "!! RabbitMQ is missing, and needs micromamba: its test is skipped"
+! $all || [ -x "$rabbitmq/bin/rabbitmq-server" ] || echo "!! RabbitMQ is missing, and needs micromamba: its test is skipped"
 
-for peer in etcd etcdctl node npm chromium gcc wine helm; do
+peers=(etcd etcdctl node npm gcc)
+if $all; then peers+=(chromium wine helm); fi
+for peer in "${peers[@]}"; do
   command -v "$peer" >/dev/null || echo "!! $peer is not on PATH: the tests that need it are skipped"
 done
 

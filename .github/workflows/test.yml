@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        length: ["", "--long"]
+        length: ["--all", "--long"]
     runs-on: ubuntu-latest
     # test.sh installs Debian's builds of etcd, Chromium and the other tools, as root.
     container: debian:12

@@ -4,7 +4,7 @@
 //
 //   node bench/console/incident.mjs DIRECTORY [SECONDS]     writes pictures there; opens the console after 600 s
 //
-// Needs Linux and Chromium. Builds nothing: it uses the programs and the Playwright that ./test.sh has built.
+// Needs Linux and Chromium. Builds nothing: it uses the programs and the Playwright that ./test.sh --all has built.
 // APP names another build of the application.
 import { execFileSync, execSync, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, openSync, rmSync } from 'node:fs';

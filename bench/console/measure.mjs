@@ -6,7 +6,7 @@
 //
 // Two cores cannot move 2,500 shards a second beside a browser, so the 10,000 events a second are written to the store by
 // this script, as a server would write them. One real move every 3 s keeps the map changing.
-// Needs Linux and Chromium. Builds nothing: it uses the command and the Playwright that ./test.sh has built.
+// Needs Linux and Chromium. Builds nothing: it uses the command and the Playwright that ./test.sh --all has built.
 // PROGRAM names another build of the command, such as a published one.
 import { execSync, spawn } from 'node:child_process';
 import { once } from 'node:events';

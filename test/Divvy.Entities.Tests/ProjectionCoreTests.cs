@@ -30,7 +30,8 @@ public sealed class ProjectionCoreTests
                 else if (batch.Count > 0)
                     backlog.Succeeded(batch, nowMs);
                 var quiet = backlog.TakeQuiet(nowMs);
-                quiet.ShouldAllBe(entry => entry.IsApplied, $"seed {seed}");
+                // ShouldAllBe would compile its expression in each of the 120,000 steps.
+                quiet.Where(entry => !entry.IsApplied).ShouldBeEmpty($"seed {seed}");
                 quiet.ForEach(backlog.RemoveIfApplied);
             }
 
@@ -95,7 +96,7 @@ public sealed class ProjectionCoreTests
                 for (var cell = first; cell <= last && isCurrent; cell++)
                     cells[cell] = (generation, (cells[cell].IsFilled && cells[cell].Generation + 1 >= generation) || (build == 1 && cell <= filledUntil));
                 record.Progress.ShouldBe(cells.Count(cell => cell.IsFilled) / (double)Cells, 1e-9, $"seed {seed}");
-                record.Ranges.Zip(record.Ranges.Skip(1)).ShouldAllBe(pair => pair.First.Last < pair.Second.First, $"seed {seed}");
+                record.Ranges.Zip(record.Ranges.Skip(1)).Where(pair => pair.First.Last >= pair.Second.First).ShouldBeEmpty($"seed {seed}");
             }
         }
     }

@@ -19,6 +19,7 @@ public sealed class EtcdLabTests
     private readonly CapturedConsole console = new();
 
     [Fact]
+    [Trait("Category", "Essential")]
     public async Task Up_WithBridges_PassesScenariosHasEveryPanelsMetricAndLeavesNothing()
     {
         using var report = new TempDirectory();

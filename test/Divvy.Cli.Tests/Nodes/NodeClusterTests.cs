@@ -27,6 +27,23 @@ public sealed class NodeClusterTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Essential")]
+    public async Task Cluster_OwnerOfAKeyKilled_ContinuesItsCountInAHigherGeneration()
+    {
+        await ReadyAsync(Start(0), Start(1), Start(2));
+        await StoreVoters.WaitForAsync(admin[0], 3);
+        var before = await PostAsync(0);
+        var owner = Array.IndexOf(names, before.GetProperty("node").GetString());
+        var survivor = (owner + 1) % names.Length;
+
+        await started[owner].KillAsync();
+
+        var after = await PostAsync(survivor);
+        after.GetProperty("count").GetInt32().ShouldBe(before.GetProperty("count").GetInt32() + 1);
+        after.GetProperty("generation").GetInt64().ShouldBeGreaterThan(before.GetProperty("generation").GetInt64());
+    }
+
+    [Fact]
     public async Task Peers_OneIdTwice_EndsTheLaterNode_WhichJoinsWithItsOwn()
     {
         await ReadyAsync(Start(0), Start(1));

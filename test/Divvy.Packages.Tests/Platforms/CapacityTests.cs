@@ -7,7 +7,7 @@ namespace Divvy.Packages.Tests.Platforms;
 
 /// <summary>Processes that reach a limit reject work, and recover when there is room again.</summary>
 [Trait("Category", "Slow")]
-public sealed class CapacityTests
+public sealed class CapacityTests(BlobsProgram blobs) : IClassFixture<BlobsProgram>
 {
     /// <summary>What .NET gives its heap in a container of 512 MiB.</summary>
     private static readonly Dictionary<string, string?> small = new() { ["DOTNET_GCHeapHardLimit"] = $"{384 << 20:x}" };
@@ -16,7 +16,7 @@ public sealed class CapacityTests
     public async Task Node_InASmallContainer_IsFullInsteadOfOutOfMemory()
     {
         await using var stage = new Stage();
-        var (program, nodes) = (await TestProgram.BuildAsync(stage.Folder, "Blobs"), new NodeSet(stage, 1) { Environment = small });
+        var (program, nodes) = (blobs.Executable, new NodeSet(stage, 1) { Environment = small });
         await nodes.StartAllAsync(program);
         var stored = await FillAsync(stage, nodes.Urls[0]);
 
@@ -76,7 +76,7 @@ public sealed class CapacityTests
         await using var stage = new Stage();
         var (server, url) = (Stage.FreeAddress(), $"http://{Stage.FreeAddress()}");
         stage.Start(Stage.Divvy, ["server", "--listen", server, "--no-http", "--namespace", "blobs", "--shards", "4", "--quota-bytes", "16000000"]);
-        stage.Start(await TestProgram.BuildAsync(stage.Folder, "Blobs"), [$"--server=http://{server}", $"--urls={url}"]);
+        stage.Start(blobs.Executable, [$"--server=http://{server}", $"--urls={url}"]);
 
         await FreeAsync(stage, url, await FillAsync(stage, url));
     }

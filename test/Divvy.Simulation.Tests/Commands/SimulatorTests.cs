@@ -15,6 +15,7 @@ public sealed class SimulatorTests : IDisposable
 
     /// <summary>Each seed runs twice: no rule is broken, and both runs are the same. The short form runs a twentieth of them.</summary>
     [Fact]
+    [Trait("Category", "Essential")]
     public async Task Seeds_Many_BreakNoRuleAndRepeat()
     {
         (int Count, string Options)[] batches =
@@ -31,6 +32,7 @@ public sealed class SimulatorTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Essential")]
     public async Task Seeds_ThatFoundABug_BreakNoRule()
     {
         var path = Path.Combine(Checkout.Root, "sim", "seeds.txt");

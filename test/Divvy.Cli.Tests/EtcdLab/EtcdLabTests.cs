@@ -9,10 +9,8 @@ using Divvy.TestKit.Http;
 
 namespace Divvy.Cli.Tests.EtcdLab;
 
-/// <summary>The lab as people use it, with the scenarios whose bars are counts. Alone, because it finds many ports free
-/// some time before its members take them.</summary>
-[CollectionDefinition(nameof(EtcdLabTests), DisableParallelization = true)]
-[Collection(nameof(EtcdLabTests))]
+/// <summary>The lab as people use it, with the scenarios whose bars are counts.</summary>
+[Collection(nameof(AloneCollection))]
 [Trait("Category", "Slow")]
 public sealed class EtcdLabTests
 {

@@ -6,6 +6,7 @@ namespace Divvy.Cli.Tests.Systems;
 
 /// <summary>Short forms of three labs in the README's table. <c>EtcdLabTests</c> and <c>NodeClusterTests</c> run the
 /// other two systems.</summary>
+[Collection(nameof(AloneCollection))]
 [Trait("Category", "Slow")]
 [Trait("Category", "Essential")]
 public sealed class LabTests

@@ -26,6 +26,9 @@ public sealed class UserCommandTests : IDisposable
             $"gateway --server https://{http} --cacert {trusted} --token {viewer} --key query:k --listen {FreePort.Probe()} --http {view} {guard}".Split(' '));
         await server.WaitForLineAsync(line => line.Contains(ShardServer.ReadyPhrase), "the server is ready");
         await gateway.WaitForLineAsync(line => line.Contains("gateway of default"), "the gateway is there");
+        // The first handshake loads TLS on both sides and the system's certificates, which must not race the command's timeout.
+        using var patient = new HttpClient { Timeout = Eventually.Patience };
+        await Should.ThrowAsync<HttpRequestException>(patient.GetAsync($"https://{http}/health"));
 
         (await RunAsync("ns", ExitCode.Unreachable)).ShouldContain("--cacert");
         foreach (var verb in new[] { "ns", "load", "client", $"store alarms --endpoints https://{http}", $"hot --gateway https://{view}" })

@@ -18,11 +18,7 @@ public sealed class BadCallTests : IAsyncLifetime
 
     private WebApplication Instance => cluster.Instances[0];
 
-    public async Task InitializeAsync() => cluster = await CallCluster.StartAsync(instances: 1, options =>
-    {
-        options.Deadline = TimeSpan.FromSeconds(3);
-        options.MaxMessageBytes = MaxBytes;
-    });
+    public Task InitializeAsync() => StartAsync(Eventually.Patience);
 
     public async Task DisposeAsync() => await cluster.DisposeAsync();
 
@@ -55,6 +51,7 @@ public sealed class BadCallTests : IAsyncLifetime
     [Trait("Category", "Slow")]
     public async Task CallAsync_HandlerNeverAnswers_EndsAtTheDeadlineWithItsToken(bool isLocal)
     {
+        await RestartWithShortDeadlineAsync();
         var (cancelled, never) = (new TaskCompletionSource(), new TaskCompletionSource<string>());
         cluster.Work = async (_, _, cancellationToken) =>
         {
@@ -73,6 +70,7 @@ public sealed class BadCallTests : IAsyncLifetime
     [Trait("Category", "Slow")]
     public async Task CallAsync_HandlerGivesUpAtTheDeadline_SaysThatItWasLate(bool isLocal)
     {
+        await RestartWithShortDeadlineAsync();
         cluster.Work = async (_, work, cancellationToken) =>
         {
             await Task.Delay(Timeout.Infinite, cancellationToken);
@@ -240,6 +238,19 @@ public sealed class BadCallTests : IAsyncLifetime
 
     private byte[] AsPeer(string head) => Encoding.ASCII.GetBytes(
         $"{head[..^2]}{PeerCredential.Header}: {Instance.GetHost().Verifier.Credential.ProofFor(PeerPurpose.Connect)}\r\n\r\n");
+
+    private async Task StartAsync(TimeSpan deadline) => cluster = await CallCluster.StartAsync(instances: 1, options =>
+    {
+        options.Deadline = deadline;
+        options.MaxMessageBytes = MaxBytes;
+    });
+
+    /// <summary>Only for the tests that wait for the deadline. The others would race against it.</summary>
+    private async Task RestartWithShortDeadlineAsync()
+    {
+        await cluster.DisposeAsync();
+        await StartAsync(TimeSpan.FromSeconds(3));
+    }
 
     private ShardCaller CallerOf(bool isLocal) => isLocal ? CallApplication.Caller(Instance) : cluster.Caller;
 

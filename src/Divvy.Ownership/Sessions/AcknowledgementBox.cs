@@ -11,14 +11,16 @@ internal sealed class AcknowledgementBox
     private readonly Lock gate = new();
     private readonly SortedDictionary<ShardId, AckFromInstance> waiting = [];
 
-    public void Put(AckFromInstance ack)
+    public void Put(params IEnumerable<AckFromInstance> acks)
     {
         lock (gate)
         {
-            if (waiting.TryGetValue(ack.Shard, out var other) && other.Revision > ack.Revision)
-                return;
-            waiting[ack.Shard] = ack;
-            if (signal.CurrentCount > 0)
+            foreach (var ack in acks)
+            {
+                if (!waiting.TryGetValue(ack.Shard, out var other) || other.Revision <= ack.Revision)
+                    waiting[ack.Shard] = ack;
+            }
+            if (waiting.Count == 0 || signal.CurrentCount > 0)
                 return;
         }
         signal.Release();

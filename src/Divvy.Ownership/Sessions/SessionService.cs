@@ -115,6 +115,7 @@ internal sealed class SessionService(
             ActivationTimeoutMs = space.Config.ToDeadlines().ActivationTimeoutMs,
             TakesReports = options.TakesReports,
             KeepsHistory = options.TakesReports,
+            TakesBatches = true,
             Cluster = services.Mirror.Current.Cluster.Id,
             EventFloor = services.Mirror.Current.Cluster.EventFloor,
         };

@@ -80,8 +80,8 @@ internal sealed class SessionStream(string space, SessionRef session, SessionOut
                 case InstanceMessage.MessageOneofCase.LoadReport when IsOurs(message.LoadReport.Session):
                     services.Loads.Report(space, session, message.LoadReport.Load);
                     break;
-                case InstanceMessage.MessageOneofCase.Acknowledge when IsOurs(message.Acknowledge.Session):
-                    OnAcknowledge(message.Acknowledge);
+                case InstanceMessage.MessageOneofCase.Acknowledge:
+                    OnAcknowledgements(message);
                     break;
                 case InstanceMessage.MessageOneofCase.Drain when IsOurs(message.Drain.Session):
                     await DrainAsync(cancellationToken).ConfigureAwait(false);
@@ -112,29 +112,21 @@ internal sealed class SessionStream(string space, SessionRef session, SessionOut
         logger.RolesDiffer(session, space);
     }
 
-    private void OnAcknowledge(Acknowledge message)
+    /// <summary>They reach the pump together, so that their steps share a transaction.</summary>
+    private void OnAcknowledgements(InstanceMessage batch)
     {
-        if (RoleMessages.ToAckKind(message.Kind) is not { } kind)
-            return;
-        var ack = new AckFromInstance(
-            session,
-            new ShardId(message.Shard),
-            new Revision(message.Revision),
-            kind,
-            message.HandedOver,
-            message.Error);
-        switch (kind)
+        List<AckFromInstance> acks = [];
+        foreach (var message in batch.MoreAcks.Prepend(batch.Acknowledge))
         {
-            case AckKind.Dropped:
-                break;
-            case AckKind.Failed:
-                logger.InstanceFailed(session, ack.Shard, space, ack.Error);
-                acknowledgements.Box.Put(ack);
-                break;
-            default:
-                acknowledgements.Box.Put(ack);
-                break;
+            if (!IsOurs(message.Session) || RoleMessages.ToAckKind(message.Kind) is not { } kind)
+                continue;
+            var shard = new ShardId(message.Shard);
+            if (kind == AckKind.Failed)
+                logger.InstanceFailed(session, shard, space, message.Error);
+            if (kind != AckKind.Dropped)
+                acks.Add(new(session, shard, new Revision(message.Revision), kind, message.HandedOver, message.Error));
         }
+        acknowledgements.Box.Put(acks);
     }
 
     private static void Activated(string space, SessionRef session, ShardId shard, SessionServices services)

@@ -154,6 +154,32 @@ public sealed class PlannedMoveTests(StoreFixture stores) : IClassFixture<StoreF
         Record(cluster, role.Shard).Phase.ShouldBe(ShardPhase.Preparing);
     }
 
+    [Theory, MemberData(nameof(Stores))]
+    public async Task Acknowledge_InABatch_CountsThoseOfItsSessionInOneTransaction(StoreKind kind)
+    {
+        await using var cluster = await TestCluster.StartAsync(stores, kind, new NamespaceConfig { Shards = 4 });
+        var a = await cluster.JoinAsync("a", prepare: self => self.Answers = _ => false);
+        await a.UntilAsync(self => self.Roles.Count == 4, "every shard");
+        var acks = a.Roles.Values.Select(role => new Acknowledge
+        {
+            Session = a.Session,
+            Shard = role.Shard,
+            Revision = role.Revision,
+            Kind = Acknowledgement.Active,
+        }).ToArray();
+        acks[0].Session++;
+        acks[2].Session++;
+
+        await a.SendAsync(new InstanceMessage { Acknowledge = acks[0], MoreAcks = { acks[1..] } });
+
+        await a.UntilRoleAsync(acks[1].Shard, RoleKind.RoleActive);
+        await a.UntilRoleAsync(acks[3].Shard, RoleKind.RoleActive);
+        a.Registered.TakesBatches.ShouldBeTrue();
+        a.Roles[acks[1].Shard].Revision.ShouldBe(a.Roles[acks[3].Shard].Revision);
+        Record(cluster, acks[0].Shard).Phase.ShouldBe(ShardPhase.Activating);
+        Record(cluster, acks[2].Shard).Phase.ShouldBe(ShardPhase.Activating);
+    }
+
     /// <summary>Two shards at a; one of them is on its way to b, and neither answers but for what it serves.</summary>
     private static async Task<(ScriptedInstance A, ScriptedInstance B)> BeginMoveAsync(
         TestCluster cluster, bool waitsToServe = true)

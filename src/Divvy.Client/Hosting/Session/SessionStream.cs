@@ -36,6 +36,7 @@ internal sealed class SessionStream(
     private long ttlMs;
     private bool beatAtOnce;
     private bool takesReports;
+    private bool takesBatches;
     private InstanceReport? reported;
     private volatile bool hasReportedProgress;
 
@@ -149,6 +150,7 @@ internal sealed class SessionStream(
         ttlMs = registered.TtlMs;
         shell.RegisteredTtlMs = ttlMs;
         takesReports = registered.TakesReports;
+        takesBatches = registered.TakesBatches;
         if (registered.KeepsHistory)
             Reporter.HistoryOffered?.Invoke();
         directory.Cluster = registered.Cluster;
@@ -168,8 +170,14 @@ internal sealed class SessionStream(
         shell.BeatAtMs = shell.NowMs;
         directory.IsListed = registered.Layout == ShardingLayout.Listed;
         directory.IsExclusive = registered.Mode == ShardingMode.Exclusive;
-        shell.AckSink = ack => Send(new InstanceMessage { Acknowledge = RoleMessages.ToMessage(ack) });
+        shell.AckSink = SendAck;
         Reporter.Progress.Started = SendProgress;
+    }
+
+    private void SendAck(HostAck ack)
+    {
+        if (!takesBatches || AckBatching.IsNeeded(ack, directory.Find(ack.Shard)))
+            Send(new InstanceMessage { Acknowledge = RoleMessages.ToMessage(ack) });
     }
 
     private void LimitActivation(long timeoutMs)
@@ -248,6 +256,8 @@ internal sealed class SessionStream(
         {
             while (periodic.TryDequeue(out var first))
                 await call!.WriteAsync(first, cancellationToken).ConfigureAwait(false);
+            if (takesBatches)
+                AckBatching.Fill(message, outgoing.Reader);
             if (!ReferenceEquals(message, placeholder))
                 await call!.WriteAsync(message, cancellationToken).ConfigureAwait(false);
         }

@@ -60,7 +60,11 @@ internal sealed class OwnershipServer : IDisposable
             PeerKeys = peerKeys,
             OlderPeers = olderPeers,
         };
-        var loads = new LoadRegistry(time);
+        var loads = new LoadRegistry(time)
+        {
+            OwnerOf = (space, shard) =>
+                mirror.Current.Get(space).Shards.TryGetValue(shard, out var version) ? version.Record.Owner : null,
+        };
         loadPublisher = new LoadPublisher(store, layout, loads, Lease, options.ServerId, time);
         probes = new ProbeRegistry(mirror, time);
         progress = new ProgressRegistry(time);

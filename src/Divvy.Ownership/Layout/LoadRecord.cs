@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Divvy.Coordination.Layout;
 
 /// <summary>The load on one server's instances. It is kept in the store so that any server can plan with it.</summary>
@@ -5,4 +7,9 @@ namespace Divvy.Coordination.Layout;
 public sealed record LoadRecord
 {
     public IReadOnlyList<SessionLoadRecord> Sessions { get; init; } = [];
+
+    /// <summary>The fading load of shards that have left these sessions and are not among their heaviest, by the
+    /// instance that owns them now.</summary>
+    [JsonInclude]
+    internal IReadOnlyDictionary<string, ShardLoadRecord>? MovedTo { get; init; }
 }

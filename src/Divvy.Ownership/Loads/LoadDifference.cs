@@ -44,6 +44,8 @@ internal static class LoadDifference
             }
             loads[(session.Session, "")] = new ShardLoadRecord(requests, busy);
         }
+        foreach (var (instance, load) in record.MovedTo ?? new Dictionary<string, ShardLoadRecord>())
+            loads[(instance, "(moved)")] = load;
         return loads;
     }
 }

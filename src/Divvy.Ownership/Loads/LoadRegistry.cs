@@ -22,6 +22,9 @@ internal sealed class LoadRegistry(TimeProvider time)
     private readonly MonotonicClock clock = new(time);
     private readonly SortedDictionary<string, Dictionary<SessionRef, Entry>> spaces = new(StringComparer.Ordinal);
 
+    /// <summary>Finds the owner of a shard in a namespace; null: it has none.</summary>
+    public Func<string, ShardId, SessionRef?> OwnerOf { get; init; } = static (_, _) => null;
+
     /// <summary>The namespaces with loads.</summary>
     public IReadOnlyList<string> Spaces
     {
@@ -42,7 +45,7 @@ internal sealed class LoadRegistry(TimeProvider time)
         {
             if (!spaces.TryGetValue(space, out var sessions))
                 spaces[space] = sessions = [];
-            sessions[session] = new Entry(new SessionLoads(isNew, clock.NowMs));
+            sessions[session] = new Entry(new SessionLoads(isNew, clock.NowMs, MeanOf(sessions.Values)));
         }
     }
 
@@ -85,56 +88,17 @@ internal sealed class LoadRegistry(TimeProvider time)
             Fade(sessions);
             if (sessions.Count == 0)
                 spaces.Remove(space);
-            var nowMs = clock.NowMs;
-            var named = sessions.SelectMany(
-                    session => session.Value.Loads.Shards.Select(shard => (session.Key, shard.Key, shard.Value.Demand)))
-                .OrderByDescending(shard => shard.Demand.Requests).ThenByDescending(shard => shard.Demand.Busy)
-                .ThenBy(shard => shard.Item2, StringComparer.Ordinal)
-                .Take(MaxNamed).Index()
-                .ToDictionary(shard => (shard.Item.Item1, shard.Item.Item2), shard => shard.Index);
-            var records = sessions.Where(session => session.Value.Loads.Shards.Count > 0)
-                .OrderBy(session => session.Key)
-                .Select(session => Summarize(session.Key, session.Value.Loads, named, nowMs)).ToList();
-            return records.Count > 0 ? new LoadRecord { Sessions = records } : null;
+            var loads = sessions.ToDictionary(session => session.Key, session => session.Value.Loads);
+            return new LoadSummary(loads, shard => OwnerOf(space, shard), clock.NowMs).ToRecord();
         }
     }
 
-    private static SessionLoadRecord Summarize(
-        SessionRef session, SessionLoads loads, Dictionary<(SessionRef, string), int> named, long nowMs)
+    private static ShardDemand MeanOf(IReadOnlyCollection<Entry> sessions)
     {
-        var heaviest = new SortedDictionary<string, ShardLoadRecord>(StringComparer.Ordinal);
-        var (others, count) = (default(ShardDemand), 0);
-        foreach (var (shard, load) in loads.Shards)
-        {
-            var demand = loads.DemandAt(shard, nowMs);
-            if (named.TryGetValue((session, shard), out var rank))
-            {
-                var parts = rank < MaxWithParts ? Percent(load.Parts) : null;
-                heaviest[shard] = ToRecord(demand) with { Parts = parts };
-            }
-            else
-            {
-                (others, count) = (others + demand, count + 1);
-            }
-        }
-        return new SessionLoadRecord
-        {
-            Instance = session.Instance.Value,
-            Session = session.Session.ToString(),
-            Heartbeat = (long)loads.Heartbeat,
-            Heaviest = heaviest.Count > 0 ? heaviest : null,
-            Others = ToRecord(others),
-            OtherShards = count,
-        };
-    }
-
-    private static ShardLoadRecord ToRecord(ShardDemand demand) =>
-        new(Math.Round(demand.Requests, 2), Math.Round(demand.Busy, 3));
-
-    private static int[]? Percent(double[] parts)
-    {
-        var total = parts.Sum();
-        return total > 0 ? Array.ConvertAll(parts, part => (int)Math.Round(100 * part / total)) : null;
+        var mean = default(ShardDemand);
+        foreach (var session in sessions)
+            mean += session.Loads.Newest * (1.0 / sessions.Count);
+        return mean;
     }
 
     /// <summary>Sessions whose stream is not here any more, or that say nothing because nothing happens.</summary>

@@ -12,7 +12,8 @@ namespace Divvy.Coordination.Loads;
 /// </remarks>
 /// <param name="isNew">The session has just begun: it had no shards before.</param>
 /// <param name="nowMs">The monotonic clock.</param>
-internal sealed class SessionLoads(bool isNew, long nowMs)
+/// <param name="usual">What the other sessions report on average, which is also expected of a new one.</param>
+internal sealed class SessionLoads(bool isNew, long nowMs, ShardDemand usual = default)
 {
     /// <summary>How long it takes until half of a load's change is believed.</summary>
     public const double HalfLifeMs = 3_000;
@@ -25,7 +26,7 @@ internal sealed class SessionLoads(bool isNew, long nowMs)
 
     private readonly Dictionary<string, SmoothedLoad> shards = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ShardDemand> last = new(StringComparer.Ordinal);
-    private readonly StallFilter stalls = new();
+    private readonly StallFilter stalls = new(isNew ? usual : null);
     private long lastMs = nowMs;
     private bool hasBegun = isNew;
 
@@ -33,6 +34,9 @@ internal sealed class SessionLoads(bool isNew, long nowMs)
     public ulong Heartbeat { get; set; }
 
     public IReadOnlyDictionary<string, SmoothedLoad> Shards => shards;
+
+    /// <summary>The sum of the newest report, without stalls.</summary>
+    public ShardDemand Newest => stalls.Counted;
 
     /// <summary>A shard's load at this moment, if what was last reported goes on: sessions report at different moments,
     /// and a load that has just begun would look uneven because of that.</summary>

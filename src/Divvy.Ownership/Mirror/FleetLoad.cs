@@ -9,7 +9,7 @@ namespace Divvy.Coordination.Mirror;
 /// <remarks>A shard's load is the sum of what all sessions reported of it: of one that moves two do
 /// (<c>SessionLoads</c>). What a shard was asked for that has been split or merged since counts for the shards
 /// that came of it, by the same law. What a session carries beyond its heaviest shards is shared out among its
-/// others.</remarks>
+/// others, and that of shards which have left it among those of their new owner.</remarks>
 internal sealed class FleetLoad
 {
     public static readonly FleetLoad None = new([], []);
@@ -37,6 +37,9 @@ internal sealed class FleetLoad
         var heirs = HeirsOf(space);
         foreach (var session in newest.Values)
             load.Add(session, space, heirs);
+        var named = newest.Values.SelectMany(session => session.Heaviest?.Keys ?? []).ToHashSet();
+        foreach (var record in space.Loads.Values)
+            load.AddMoved(record, space, named);
         return load;
     }
 
@@ -95,14 +98,31 @@ internal sealed class FleetLoad
         }
         if (session.OtherShards == 0 || FindSession(session, space) is not { } owner)
             return;
-        var others = space.ShardsOf(owner.Session)
-            .Where(shard => space.Shards[shard].Record.Owner == owner && !heaviest.ContainsKey(shard.Value)).ToList();
-        foreach (var shard in others)
+        Spread(session.Others, [.. OwnedBy(owner, space).Where(shard => !heaviest.ContainsKey(shard.Value))]);
+    }
+
+    private void AddMoved(LoadRecord record, NamespaceSnapshot space, HashSet<string> named)
+    {
+        if (record.MovedTo is null)
+            return;
+        foreach (var (instance, load) in record.MovedTo)
         {
-            var rest = new ShardDemand(session.Others.RequestsPerSecond, session.Others.Busy);
-            Add(shard, rest * (1.0 / others.Count));
+            if (!space.Instances.TryGetValue(new InstanceId(instance), out var owner))
+                continue;
+            var owned = OwnedBy(owner.Ref, space).ToList();
+            var light = owned.FindAll(shard => !named.Contains(shard.Value));
+            Spread(load, light.Count > 0 ? light : owned);
         }
     }
+
+    private void Spread(ShardLoadRecord load, List<ShardId> shards)
+    {
+        foreach (var shard in shards)
+            Add(shard, new ShardDemand(load.RequestsPerSecond, load.Busy) * (1.0 / shards.Count));
+    }
+
+    private static IEnumerable<ShardId> OwnedBy(SessionRef owner, NamespaceSnapshot space) =>
+        space.ShardsOf(owner.Session).Where(shard => space.Shards[shard].Record.Owner == owner);
 
     private static SessionRef? FindSession(SessionLoadRecord session, NamespaceSnapshot space) =>
         space.Instances.TryGetValue(new InstanceId(session.Instance), out var instance)

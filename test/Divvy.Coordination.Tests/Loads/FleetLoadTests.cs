@@ -35,6 +35,45 @@ public sealed class FleetLoadTests
         }
     }
 
+    [Theory]
+    [InlineData(500)]
+    [InlineData(1_000)]
+    public void Load_OfMoreShardsThanAreNamed_FollowsThemToTheirNewOwner(int moved)
+    {
+        var shards = Enumerable.Range(0, 1_000).Select(number => Owned($"{number}", number < moved ? b : a)).ToArray();
+        var owners = shards.ToDictionary(record => record.Shard, record => record.Owner);
+        var book = new LoadRegistry(time) { OwnerOf = (_, shard) => owners[shard] };
+        book.Begin("ns", a, isNew: false);
+        book.Begin("ns", b, isNew: true);
+        Report(book, a, [.. shards.Select(record => (record.Shard.Value, 2.0))]);
+        for (var second = 0; second < 12; second++)
+        {
+            Report(book, a, [.. shards[moved..].Select(record => (record.Shard.Value, 2.0))]);
+            Report(book, b, [.. shards[..moved].Select(record => (record.Shard.Value, 2.0))]);
+            var space = Space(("s1", book.Summarize("ns")!), shards);
+
+            FleetLoad.Of(space).Of(a, space).Requests.ShouldBe(2.0 * (1_000 - moved), 5, $"after {second} s");
+            FleetLoad.Of(space).Of(b, space).Requests.ShouldBe(2.0 * moved, 5, $"after {second} s");
+            time.Advance(TimeSpan.FromSeconds(1));
+        }
+    }
+
+    [Fact]
+    public void Load_OfAnExpensiveShardThatMovesToANewInstance_KeepsItsTime()
+    {
+        ShardLoad[] expensive = [new() { Shard = "0", RequestsPerSecond = 100, Busy = 20 }];
+        var book = new LoadRegistry(time);
+        book.Begin("ns", a, isNew: false);
+        book.Report("ns", a, expensive);
+        book.Begin("ns", b, isNew: true);
+
+        time.Advance(TimeSpan.FromSeconds(1));
+        book.Report("ns", a, []);
+        book.Report("ns", b, expensive);
+
+        FleetLoad.Of(Space(("s1", book.Summarize("ns")!), Owned("0", b))).Of(new ShardId("0")).Busy.ShouldBe(20, 0.01);
+    }
+
     [Fact]
     public void Load_OfASessionThatChangedItsServer_CountsOnce()
     {

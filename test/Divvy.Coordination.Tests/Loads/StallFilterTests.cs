@@ -5,7 +5,7 @@ namespace Divvy.Coordination.Tests.Loads;
 
 public sealed class StallFilterTests
 {
-    private readonly SessionLoads loads = new(isNew: false, nowMs: 0);
+    private SessionLoads loads = new(isNew: false, nowMs: 0);
     private long nowMs;
 
     [Theory]
@@ -25,6 +25,24 @@ public sealed class StallFilterTests
 
         Report(3, requests: 200, busy: 40).ShouldBeGreaterThan(8);
         Report(30, requests: 200, busy: 40).ShouldBe(40, 0.1);
+    }
+
+    [Fact]
+    public void Report_AStallAtTheFirstRequests_HardlyCounts()
+    {
+        loads = new(isNew: true, nowMs);
+
+        Report(1, requests: 200, busy: 40).ShouldBeLessThan(0.12);
+        Report(30, requests: 200, busy: 0.1).ShouldBe(0.1, 0.001);
+    }
+
+    [Fact]
+    public void Report_AStallAfterAnIdleTime_HardlyCounts()
+    {
+        Report(5, requests: 200, busy: 0.1);
+        Report(5, requests: 0, busy: 0);
+
+        Report(1, requests: 200, busy: 40).ShouldBeLessThan(0.12);
     }
 
     [Theory]

@@ -6,7 +6,7 @@ namespace Divvy.Core.Planning;
 
 /// <summary>
 /// Whether each move made for balance's sake is worth it where loads are known. The shard must have been where it is
-/// for a while, or go to an instance that has owned no shard for that long.
+/// for a while, or go to an instance that has owned no shard for that long and has less than half of its share.
 /// Of the two instances, whoever carries more once the plan is carried out must carry less than whoever
 /// does without it; else the load has only been carried round. And one of the two must have been out of balance: one
 /// above its share, or one far below.
@@ -48,7 +48,7 @@ internal static class LoadChecker
             : [];
         foreach (var (shard, from, to) in moves)
         {
-            if (shard.MovedOfLate && established.Contains(to.Session))
+            if (shard.MovedOfLate && (established.Contains(to.Session) || !before.HasFewShards(to)))
             {
                 violations.Add(new(PlanViolationKind.MovedTooSoon, shard.Shard, "it changed owner recently"));
             }
@@ -83,12 +83,21 @@ internal static class LoadChecker
         private readonly double certainRequests = Certain(cluster, demand => demand.Requests, 1);
         private readonly double certainBusy = Certain(cluster, demand => demand.Busy, 2);
         private readonly Dictionary<SessionRef, double> loads = new(SessionComparer.Instance);
+        private readonly Dictionary<SessionRef, int> counts = new(SessionComparer.Instance);
         private double? mean;
 
         public void Add(SessionRef? at, PlanningShard shard)
         {
             if (at is not { } session) return;
             loads[session] = loads.GetValueOrDefault(session) + WeightOf(shard);
+            counts[session] = counts.GetValueOrDefault(session) + 1;
+        }
+
+        public bool HasFewShards(PlanningInstance instance)
+        {
+            var capacity = cluster.Input.Instances.Where(cluster.MayTake).Sum(cluster.WeightOf);
+            var share = cluster.Input.Shards.Length * cluster.WeightOf(instance) / capacity;
+            return counts.GetValueOrDefault(instance.Session) < share / 2;
         }
 
         public double Of(PlanningInstance instance)

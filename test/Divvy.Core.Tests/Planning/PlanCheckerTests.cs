@@ -80,6 +80,9 @@ public sealed class PlanCheckerTests
         yield return (PlanViolationKind.MovedTooSoon,
             Input(Busy(a, 0, 500), Busy(a, 1, 500) with { MovedOfLate = true }, Busy(b, 2, 9), Busy(b, 3, 9)),
             Plan(Move(1, b)));
+        PlanningShard[] evenlyCounted = [Busy(a, 0, 500), Busy(a, 1, 500), Busy(b, 2, 9), Busy(b, 3, 9)];
+        yield return (PlanViolationKind.MovedTooSoon,
+            Input([.. evenlyCounted.Select(shard => shard with { MovedOfLate = true })]), Plan(Move(1, b)));
     }
 
     private static PlanningShard Busy(SessionRef owner, int number, double requests) =>

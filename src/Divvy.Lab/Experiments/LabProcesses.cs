@@ -47,7 +47,8 @@ internal sealed class LabProcesses(string folder) : IAsyncDisposable
         throw new CommandException(
             ExitCode.Failed,
             $"{name} {(child.HasExited ? $"exited with {await child.Exited}" : "did not become ready")}."
-                + $" Its last lines:\n  {child.Tail}");
+                + $" Its last lines:\n  {child.Tail}",
+            child.HasExited ? null : new TimeoutException());
 
         void Take(string line)
         {

@@ -15,6 +15,19 @@ internal sealed class ScenarioRunner(Action<ScenarioReport> finished)
     /// <summary>In the order the scenarios ran.</summary>
     public IReadOnlyList<ScenarioReport> Reports => reports;
 
+    /// <summary>Sets up a stage. A timeout is judged like that of a scenario.</summary>
+    /// <returns>Why its scenarios cannot run; null: they can.</returns>
+    public async Task<string?> SetUpAsync(Func<Task> setUp)
+    {
+        var report = new ScenarioReport("setup");
+        await MeasureAsync(report, _ => setUp());
+        if (report.Failure is null)
+            return null;
+        var reason = $"the stage could not be set up: {report.Failure}";
+        causes[reason] = report;
+        return reason;
+    }
+
     /// <summary>Runs a scenario, or reports why it cannot be run.</summary>
     /// <returns>Why those behind it cannot; null: they can.</returns>
     public async Task<string?> RunAsync<TStage>(
@@ -29,17 +42,7 @@ internal sealed class ScenarioRunner(Action<ScenarioReport> finished)
             Add(report);
             return failed;
         }
-        var meter = new ProcessorMeter();
-        try
-        {
-            await run(report);
-        }
-        catch (CommandException failure)
-        {
-            report.Failure = failure.Message;
-            report.HasTimedOut = failure.InnerException is TimeoutException;
-        }
-        report.Overload ??= meter.Read().Overload;
+        await MeasureAsync(report, run);
         Add(report);
         if (report.Failure is null)
             return null;
@@ -52,5 +55,20 @@ internal sealed class ScenarioRunner(Action<ScenarioReport> finished)
     {
         reports.Add(report);
         finished(report);
+    }
+
+    private static async Task MeasureAsync(ScenarioReport report, Func<ScenarioReport, Task> run)
+    {
+        var meter = new ProcessorMeter();
+        try
+        {
+            await run(report);
+        }
+        catch (CommandException failure)
+        {
+            report.Failure = failure.Message;
+            report.HasTimedOut = failure.InnerException is TimeoutException;
+        }
+        report.Overload ??= meter.Read().Overload;
     }
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Divvy.Commands.Output;
 using Divvy.Commands.Processes;
 using Divvy.Lab.Experiments;
 using Divvy.Lab.Failover.Scenarios;
@@ -61,8 +60,7 @@ internal sealed class FailoverLab(LabSettings settings, TextWriter progress, Act
             Variables = hasMany ? null : LabRuntime.WithoutRecompiling,
         };
         var stage = new LabStage(settings, processes, name, hasMany ? LabSettings.ManyShards : settings.Shards);
-        string? failed = null;
-        try
+        var failed = await runner.SetUpAsync(async () =>
         {
             await progress.WriteLineAsync($"starting stage {name}");
             var start = Stopwatch.GetTimestamp();
@@ -70,11 +68,7 @@ internal sealed class FailoverLab(LabSettings settings, TextWriter progress, Act
             stage.ServerStartTime = Stopwatch.GetElapsedTime(start);
             if (!hasMany)
                 await SetAsync(stage, cancellationToken);
-        }
-        catch (CommandException failure)
-        {
-            failed = $"the stage could not be set up: {failure.Message}";
-        }
+        });
         foreach (var scenario in scenarios)
         {
             await progress.WriteLineAsync($"running {scenario.Name}: {scenario.Title}");

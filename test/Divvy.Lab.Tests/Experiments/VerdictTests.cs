@@ -50,6 +50,22 @@ public sealed class VerdictTests
         runner.Reports.Select(report => report.Verdict.ToHeading()).ShouldBe([expected, expected, "FAIL"]);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task SetUp_ThatFails_TellsItsScenariosWhetherItTimedOut(bool hasTimedOut)
+    {
+        var runner = new ScenarioRunner(_ => { });
+        Exception cause = hasTimedOut ? new TimeoutException() : new IOException();
+
+        var failed = await runner.SetUpAsync(() => throw new CommandException(ExitCode.Failed, "not ready", cause));
+        await runner.RunAsync(new KillInstance(), failed, _ => Task.CompletedTask);
+
+        var report = runner.Reports.ShouldHaveSingleItem();
+        report.Failure.ShouldBe("the stage could not be set up: not ready");
+        report.HasTimedOut.ShouldBe(hasTimedOut);
+    }
+
     [Fact]
     public void Verdict_OverloadOfAScenarioWithoutTimes_Passes()
     {

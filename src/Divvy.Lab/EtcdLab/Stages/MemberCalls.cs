@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Divvy.Commands.Output;
 using Divvy.Lab.Benchmarking.Channels;
 using Divvy.Lab.Benchmarking.Loads;
@@ -18,6 +19,8 @@ namespace Divvy.Lab.EtcdLab.Stages;
 internal sealed class MemberCalls(LabTarget target, BenchSession session, LabHttp http, CancellationToken stop)
 {
     private static readonly TimeSpan patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan recovery = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan retryDelay = TimeSpan.FromMilliseconds(100);
     private static readonly ByteString anyKey = ByteString.CopyFromUtf8(LoadPlan.Prefix);
 
     public IReadOnlyList<int> All { get; } = [.. Enumerable.Range(0, target.Names.Count)];
@@ -40,8 +43,7 @@ internal sealed class MemberCalls(LabTarget target, BenchSession session, LabHtt
 
     /// <summary>Waits until every member has applied what is committed, and returns the revision.</summary>
     public async Task<long> SettleAsync() =>
-        (await Task.WhenAll(All.Select(member => CallAsync(member, EtcdMethods.Range, new() { Key = anyKey }))))
-            .Min(answer => answer.Header.Revision);
+        (await Task.WhenAll(All.Select(ReadWhenAvailableAsync))).Min(answer => answer.Header.Revision);
 
     public Task<MetricPage[]> MetricsAsync() => Task.WhenAll(All.Select(async member => new MetricPage(
         target.Names[member], await http.GetAsync(new Uri(target.Access.Endpoints[member], "/metrics"), stop))));
@@ -96,6 +98,25 @@ internal sealed class MemberCalls(LabTarget target, BenchSession session, LabHtt
             await CallAsync(0, EtcdMethods.Alarm, disarm);
         }
         await SettleAsync();
+    }
+
+    /// <summary>Removing a failpoint does not end a sleep that has begun. Until that ends, the member may reject
+    /// requests.</summary>
+    private async Task<RangeResponse> ReadWhenAvailableAsync(int member)
+    {
+        var clock = Stopwatch.StartNew();
+        while (true)
+        {
+            try
+            {
+                return await CallAsync(member, EtcdMethods.Range, new() { Key = anyKey });
+            }
+            catch (CommandException failure) when (clock.Elapsed < recovery
+                && failure.InnerException is RpcException { Code: RpcStatusCode.Unavailable })
+            {
+                await Task.Delay(retryDelay, stop);
+            }
+        }
     }
 
     private static async Task<bool> MeetsCompactionAsync(Task call)

@@ -1,22 +1,28 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Connections;
 
-/// <summary>Logs once what a proxy does to the connections of one host or router. Thread-safe.</summary>
-internal sealed partial class ProxyLog(ILogger logger)
+/// <summary>Logs what a proxy does to the connections of a host or router, once for each protocol. Thread-safe.
+/// </summary>
+internal sealed partial class ProxyLog(ILogger logger, ProxyNotices? shared = null)
 {
-    private bool hasFallenBack;
-    private bool hasFailed;
+    private readonly ProxyNotices notices = shared ?? new();
+
+    /// <summary>Creates a log that repeats nothing which the application's other hosts and routers have logged.
+    /// </summary>
+    public static ProxyLog For<TOwner>(IServiceProvider services) =>
+        new(services.GetRequiredService<ILogger<TOwner>>().Escaped(), services.GetRequiredService<ProxyNotices>());
 
     public void FellBack(string address, string protocol, int status)
     {
-        if (!Interlocked.Exchange(ref hasFallenBack, true))
+        if (notices.IsFirstFallback(protocol))
             LogFallback(logger, address, protocol, status);
     }
 
     public void Blocked(string address, int status)
     {
-        if (!Interlocked.Exchange(ref hasFailed, true))
+        if (notices.IsFirstFailure())
             LogBlocked(logger, address, status);
     }
 

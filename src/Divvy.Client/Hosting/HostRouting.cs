@@ -1,3 +1,4 @@
+using Divvy.Client.Connections;
 using Divvy.Client.Routing;
 using Divvy.Client.Servers;
 using Microsoft.Extensions.DependencyInjection;
@@ -31,6 +32,7 @@ internal sealed class HostRouting : IAsyncDisposable
             logger: services.GetService<ILogger<ShardRouter>>()?.Escaped())
         {
             Probe = services.GetService<TestEnvironment>()?.Probe ?? PortProbe.ConnectAsync,
+            Proxies = ProxyLog.For<ShardRouter>(services),
         };
         own.LocalInstance = new(options.InstanceId);
     }

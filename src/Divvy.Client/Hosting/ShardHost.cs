@@ -163,7 +163,7 @@ public sealed class ShardHost : IAsyncDisposable
     /// <summary>What gateways keep of this instance's answers.</summary>
     internal CacheLeaseCoordinator Copies { get; }
 
-    internal ProxyLog Proxies { get; }
+    internal ProxyLog Proxies { get; init; }
 
     /// <summary>The clock of every wait.</summary>
     internal TimeProvider Time => clock.Time;

@@ -77,7 +77,7 @@ public sealed class ShardRouter : IAsyncDisposable
     /// <summary>The current routing table. It is empty until the first snapshot arrives.</summary>
     public RoutingTable Table => Volatile.Read(ref table);
 
-    internal ProxyLog Proxies { get; }
+    internal ProxyLog Proxies { get; init; }
 
     internal TimeProvider Time => time;
 

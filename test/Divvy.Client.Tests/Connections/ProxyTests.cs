@@ -7,11 +7,16 @@ using Divvy.Client.Calls.Connections;
 using Divvy.Client.Calls.Server;
 using Divvy.Client.Calls.Wire;
 using Divvy.Client.Connections;
+using Divvy.Client.Hosting;
+using Divvy.Client.Routing;
 using Divvy.Client.Tests.Calls;
 using Divvy.Client.Tests.Hosting;
 using Divvy.Rpc.Sharding;
 using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Client.Tests.Connections;
@@ -64,6 +69,31 @@ public sealed class ProxyTests : IAsyncLifetime
         }
         upgrades.ShouldBe(["divvy-call", "websocket", "divvy-call", "websocket"]);
         log.Entries.ShouldHaveSingleItem().ShouldMatch("^Information: .* so Divvy uses a WebSocket");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Fallbacks_OfAnApplicationsHostAndRouter_AreLoggedOnceForEachProtocol(bool addsRouter)
+    {
+        var services = new ServiceCollection()
+            .AddLogging(logging => logging.AddProvider(log))
+            .AddSingleton<IConfiguration>(new ConfigurationBuilder().AddCommandLine(["Divvy:Servers=127.0.0.1:1"]).Build())
+            .AddShardHost<RecordingHandler>("orders");
+        if (addsRouter)
+            services.AddShardRouter("orders");
+        await using var provider = services.BuildServiceProvider();
+        var host = provider.GetRequiredService<ShardHost>();
+        var router = provider.GetRequiredKeyedService<HostRouting>("orders").Router;
+
+        host.Proxies.FellBack("http://a", "divvy-call", 403);
+        router.Proxies.FellBack("http://b", "divvy-call", 403);
+        router.Proxies.FellBack("http://a", "divvy-request", 403);
+        host.Proxies.FellBack("http://b", "divvy-request", 403);
+
+        log.Lines.Count(line => line.Contains("upgrade to divvy-call")).ShouldBe(1);
+        log.Lines.Count(line => line.Contains("upgrade to divvy-request")).ShouldBe(1);
+        log.Lines.ShouldNotContain(line => line.Contains("http://b"));
     }
 
     [Theory]

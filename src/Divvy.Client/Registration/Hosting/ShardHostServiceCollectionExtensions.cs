@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Divvy.Client.Connections;
 using Divvy.Client.Registration;
 using Divvy.Client.Servers;
 using Divvy.Rpc.Client;
@@ -60,7 +61,10 @@ public static class ShardHostServiceCollectionExtensions
                 HandlerOf(provider, space, isFirst: space == namespaces.Names[0]),
                 ServersOf(provider, options),
                 BootTimeProvider.Instance,
-                provider.GetRequiredService<ILogger<ShardHost>>().Escaped());
+                provider.GetRequiredService<ILogger<ShardHost>>().Escaped())
+            {
+                Proxies = ProxyLog.For<ShardHost>(provider),
+            };
         });
         namespaces.AddDefault<ShardHost>(services, space);
         return services;
@@ -72,6 +76,7 @@ public static class ShardHostServiceCollectionExtensions
         services.AddTransient<IOptionsFactory<ShardHostOptions>, NamespaceOptionsFactory<ShardHostOptions>>();
         services.AddSingleton<IValidateOptions<ShardHostOptions>, ShardHostOptionsValidator>();
         services.TryAddSingleton<ServerChannelCache>();
+        services.TryAddSingleton<ProxyNotices>();
         var namespaces = HostedNamespaces.Of(services);
         services.AddShardEndpoints(
             (provider, space) => new HostRouting(provider, namespaces.OptionsOf<ShardHostOptions>(provider, space)));

@@ -1,3 +1,4 @@
+using Divvy.Client.Connections;
 using Divvy.Client.Hosting;
 using Divvy.Client.Registration;
 using Divvy.Client.Servers;
@@ -30,6 +31,7 @@ public static class ShardRouterServiceCollectionExtensions
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IValidateOptions<ShardRouterOptions>, ShardRouterOptionsValidator>());
         services.TryAddSingleton<ServerChannelCache>();
+        services.TryAddSingleton<ProxyNotices>();
         services.AddKeyedSingleton(space, (provider, _) =>
         {
             var options = provider.GetRequiredService<IOptionsMonitor<ShardRouterOptions>>().Get(space);
@@ -39,6 +41,7 @@ public static class ShardRouterServiceCollectionExtensions
                 logger: provider.GetRequiredService<ILogger<ShardRouter>>().Escaped())
             {
                 Probe = provider.GetService<TestEnvironment>()?.Probe ?? PortProbe.ConnectAsync,
+                Proxies = ProxyLog.For<ShardRouter>(provider),
             };
         });
         services.TryAddSingleton(provider => provider.GetRequiredKeyedService<ShardRouter>(space));

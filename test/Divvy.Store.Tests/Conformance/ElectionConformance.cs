@@ -5,7 +5,7 @@ using static Divvy.Store.Tests.Conformance.Api;
 namespace Divvy.Store.Tests.Conformance;
 
 /// <summary>Elections.</summary>
-public abstract class ElectionConformance(IServer server)
+public abstract class ElectionConformance(IServer server) : SharedServerConformance(server)
 {
     private static readonly TimeSpan patience = TimeSpan.FromSeconds(30);
 
@@ -110,7 +110,7 @@ public abstract class ElectionConformance(IServer server)
     private Task<LeaderResponse> LeaderAsync(string name) =>
         api.CallAsync(EtcdMethods.Leader, new LeaderRequest { Name = Bytes(name) });
 
-    private IAsyncEnumerator<LeaderResponse> Observe(string name) => server.Channel
+    private IAsyncEnumerator<LeaderResponse> Observe(string name) => api.Channel
         .ServerStreamAsync(
             EtcdMethods.Observe, new LeaderRequest { Name = Bytes(name) }, new RpcCallOptions { Timeout = patience })
         .GetAsyncEnumerator();

@@ -5,7 +5,7 @@ using static Divvy.Store.Tests.Conformance.Api;
 namespace Divvy.Store.Tests.Conformance;
 
 /// <summary>Put, DeleteRange, Compact, and what they leave behind.</summary>
-public abstract class KvConformance(IServer server)
+public abstract class KvConformance(IServer server) : SharedServerConformance(server)
 {
     private readonly Api api = new(server.Channel);
 

@@ -5,7 +5,7 @@ using static Divvy.Store.Tests.Conformance.Api;
 namespace Divvy.Store.Tests.Conformance;
 
 /// <summary>Leases: grant, keys, renewal, end.</summary>
-public abstract class LeaseConformance(IServer server)
+public abstract class LeaseConformance(IServer server) : SharedServerConformance(server)
 {
     private const string NotFound = "etcdserver: requested lease not found";
 

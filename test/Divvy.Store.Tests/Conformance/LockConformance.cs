@@ -5,7 +5,7 @@ using static Divvy.Store.Tests.Conformance.Api;
 namespace Divvy.Store.Tests.Conformance;
 
 /// <summary>Locks.</summary>
-public abstract class LockConformance(IServer server)
+public abstract class LockConformance(IServer server) : SharedServerConformance(server)
 {
     private static readonly TimeSpan patience = TimeSpan.FromSeconds(30);
 
@@ -90,7 +90,7 @@ public abstract class LockConformance(IServer server)
         using var giveUp = new CancellationTokenSource();
         var waiting = LockAsync("k/leave", waiter, giveUp.Token);
         await WaitForKeyAsync($"k/leave/{waiter:x}");
-        await using var watch = await WatchClient.OpenAsync(server.Channel);
+        await using var watch = await WatchClient.OpenAsync(api.Channel);
         var inLine = await api.GetAsync($"k/leave/{waiter:x}");
         await watch.CreateAsync(new WatchCreateRequest
         {
@@ -110,7 +110,7 @@ public abstract class LockConformance(IServer server)
         .ShouldBeRefusedAsync(RpcStatusCode.Unknown, "etcdserver: requested lease not found");
 
     private async Task<LockResponse> LockAsync(
-        string name, long lease, CancellationToken cancellationToken = default) => await server.Channel.UnaryAsync(
+        string name, long lease, CancellationToken cancellationToken = default) => await api.Channel.UnaryAsync(
             EtcdMethods.Lock,
             new LockRequest { Name = Bytes(name), Lease = lease },
             new RpcCallOptions { Timeout = patience },
@@ -119,7 +119,7 @@ public abstract class LockConformance(IServer server)
     /// <summary>Waits for the key of a contender, after which it has its place in the line.</summary>
     private async Task WaitForKeyAsync(string key)
     {
-        await using var watch = await WatchClient.OpenAsync(server.Channel);
+        await using var watch = await WatchClient.OpenAsync(api.Channel);
         await watch.CreateAsync(new WatchCreateRequest { Key = Bytes(key) });
         if (await api.GetAsync(key) is null)
             (await watch.ReadAsync($"the put of {key}")).Events.ShouldNotBeEmpty();

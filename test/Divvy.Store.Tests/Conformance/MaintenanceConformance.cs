@@ -6,7 +6,7 @@ using static Divvy.Store.Tests.Conformance.Api;
 namespace Divvy.Store.Tests.Conformance;
 
 /// <summary>Alarms, hashes, snapshots, defragmentation, moving the leader.</summary>
-public abstract class MaintenanceConformance(IServer server)
+public abstract class MaintenanceConformance(IServer server) : SharedServerConformance(server)
 {
     private const string NoSpace = "etcdserver: mvcc: database space exceeded";
     private const string Corrupt = "etcdserver: corrupt cluster";

@@ -5,7 +5,7 @@ using static Divvy.Store.Tests.Conformance.Api;
 namespace Divvy.Store.Tests.Conformance;
 
 /// <summary>Ranges: forms, limits, orders, bounds, revisions.</summary>
-public abstract class RangeConformance(IServer server)
+public abstract class RangeConformance(IServer server) : SharedServerConformance(server)
 {
     private readonly Api api = new(server.Channel);
 

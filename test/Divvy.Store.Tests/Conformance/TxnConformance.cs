@@ -7,7 +7,7 @@ using Target = Divvy.Rpc.Etcd.Compare.Types.CompareTarget;
 namespace Divvy.Store.Tests.Conformance;
 
 /// <summary>Transactions: compares, branches, nesting, and what is refused before anything is done.</summary>
-public abstract class TxnConformance(IServer server)
+public abstract class TxnConformance(IServer server) : SharedServerConformance(server)
 {
     private const string Duplicate = "etcdserver: duplicate key given in txn request";
 

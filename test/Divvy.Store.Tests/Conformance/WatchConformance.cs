@@ -4,7 +4,7 @@ using static Divvy.Store.Tests.Conformance.Api;
 namespace Divvy.Store.Tests.Conformance;
 
 /// <summary>Watches: what is heard, in what form, from where.</summary>
-public abstract class WatchConformance(IServer server)
+public abstract class WatchConformance(IServer server) : SharedServerConformance(server)
 {
     private readonly Api api = new(server.Channel);
 

@@ -70,7 +70,7 @@ internal sealed class Compaction()
         }
         report.Add(Bar.AtLeast($"puts rejected with '{TooMany}'", refused, 1));
         stage.Step("the delay is removed");
-        await stage.Members.SettleAsync();
+        await stage.Members.RecoverAsync(TimeProvider.System);
         report.Add(AllServed("puts afterwards", await stage.RunAsync(few with { Name = "puts", Member = null })));
     }
 }

@@ -35,7 +35,7 @@ internal sealed class FsyncDelay()
 
         stage.Step("the delay is removed");
         await stage.Faults.HealAsync();
-        await stage.Members.SettleAsync();
+        await stage.Members.RecoverAsync(TimeProvider.System);
         var afterwards = await stage.RunAsync(puts with { Clients = few });
         report.Add(Undelayed("fastest put afterwards", afterwards, small, undisturbed));
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Divvy.Commands.Output;
 using Divvy.Lab.Benchmarking.Channels;
 using Divvy.Lab.Benchmarking.Loads;
@@ -43,7 +42,11 @@ internal sealed class MemberCalls(LabTarget target, BenchSession session, LabHtt
 
     /// <summary>Waits until every member has applied what is committed, and returns the revision.</summary>
     public async Task<long> SettleAsync() =>
-        (await Task.WhenAll(All.Select(ReadWhenAvailableAsync))).Min(answer => answer.Header.Revision);
+        (await Task.WhenAll(All.Select(ReadAsync))).Min(answer => answer.Header.Revision);
+
+    /// <summary>Waits until every member serves again after a delay was removed. Removing a failpoint does not end a
+    /// sleep that has begun, and until that ends, the member may reject requests.</summary>
+    public Task RecoverAsync(TimeProvider time) => Task.WhenAll(All.Select(member => RecoverAsync(member, time)));
 
     public Task<MetricPage[]> MetricsAsync() => Task.WhenAll(All.Select(async member => new MetricPage(
         target.Names[member], await http.GetAsync(new Uri(target.Access.Endpoints[member], "/metrics"), stop))));
@@ -100,21 +103,22 @@ internal sealed class MemberCalls(LabTarget target, BenchSession session, LabHtt
         await SettleAsync();
     }
 
-    /// <summary>Removing a failpoint does not end a sleep that has begun. Until that ends, the member may reject
-    /// requests.</summary>
-    private async Task<RangeResponse> ReadWhenAvailableAsync(int member)
+    private Task<RangeResponse> ReadAsync(int member) => CallAsync(member, EtcdMethods.Range, new() { Key = anyKey });
+
+    private async Task RecoverAsync(int member, TimeProvider time)
     {
-        var clock = Stopwatch.StartNew();
+        var began = time.GetTimestamp();
         while (true)
         {
             try
             {
-                return await CallAsync(member, EtcdMethods.Range, new() { Key = anyKey });
+                await ReadAsync(member);
+                return;
             }
-            catch (CommandException failure) when (clock.Elapsed < recovery
+            catch (CommandException failure) when (time.GetElapsedTime(began) < recovery
                 && failure.InnerException is RpcException { Code: RpcStatusCode.Unavailable })
             {
-                await Task.Delay(retryDelay, stop);
+                await Task.Delay(retryDelay, time, stop);
             }
         }
     }

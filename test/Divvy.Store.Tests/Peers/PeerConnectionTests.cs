@@ -85,11 +85,13 @@ public sealed class PeerConnectionTests : PeerPairs
     public async Task Connection_HalfOpen_IsNoticedAndMadeAnew()
     {
         var time = new ManualTimeProvider();
-        await using var there = new PeerHost(2);
+        // Its clock stands still, so that it never gives up first.
+        await using var there = new PeerHost(2, time: new ManualTimeProvider());
         await using var tunnel = new TcpTunnel(there.Transport.ListenUrls[0].Port);
         await using var here = new PeerHost(1, time: time);
         here.Transport.SetPeers([there.AddressAt(new Uri(tunnel.Endpoint))]);
         await here.Observer.NextConnectedAsync();
+        await time.WaitForTimerAsync(left => left == TimeSpan.Zero, "the connection's first tick");
 
         tunnel.Freeze();
         time.Advance(TimeSpan.FromSeconds(21));

@@ -196,7 +196,7 @@ public enum Op
     /// <summary>Loses, doubles and reorders packets for N.</summary>
     BadNetwork,
 
-    /// <summary>Kills the node NAME for good once the other faults have ended, so that only a quorum finishes the work.</summary>
+    /// <summary>Kills the node NAME for good, so that only a quorum finishes the work.</summary>
     Lose,
 
     /// <summary>Runs the node NAME without the projections for N, as an earlier version of the application.</summary>
@@ -223,8 +223,8 @@ public enum Op
     /// <summary>Has the embedded store reject some writes for N.</summary>
     FullStore,
 
-    /// <summary>Fills the shards of the node NAME to their limits for N.</summary>
-    FullShards,
+    /// <summary>Fills the shard of the key NAME to its limit for N.</summary>
+    FullShard,
 
     /// <summary>Sets the clock of the node NAME ahead by N, and back again after N.</summary>
     ClockStep,

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Divvy.Programs.Recording;
 
 /// <summary>A block of instructions on its way to where it runs. It is the argument of all the interpreter's methods.</summary>
@@ -6,6 +8,10 @@ namespace Divvy.Programs.Recording;
 /// <param name="Code">The block.</param>
 public sealed record Job(string Path, long Parent, string Code)
 {
+    /// <summary>Identifies stored work. It comes first, because the operators' lists cut long arguments.</summary>
+    [JsonPropertyOrder(-1)]
+    public string Work { get; init; } = WorkOf(Path, Parent);
+
     /// <summary>The tenant whose context its sender has passed.</summary>
     public string? Tenant { get; init; }
 
@@ -20,4 +26,6 @@ public sealed record Job(string Path, long Parent, string Code)
 
     /// <summary>Of a recurring timer: an occurrence after this time cancels it.</summary>
     public DateTimeOffset? Until { get; init; }
+
+    public static string WorkOf(string path, long parent) => parent == 0 ? path : $"#{parent}{path[path.LastIndexOf('.')..]}";
 }

@@ -1,0 +1,156 @@
+using System.Collections.Concurrent;
+using System.Security.Claims;
+using Divvy.Entities;
+using Divvy.Programs.Language;
+using Divvy.Programs.Recording;
+
+namespace Divvy.Programs.Application;
+
+/// <summary>Executes a block once, and reports what it sees. It has the instructions that need no entity, so turns,
+/// effects, requests and clients share it. It judges nothing.</summary>
+internal sealed class Execution(ProgramHost host, RunStart start, RunTicket ticket, CancellationToken token)
+{
+    private readonly ConcurrentQueue<Observation> observations = [];
+    private OwnInstruction own = null!;
+    private volatile bool hasEnded;
+
+    /// <summary>Executes an instruction that only some kinds of runs have. Returns its result, or null.</summary>
+    public delegate Task<string?> OwnInstruction(string path, Instruction instruction);
+
+    public long Id => ticket.Run;
+
+    public static async Task<Execution> BeginAsync(ProgramHost host, RunStart start, CancellationToken token)
+    {
+        var ticket = await host.Outside.BeginAsync(start with { Node = host.Node, Now = host.Time.GetUtcNow() });
+        return new(host, start, ticket, token);
+    }
+
+    /// <summary>Returns the number of the run, or throws the block's exception.</summary>
+    public async Task<long> RunAsync(OwnInstruction executeOwn)
+    {
+        own = executeOwn;
+        string? error = null;
+        try
+        {
+            await RunBlockAsync(start.Cause, BlockParser.Parse(start.Code), new(host.Client, start.Job.Tenant));
+            return Id;
+        }
+        catch (Exception failure)
+        {
+            error = $"{failure.GetType().Name}: {failure.Message}";
+            throw;
+        }
+        finally
+        {
+            await host.Outside.EndAsync(new(Id, error, [.. observations]));
+            hasEnded = true;
+        }
+    }
+
+    public void Observe(Observation observation) => observations.Enqueue(observation);
+
+    /// <summary>The argument of a message, timer or effect that this run stores.</summary>
+    public Job WorkOf(string path, Instruction one) => new(path, Id, Instruction.TextOf(one.Body)) { Tenant = start.Job.Tenant };
+
+    private async Task RunBlockAsync(string parent, IReadOnlyList<Instruction> block, Branch branch)
+    {
+        foreach (var (path, one) in Instruction.Unroll(parent, block))
+            await ExecuteAsync(path, one, branch);
+    }
+
+    private Task ExecuteAsync(string path, Instruction one, Branch branch) => one.Op switch
+    {
+        Op.Call or Op.Keyed or Op.Read or Op.Exists or Op.List => AskAsync(path, one, branch),
+        Op.Do => RunBlockAsync(path, one.Body, branch),
+        Op.Try => TryAsync(path, one, branch),
+        Op.Together => Task.WhenAll(Instruction.Unroll(path, one.Body).Select(inner => ExecuteAsync(inner.Path, inner.Instruction, branch with { }))),
+        Op.Abandon => Task.FromResult(TryAsync(path, one, branch with { })),
+        Op.As => RunBlockAsync(path, one.Body, branch with { Client = ClientOf(one.Name), Tenant = one.Name }),
+        Op.Wait => Task.Delay(one.Duration, host.Time, token),
+        Op.Flaky when ticket.EarlierRuns >= one.Number => Task.CompletedTask,
+        Op.Throw or Op.Flaky => Task.FromException(new InvalidDataException($"thrown by #{Id}")),
+        Op.Decline => Task.FromException(new DeclinedException(Id)),
+        Op.OnResult or Op.OnFailure => Task.CompletedTask,
+        _ => ExecuteOwnAsync(path, one, branch),
+    };
+
+    private EntityClient ClientOf(string tenant) => start.Role == Role.Client
+        ? host.Client.For(new ClaimsPrincipal(new ClaimsIdentity([new("tenant", tenant)], "test")))
+        : host.Client.For(new EntityCallContext { Tenant = tenant });
+
+    private async Task TryAsync(string path, Instruction one, Branch branch)
+    {
+        try
+        {
+            await RunBlockAsync(path, one.Body, branch);
+        }
+        catch (Exception failure) when (failure is EntityException or DeclinedException or InvalidDataException)
+        {
+            branch.Input += " try=failed";
+        }
+    }
+
+    private async Task ExecuteOwnAsync(string path, Instruction one, Branch branch)
+    {
+        if (await own(path, one) is not { } result)
+            return;
+        Observe(new(path, one.Op, one.Name, result));
+        if (one.Op == Op.NewId)
+            branch.Input += $" newid={result[..8]}";
+    }
+
+    /// <summary>Sends a request to an entity. The later calls of the branch depend on its result.</summary>
+    private async Task AskAsync(string path, Instruction one, Branch branch)
+    {
+        var isLate = hasEnded;
+        var asked = new Observation(path, one.Op, one.Name, "") { Number = one.Number, Input = branch.Input };
+        try
+        {
+            var answered = await SendAsync(asked, one, branch);
+            Observe(answered);
+            branch.Input += $" {Instruction.WordOf(one.Op)}={answered.Result}";
+            if (isLate && one.Op.IsCall())
+                await host.Outside.EndAsync(new(Id, null, [answered]));
+        }
+        catch (EntityException failure)
+        {
+            Observe(asked with { Result = failure.Message, Failure = $"{failure.Failure}", MayHaveRun = failure.MayHaveRun });
+            throw;
+        }
+        catch (DeclinedException failure)
+        {
+            Observe(asked with { Result = failure.Message, Failure = nameof(Op.Decline), MayHaveRun = true });
+            throw;
+        }
+    }
+
+    private async Task<Observation> SendAsync(Observation asked, Instruction one, Branch branch)
+    {
+        // Only turns have a context.
+        if (one.Op == Op.Exists)
+            return asked with { Result = $"{await new Target(host.Client, one.Name).ExistsAsync()}" };
+        if (one.Op == Op.List)
+            return asked with { Result = $"{await new Target(host.Client, one.Name).IsListedAsync(one.Number)}" };
+        var target = new Target(branch.Client, one.Name);
+        if (one.Op == Op.Read)
+        {
+            var reading = await target.ReadAsync(one.Number);
+            return asked with { Result = $"{reading.View.Head}", View = reading.View };
+        }
+
+        var job = new Job(asked.Path, 0, Instruction.TextOf(one.Body))
+        {
+            Tenant = branch.Tenant,
+            Input = branch.Input,
+            Callers = start.Entity is "" ? [] : [.. start.Job.Callers, start.Entity],
+        };
+        var callee = await (one.Op == Op.Keyed ? target.CallAsync(job, $"{one.Number}") : target.CallAsync(job));
+        return asked with { Result = $"{callee}" };
+    }
+
+    /// <summary>Instructions that run one after the other. Concurrent ones each get a copy.</summary>
+    private sealed record Branch(EntityClient Client, string? Tenant)
+    {
+        public string Input { get; set; } = "";
+    }
+}

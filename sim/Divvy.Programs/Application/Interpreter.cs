@@ -1,0 +1,95 @@
+using Divvy.Entities;
+using Divvy.Programs.Language;
+using Divvy.Programs.Recording;
+using Microsoft.AspNetCore.Mvc;
+
+namespace Divvy.Programs.Application;
+
+/// <summary>An entity whose methods execute the block that they are given.</summary>
+/// <remarks>A method cannot know whether its turn will be stored. So each turn reports the run that has written the
+/// state before it, and writes its own number there. The final state then leads back through exactly the committed
+/// turns. A turn whose number may vanish from the state also sends it to a <see cref="Witness"/>.</remarks>
+public abstract partial class Interpreter(ProgramHost host) : Entity<InterpreterState, string>
+{
+    private bool isActivated;
+
+    [Throws<DeclinedException>]
+    public Task<long> Call(Job job, [FromServices] TurnScope scope, CancellationToken token) =>
+        RunAsync(new(Role.Call, job, job.Path, job.Code) { Leak = scope.Enter() }, token);
+
+    [Throws<DeclinedException>]
+    public Task Receive(Job job, CancellationToken token) => RunAsync(new(Role.Message, job, job.Path, job.Code), token);
+
+    [Throws<DeclinedException>]
+    public Task Fire(Job job, CancellationToken token)
+    {
+        var cause = job.Until is null ? job.Path : $"{job.Path}@{DueAt:MMddHHmmssfff}";
+        var code = DueAt > job.Until ? $"{new Instruction(Op.Disarm, job.Timer!)}" : job.Code;
+        return RunAsync(new(Role.Timer, job, cause, code), token);
+    }
+
+    [Throws<DeclinedException>]
+    public Task Succeeded(Guid effect, Job job, CancellationToken token) =>
+        RunAsync(HandlerOf(Role.Result, Op.OnResult, job) with { EffectId = effect }, token);
+
+    [Throws<DeclinedException>]
+    public Task Failed(FinalFailure failure, Job job, CancellationToken token)
+    {
+        var start = HandlerOf(Role.Failure, Op.OnFailure, job) with
+        {
+            EffectId = failure.EffectId,
+            Attempts = failure.Attempts,
+            IsCancelled = failure.IsCancelled,
+            IsDeclined = failure.As<DeclinedException>() is not null,
+            MayHaveRun = failure.MayHaveRun,
+        };
+        return RunAsync(start, token);
+    }
+
+    [ReadOnly]
+    public async Task<Reading> Read(int padding) => new(View() with { Items = await ScanAsync() }, new('.', padding));
+
+    public void Erase() => DeleteEntity();
+
+    protected override Task OnActivatedAsync(CancellationToken cancellationToken)
+    {
+        isActivated = true;
+        return base.OnActivatedAsync(cancellationToken);
+    }
+
+    private RunStart HandlerOf(Role role, Op handler, Job job)
+    {
+        var block = BlockParser.Parse(job.Code).First(one => one.Op == handler).Body;
+        // A handler is not told which occurrence of a timer has failed.
+        var occurrence = job.Until is null ? "" : $"@{TurnId:N}"[..9];
+        return new(role, job, $"{job.Path}{occurrence}.{Instruction.WordOf(handler)}", Instruction.TextOf(block));
+    }
+
+    private EntityView View() => new(State.Head, State.Value, [.. GetTimers().Select(timer => timer.Name)]);
+
+    private string? FindLeak()
+    {
+        if (ProgramHost.Ambient.Value is not null)
+            return "sees an ambient value of its caller";
+        return isActivated ? null : "runs on an object that was not activated";
+    }
+
+    private async Task<long> RunAsync(RunStart start, CancellationToken token)
+    {
+        start = start with { Entity = Key, DueAt = DueAt, Tenant = CallContext.Tenant, Found = View(), Leak = start.Leak ?? FindLeak() };
+        var execution = await Execution.BeginAsync(host, start, token);
+        var mayVanish = Expiring.Has(Key) || start.Role is Role.Result or Role.Failure;
+        State.Head = execution.Id;
+        await execution.RunAsync((path, one) =>
+        {
+            mayVanish |= one.Op is Op.Clear or Op.Delete;
+            return ExecuteAsync(execution, path, one);
+        });
+        // In a class that expires, a new state must always mean a deletion.
+        if (Expiring.Has(Key))
+            State.Head = execution.Id;
+        if (mayVanish)
+            Send<Witness>(Key).Note(execution.Id);
+        return execution.Id;
+    }
+}

@@ -1,0 +1,35 @@
+using Divvy.Programs.Recording;
+
+namespace Divvy.Programs.Findings;
+
+/// <summary>The result of one script.</summary>
+public sealed class Verdict
+{
+    private readonly History history;
+
+    internal Verdict(History history, IReadOnlyList<Finding> findings, IReadOnlyList<IReadOnlySet<Feature>> meetings)
+    {
+        this.history = history;
+        Findings = findings;
+        Failures = [.. findings.Where(finding => finding.Excuse is null)];
+        Meetings = meetings;
+    }
+
+    /// <summary>All findings, including those of open faults.</summary>
+    public IReadOnlyList<Finding> Findings { get; }
+
+    /// <summary>The findings that no open fault excuses.</summary>
+    public IReadOnlyList<Finding> Failures { get; }
+
+    public int Programs => history.Script.Programs;
+
+    public int Turns => history.Runs.Count(run => run.IsTurn);
+
+    public int Parked => history.Parked.Count;
+
+    /// <summary>For each entity, the features that have acted on it.</summary>
+    internal IReadOnlyList<IReadOnlySet<Feature>> Meetings { get; }
+
+    /// <summary>The timeline of all runs, commands and faults.</summary>
+    public string Describe() => history.Describe();
+}

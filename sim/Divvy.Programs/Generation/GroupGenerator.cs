@@ -1,0 +1,174 @@
+using Divvy.Programs.Language;
+
+namespace Divvy.Programs.Generation;
+
+/// <summary>Draws a few programs that share three entities. Each group favors a few instructions, and has few names
+/// for timers, effects and items, so that its programs meet each other's work.</summary>
+internal sealed class GroupGenerator
+{
+    private const int MaxDepth = 4;
+
+    private readonly Random random;
+    private readonly List<Op> enabled;
+    private readonly List<Op> favored;
+    private readonly string[] entities;
+    private readonly int group;
+    private readonly double repeatChance;
+
+    /// <summary>How many more instructions the current program may have.</summary>
+    private int budget;
+
+    public GroupGenerator(Random random, List<Op> enabled, int group)
+    {
+        this.random = random;
+        this.enabled = enabled;
+        this.group = group;
+        favored = random.Subset(enabled, 0.15);
+        favored.AddRange([.. favored.SelectMany(PartnersOf)]);
+        entities = [$"a{group}", $"b{group}", $"c{group}"];
+        if (random.Chance(0.4))
+            entities[random.Pick(0, 0, 1, 2)] = $"x{group}";
+        repeatChance = random.Chance(0.05) ? 0.3 : 0;
+    }
+
+    public List<Step> Draw(int lengthMs)
+    {
+        List<Step> steps = [];
+        var atMs = random.Next(lengthMs);
+        var gapMs = random.Pick(3, 300, 3000, 8000);
+        for (var count = random.Next(2, 9); count > 0; count--)
+        {
+            budget = random.Pick(3, 6, 12);
+            var op = random.Chance(0.5) ? Op.Call : DrawOp(Grammar.Programs);
+            steps.Add(new(atMs % lengthMs, Draw(op, new())));
+            atMs += random.Next(gapMs);
+        }
+
+        return steps;
+    }
+
+    /// <summary>The instructions without which another one has nothing to act on.</summary>
+    private static Op[] PartnersOf(Op op) => op switch
+    {
+        Op.Cancel or Op.OnResult => [Op.Effect],
+        Op.Disarm => [Op.After],
+        Op.Remove or Op.Empty or Op.Scan => [Op.Put],
+        Op.Take => [Op.Append],
+        Op.Watch => [Op.Publish],
+        Op.Do or Op.Try or Op.Together or Op.Abandon or Op.As => [Op.Call],
+        _ => [],
+    };
+
+    private Op DrawOp(IReadOnlyList<Op> allowed)
+    {
+        var choices = favored.FindAll(allowed.Contains);
+        if (choices.Count == 0 || random.Chance(0.3))
+            choices = enabled.FindAll(allowed.Contains);
+        return random.Pick(choices.Count > 0 ? choices : allowed);
+    }
+
+    private Instruction Draw(Op op, Place place)
+    {
+        budget--;
+        var one = new Instruction(op, DrawName(op), DrawNumber(op, place));
+        var sender = place.Entity;
+        if (op.NamesEntity())
+        {
+            if (DrawEntity(op, place) is not { } entity)
+                return new(Op.Wait, "", 20);
+            one = one with { Name = entities[entity] };
+            place = place with { Entity = entity };
+        }
+
+        if (!place.IsRepeated && !op.IsHandler() && !op.IsRecurring() && op is not (Op.Wait or Op.Read or Op.List) && random.Chance(repeatChance))
+        {
+            var isSpread = one.Name is not "" && random.Chance(op.NamesEntity() ? 0.4 : 0.8);
+            one = one with { Times = random.Pick(6, 6, 24, 60, op is Op.Send or Op.Put ? 120 : 60), Name = isSpread ? $"{one.Name}*" : one.Name };
+            // Their waits and retries add up.
+            budget = Math.Min(budget, 2);
+            place = place with { Times = one.Times };
+        }
+
+        return one with { Body = DrawBody(op, Enter(op, place), sender) };
+    }
+
+    private static Place Enter(Op op, Place place) => place with
+    {
+        Depth = place.Depth + 1,
+        Times = op.IsRecurring() ? 4 * place.Times : place.Times,
+        IsCaught = op == Op.Try || (place.IsCaught && op is Op.Do or Op.Together or Op.Abandon or Op.As),
+    };
+
+    private List<Instruction> DrawBody(Op owner, Place place, int? sender)
+    {
+        var allowed = Grammar.BodyOf(owner).Where(op => !op.IsHandler() && place.Allows(op)).ToList();
+        List<Instruction> body = [];
+        if (allowed.Count == 0)
+            return body;
+        for (var count = random.Next(owner.IsEffect() ? 0 : 1, 4); count > 0 && budget > 0; count--)
+            body.Add(Draw(DrawOp(allowed), place));
+        // Code fails most often after it has done something.
+        if (place.Depth > 1 && place.Allows(Op.Flaky) && random.Chance(0.15))
+            body.Add(Draw(Op.Flaky, place));
+        foreach (var handler in Grammar.BodyOf(owner).Where(op => op.IsHandler() && enabled.Contains(op) && random.Chance(0.4)))
+            body.Add(Draw(handler, place with { Entity = sender }));
+        return body;
+    }
+
+    /// <summary>A turn waits only for later entities, because two chains that wait for each other just time out.
+    /// Sometimes it calls itself, which must fail at once.</summary>
+    private int? DrawEntity(Op op, Place place)
+    {
+        if (place.Entity is not { } own || op is not (Op.Call or Op.Keyed or Op.Read))
+            return random.Pick(0, 0, 0, 1, 2);
+        if (!place.IsRepeated && random.Chance(0.03))
+            return own;
+        return own + 1 < entities.Length ? random.Next(own + 1, entities.Length) : null;
+    }
+
+    private string DrawName(Op op) => op switch
+    {
+        Op.Put or Op.Remove => $"k{random.Next(6)}",
+        Op.Effect or Op.Ordered or Op.Cancel => random.Pick("e", "e", "f"),
+        Op.As or Op.Request => random.Pick("ann", "bob"),
+        _ when op.IsTimer() || op == Op.Disarm => random.Pick("t", "t", "u", "v"),
+        _ => "",
+    };
+
+    private int DrawNumber(Op op, Place place) => op switch
+    {
+        Op.Set => random.Next(-1, 5),
+        Op.Put or Op.Append => random.Pick(0, 700, 2000),
+        Op.Read => place.IsRepeated ? 0 : random.Pick(0, 0, 5000, 40_000),
+        Op.List => random.Pick(0, 40),
+        Op.After => random.Pick(0, 300, 2000, 5000, 12_000),
+        Op.Every or Op.Each or Op.Cron => random.Pick(100, 1000, 4000),
+        Op.Wait => place.IsCrowded ? random.Pick(2, 200) : random.Pick(2, 20, 200, 200, 1500, 7000),
+        Op.Flaky => random.Pick(1, 1, 2, 3),
+        Op.Keyed => random.Next(1, 6),
+        Op.Request => (10 * group) + random.Next(1, 4),
+        Op.Watch => random.Pick(1000, 8000),
+        _ => 0,
+    };
+
+    /// <summary>Where an instruction is drawn for.</summary>
+    /// <param name="Entity">The index of the entity that runs it; null: a client does.</param>
+    /// <param name="Depth">How many blocks enclose it.</param>
+    /// <param name="Times">How often those repeat it.</param>
+    /// <param name="IsCaught">Its exception would be caught in the same run.</param>
+    private sealed record Place(int? Entity = null, int Depth = 0, int Times = 1, bool IsCaught = false)
+    {
+        public bool IsRepeated => Times > 1;
+
+        public bool IsCrowded => Times > 6;
+
+        public bool Allows(Op op) => op switch
+        {
+            // The manual requires that each run makes the same calls.
+            Op.Flaky when IsCaught => false,
+            Op.Flaky or Op.Throw or Op.List => !IsCrowded,
+            _ when op.IsRecurring() => !IsRepeated,
+            _ => Depth <= MaxDepth || Grammar.BodyOf(op).Count == 0,
+        };
+    }
+}

@@ -1,0 +1,114 @@
+using System.Security.Cryptography;
+using System.Text;
+using Divvy.Programs.Language;
+
+namespace Divvy.Programs.Generation;
+
+/// <summary>Draws a script from a seed. Each seed uses only some instructions, commands and faults, because a run with
+/// all of them gets far in none: every deletion would empty the collections, and every fault would excuse late work.</summary>
+public static class Swarm
+{
+    private const int GroupsPerRound = 100_000;
+
+    public static Settings DrawSettings(ulong seed)
+    {
+        var random = RandomOf(seed, "settings");
+        return new()
+        {
+            Nodes = random.Pick(1, 3),
+            Shards = random.Pick(1, 2, 4, 8),
+            Database = random.Chance(0.5),
+            OnDemand = random.Chance(0.3),
+            PerTurn = random.Chance(0.3),
+            Evict = random.Chance(0.3),
+            Attempts = random.Pick(1, 2, 2, 3, 4),
+            Queue = random.Pick(8, 1024),
+            Outbox = random.Pick(16, 4096, 4096),
+            Events = random.Pick(2, 1000, 1000),
+            EventSeconds = random.Pick(5, 3600, 3600),
+            Effects = random.Pick(3, 12, 100),
+            Megabytes = random.Pick(2, 4, 512),
+            Skew = random.Pick(0, 0, 0, 5),
+        };
+    }
+
+    public static Script Draw(ulong seed, Settings settings, SwarmOptions options)
+    {
+        var random = RandomOf(seed, "steps");
+        var lengthMs = Math.Max(1, (int)options.Length.TotalMilliseconds);
+        var enabled = random.Subset(Enum.GetValues<Op>().Where(op => options.IsSimulated || !op.NeedsSimulator()), random.Pick(0.5, 0.7, 1));
+        List<Step> programs = [];
+        for (var group = options.Round * GroupsPerRound; programs.Count < options.Programs; group++)
+            programs.AddRange(new GroupGenerator(random, enabled, group).Draw(lengthMs));
+
+        var commands = Grammar.Commands.Intersect(enabled).Except([Op.Later]).ToList();
+        var isCalm = options.IsSimulated && random.Chance(0.3);
+        // The others excuse late work, as faults do.
+        commands.RemoveAll(op => op is not (Op.Retry or Op.Drop or Op.Rebuild or Op.Rewind) && (isCalm || random.Chance(0.5)));
+        var faults = isCalm ? [] : DrawFaults(random, settings, options, lengthMs);
+        List<Step> steps = [.. programs.Concat(faults).Concat(DrawCommands(random, commands, lengthMs)).OrderBy(step => step.AtMs)];
+        if (enabled.Contains(Op.Later) && random.Chance(0.3))
+        {
+            // On another day, some of the same programs run again, and parked work may be retried.
+            var again = random.Subset(programs, 0.3).Concat(DrawCommands(random, commands.Intersect([Op.Retry]), lengthMs));
+            steps.Add(new(0, new(Op.Later)));
+            steps.AddRange(again.Select(step => step with { AtMs = step.AtMs / 4 }).OrderBy(step => step.AtMs));
+        }
+
+        return new(seed, settings, steps);
+    }
+
+    /// <summary>The seed is hashed, because the sequences of neighboring seeds of <see cref="Random"/> are alike.</summary>
+    private static Random RandomOf(ulong seed, string part) => new(BitConverter.ToInt32(SHA256.HashData(Encoding.UTF8.GetBytes($"{seed} {part}"))));
+
+    private static string DrawNode(Random random) => $"n{random.Next(1, 4)}";
+
+    private static List<Step> DrawCommands(Random random, IEnumerable<Op> commands, int lengthMs)
+    {
+        List<Step> steps = [];
+        foreach (var op in commands)
+        {
+            var count = op is Op.Retry or Op.Move or Op.Split or Op.Merge ? random.Next(1, 5) : 1;
+            // Work is parked some seconds after its program has begun.
+            var latestMs = op is Op.Retry or Op.Drop ? lengthMs + 8000 : lengthMs;
+            for (; count > 0; count--)
+            {
+                steps.Add(new(random.Next(latestMs), op switch
+                {
+                    Op.Move => new(op, DrawNode(random), random.Next(8)),
+                    Op.Split or Op.Merge => new(op, "", random.Next(8)),
+                    Op.Pause => new(op, "", random.Pick(500, 3000, 12_000)),
+                    _ => new(op),
+                }));
+            }
+        }
+
+        return steps;
+    }
+
+    private static List<Step> DrawFaults(Random random, Settings settings, SwarmOptions options, int lengthMs)
+    {
+        var possible = Grammar.Faults.Where(op => (options.IsSimulated || !op.NeedsSimulator()) && Fits(op, settings)).ToList();
+        List<Op> kinds = [.. Enumerable.Range(0, random.Next(1, 5)).Select(_ => random.Pick(possible))];
+        if (!options.IsSimulated || random.Chance(0.3))
+            kinds.Add(Op.Crash);
+        List<Step> steps = [];
+        for (var count = options.IsSimulated ? random.Pick(1, 3, 6, 12) : random.Next(2, 6); count > 0; count--)
+        {
+            var op = random.Pick(kinds);
+            var name = op is Op.PowerCut or Op.BadNetwork or Op.FullStore or Op.Restore or Op.Failover ? "" : DrawNode(random);
+            steps.Add(new(random.Next(lengthMs), new(op, name, random.Pick(50, 500, 2000, 6000, 9000))));
+        }
+
+        return steps;
+    }
+
+    private static bool Fits(Op fault, Settings settings) => fault switch
+    {
+        Op.NoDatabase or Op.Failover => settings.Database,
+        Op.FullStore => !settings.Database,
+        Op.FullShard => settings is { OnDemand: false, Megabytes: <= 4 },
+        Op.Isolate or Op.Cut or Op.OneWay or Op.Lose or Op.LostDisk => settings.Nodes >= 3,
+        _ => true,
+    };
+}

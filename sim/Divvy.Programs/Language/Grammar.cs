@@ -1,0 +1,71 @@
+namespace Divvy.Programs.Language;
+
+/// <summary>Says where each instruction can stand. The generator and the parser share it.</summary>
+public static class Grammar
+{
+    private static readonly Op[] handlers = [Op.OnResult, Op.OnFailure];
+    private static readonly Op[] failing = [Op.Wait, Op.Throw, Op.Decline, Op.Flaky];
+
+    /// <summary>Those that need no entity, and can run concurrently.</summary>
+    private static readonly Op[] calling =
+        [Op.Call, Op.Keyed, Op.Read, Op.Exists, Op.List, Op.Do, Op.Try, Op.Together, Op.Abandon, Op.As, .. failing];
+
+    private static readonly Op[] inRequest = [Op.NewId, .. calling];
+    private static readonly Op[] inTurn = [.. Between(Op.Set, Op.Cancel), .. inRequest];
+    private static readonly Op[] inWork = [Op.OnFailure, .. inTurn];
+    private static readonly Op[] inEffect = [Op.Read, .. failing, .. handlers];
+
+    /// <summary>The steps that are a client's program.</summary>
+    public static IReadOnlyList<Op> Programs { get; } =
+        [Op.Call, Op.Keyed, Op.Read, Op.Exists, Op.List, Op.Together, Op.As, Op.Watch, Op.Sync, Op.Batch, Op.Request, Op.Record];
+
+    /// <summary>The steps that are an operator's command.</summary>
+    public static IReadOnlyList<Op> Commands { get; } = [Op.Rebuild, Op.Rewind, .. Between(Op.Retry, Op.Merge)];
+
+    public static IReadOnlyList<Op> Faults { get; } = Between(Op.Crash, Op.Failover);
+
+    /// <summary>The instructions that can stand in the body of another.</summary>
+    public static IReadOnlyList<Op> BodyOf(Op op) => op switch
+    {
+        Op.Call or Op.Keyed or Op.Batch or Op.Record or Op.OnResult or Op.OnFailure => inTurn,
+        Op.Send or Op.After or Op.Every or Op.Each or Op.Cron => inWork,
+        Op.Effect or Op.Ordered => inEffect,
+        Op.Request => inRequest,
+        Op.Do or Op.Try or Op.Together or Op.Abandon or Op.As => calling,
+        _ => [],
+    };
+
+    public static bool IsTimer(this Op op) => op is >= Op.After and <= Op.Cron;
+
+    public static bool IsRecurring(this Op op) => op is Op.Every or Op.Each or Op.Cron;
+
+    public static bool IsEffect(this Op op) => op is Op.Effect or Op.Ordered;
+
+    public static bool IsCall(this Op op) => op is Op.Call or Op.Keyed;
+
+    public static bool IsHandler(this Op op) => op is Op.OnResult or Op.OnFailure;
+
+    public static bool IsFault(this Op op) => op >= Op.Crash;
+
+    public static bool NeedsSimulator(this Op op) => op is Op.Migrate or Op.Later or >= Op.OneWay;
+
+    public static bool NamesEntity(this Op op) =>
+        op is Op.Send or Op.Call or Op.Keyed or Op.Read or Op.Exists or Op.List or Op.Watch or Op.Sync or Op.Batch or Op.Record;
+
+    /// <summary>Returns why an instruction cannot be a step; null: it can.</summary>
+    public static string? ErrorOf(Instruction step) => ErrorOf(step, [.. Programs, .. Commands, .. Faults], "as a step");
+
+    private static string? ErrorOf(Instruction one, IReadOnlyList<Op> allowed, string place)
+    {
+        var word = Instruction.WordOf(one.Op);
+        if (!allowed.Contains(one.Op))
+            return $"'{word}' cannot stand {place}";
+        if (one.Name is "" && (one.Op.NamesEntity() || one.Op.IsTimer() || one.Op is Op.Disarm or Op.Request or Op.As))
+            return $"'{word}' needs a name";
+        if (one.Op.IsRecurring() && one.Number is < 10 or > 30_000)
+            return $"'{word}' needs an interval from 10 to 30000";
+        return one.Body.Select(inner => ErrorOf(inner, BodyOf(one.Op), $"in '{word}'")).FirstOrDefault(error => error is not null);
+    }
+
+    private static Op[] Between(Op first, Op last) => [.. Enum.GetValues<Op>().Where(op => op >= first && op <= last)];
+}

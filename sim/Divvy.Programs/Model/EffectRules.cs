@@ -1,0 +1,56 @@
+using Divvy.Programs.Language;
+using Divvy.Programs.Recording;
+
+namespace Divvy.Programs.Model;
+
+/// <summary>What a provider may see, by docs/guides/effects.md: each charge has one cause, each cause one identifier,
+/// a cancelled effect no further attempt, and ordered effects their order.</summary>
+internal sealed class EffectRules(Evidence evidence)
+{
+    private readonly History history = evidence.History;
+
+    public void Check()
+    {
+        var effects = evidence.Work.Values.Where(work => work.Op.IsEffect()).ToList();
+        effects.ForEach(Check);
+        var charges = history.Runs.FindAll(run => run.Role == Role.Effect);
+        foreach (var same in charges.GroupBy(run => run.Start.EffectId).Where(same => same.DistinctBy(run => run.Cause).Count() > 1))
+            evidence.Report("effects", "two causes share an identifier", same.Last(), $"and {same.First()}");
+        foreach (var same in charges.GroupBy(run => (run.Cause, evidence.Find(run.Job.Parent)?.Job.Work)))
+            CheckRepeats([.. same]);
+        foreach (var lane in effects.Where(work => work is { Op: Op.Ordered, CancelledBy: null }).GroupBy(work => work.Entity))
+        {
+            foreach (var (first, second) in lane.Zip(lane.Skip(1)).Where(pair => pair.Second.Attempts.Count > 0))
+            {
+                var before = first.Attempts.FindAll(run => run.Id < second.Attempts[0].Id);
+                if (!before.Exists(run => run.HasReturned && run.Ended <= second.Attempts[0].Began) && !first.MayHaveFailed(before))
+                    evidence.Report("effects", "an ordered effect has not waited", second.Attempts[0], $"for {first}");
+            }
+        }
+    }
+
+    private void Check(Work effect)
+    {
+        var id = effect.Parent!.ResultOf(effect.Path);
+        foreach (var run in effect.Attempts.Concat(effect.Handlers).Where(run => $"{run.Start.EffectId}" != id).Take(1))
+            evidence.Report("effects", "a run has another identifier than its effect", run);
+        if (effect.Handlers.Find(run => run.Role == Role.Result) is { } handler && !effect.Attempts.Exists(run => run.HasReturned))
+            evidence.Report("effects", "an effect that has never succeeded has a result", handler);
+        if (effect.CancelledBy is not { } canceller)
+            return;
+        var isLate = (Run run) => run.Began > canceller.Ended + FairnessRules.Slack && !history.IsFaulty(canceller.Began, canceller.Ended + FairnessRules.Slack);
+        if (effect.Attempts.Find(run => canceller == effect.Parent || isLate(run)) is { } late)
+            evidence.Report("effects", $"{(effect.MayBeRetry(late) ? "an operator's retry" : "an attempt")} has run a cancelled effect", late, $"after {canceller}");
+    }
+
+    /// <summary>A turn that runs again after its commit was lost must start its effects under the same identifiers. That
+    /// cannot hold for a call without a key.</summary>
+    private void CheckRepeats(List<Run> charges)
+    {
+        var first = charges[0];
+        if (charges.Find(run => run.Start.EffectId != first.Start.EffectId) is not { } other || evidence.Find(first.Job.Parent) is not { } parent)
+            return;
+        if (parent.Role != Role.Call && other.Job.Parent != parent.Id)
+            evidence.Report("effects", $"a cause is charged under two identifiers{(history.MayBeLost(parent) ? " after going back" : "")}", other, $"after #{first.Id}");
+    }
+}

@@ -1,0 +1,71 @@
+using Divvy.Programs.Application;
+using Divvy.Programs.Findings;
+using Divvy.Programs.Language;
+using Divvy.Programs.Recording;
+
+namespace Divvy.Programs.Model;
+
+/// <summary>Stored bytes follow what is alive, and not how often it has failed.</summary>
+internal sealed class ResidueRules(Evidence evidence)
+{
+    /// <summary>What a journal may take for a call, besides its reply.</summary>
+    private const int BytesPerCall = 1500;
+
+    /// <summary>An entity's journals hold each of its calls once.</summary>
+    public void CheckJournals()
+    {
+        foreach (var pages in evidence.History.Values.Where(value => StoredKinds.KindOf(value) is "run").GroupBy(value => value.Key))
+        {
+            var turns = evidence.Turns[pages.Key].DistinctBy(turn => (turn.Job.Work, turn.Cause, turn.Job.Input)).ToList();
+            var views = evidence.Turns[pages.Key].SelectMany(turn => turn.Observations).Select(seen => seen.View).OfType<EntityView>();
+            var viewBytes = views.Select(view => view.Items!.Length + (10 * view.Timers.Count)).DefaultIfEmpty().Max();
+            var allowed = turns.SelectMany(turn => turn.Block).Sum(one => JournalBytesOf(one.Instruction, viewBytes));
+            var stored = pages.Sum(page => page.Bytes.Length);
+            if (stored > allowed && turns.Count > 0)
+                evidence.Findings.Add(new("residue", "journals have grown with the attempts", pages.Key, $"{pages.Key} has {stored} bytes, and its calls need {allowed}"));
+        }
+    }
+
+    /// <summary>Finds what is left besides the data of live entities, when no work is parked and all retentions have passed.</summary>
+    public List<Finding> FindResidue(IReadOnlyList<ExportedValue> values, long memoryBytes)
+    {
+        List<Finding> findings = [];
+        foreach (var same in values.GroupBy(value => (value.Key, Kind: StoredKinds.KindOf(value))))
+        {
+            var own = same.Where(value => value.Name != nameof(Witness)).ToList();
+            if (own.Count > CountAllowed(same.Key.Key, same.Key.Kind))
+                findings.Add(new("residue", $"values of the kind '{same.Key.Kind}' are left", same.Key.Key, $"{same.Key.Key} has {string.Join(' ', own.Select(value => value.Name))}"));
+        }
+
+        if (memoryBytes != 0)
+            findings.Add(new("residue", "idle entities are left in memory", "", $"{memoryBytes} bytes"));
+        return findings;
+    }
+
+    private static int JournalBytesOf(Instruction one, int viewBytes) => one.Times * one.Op switch
+    {
+        Op.Call or Op.Keyed or Op.Exists or Op.List => BytesPerCall,
+        Op.Read => BytesPerCall + viewBytes + one.Number,
+        >= Op.Do and <= Op.As => one.Body.Sum(inner => JournalBytesOf(inner, viewBytes)),
+        _ => 0,
+    };
+
+    private int CountAllowed(string key, string kind)
+    {
+        // One for each projection, and one for each partition.
+        if (kind is "fill" or "source")
+            return 2;
+        if (Expiring.Has(key) || evidence.Entities.GetValueOrDefault(key) is not { Snapshots: [.., var last] } entity || last.Run.Has(Op.Delete))
+            return 0;
+        return kind switch
+        {
+            StoredKinds.State => 1,
+            "items" => 2,
+            // A page has at least one item or one page below it, and these trees have at most three levels.
+            "page" => 2 * entity.ItemCount,
+            "timer" => entity.TimerCount,
+            "last" => Math.Min(1, entity.Events.Count),
+            _ => 0,
+        };
+    }
+}

@@ -1,0 +1,96 @@
+using Divvy.Programs.Application;
+using Divvy.Programs.Language;
+using Divvy.Programs.Recording;
+
+namespace Divvy.Programs.Model;
+
+/// <summary>The timers of one incarnation of an entity, as docs/guides/timers.md describes them.</summary>
+internal sealed class TimersModel(Evidence evidence)
+{
+    private readonly History history = evidence.History;
+    private readonly Dictionary<string, Work> set = [];
+
+    /// <summary>The last timer of each name, also after it has fired or failed.</summary>
+    private readonly Dictionary<string, Work> latest = [];
+
+    public IReadOnlyCollection<Work> All => set.Values;
+
+    /// <summary>By when a timer was due next, after the occurrences that have run.</summary>
+    public static DateTimeOffset NextDueOf(Work timer)
+    {
+        if (timer.Op == Op.Distant)
+            return Interpreter.DistantDate;
+        var parent = timer.Parent!;
+        var last = timer.Op.IsRecurring() && timer.Attempts.Count > 0 ? timer.Attempts[^1] : parent;
+        var interval = timer.Op == Op.Cron ? timer.Instruction.Duration + TimeSpan.FromSeconds(1) : timer.Instruction.Duration;
+        return last.Start.Now + (last.Ended - last.Began) + interval;
+    }
+
+    public void Set(Work timer)
+    {
+        Remove(timer.Instruction.Name);
+        set[timer.Instruction.Name] = timer;
+        latest[timer.Instruction.Name] = timer;
+    }
+
+    public void Cancel(string name, Run run)
+    {
+        Remove(name);
+        if (latest.Remove(name, out var timer))
+            timer.CancelledBy = run;
+    }
+
+    public void RemoveAll() => set.Keys.ToList().ForEach(Remove);
+
+    public void Fire(Work timer, Run run)
+    {
+        var isSet = set.GetValueOrDefault(timer.Instruction.Name) == timer;
+        if (isSet && !timer.Op.IsRecurring())
+            set.Remove(timer.Instruction.Name);
+        if (!isSet && !timer.MayBeRetry(run))
+            evidence.Report("timers", "a timer that is not set has fired", run);
+        // Each parked occurrence of a recurring timer has work of its own.
+        else if (timer is { Op: Op.After, CancelledBy: { } canceller })
+            evidence.Report("timers", "an operator's retry has fired a cancelled timer", run, $"after {canceller}");
+        CheckDueTime(timer, run);
+    }
+
+    /// <summary>A turn lists exactly the timers that are set. One that has failed for good is no longer set.</summary>
+    public void Compare(IReadOnlyList<string> listed, Run observer)
+    {
+        foreach (var name in listed.Except(set.Keys).Take(1))
+            evidence.Report("timers", "a timer is listed that is not set", observer, $"lists {name}");
+        foreach (var name in set.Keys.Except(listed).ToList())
+        {
+            var timer = set[name];
+            set.Remove(name);
+            if (timer.Op.IsRecurring() || !timer.MayHaveFailed(timer.Attempts.Where(attempt => attempt.Id < observer.Id)))
+                evidence.Report("timers", "a timer has vanished", observer, $"lacks {timer}");
+        }
+    }
+
+    private void Remove(string name)
+    {
+        if (set.Remove(name, out var timer))
+            timer.IsRemoved = true;
+    }
+
+    private void CheckDueTime(Work timer, Run run)
+    {
+        if (run.Start.DueAt is not { } due)
+        {
+            evidence.Report("timers", "an occurrence has no due time", run);
+            return;
+        }
+
+        var earliest = timer.Parent!.Start.Now + (timer.Op == Op.Cron ? TimeSpan.Zero : timer.Instruction.Duration);
+        if (run.Start.Now + history.ClockError < due || due + history.ClockError < earliest)
+            evidence.Report("timers", "a timer has fired early", run, $"at {run.Start.Now:O}, due at {due:O}, set for {earliest:O}");
+        if (timer.Op == Op.Cron && due.Offset != Interpreter.ZoneOffset)
+            evidence.Report("timers", "DueAt does not show the time of its schedule", run, $"has {due:O} in {Interpreter.Zone}");
+        var previous = due - timer.Instruction.Duration;
+        var mustHaveFired = timer.Op == Op.Each && history.ClockError == TimeSpan.Zero && due > timer.Attempts[0].Start.DueAt;
+        if (mustHaveFired && !timer.Attempts.Exists(attempt => attempt.Start.DueAt == previous))
+            evidence.Report("timers", "an occurrence was left out", run);
+    }
+}

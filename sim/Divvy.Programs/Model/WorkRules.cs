@@ -1,0 +1,121 @@
+using Divvy.Programs.Application;
+using Divvy.Programs.Language;
+using Divvy.Programs.Recording;
+
+namespace Divvy.Programs.Model;
+
+/// <summary>The one life of all stored work: it is done, handed to its failure handler or parked, exactly one of
+/// these, unless it was cancelled, dropped or deleted. Messages between two entities keep their order.</summary>
+internal sealed class WorkRules(Evidence evidence)
+{
+    private readonly History history = evidence.History;
+
+    public void Check()
+    {
+        foreach (var work in evidence.Work.Values)
+        {
+            CheckOutcomes(work);
+            CheckFailure(work);
+            foreach (var runs in work.Attempts.Concat(work.Handlers).GroupBy(run => run.Cause))
+                CheckAttempts(work, [.. runs]);
+        }
+
+        foreach (var lane in evidence.Work.Values.Where(work => work.Op.NamesEntity()).GroupBy(work => (work.Parent?.Entity, work.Entity)))
+        {
+            var applied = lane.SelectMany(work => work.Attempts.Where(run => run.IsCommitted && !work.MayBeRetry(run))).ToList();
+            foreach (var (first, second) in applied.Zip(applied.Skip(1)).Where(pair => pair.First.Id > pair.Second.Id).Take(1))
+                evidence.Report(lane.First().Check, "a later message was applied first", second, $"before {first}");
+        }
+    }
+
+    private static bool IsHandler(ParkedWork parked) =>
+        parked.Call.StartsWith(nameof(Interpreter.Failed), StringComparison.Ordinal) || parked.Call.StartsWith(nameof(Interpreter.Succeeded), StringComparison.Ordinal);
+
+    private void CheckOutcomes(Work work)
+    {
+        var occurrences = work.Attempts.GroupBy(run => run.Cause).ToList();
+        var outcomes = work.Attempts.Concat(work.Handlers).Count(run => run.IsCommitted) + work.Parked.Count;
+        if (outcomes > Math.Max(1, occurrences.Count))
+            Report(work, work.Check, "work has had a second outcome");
+
+        var hasHandler = work.Instruction.Has(Op.OnFailure);
+        var removable = work.Handlers.GroupBy(run => run.Cause).Concat(hasHandler ? [] : occurrences).Count(runs => MayBeRemoved(work, [.. runs]));
+        if (outcomes + removable >= CountRequired(work, occurrences))
+            return;
+        var hasFailed = hasHandler && work.MayHaveFailed(work.Attempts);
+        var details = $"{work}, with {work.Attempts.Count} attempts and {work.Handlers.Count} runs of handlers";
+        // No stored value shows that a record is still to come.
+        evidence.Findings.Add(new(hasFailed ? "failures" : work.Check, "work has neither ended nor is it parked", work.Entity, details) { IsPending = work.Op == Op.Record });
+    }
+
+    /// <summary>How many outcomes must be visible.</summary>
+    private int CountRequired(Work work, List<IGrouping<string, Run>> occurrences)
+    {
+        if (work.Op.IsRecurring())
+            return occurrences.Count(runs => !runs.Any(history.MayBeLost)) - 1;
+        if (!work.Op.IsEffect())
+            return work.IsRemoved || work.Op == Op.Distant || work.CancelledBy is not null ? 0 : 1;
+        var succeedsQuietly = !work.Instruction.Has(Op.OnResult) && work.Attempts.Exists(run => run.HasReturned);
+        var isCancelledQuietly = !work.Instruction.Has(Op.OnFailure) && work.CancelledBy is not null;
+        return succeedsQuietly || isCancelledQuietly ? 0 : 1;
+    }
+
+    /// <summary>Whether the runs of one cause can have been parked, and then dropped or deleted with their entity.</summary>
+    private bool MayBeRemoved(Work work, List<Run> runs)
+    {
+        if (runs.Exists(run => run.IsCommitted) || !work.MayHaveFailed(runs))
+            return false;
+        var failed = runs.FindLast(run => !work.MayBeRetry(run) && !history.MayBeLost(run)) ?? runs[0];
+        return history.Happened(failed.Began, history.Ended, Op.Drop)
+            || evidence.Turns[failed.Entity].Any(turn => turn.IsCommitted && turn.Ended >= failed.Began && turn.Has(Op.Delete));
+    }
+
+    private void CheckFailure(Work work)
+    {
+        var isParked = work.Parked.Exists(parked => !IsHandler(parked));
+        if (isParked && work.Instruction.Has(Op.OnFailure))
+            Report(work, "failures", "work that has a failure handler is parked");
+        if ((isParked && !work.MayHaveFailed(work.Attempts)) || (work.Parked.Exists(IsHandler) && !work.MayHaveFailed(work.Handlers)))
+            Report(work, "failures", "work is parked before its last attempt");
+        foreach (var handler in work.Handlers.Where(run => run is { Role: Role.Failure, IsCommitted: true }))
+        {
+            var told = handler.Start;
+            var isTrue = told switch
+            {
+                { IsCancelled: true } => work.CancelledBy is not null,
+                { IsDeclined: true } => work.Attempts.Exists(Work.IsDeclined),
+                _ => work.MayHaveFailed(work.Attempts) && told.Attempts == work.MaxAttemptsOf(work.Attempts[0]),
+            };
+            if (!isTrue)
+                evidence.Report("failures", "a handler is told of a failure that has not happened", handler, $"after {told.Attempts} attempts");
+            if (!told.MayHaveRun && FindChange(work, told) is { } change)
+                evidence.Report("failures", "MayHaveRun is wrongly false", handler, $"after {change}");
+        }
+    }
+
+    /// <summary>A run that a failure handler may have to undo. A handler of a recurring timer has no known occurrence.</summary>
+    private Run? FindChange(Work work, RunStart told)
+    {
+        if (work.Op.IsEffect())
+            return told.IsDeclined ? null : work.Attempts.FirstOrDefault();
+        var calls = work.Attempts.SelectMany(run => run.Observations).Where(seen => seen.Op.IsCall());
+        return work.Op.IsRecurring() ? null : calls.Select(seen => evidence.Find(seen.Result)).FirstOrDefault(callee => callee?.IsCommitted == true);
+    }
+
+    /// <summary>Work fails as often as its policy says, and once more for each retry of an operator.</summary>
+    private void CheckAttempts(Work work, List<Run> runs)
+    {
+        var retries = history.Operations.Where(one => one.Op == Op.Retry && one.Ended >= runs[0].Began).ToList();
+        var allowed = Work.IsDeclined(runs[0]) ? 1 : work.MaxAttemptsOf(runs[0]);
+        var failures = runs.Count(run => run.Error.Contains($"thrown by #{run.Id}", StringComparison.Ordinal));
+        if (failures > allowed + retries.Count && history.IsCalm(runs[0].Began, runs[^1].Ended))
+            evidence.Report("failures", "work has had too many attempts", runs[^1], $"is one of {runs.Count}");
+
+        var isParked = !work.Op.IsRecurring() && work.CancelledBy is null && work.Parked.Exists(parked => IsHandler(parked) == runs[0].IsHandler);
+        if (isParked && retries.Exists(retry => retry.Began > runs[^1].Ended + FairnessRules.Slack && history.IsCalm(runs[^1].Began, retry.Ended)))
+            evidence.Report("operators", "a retry has left out parked work", runs[^1]);
+    }
+
+    private void Report(Work work, string check, string problem) =>
+        evidence.Findings.Add(new(check, problem, work.Entity, $"{work} {string.Join(' ', work.Parked.Select(parked => parked.Error))}"));
+}

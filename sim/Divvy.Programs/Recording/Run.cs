@@ -1,0 +1,61 @@
+using Divvy.Programs.Language;
+
+namespace Divvy.Programs.Recording;
+
+/// <summary>One execution of a block, as the recorder has seen it. It may or may not have taken effect.</summary>
+internal sealed class Run(long id, RunStart start, TimeSpan began)
+{
+    /// <summary>Runs are numbered in the order in which they begin.</summary>
+    public long Id => id;
+
+    public RunStart Start => start;
+
+    public Role Role => start.Role;
+
+    public string Entity => start.Entity;
+
+    public string Cause => start.Cause;
+
+    public Job Job => start.Job;
+
+    public bool IsTurn => Role >= Role.Call;
+
+    public bool IsHandler => Role is Role.Result or Role.Failure;
+
+    public TimeSpan Began { get; } = began;
+
+    /// <summary>When it ended, or when it began if its process died first.</summary>
+    public TimeSpan Ended { get; set; } = began;
+
+    /// <summary>Null: its process died first.</summary>
+    public RunEnd? End { get; set; }
+
+    public bool HasReturned => End is { Error: null };
+
+    public string Error => End?.Error ?? "";
+
+    public IReadOnlyList<Observation> Observations => End?.Observations ?? [];
+
+    /// <summary>The calls that it has begun after its end, and that have succeeded.</summary>
+    public List<Observation> LateCalls { get; } = [];
+
+    /// <summary>Whether it is a turn whose changes are part of the final values. The model sets it.</summary>
+    public bool IsCommitted { get; set; }
+
+    public List<(string Path, Instruction Instruction)> Block => field ??= [.. Instruction.Unroll(Cause, BlockParser.Parse(start.Code))];
+
+    public bool Has(Op op) => Block.Exists(one => one.Instruction.Op == op);
+
+    public string? ResultOf(string path) => Observations.FirstOrDefault(one => one.Path == path)?.Result;
+
+    public override string ToString() => $"#{id} ({Role.ToString().ToLowerInvariant()} {Cause}{(Entity is "" ? "" : $" of {Entity}")})";
+
+    /// <summary>A line for a timeline.</summary>
+    public string Describe()
+    {
+        var outcome = End is null ? "interrupted" : End.Error ?? "returned";
+        var found = start.Found is { } view ? $" after #{view.Head}" : "";
+        var results = Observations.Select(one => $"; {Instruction.WordOf(one.Op)} {one.Name}: {one.Failure} {one.Result}");
+        return $"{this} on {start.Node}{found}: {(IsCommitted ? "committed" : outcome)}{string.Concat(results)}";
+    }
+}

@@ -1,0 +1,138 @@
+using Divvy.Programs.Findings;
+using Divvy.Programs.Language;
+using Divvy.Programs.Model;
+using Divvy.Programs.Recording;
+
+namespace Divvy.Programs.Running;
+
+/// <summary>Runs one script on a cluster, simulated or real, and has the model check what has happened.</summary>
+public sealed class ScriptRunner
+{
+    /// <summary>How often a client sends what has an idempotency key.</summary>
+    private const int Repeats = 3;
+
+    /// <summary>One retention can begin when another has passed, as that of an expired entity's last change does.</summary>
+    private const int MaxRetentions = 5;
+
+    private static readonly TimeSpan repeatAfter = TimeSpan.FromSeconds(1);
+
+    /// <summary>Owners look for what has expired every ten seconds.</summary>
+    private static readonly TimeSpan sweepTime = TimeSpan.FromSeconds(12);
+
+    private readonly ICluster cluster;
+    private readonly Outside outside;
+    private readonly History history;
+    private readonly Administrator administrator;
+    private readonly Settlement settlement;
+
+    /// <param name="cluster">The cluster, which must be serving.</param>
+    /// <param name="outside">What its nodes report to.</param>
+    /// <param name="script">The script.</param>
+    /// <param name="round">Tells the script from the earlier ones on a real cluster.</param>
+    public ScriptRunner(ICluster cluster, Outside outside, Script script, int round = 0)
+    {
+        this.cluster = cluster;
+        this.outside = outside;
+        history = new(script, round == 0 ? "" : $"{round}/") { HasVirtualTime = cluster is ISimulatedCluster };
+        administrator = new(cluster, outside, history);
+        settlement = new(cluster, outside, history, administrator);
+    }
+
+    public async Task<Verdict> RunAsync()
+    {
+        outside.Clear();
+        try
+        {
+            await RunStepsAsync();
+            var evidence = await settlement.CheckAsync();
+            await administrator.PerformAsync(new(Op.Drop));
+            if (cluster is ISimulatedCluster simulated)
+                evidence = await CheckResidueAsync(simulated, evidence);
+            else
+                await settlement.VisitEntitiesAsync(Op.Erase);
+            return ReferenceModel.VerdictOf(evidence);
+        }
+        catch (TimeoutException stuck)
+        {
+            outside.CopyTo(history);
+            var parts = stuck.Message.Split(": ", 2);
+            return new(history, [new("liveness", parts[0], stuck.Source ?? "", parts[^1])], []);
+        }
+    }
+
+    private async Task RunStepsAsync()
+    {
+        List<Task> running = [];
+        foreach (var (index, step) in history.Script.Steps.Index())
+        {
+            if (step.Instruction.Op != Op.Later)
+            {
+                running.Add(RunStepAsync(index + 1, step));
+                continue;
+            }
+
+            await Task.WhenAll(running);
+            await administrator.RecoverAsync();
+            await settlement.CheckAsync();
+            administrator.PassRetentions();
+        }
+
+        await Task.WhenAll(running);
+        await administrator.RecoverAsync();
+    }
+
+    private async Task RunStepAsync(int number, Step step)
+    {
+        await Task.Delay(TimeSpan.FromMilliseconds(step.AtMs), outside.Time);
+        var path = $"{history.Prefix}{number}";
+        await Task.WhenAll(step.Instruction.Repetitions().Select((one, index) => Grammar.Programs.Contains(one.Op)
+            ? RunProgramAsync(step.Instruction.Times == 1 ? path : $"{path}-{index}", one, node: step.AtMs + index)
+            : administrator.PerformAsync(one)));
+    }
+
+    private async Task RunProgramAsync(string path, Instruction one, int node)
+    {
+        var body = new Job($"{path}.0{Instruction.WordOf(one.Op)}", 0, Instruction.TextOf(one.Body));
+        if (one.Op == Op.Record)
+        {
+            outside.Append(new(one.Name, body));
+            return;
+        }
+
+        // A repeat goes to the next node, whether the attempt before it has ended or not.
+        var repeats = one.Op is Op.Keyed or Op.Request or Op.Batch ? Repeats : 1;
+        await Task.WhenAll(Enumerable.Range(0, repeats).Select(async repeat =>
+        {
+            await Task.Delay(repeatAfter * repeat * repeat * repeat, outside.Time);
+            await administrator.Open;
+            if (one.Op != Op.Request)
+            {
+                await cluster.RunAsync(node + repeat, new(path, 0, $"{one}"));
+                return;
+            }
+
+            var response = await cluster.RequestAsync(node + repeat, one.Name, $"{one.Number}", body);
+            history.Responses.Enqueue((body.Path, one, response, outside.Now));
+        }));
+    }
+
+    private async Task<Evidence> CheckResidueAsync(ISimulatedCluster simulated, Evidence evidence)
+    {
+        var activity = outside.LastActivity;
+        List<Finding> residue = [];
+        for (var passed = 0; passed < MaxRetentions; passed++)
+        {
+            administrator.PassRetentions();
+            await Task.Delay(sweepTime, outside.Time);
+            // Something has run after all, so the model must see it.
+            if (activity != outside.LastActivity)
+                return await settlement.CheckAsync();
+            residue = new ResidueRules(evidence).FindResidue(await administrator.ExportAsync(), simulated.EntityBytes);
+            if (residue.Count == 0)
+                break;
+        }
+
+        evidence.Findings.AddRange(residue);
+        return evidence;
+    }
+}

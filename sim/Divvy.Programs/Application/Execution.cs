@@ -50,7 +50,7 @@ internal sealed class Execution(ProgramHost host, RunStart start, RunTicket tick
     public void Observe(Observation observation) => observations.Enqueue(observation);
 
     /// <summary>The argument of a message, timer or effect that this run stores.</summary>
-    public Job WorkOf(string path, Instruction one) => new(path, Id, Instruction.TextOf(one.Body)) { Tenant = start.Job.Tenant };
+    public Job WorkOf(string path, Instruction one) => new(path, Id, Instruction.TextOf(one.Body)) { Tenant = start.Job.Tenant, IsLate = start.Job.IsLate };
 
     private async Task RunBlockAsync(string parent, IReadOnlyList<Instruction> block, Branch branch)
     {
@@ -102,15 +102,12 @@ internal sealed class Execution(ProgramHost host, RunStart start, RunTicket tick
     /// <summary>Sends a request to an entity. The later calls of the branch depend on its result.</summary>
     private async Task AskAsync(string path, Instruction one, Branch branch)
     {
-        var isLate = hasEnded;
         var asked = new Observation(path, one.Op, one.Name, "") { Number = one.Number, Input = branch.Input };
         try
         {
             var answered = await SendAsync(asked, one, branch);
             Observe(answered);
             branch.Input += $" {Instruction.WordOf(one.Op)}={answered.Result}";
-            if (isLate && one.Op.IsCall())
-                await host.Outside.EndAsync(new(Id, null, [answered]));
         }
         catch (EntityException failure)
         {
@@ -142,6 +139,7 @@ internal sealed class Execution(ProgramHost host, RunStart start, RunTicket tick
         {
             Tenant = branch.Tenant,
             Input = branch.Input,
+            IsLate = start.Job.IsLate || (hasEnded && start.Role != Role.Client),
             Callers = start.Entity is "" ? [] : [.. start.Job.Callers, start.Entity],
         };
         var callee = await (one.Op == Op.Keyed ? target.CallAsync(job, $"{one.Number}") : target.CallAsync(job));

@@ -19,7 +19,7 @@ internal sealed class CommitOrder(Evidence evidence)
             JsonSerializer.Deserialize<List<long>>(witness.Bytes)!.ForEach(MarkFrom);
         history.Runs.ForEach(Check);
         foreach (var same in history.Runs.Where(run => run.IsCommitted).GroupBy(run => (run.Job.Work, run.Cause)).Where(same => same.Count() > 1))
-            evidence.Report("once", "a cause has taken effect twice", same.Last(), $"after #{same.First().Id}");
+            evidence.Report("once", "a cause has taken effect twice", same.Last(), $"after {same.First()}");
     }
 
     private void MarkFrom(long head)

@@ -12,8 +12,8 @@ internal sealed partial class RerunRules(Evidence evidence)
 
     public void Check()
     {
-        foreach (var run in history.Runs.Where(run => run.Role != Role.Client && run.LateCalls.Count > 0))
-            evidence.Report("reruns", "a run has made a call after its end", run, $"in {run.LateCalls[0].Path}");
+        foreach (var run in history.Runs.Where(run => run is { Role: Role.Call, Job.IsLate: true }))
+            evidence.Report("reruns", "a run has made a call after its end", run);
         foreach (var same in history.Runs.Where(run => run.Role is not (Role.Client or Role.Effect)).GroupBy(run => (run.Job.Work, run.Cause, run.Job.Input)))
         {
             foreach (var (earlier, later) in same.Zip(same.Skip(1)).Where(pair => !history.WentBack(pair.First.Began, pair.Second.Ended)))
@@ -39,7 +39,7 @@ internal sealed partial class RerunRules(Evidence evidence)
     {
         var thrower = Thrower().Match(later.Error).Groups[1].Value;
         if (thrower is not "" && thrower == Thrower().Match(earlier.Error).Groups[1].Value && history.IsCalm(earlier.Began, later.Ended))
-            evidence.Report("reruns", "the failure that has ended a run is replayed", later, $"has failed again by {evidence.Find(thrower)}");
+            evidence.Report("reruns", "the failure that has ended a run is replayed", later, $"has failed again by {evidence.Find(thrower)} in {{ {later.Start.Code} }}");
         foreach (var seen in later.Observations)
         {
             if (earlier.Observations.FirstOrDefault(one => one.Path == seen.Path) is not { Failure: null } first)

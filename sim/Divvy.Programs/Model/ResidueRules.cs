@@ -60,6 +60,7 @@ internal sealed class ResidueRules(Evidence evidence)
         return kind switch
         {
             StoredKinds.State => 1,
+            "change" when last.Value < 0 => 1,
             "items" => 2,
             // A page has at least one item or one page below it, and these trees have at most three levels.
             "page" => 2 * entity.ItemCount,

@@ -21,6 +21,9 @@ public sealed record Job(string Path, long Parent, string Code)
     /// <summary>Of a call: the entities that wait for it.</summary>
     public IReadOnlyList<string> Callers { get; init; } = [];
 
+    /// <summary>It is a call that a run has begun after its end, or follows from one.</summary>
+    public bool IsLate { get; init; }
+
     /// <summary>Of a timer: its name.</summary>
     public string? Timer { get; init; }
 

@@ -37,7 +37,6 @@ public sealed class Outside(TimeProvider time) : IOutside
         }
     }
 
-    /// <summary>A further report of the same run has a call that began after its end.</summary>
     public Task EndAsync(RunEnd end)
     {
         lock (gate)
@@ -46,16 +45,8 @@ public sealed class Outside(TimeProvider time) : IOutside
                 return Task.CompletedTask;
             if (run.Role != Role.Client)
                 LastActivity = Now;
-            if (run.End is null)
-            {
-                run.End = end;
-                run.Ended = Now;
-            }
-            else
-            {
-                run.LateCalls.AddRange(end.Observations);
-            }
-
+            run.Ended = Now;
+            run.End = end;
             return Task.CompletedTask;
         }
     }

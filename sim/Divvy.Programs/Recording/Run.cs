@@ -36,9 +36,6 @@ internal sealed class Run(long id, RunStart start, TimeSpan began)
 
     public IReadOnlyList<Observation> Observations => End?.Observations ?? [];
 
-    /// <summary>The calls that it has begun after its end, and that have succeeded.</summary>
-    public List<Observation> LateCalls { get; } = [];
-
     /// <summary>Whether it is a turn whose changes are part of the final values. The model sets it.</summary>
     public bool IsCommitted { get; set; }
 
@@ -48,7 +45,8 @@ internal sealed class Run(long id, RunStart start, TimeSpan began)
 
     public string? ResultOf(string path) => Observations.FirstOrDefault(one => one.Path == path)?.Result;
 
-    public override string ToString() => $"#{id} ({Role.ToString().ToLowerInvariant()} {Cause}{(Entity is "" ? "" : $" of {Entity}")})";
+    public override string ToString() =>
+        $"#{id} ({(Job.IsLate ? "late " : "")}{Role.ToString().ToLowerInvariant()} {Cause}{(Entity is "" ? "" : $" of {Entity}")})";
 
     /// <summary>A line for a timeline.</summary>
     public string Describe()

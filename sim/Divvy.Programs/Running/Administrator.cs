@@ -15,9 +15,6 @@ internal sealed class Administrator(ICluster cluster, Outside outside, History h
 
     private readonly SemaphoreSlim procedure = new(1);
 
-    /// <summary>Incomplete while clients must wait for a new cluster to get its values.</summary>
-    public Task Open { get; private set; } = Task.CompletedTask;
-
     public async Task PerformAsync(Instruction one)
     {
         var isProcedure = one.Op is Op.Retry or Op.Drop or Op.Pause or Op.Reimport or Op.Migrate or Op.Restore or Op.Failover or Op.FullShard;
@@ -75,14 +72,8 @@ internal sealed class Administrator(ICluster cluster, Outside outside, History h
     {
         var values = await ExportAsync();
         ((ISimulatedCluster)cluster).Replace();
-        Open = FillAsync();
-        await Open;
-
-        async Task FillAsync()
-        {
-            await RepeatAsync(() => cluster.PauseAsync(writes: true));
-            await ImportAsync(values);
-        }
+        await RepeatAsync(() => cluster.PauseAsync(writes: true));
+        await ImportAsync(values);
     }
 
     private async Task ImportAsync(IReadOnlyList<ExportedValue> values)

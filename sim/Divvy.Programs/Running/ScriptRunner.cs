@@ -104,7 +104,6 @@ public sealed class ScriptRunner
         await Task.WhenAll(Enumerable.Range(0, repeats).Select(async repeat =>
         {
             await Task.Delay(repeatAfter * repeat * repeat * repeat, outside.Time);
-            await administrator.Open;
             if (one.Op != Op.Request)
             {
                 await cluster.RunAsync(node + repeat, new(path, 0, $"{one}"));

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Divvy.Simulation.Interpreters;
 using Divvy.Simulation.Runs;
 using Divvy.Simulation.Shrinking;
 using Divvy.Simulation.Timelines;
@@ -12,20 +13,46 @@ internal static class ShrinkCommand
     {
         var seed = new Option<ulong>("--seed") { Description = "The seed of the run.", Required = true };
         var timeline = new Option<string?>("--timeline") { Description = "Write the small run's timeline to this file." };
-        var tries = new Option<int>("--tries")
+        var tries = Tries();
+        var matching = new Option<string?>("--finding")
         {
-            Description = "At most so many runs.",
-            DefaultValueFactory = static _ => 300,
+            Description = "Of entities: shrink the first finding that has this text, or that this open fault excuses. Default: the first new one.",
         };
         var options = new RunOptions();
         var command = new Command("shrink", "Make a failing run smaller: fewer faults, fewer clients, shorter.")
         {
-            seed, timeline, tries,
+            seed, timeline, tries, matching,
         };
         options.AddTo(command);
-        command.SetAction(parsed => Shrink(
-            options.For(parsed.GetValue(seed), parsed), parsed.GetValue(timeline), parsed.GetValue(tries)));
+        command.SetAction(parsed =>
+        {
+            var run = options.For(parsed.GetValue(seed), parsed);
+            return run.Workload == WorkloadKind.Entities
+                ? ShrinkScript(run, parsed.GetValue(matching), parsed.GetValue(timeline), parsed.GetValue(tries))
+                : Shrink(run, parsed.GetValue(timeline), parsed.GetValue(tries));
+        });
         return command;
+    }
+
+    public static Option<int> Tries() => new("--tries")
+    {
+        Description = "At most so many runs to make a failure smaller.",
+        DefaultValueFactory = static _ => 300,
+    };
+
+    private static int ShrinkScript(SimulationOptions options, string? text, string? timeline, int tries)
+    {
+        var first = ScriptRun.Of(ProgramWorkload.ScriptOf(options));
+        var finding = first.Findings.Find(one => one.Excuse == text || (text is not null && $"{one}".Contains(text, StringComparison.Ordinal)));
+        if (finding is null)
+        {
+            Console.Error.WriteLine($"divvy-sim: seed {options.Seed} has no such finding: there is nothing to shrink");
+            return SimulatorCommand.BadArguments;
+        }
+
+        var small = first.Shrink(finding, tries);
+        Console.WriteLine(small.Describe(finding));
+        return timeline is not null && !TimelineFile.TryWrite(timeline, small.Result) ? SimulatorCommand.BadArguments : SimulatorCommand.Violated;
     }
 
     private static int Shrink(SimulationOptions options, string? timeline, int tries)

@@ -23,6 +23,8 @@ internal static class SimulatorCommand
             RunCommand.Create(),
             SeedsCommand.Create(),
             RandomCommand.Create(),
+            ProgramsCommand.Create(),
+            ReplayCommand.Create(),
             WorkCommand.Create(),
             ShrinkCommand.Create(),
             MutantsCommand.Create(),

@@ -8,7 +8,7 @@ namespace Divvy.Simulation.Databases;
 
 /// <summary>What a database with one namespace holds, and what its statements do (schema-2.sql). It can be copied as it
 /// is at any instant.</summary>
-internal sealed class LeasedDatabase(SimWorld world, string space, string identity)
+internal sealed class LeasedDatabase(SimWorld world, string space, string identity, int pageSize = 1)
 {
     private const long FirstMicros = 1_800_000_000_000_000;
 
@@ -22,7 +22,7 @@ internal sealed class LeasedDatabase(SimWorld world, string space, string identi
     /// <summary>Raised with the former and the new row.</summary>
     public event Action<LeaseRow, LeaseRow>? EpochBegins;
 
-    public InMemoryEngine Values { get; } = new() { PageSize = 1 };
+    public InMemoryEngine Values { get; } = new() { PageSize = pageSize };
 
     public LeaseRow Row => row with { NowMicros = FirstMicros + (long)world.Now.TotalMicroseconds };
 
@@ -34,7 +34,7 @@ internal sealed class LeasedDatabase(SimWorld world, string space, string identi
 
     public LeasedDatabase Copy()
     {
-        var copy = new LeasedDatabase(world, space, identity) { row = row, Settings = Settings };
+        var copy = new LeasedDatabase(world, space, identity, Values.PageSize) { row = row, Settings = Settings };
         changes.ForEach(copy.Apply);
         return copy;
     }

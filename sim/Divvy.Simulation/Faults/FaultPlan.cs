@@ -32,6 +32,8 @@ internal sealed class FaultPlan
         TimeSpan lasting,
         IReadOnlyList<FaultKind>? aimed = null)
     {
+        if (kinds.Count == 0)
+            return new FaultPlan([]);
         // A run in which everything goes wrong at once gets nowhere: each has a few kinds, and so can go far in them.
         var chosen = kinds.ToArray();
         random.Shuffle(chosen);

@@ -56,7 +56,8 @@ internal sealed class NodeMachine(NodeRun run, string name)
             return;
         if (run.IsDiskless)
             ReplaceDisks();
-        var process = run.World.Start(name, new ClockFault(TimeSpan.FromSeconds(run.Random.Between(-5, 5)), 0));
+        var skew = TimeSpan.FromSeconds(run.Random.Between(-run.MaxSkewSeconds, run.MaxSkewSeconds));
+        var process = run.World.Start(name, new ClockFault(run.ClockOffset + skew, 0));
         try
         {
             last = new NodeProcess(run, this, process);

@@ -46,8 +46,7 @@ internal sealed class NodeProcess : Distribution.Node
         store = new ShardStore(shards, () => host.HasSession);
         run.Network.Listen(process, Loop);
         var diskFailures = machine.MemberDisk.Faults.Failures;
-        if (run.Database is { } database)
-            Watch(shards.RunAsync(host, database.Name));
+        Watch(shards.RunAsync(host, run.Database?.Name ?? ""));
         Loop.Start();
         _ = EndWithLoopAsync(machine, diskFailures);
         Watch(WorkAsync(run.Application?.Invoke(this) ?? WriteAsync));

@@ -19,7 +19,6 @@ internal sealed class NodeRun
     private const int Large = 7;
 
     private readonly TimeSpan deadAfter;
-    private readonly NamespaceConfig space;
     private readonly bool isPartlyListed;
     private ulong cluster;
 
@@ -46,7 +45,7 @@ internal sealed class NodeRun
             }),
         ];
         deadAfter = TimeSpan.FromSeconds(Random.Pick([2, 5, 30]));
-        space = new NamespaceConfig
+        Namespace = new NamespaceConfig
         {
             Shards = Random.Pick([2, 4, 8]) * Math.Max(1, nodes / 8),
             Layout = Random.Pick([NamespaceLayout.Fixed, NamespaceLayout.Ranges]),
@@ -85,7 +84,15 @@ internal sealed class NodeRun
     /// <summary>Whether the servers reject a write of values, as they do when the store is full.</summary>
     public Func<bool> RejectsWrite { get; set; } = () => false;
 
-    public SimValues Values => field ??= new(World);
+    public SimValues Values { get => field ??= new(World); init; }
+
+    public NamespaceConfig Namespace { get; init; }
+
+    /// <summary>By how much the clock of a new process can be wrong.</summary>
+    public int MaxSkewSeconds { get; init; } = 5;
+
+    /// <summary>How far all clocks have been set ahead.</summary>
+    public TimeSpan ClockOffset { get; set; }
 
     public List<NodeMachine> Machines { get; }
 
@@ -147,7 +154,7 @@ internal sealed class NodeRun
         NeverMember = machine.NeverMember,
         DeadAfter = deadAfter,
         ElectionTimeout = TimeSpan.FromMilliseconds(500),
-        Namespace = space,
+        Namespace = Namespace,
     };
 
     /// <summary>The nodes have lost all their disks, and will bootstrap another cluster.</summary>

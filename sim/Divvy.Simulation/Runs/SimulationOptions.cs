@@ -57,14 +57,17 @@ internal sealed record SimulationOptions
         };
     }
 
-    public override string ToString() =>
+    public override string ToString() => Workload == WorkloadKind.Entities
+        ? FormattableString.Invariant($"entities, {Members} nodes, a script of {Faulty.TotalSeconds:F1} s")
+        : DescribeWithFaults();
+
+    private string DescribeWithFaults() =>
         Workload switch
         {
             WorkloadKind.Store => $"store, {Members} members, {Clients} clients",
             WorkloadKind.Streams => "streams",
             WorkloadKind.Restores => $"restores, {Members} members, {Servers} servers, {Instances} instances",
             WorkloadKind.Chains => "chains",
-            WorkloadKind.Entities => $"entities, {Members} nodes",
             WorkloadKind.Databases => $"databases, {Members} nodes in the first cluster",
             WorkloadKind.Nodes => $"nodes, {Members} of them",
             _ => $"distributor, {Members} members, {Clients} clients, {Servers} servers, {Instances} instances,"

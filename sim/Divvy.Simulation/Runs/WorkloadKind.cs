@@ -21,7 +21,7 @@ internal enum WorkloadKind
     /// <summary>Handlers that call other keys, at random, while shards are moved, split and merged.</summary>
     Chains,
 
-    /// <summary>Nodes whose entities are called, send messages, set timers, publish events and read a stream.</summary>
+    /// <summary>Nodes whose entities execute generated programs.</summary>
     Entities,
 
     /// <summary>Two clusters of nodes with one database, and a second database.</summary>

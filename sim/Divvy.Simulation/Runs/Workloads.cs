@@ -1,6 +1,6 @@
 using Divvy.Simulation.Databases;
 using Divvy.Simulation.Distribution;
-using Divvy.Simulation.Ledgers;
+using Divvy.Simulation.Interpreters;
 using Divvy.Simulation.Nodes;
 using Divvy.Simulation.Restores;
 using Divvy.Simulation.Stores;
@@ -19,7 +19,7 @@ internal static class Workloads
         WorkloadKind.Nodes => new NodeWorkload(),
         WorkloadKind.Restores => new RestoreWorkload(),
         WorkloadKind.Chains => new ChainWorkload(),
-        WorkloadKind.Entities => new EntityWorkload(),
+        WorkloadKind.Entities => new ProgramWorkload(),
         WorkloadKind.Databases => new DatabaseWorkload(),
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "there is no such workload"),
     };

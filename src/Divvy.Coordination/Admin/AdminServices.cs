@@ -46,7 +46,7 @@ internal sealed record AdminServices
 
     public required TimeProvider Time { get; init; }
 
-    public OwnerClient Owners { get; } = new();
+    public OwnerClient Owners { get; init; } = new();
 
     /// <exception cref="AdminException">404, naming those that exist.</exception>
     public NamespaceSnapshot Find(string name)

@@ -7,13 +7,14 @@ namespace Divvy.Coordination.Admin;
 
 /// <summary>Sends an <see cref="OperatorRequest"/> to the application port of an instance. Every failure is returned as
 /// an outcome. Thread-safe.</summary>
-internal sealed class OwnerClient : IDisposable
+/// <param name="handler">Null: it uses sockets. The simulator replaces them.</param>
+internal sealed class OwnerClient(HttpMessageHandler? handler = null) : IDisposable
 {
     private const int MaxResponseBytes = 64 << 20;
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly Lazy<HttpClient> http = new(() => new HttpClient(new SocketsHttpHandler
+    private readonly Lazy<HttpClient> http = new(() => new HttpClient(handler ?? new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
         UseCookies = false,

@@ -1,0 +1,51 @@
+using System.CommandLine;
+using Divvy.Programs.Findings;
+using Divvy.Simulation.Interpreters;
+using Divvy.Simulation.Runs;
+
+namespace Divvy.Simulation.Commands;
+
+/// <summary><c>divvy-sim programs</c>: generated programs, with their coverage, and a small script for each failure.</summary>
+internal static class ProgramsCommand
+{
+    public static Command Create()
+    {
+        var range = new Argument<string>("range") { Description = "The seeds, FIRST..LAST, or a file with one in each line." };
+        var tries = ShrinkCommand.Tries();
+        var command = new Command("programs", "Run generated programs on entities; shrink what fails, and require that all features meet.") { range, tries };
+        command.SetAction(parsed =>
+        {
+            if (SeedList.Parse(parsed.GetValue(range)!, out var error) is { } seeds)
+                return Run(seeds.Select(entry => entry.Seed), parsed.GetValue(tries));
+            Console.Error.WriteLine($"divvy-sim: {error}");
+            return SimulatorCommand.BadArguments;
+        });
+        return command;
+    }
+
+    private static int Run(IEnumerable<ulong> seeds, int tries)
+    {
+        var tally = new Tally();
+        var effort = default(Effort);
+        HashSet<(string Check, string Problem)> kinds = [];
+        foreach (var seed in seeds)
+        {
+            var run = ScriptRun.Of(ProgramWorkload.ScriptOf(SimulationOptions.Draw(seed, WorkloadKind.Entities)));
+            effort += new Effort(run.Result.Simulated, run.Result.Processor);
+            if (run.Verdict is not null)
+                tally.Add(seed, run.Verdict);
+            foreach (var failure in run.Findings.Where(finding => finding.Excuse is null).DistinctBy(finding => (finding.Check, finding.Problem)))
+            {
+                Console.WriteLine($"FAILED seed {seed}: {failure}");
+                if (kinds.Add((failure.Check, failure.Problem)) && tries > 0)
+                    Console.WriteLine($"\n{run.Shrink(failure, tries).Describe(failure)}\n");
+            }
+        }
+
+        Console.WriteLine(tally);
+        Console.WriteLine($"{effort}, and {tally.Programs / effort.Processor.TotalSeconds:F0} programs per second");
+        if (tally.MissingPairs is [_, ..] missing)
+            Console.WriteLine($"FAILED: {missing.Count} pairs of features never met in one entity, such as {string.Join(", ", missing.Take(10))}");
+        return kinds.Count == 0 && tally.MissingPairs.Count == 0 ? SimulatorCommand.Clean : SimulatorCommand.Violated;
+    }
+}

@@ -1,0 +1,24 @@
+using Divvy.Entities;
+using Divvy.Programs.Application;
+using Divvy.Simulation.Nodes;
+using Divvy.Simulation.World;
+
+namespace Divvy.Simulation.Interpreters;
+
+/// <summary>One process's connection to the projected table. A write takes time, and a few take so long that they
+/// arrive after those of the next owner, or fail although they have arrived.</summary>
+internal sealed class RemoteTable(Table table, SimProcess process, NodeRun run) : IProjection<InterpreterState>
+{
+    private const double TroubleChance = 0.01;
+
+    public async Task ApplyAsync(IReadOnlyList<EntityChange<InterpreterState>> changes, CancellationToken cancellationToken)
+    {
+        await Task.Delay(TimeSpan.FromMilliseconds(run.Random.Chance(TroubleChance) ? 5000 : 2), process.Clock, CancellationToken.None);
+        await table.ApplyAsync(changes, cancellationToken);
+        if (run.Random.Chance(TroubleChance))
+            throw new IOException("The connection to the table broke.");
+    }
+
+    public Task<IReadOnlyList<string>> ListKeysAsync(long firstHash, long lastHash, CancellationToken cancellationToken) =>
+        table.ListKeysAsync(firstHash, lastHash, cancellationToken);
+}

@@ -9,7 +9,7 @@ internal sealed class GroupGenerator
     private const int MaxDepth = 4;
 
     private readonly Random random;
-    private readonly List<Op> enabled;
+    private readonly Mix mix;
     private readonly List<Op> favored;
     private readonly string[] entities;
     private readonly int group;
@@ -18,12 +18,12 @@ internal sealed class GroupGenerator
     /// <summary>How many more instructions the current program may have.</summary>
     private int budget;
 
-    public GroupGenerator(Random random, List<Op> enabled, int group)
+    public GroupGenerator(Random random, Mix mix, int group)
     {
         this.random = random;
-        this.enabled = enabled;
+        this.mix = mix;
         this.group = group;
-        favored = random.Subset(enabled, 0.15);
+        favored = [.. mix.Favored, .. random.Subset(mix.Enabled, 0.15)];
         favored.AddRange([.. favored.SelectMany(PartnersOf)]);
         entities = [$"a{group}", $"b{group}", $"c{group}"];
         if (random.Chance(0.4))
@@ -47,15 +47,17 @@ internal sealed class GroupGenerator
         return steps;
     }
 
-    /// <summary>The instructions without which another one has nothing to act on.</summary>
+    /// <summary>The instructions without which another one has nothing to act on. A cancellation often misses, so it counts twice.</summary>
     private static Op[] PartnersOf(Op op) => op switch
     {
-        Op.Cancel or Op.OnResult => [Op.Effect],
-        Op.Disarm => [Op.After],
+        Op.Cancel => [Op.Effect, Op.Cancel],
+        Op.OnResult => [Op.Effect],
+        Op.Disarm => [Op.After, Op.Disarm],
         Op.Remove or Op.Empty or Op.Scan => [Op.Put],
         Op.Take => [Op.Append],
         Op.Watch => [Op.Publish],
-        Op.Do or Op.Try or Op.Together or Op.Abandon or Op.As => [Op.Call],
+        Op.Together => [Op.Call, Op.Do],
+        Op.Do or Op.Try or Op.Abandon or Op.As => [Op.Call],
         _ => [],
     };
 
@@ -63,7 +65,7 @@ internal sealed class GroupGenerator
     {
         var choices = favored.FindAll(allowed.Contains);
         if (choices.Count == 0 || random.Chance(0.3))
-            choices = enabled.FindAll(allowed.Contains);
+            choices = mix.Enabled.FindAll(allowed.Contains);
         return random.Pick(choices.Count > 0 ? choices : allowed);
     }
 
@@ -105,12 +107,14 @@ internal sealed class GroupGenerator
         List<Instruction> body = [];
         if (allowed.Count == 0)
             return body;
+        if (random.Chance(owner.IsEffect() ? 0.4 : 0.1))
+            body.Add(Draw(Op.Wait, place));
         for (var count = random.Next(owner.IsEffect() ? 0 : 1, 4); count > 0 && budget > 0; count--)
             body.Add(Draw(DrawOp(allowed), place));
         // Code fails most often after it has done something.
         if (place.Depth > 1 && place.Allows(Op.Flaky) && random.Chance(0.15))
             body.Add(Draw(Op.Flaky, place));
-        foreach (var handler in Grammar.BodyOf(owner).Where(op => op.IsHandler() && enabled.Contains(op) && random.Chance(0.4)))
+        foreach (var handler in Grammar.BodyOf(owner).Where(op => op.IsHandler() && mix.Enabled.Contains(op) && random.Chance(0.4)))
             body.Add(Draw(handler, place with { Entity = sender }));
         return body;
     }
@@ -131,13 +135,13 @@ internal sealed class GroupGenerator
         Op.Put or Op.Remove => $"k{random.Next(6)}",
         Op.Effect or Op.Ordered or Op.Cancel => random.Pick("e", "e", "f"),
         Op.As or Op.Request => random.Pick("ann", "bob"),
-        _ when op.IsTimer() || op == Op.Disarm => random.Pick("t", "t", "u", "v"),
+        _ when op.IsTimer() || op == Op.Disarm => random.Pick("t", "t", "u"),
         _ => "",
     };
 
     private int DrawNumber(Op op, Place place) => op switch
     {
-        Op.Set => random.Next(-1, 5),
+        Op.Set => random.Chance(mix.RejectedShare) ? -1 : random.Next(5),
         Op.Put or Op.Append => random.Pick(0, 700, 2000),
         Op.Read => place.IsRepeated ? 0 : random.Pick(0, 0, 5000, 40_000),
         Op.List => random.Pick(0, 40),

@@ -2,14 +2,21 @@ using Divvy.Programs.Language;
 
 namespace Divvy.Programs.Generation;
 
-/// <summary>Makes a failing script smaller by trying smaller ones. The result is small, and not the smallest, because
-/// a failure that depends on timing can hide when an unrelated step is removed.</summary>
+/// <summary>Makes a failing script smaller by trying smaller ones. A failure that depends on timing can hide when an
+/// unrelated step is removed, so its candidates are also tried with other seeds. The result is small, and not the smallest.</summary>
 /// <param name="fails">Whether a script still shows the failure.</param>
 /// <param name="maxTries">How many scripts it may try.</param>
 public sealed class ScriptShrinker(Func<Script, bool> fails, int maxTries)
 {
+    private const int FewSteps = 4;
+    private const int SeedsForGroup = 20;
+    private const int SeedsForRace = 4;
+
     private readonly HashSet<string> tried = [];
     private Script best = null!;
+
+    /// <summary>With how many seeds a candidate is tried.</summary>
+    private int seeds;
 
     public int Tries => tried.Count;
 
@@ -18,14 +25,19 @@ public sealed class ScriptShrinker(Func<Script, bool> fails, int maxTries)
     public Script Shrink(Script script, string entity)
     {
         best = script;
-        Try([.. best.Steps.Where(step => !Grammar.Programs.Contains(step.Instruction.Op) || Mentions(step, GroupOf(entity)))]);
-        for (Script? before = null; !ReferenceEquals(before, best);)
+        var ofGroup = best.Steps.Where(step => !Grammar.Programs.Contains(step.Instruction.Op) || Mentions(step, GroupOf(entity))).ToList();
+        seeds = 1;
+        if (!Try(ofGroup) && entity is not "")
         {
-            before = best;
-            RemoveSteps();
-            Improve(() => best.WithOneDefault());
-            for (var index = 0; index < best.Steps.Count; index++)
-                Improve(() => SimplerSteps(index).Select(step => best with { Steps = Replace(best.Steps, index, step) }));
+            seeds = SeedsForGroup;
+            seeds = Try(ofGroup) ? SeedsForRace : 1;
+        }
+
+        ShrinkFully();
+        if (best.Steps.Count > FewSteps)
+        {
+            seeds = SeedsForRace;
+            ShrinkFully();
         }
 
         return best;
@@ -67,6 +79,18 @@ public sealed class ScriptShrinker(Func<Script, bool> fails, int maxTries)
         }
     }
 
+    private void ShrinkFully()
+    {
+        for (Script? before = null; !ReferenceEquals(before, best);)
+        {
+            before = best;
+            RemoveSteps();
+            Improve(() => best.WithOneDefault());
+            for (var index = 0; index < best.Steps.Count; index++)
+                Improve(() => SimplerSteps(index).Select(step => best with { Steps = Replace(best.Steps, index, step) }));
+        }
+    }
+
     private IEnumerable<Step> SimplerSteps(int index)
     {
         var step = best.Steps[index];
@@ -100,7 +124,9 @@ public sealed class ScriptShrinker(Func<Script, bool> fails, int maxTries)
 
     private bool Try(List<Step> steps) => Try(best with { Steps = steps });
 
-    private bool Try(Script candidate)
+    private bool Try(Script candidate) => Enumerable.Range(0, seeds).Any(offset => TryOnce(candidate with { Seed = candidate.Seed + (ulong)offset }));
+
+    private bool TryOnce(Script candidate)
     {
         if (Tries >= maxTries || !tried.Add($"{candidate}") || !fails(candidate))
             return false;

@@ -26,7 +26,7 @@ public static class Swarm
             Outbox = random.Pick(16, 4096, 4096),
             Events = random.Pick(2, 1000, 1000),
             EventSeconds = random.Pick(5, 3600, 3600),
-            Effects = random.Pick(3, 12, 100),
+            Effects = random.Pick(1, 6, 100),
             Megabytes = random.Pick(2, 4, 512),
             Skew = random.Pick(0, 0, 0, 5),
         };
@@ -37,15 +37,18 @@ public static class Swarm
         var random = RandomOf(seed, "steps");
         var lengthMs = Math.Max(1, (int)options.Length.TotalMilliseconds);
         var enabled = random.Subset(Enum.GetValues<Op>().Where(op => options.IsSimulated || !op.NeedsSimulator()), random.Pick(0.5, 0.7, 1));
+        // What all groups favor makes a backlog of its kind, which unrelated entities then share.
+        var common = random.Chance(0.5) ? [] : random.Subset(enabled, 0.08);
+        var mix = new Mix(enabled, common, RejectedShare: random.Pick(0, 0, 0.1, 0.9));
         List<Step> programs = [];
         for (var group = options.Round * GroupsPerRound; programs.Count < options.Programs; group++)
-            programs.AddRange(new GroupGenerator(random, enabled, group).Draw(lengthMs));
+            programs.AddRange(new GroupGenerator(random, mix, group).Draw(lengthMs));
 
         var commands = Grammar.Commands.Intersect(enabled).Except([Op.Later]).ToList();
         var isCalm = options.IsSimulated && random.Chance(0.3);
         // The others excuse late work, as faults do.
         commands.RemoveAll(op => op is not (Op.Retry or Op.Drop or Op.Rebuild or Op.Rewind) && (isCalm || random.Chance(0.5)));
-        var faults = isCalm ? [] : DrawFaults(random, settings, options, lengthMs);
+        var faults = isCalm ? [] : DrawFaults(random, settings, options, programs);
         List<Step> steps = [.. programs.Concat(faults).Concat(DrawCommands(random, commands, lengthMs)).OrderBy(step => step.AtMs)];
         if (enabled.Contains(Op.Later) && random.Chance(0.3))
         {
@@ -86,10 +89,12 @@ public static class Swarm
         return steps;
     }
 
-    private static List<Step> DrawFaults(Random random, Settings settings, SwarmOptions options, int lengthMs)
+    private static List<Step> DrawFaults(Random random, Settings settings, SwarmOptions options, List<Step> programs)
     {
         var possible = Grammar.Faults.Where(op => (options.IsSimulated || !op.NeedsSimulator()) && Fits(op, settings)).ToList();
-        List<Op> kinds = [.. Enumerable.Range(0, random.Next(1, 5)).Select(_ => random.Pick(possible))];
+        List<Op> kinds = [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => random.Pick(possible))];
+        // To an entity, most faults look like a crash. These do not, so they get a share of their own.
+        kinds.AddRange(random.Subset(possible.Intersect([Op.FullStore, Op.FullShard, Op.Restore, Op.Failover, Op.Downgrade, Op.Lose]), 0.15));
         if (!options.IsSimulated || random.Chance(0.3))
             kinds.Add(Op.Crash);
         List<Step> steps = [];
@@ -97,7 +102,11 @@ public static class Swarm
         {
             var op = random.Pick(kinds);
             var name = op is Op.PowerCut or Op.BadNetwork or Op.FullStore or Op.Restore or Op.Failover ? "" : DrawNode(random);
-            steps.Add(new(random.Next(lengthMs), new(op, name, random.Pick(50, 500, 2000, 6000, 9000))));
+            var durationMs = random.Pick(50, 500, 2000, 6000, 9000);
+            // It strikes while some program is in flight. Going back strikes at its end.
+            var strikesMs = random.Pick(programs).AtMs + random.Next(random.Pick(5, 50, 1000));
+            var atMs = op is Op.Restore or Op.Failover ? Math.Max(0, strikesMs - durationMs) : strikesMs;
+            steps.Add(new(atMs, new(op, name, durationMs)));
         }
 
         return steps;

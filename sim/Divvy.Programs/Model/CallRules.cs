@@ -46,7 +46,7 @@ internal sealed class CallRules(Evidence evidence)
         else if (!callee.IsCommitted && !history.MayBeLost(callee))
             evidence.Report("linearizable", "an acknowledged call is not stored", callee);
         else if (!callee.IsCommitted && run.IsCommitted)
-            evidence.Report("going back", "a turn is stored whose call is lost", run, $"has called {callee}");
+            evidence.Report("going back", $"a turn is stored whose call a {history.LossOf(callee)} has lost", run, $"has called {callee}");
     }
 
     private void CheckRead(Run run, Observation seen)

@@ -15,11 +15,23 @@ internal sealed class CommitOrder(Evidence evidence)
         history.Runs.ForEach(run => run.IsCommitted = false);
         foreach (var key in history.FinalReads.Keys)
             MarkFrom(history.FinalView(key).Head);
-        foreach (var witness in history.Values.Where(value => value.Name == nameof(Witness)))
-            JsonSerializer.Deserialize<List<long>>(witness.Bytes)!.ForEach(MarkFrom);
+        var witnesses = history.Values.Where(value => value.Name == nameof(Witness));
+        foreach (var (id, notedAt) in witnesses.SelectMany(value => JsonSerializer.Deserialize<Dictionary<long, DateTimeOffset>>(value.Bytes)!))
+        {
+            if (evidence.Find(id) is { IsCommitted: false } run && HasCrossedFailover(run, notedAt))
+                evidence.Doubtful.Add(run.Entity);
+            MarkFrom(id);
+        }
+
         history.Runs.ForEach(Check);
         foreach (var same in history.Runs.Where(run => run.IsCommitted).GroupBy(run => (run.Job.Work, run.Cause)).Where(same => same.Count() > 1))
             evidence.Report("once", "a cause has taken effect twice", same.Last(), $"after {same.First()}");
+    }
+
+    private bool HasCrossedFailover(Run run, DateTimeOffset notedAt)
+    {
+        var noted = run.Began + (notedAt - run.Start.Now) + history.ClockError;
+        return history.Operations.Any(one => one.Op == Op.Failover && run.Began <= one.Ended && one.Ended <= noted);
     }
 
     private void MarkFrom(long head)
@@ -39,11 +51,9 @@ internal sealed class CommitOrder(Evidence evidence)
         if (evidence.Find(run.Job.Parent) is not { IsCommitted: false } parent)
             return;
         if (history.MayBeLost(parent) && run.IsCommitted)
-            evidence.Report("going back", $"work is applied whose cause a {LossOf(parent)} has lost", run, $"from {parent}");
+            evidence.Report("going back", $"work is applied whose cause a {history.LossOf(parent)} has lost", run, $"from {parent}");
         // A turn of the same entity can be built on a write in flight, and then fails with it.
         else if (!history.MayBeLost(parent) && (run.IsCommitted || run.Role != Role.Timer))
             evidence.Report("atomic", "work has run whose turn is not stored", run, $"from {parent}");
     }
-
-    private string LossOf(Run run) => history.Happened(run.Began, history.Ended, Op.Failover) ? "failover" : "restore";
 }

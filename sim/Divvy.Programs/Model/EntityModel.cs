@@ -121,7 +121,7 @@ internal sealed class EntityModel(Evidence evidence, string key)
         var before = current.LastEvent;
         if (before?.Run == run)
             lastEvent = before.Value.Sequence;
-        var mayJump = history.Happened(TimeSpan.Zero, run.Ended, Op.Reimport, Op.Migrate, Op.Restore);
+        var mayJump = history.Happened(TimeSpan.Zero, run.Ended, Op.Reimport, Op.Migrate, Op.Restore, Op.Failover);
         if (lastEvent < before?.Sequence || (lastEvent > before?.Sequence && !mayJump))
             evidence.Report("events", "LastEvent is wrong", run, $"has got {lastEvent} after the event {before?.Sequence}");
         current.LastEvent = (lastEvent + 1, run);

@@ -23,9 +23,16 @@ internal sealed partial class Evidence(History history)
 
     public Dictionary<string, EntityModel> Entities { get; } = [];
 
+    /// <summary>The entities whose note to their witness was in flight during a failover. If that message has outlived
+    /// its turn, the model takes a lost turn for committed, and what it then finds is a consequence of that one fault.</summary>
+    public HashSet<string> Doubtful { get; } = [];
+
     public List<Finding> Findings { get; } = [];
 
     public IEnumerable<(Run Run, Observation Seen)> Observations => History.Runs.SelectMany(run => run.Observations.Select(seen => (run, seen)));
+
+    /// <summary>For the details of a finding: how many entities have had a state that the table rejects.</summary>
+    public string BesideRejected => field ??= $", beside {Entities.Values.Count(entity => entity.Snapshots.Exists(one => one.Value < 0))} rejected entities";
 
     public Run? Find(long id) => runs.GetValueOrDefault(id);
 

@@ -12,9 +12,6 @@ internal sealed class ObserverRules(Evidence evidence)
 
     private readonly History history = evidence.History;
 
-    /// <summary>How many entities have had a state that the table rejects.</summary>
-    private readonly int rejected = evidence.Entities.Values.Count(entity => entity.Snapshots.Exists(one => one.Value < 0));
-
     public void Check()
     {
         foreach (var run in history.Runs.Where(run => run is { Role: Role.Client, HasReturned: true }))
@@ -93,7 +90,7 @@ internal sealed class ObserverRules(Evidence evidence)
         var head = writes.LastOrDefault().Row?.Head ?? 0;
         if (view.Value < 0 || (head == 0 && Expiring.Has(key)))
             return;
-        var details = $"{key} has #{view.Head}, and its row #{head}, beside {rejected} rejected entities";
+        var details = $"{key} has #{view.Head}, and its row #{head}{evidence.BesideRejected}";
         if (head != view.Head)
         {
             evidence.Findings.Add(new("projections", "a row lacks the last state", key, details) { IsPending = true });

@@ -30,5 +30,11 @@ internal static class ReferenceModel
         return evidence;
     }
 
-    public static Verdict VerdictOf(Evidence evidence) => new(evidence.History, evidence.Findings, FeatureUse.Of(evidence));
+    public static Verdict VerdictOf(Evidence evidence)
+    {
+        var findings = evidence.Findings.ConvertAll(finding => evidence.Doubtful.Contains(finding.Entity)
+            ? new("going back", "an entity contradicts a note that has crossed a failover", finding.Entity, $"{finding}")
+            : finding);
+        return new(evidence.History, findings, FeatureUse.Of(evidence));
+    }
 }

@@ -33,8 +33,11 @@ internal sealed class ResidueRules(Evidence evidence)
         foreach (var same in values.GroupBy(value => (value.Key, Kind: StoredKinds.KindOf(value))))
         {
             var own = same.Where(value => value.Name != nameof(Witness)).ToList();
-            if (own.Count > CountAllowed(same.Key.Key, same.Key.Kind))
-                findings.Add(new("residue", $"values of the kind '{same.Key.Kind}' are left", same.Key.Key, $"{same.Key.Key} has {string.Join(' ', own.Select(value => value.Name))}"));
+            var (key, kind) = same.Key;
+            if (own.Count <= CountAllowed(key, kind))
+                continue;
+            var details = $"{key} has {string.Join(' ', own.Select(value => value.Name))}{(kind is "change" ? evidence.BesideRejected : "")}";
+            findings.Add(new("residue", $"values of the kind '{kind}' are left", key, details));
         }
 
         if (memoryBytes != 0)

@@ -44,8 +44,10 @@ internal sealed class WorkRules(Evidence evidence)
             return;
         var hasFailed = hasHandler && work.MayHaveFailed(work.Attempts);
         var details = $"{work}, with {work.Attempts.Count} attempts and {work.Handlers.Count} runs of handlers";
+        if (work.Attempts.Concat(work.Handlers).Any(history.MayBeLostInFailover))
+            details += ", of which a failover may have lost one";
         // No stored value shows that a record is still to come.
-        evidence.Findings.Add(new(hasFailed ? "failures" : work.Check, "work has neither ended nor is it parked", work.Entity, details) { IsPending = work.Op == Op.Record });
+        evidence.Findings.Add(new(hasFailed ? "failures" : work.Check, "work has neither ended nor is it parked", work.Parent?.Entity ?? work.Entity, details) { IsPending = work.Op == Op.Record });
     }
 
     /// <summary>How many outcomes must be visible.</summary>

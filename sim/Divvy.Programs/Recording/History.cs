@@ -64,6 +64,10 @@ internal sealed class History(Script script, string prefix = "")
     /// <summary>Whether a restore or a failover may have undone a run.</summary>
     public bool MayBeLost(Run run) => WentBack(run.Began, run.Ended + commitTime);
 
+    public bool MayBeLostInFailover(Run run) => Happened(run.Began, run.Ended + commitTime, Op.Failover);
+
+    public string LossOf(Run run) => MayBeLostInFailover(run) ? "failover" : "restore";
+
     /// <summary>Whether a fault or a pause excuses a failed call between two times. A planned move does not.</summary>
     public bool IsFaulty(TimeSpan from, TimeSpan to) => !HasVirtualTime || Operations.Any(one =>
         (one.Op.IsFault() || one.Op is Op.Reimport or Op.Migrate) && one.Began <= to && one.Ended + recovery >= from);

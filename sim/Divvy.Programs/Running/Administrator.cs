@@ -90,7 +90,7 @@ internal sealed class Administrator(ICluster cluster, Outside outside, History h
         return result;
     }
 
-    /// <exception cref="TimeoutException">The command keeps failing.</exception>
+    /// <exception cref="StuckException">The command keeps failing.</exception>
     private async Task RepeatAsync(Func<Task> command)
     {
         var deadline = outside.Now + patience;
@@ -104,7 +104,7 @@ internal sealed class Administrator(ICluster cluster, Outside outside, History h
             catch (IOException failure)
             {
                 if (outside.Now > deadline)
-                    throw new TimeoutException($"a command keeps failing: {failure.Message}", failure);
+                    throw new StuckException("a command keeps failing", failure.Message);
             }
 
             await Task.Delay(TimeSpan.FromMilliseconds(500), outside.Time);

@@ -16,6 +16,9 @@ public sealed class ScriptRunner
 
     private static readonly TimeSpan repeatAfter = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long a script may continue after its last step. Every generated program ends.</summary>
+    private static readonly TimeSpan limit = TimeSpan.FromMinutes(15);
+
     /// <summary>Owners look for what has expired every ten seconds.</summary>
     private static readonly TimeSpan sweepTime = TimeSpan.FromSeconds(12);
 
@@ -41,23 +44,35 @@ public sealed class ScriptRunner
     public async Task<Verdict> RunAsync()
     {
         outside.Clear();
+        var running = RunAndCheckAsync();
         try
         {
-            await RunStepsAsync();
-            var evidence = await settlement.CheckAsync();
-            await administrator.PerformAsync(new(Op.Drop));
-            if (cluster is ISimulatedCluster simulated)
-                evidence = await CheckResidueAsync(simulated, evidence);
-            else
-                await settlement.VisitEntitiesAsync(Op.Erase);
-            return ReferenceModel.VerdictOf(evidence);
+            var lastStep = TimeSpan.FromMilliseconds(history.Script.Steps.Select(step => step.AtMs).DefaultIfEmpty().Max());
+            return ReferenceModel.VerdictOf(await running.WaitAsync(lastStep + limit, outside.Time));
         }
-        catch (TimeoutException stuck)
+        catch (TimeoutException timeout)
         {
             outside.CopyTo(history);
-            var parts = stuck.Message.Split(": ", 2);
-            return new(history, [new("liveness", parts[0], stuck.Source ?? "", parts[^1])], []);
+            var last = history.Runs.FindLast(run => run.Role != Role.Client);
+            Finding finding = timeout switch
+            {
+                StuckException stuck => new("liveness", stuck.Problem, stuck.Entity, stuck.Message),
+                _ when running.IsCompleted => new("liveness", "the nodes do not recover", "", timeout.Message),
+                _ => new("liveness", "the script does not end", last?.Entity ?? "", $"its last run is {last} in {{ {last?.Start.Code} }}"),
+            };
+            return new(history, [finding], []);
         }
+    }
+
+    private async Task<Evidence> RunAndCheckAsync()
+    {
+        await RunStepsAsync();
+        var evidence = await settlement.CheckAsync();
+        await administrator.PerformAsync(new(Op.Drop));
+        if (cluster is ISimulatedCluster simulated)
+            return await CheckResidueAsync(simulated, evidence);
+        await settlement.VisitEntitiesAsync(Op.Erase);
+        return evidence;
     }
 
     private async Task RunStepsAsync()

@@ -10,16 +10,14 @@ internal sealed class Settlement(ICluster cluster, Outside outside, History hist
     private const int ConcurrentReads = 50;
 
     private static readonly TimeSpan quietTime = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan checkEvery = TimeSpan.FromSeconds(10);
 
     /// <summary>How long unfinished work may go without any run.</summary>
     private static readonly TimeSpan patience = TimeSpan.FromSeconds(90);
 
-    /// <summary>How long work may continue at all. Every generated program ends.</summary>
-    private static readonly TimeSpan limit = TimeSpan.FromMinutes(15);
-
     private int readings;
 
-    /// <exception cref="TimeoutException">Some work does not end.</exception>
+    /// <exception cref="StuckException">Some work does not end.</exception>
     public async Task WaitForWorkAsync()
     {
         var began = outside.Now;
@@ -27,33 +25,32 @@ internal sealed class Settlement(ICluster cluster, Outside outside, History hist
         {
             var activity = outside.LastActivity;
             await Task.Delay(quietTime, outside.Time);
-            var isOverdue = outside.Now - began > limit || (outside.Now - activity > patience && outside.Now - began > patience);
-            if (activity != outside.LastActivity && !isOverdue)
+            if (activity != outside.LastActivity)
                 continue;
             history.Values = await administrator.ExportAsync();
             var unfinished = history.Values.FirstOrDefault(StoredKinds.IsUnfinished);
             // An export is no snapshot, so it can miss work that passes from one shard to another meanwhile.
             if (unfinished is null && activity == outside.LastActivity)
                 return;
-            if (isOverdue)
-                throw new TimeoutException($"work does not end: {unfinished?.Key} has {unfinished?.Name}") { Source = unfinished?.Key };
+            if (unfinished is not null && HasWaitedEnough(began))
+                throw new StuckException("work does not run", $"{unfinished.Key} has {unfinished.Name}", unfinished.Key);
         }
     }
 
     /// <summary>Checks the history once it is complete. A table or a log that is behind gets some more time.</summary>
-    /// <exception cref="TimeoutException">Some work does not end, or an entity cannot be read.</exception>
+    /// <exception cref="StuckException">Some work does not end, or an entity cannot be read.</exception>
     public async Task<Evidence> CheckAsync()
     {
         var began = outside.Now;
-        for (var delay = quietTime; ; delay *= 2)
+        while (true)
         {
             await WaitForWorkAsync();
             var activity = outside.LastActivity;
             history.Parked = await administrator.ListParkedAsync();
             var unread = await ReadEntitiesAsync();
-            var isLast = outside.Now - activity > patience && outside.Now - began > patience;
+            var isLast = HasWaitedEnough(began);
             if (unread is not null && isLast)
-                throw new TimeoutException($"an entity cannot be read: {unread}") { Source = unread };
+                throw new StuckException("an entity cannot be read", unread, unread);
             if (unread is null && activity == outside.LastActivity)
             {
                 var evidence = ReferenceModel.Check(history);
@@ -61,7 +58,7 @@ internal sealed class Settlement(ICluster cluster, Outside outside, History hist
                     return evidence;
             }
 
-            await Task.Delay(delay, outside.Time);
+            await Task.Delay(checkEvery, outside.Time);
         }
     }
 
@@ -76,6 +73,8 @@ internal sealed class Settlement(ICluster cluster, Outside outside, History hist
             await Task.WhenAll(some.Select(one => cluster.RunAsync(readings, new(one.Value, 0, $"{new Instruction(op, one.Key)}"))));
         return paths;
     }
+
+    private bool HasWaitedEnough(TimeSpan began) => outside.Now - began > patience && outside.Now - outside.LastActivity > patience;
 
     /// <summary>Returns an entity that could not be read; null: all were.</summary>
     private async Task<string?> ReadEntitiesAsync()

@@ -37,7 +37,7 @@ internal static class ShrinkCommand
     public static Option<int> Tries() => new("--tries")
     {
         Description = "At most so many runs to make a failure smaller.",
-        DefaultValueFactory = static _ => 300,
+        DefaultValueFactory = static _ => 500,
     };
 
     private static int ShrinkScript(SimulationOptions options, string? text, string? timeline, int tries)

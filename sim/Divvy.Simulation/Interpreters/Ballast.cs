@@ -1,4 +1,5 @@
 using Divvy.Coordination.Admin;
+using Divvy.Programs.Running;
 using Divvy.Simulation.Nodes;
 
 namespace Divvy.Simulation.Interpreters;
@@ -12,7 +13,7 @@ internal sealed class Ballast(InterpreterNodes nodes, string key)
     private static readonly int[] sizes = [200_000, 20_000, 2000];
     private static readonly TimeSpan patience = TimeSpan.FromSeconds(90);
 
-    /// <exception cref="TimeoutException">The values cannot be deleted afterwards.</exception>
+    /// <exception cref="StuckException">The values cannot be deleted afterwards.</exception>
     public async Task HoldAsync(TimeSpan time)
     {
         var count = 0;
@@ -45,7 +46,7 @@ internal sealed class Ballast(InterpreterNodes nodes, string key)
                 if (failure.InnerException is AdminException { Status: NotFound })
                     return;
                 if (world.Now > deadline)
-                    throw new TimeoutException($"a command keeps failing: {failure.Message}", failure);
+                    throw new StuckException("a command keeps failing", failure.Message);
             }
         }
     }

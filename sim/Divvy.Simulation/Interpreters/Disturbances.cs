@@ -1,5 +1,6 @@
 using Divvy.Coordination.Admin;
 using Divvy.Programs.Language;
+using Divvy.Simulation.Databases;
 using Divvy.Simulation.Faults;
 using Divvy.Simulation.Nodes;
 using Divvy.Simulation.World;
@@ -11,6 +12,8 @@ internal sealed class Disturbances(InterpreterNodes nodes)
 {
     /// <summary>Sessions allow for clocks whose rates differ by this much.</summary>
     private const double MaxDrift = 0.04;
+
+    private static readonly TimeSpan acceptAfter = TimeSpan.FromSeconds(12);
 
     /// <summary>The faults that the other workloads of nodes have too.</summary>
     private static readonly Dictionary<Op, FaultKind> kinds = new()
@@ -102,7 +105,7 @@ internal sealed class Disturbances(InterpreterNodes nodes)
                 return () => clock.Drift = 0;
             case Op.Failover:
                 var replica = nodes.Database.Copy();
-                return () => nodes.Database = replica;
+                return () => FailOver(replica);
             case Op.Restore:
                 return run.Database is null ? BackUpVolumes() : BackUpDatabase();
             case var op when kinds.TryGetValue(op, out var kind):
@@ -111,6 +114,18 @@ internal sealed class Disturbances(InterpreterNodes nodes)
             default:
                 return null;
         }
+    }
+
+    /// <summary>Only an instance that was serving continues by itself. If none has, an operator accepts the loss.</summary>
+    private void FailOver(LeasedDatabase replica)
+    {
+        var beat = nodes.Database.Row.Beat;
+        nodes.Database = replica;
+        run.World.Schedule(acceptAfter, () =>
+        {
+            if (nodes.Database.Row.Beat < beat || !run.Running.Any(node => node.HasSession))
+                nodes.Database.Accept();
+        });
     }
 
     /// <summary>Returns what restores the backup, by the steps of docs/guides/postgresql.md.</summary>

@@ -45,7 +45,7 @@ internal sealed class SimulatedCluster(InterpreterNodes nodes) : ISimulatedClust
         {
             run.Machines.ForEach(machine => machine.Start());
             if (run.World.Now > deadline)
-                throw new TimeoutException($"the nodes do not recover: {run.Running.Count(node => node.HasSession)} have a session");
+                throw new TimeoutException($"{run.Running.Count(node => node.HasSession)} nodes have a session");
         }
     }
 

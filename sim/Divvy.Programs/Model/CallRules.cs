@@ -146,7 +146,7 @@ internal sealed class CallRules(Evidence evidence)
             if (!response.Body.StartsWith($"{path} ", StringComparison.Ordinal))
                 Report("a request has got the response of another", path, response);
             // A response that could not be stored is sent anyway.
-            if (firsts.TryGetValue(path, out var first) && first.Body != response.Body && !history.IsFaulty(first.At, at))
+            if (firsts.TryGetValue(path, out var first) && first.Body != response.Body && history.IsCalm(first.At, at))
                 Report("a repeat has got another response", path, response);
             firsts.TryAdd(path, (response.Body, at));
         }

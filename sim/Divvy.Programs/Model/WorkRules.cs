@@ -109,7 +109,8 @@ internal sealed class WorkRules(Evidence evidence)
     {
         var retries = history.Operations.Where(one => one.Op == Op.Retry && one.Ended >= runs[0].Began).ToList();
         var allowed = Work.IsDeclined(runs[0]) ? 1 : work.MaxAttemptsOf(runs[0]);
-        var failures = runs.Count(run => run.Error.Contains($"thrown by #{run.Id}", StringComparison.Ordinal));
+        // What an attempt throws after its timeout is ignored.
+        var failures = runs.Count(run => run.Ended - run.Began < Provider.Timeout && run.Error.Contains($"thrown by #{run.Id}", StringComparison.Ordinal));
         if (failures > allowed + retries.Count && history.IsCalm(runs[0].Began, runs[^1].Ended))
             evidence.Report("failures", "work has had too many attempts", runs[^1], $"is one of {runs.Count}");
 

@@ -14,6 +14,9 @@ internal sealed class History(Script script, string prefix = "")
     /// <summary>For how long after a fault work can still be late: sessions expire, and retries back off.</summary>
     private static readonly TimeSpan recovery = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long a move can wait for running turns.</summary>
+    private static readonly TimeSpan moveTime = TimeSpan.FromSeconds(10);
+
     /// <summary>How long after the end of its method a turn can still be unstored.</summary>
     private static readonly TimeSpan commitTime = TimeSpan.FromSeconds(15);
 
@@ -74,7 +77,7 @@ internal sealed class History(Script script, string prefix = "")
 
     /// <summary>Whether nothing excuses late or repeated runs between two times.</summary>
     public bool IsCalm(TimeSpan from, TimeSpan to) =>
-        !IsFaulty(from, to) && !Happened(from - recovery, to, Op.Pause, Op.Later, Op.Move, Op.Split, Op.Merge);
+        !IsFaulty(from, to) && !Happened(from - recovery, to, Op.Pause, Op.Later) && !Happened(from - moveTime, to + moveTime, Op.Move, Op.Split, Op.Merge);
 
     /// <summary>The runs and operations in the order of their beginnings, one on each line.</summary>
     public string Describe()

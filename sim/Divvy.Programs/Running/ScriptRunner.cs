@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Divvy.Programs.Findings;
 using Divvy.Programs.Language;
 using Divvy.Programs.Model;
@@ -27,6 +28,7 @@ public sealed class ScriptRunner
     private readonly History history;
     private readonly Administrator administrator;
     private readonly Settlement settlement;
+    private readonly ConcurrentQueue<Job> batches = [];
 
     /// <param name="cluster">The cluster, which must be serving.</param>
     /// <param name="outside">What its nodes report to.</param>
@@ -39,6 +41,8 @@ public sealed class ScriptRunner
         history = new(script, round == 0 ? "" : $"{round}/") { HasVirtualTime = cluster is ISimulatedCluster };
         administrator = new(cluster, outside, history);
         settlement = new(cluster, outside, history, administrator);
+        if (cluster is ISimulatedCluster simulated)
+            simulated.Moved += () => history.Operations.Enqueue(new(new(Op.Move), outside.Now, outside.Now));
     }
 
     public async Task<Verdict> RunAsync()
@@ -87,13 +91,21 @@ public sealed class ScriptRunner
             }
 
             await Task.WhenAll(running);
-            await administrator.RecoverAsync();
+            await RecoverAsync();
             await settlement.CheckAsync();
             administrator.PassRetentions();
         }
 
         await Task.WhenAll(running);
+        await RecoverAsync();
+    }
+
+    /// <summary>A reader delivers its batch again until it knows that it is stored.</summary>
+    private async Task RecoverAsync()
+    {
         await administrator.RecoverAsync();
+        await Task.WhenAll(batches.Select(batch => cluster.RunAsync(0, batch)));
+        batches.Clear();
     }
 
     private async Task RunStepAsync(int number, Step step)
@@ -114,6 +126,8 @@ public sealed class ScriptRunner
             return;
         }
 
+        if (one.Op == Op.Batch)
+            batches.Enqueue(new(path, 0, $"{one}"));
         // A repeat goes to the next node, whether the attempt before it has ended or not.
         var repeats = one.Op is Op.Keyed or Op.Request or Op.Batch ? Repeats : 1;
         await Task.WhenAll(Enumerable.Range(0, repeats).Select(async repeat =>

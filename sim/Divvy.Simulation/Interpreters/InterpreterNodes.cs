@@ -18,6 +18,7 @@ internal sealed class InterpreterNodes
 
     private readonly Dictionary<string, InterpreterProcess> latest = [];
     private readonly Settings settings;
+    private HashSet<OpenShard> openBefore = [];
 
     public InterpreterNodes(SimWorld world, Settings settings, IOutside outside, RunReport report)
     {
@@ -32,7 +33,10 @@ internal sealed class InterpreterNodes
         };
         Run.RejectsWrite = () => Has(Op.FullStore) && Run.Random.Chance(0.3);
         Database = NewDatabase();
+        Supervise();
     }
+
+    public event Action? Moved;
 
     public NodeRun Run { get; }
 
@@ -94,6 +98,18 @@ internal sealed class InterpreterNodes
         {
             return false;
         }
+    }
+
+    /// <summary>Starts the nodes that are down while no fault is in progress, as a service manager would, and notices moves.</summary>
+    private void Supervise()
+    {
+        if (Faults.Count == 0)
+            Run.Machines.ForEach(machine => machine.Start());
+        var open = Run.Running.SelectMany(node => node.Shards.All).ToHashSet();
+        if (!open.SetEquals(openBefore))
+            Moved?.Invoke();
+        openBefore = open;
+        Run.World.Schedule(TimeSpan.FromSeconds(1), Supervise);
     }
 
     private bool Has(Op fault, string? machine = null) => Faults.Exists(one => one.Op == fault && (machine is null || MachineOf(one).Name == machine));

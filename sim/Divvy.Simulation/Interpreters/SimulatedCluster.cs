@@ -20,6 +20,12 @@ internal sealed class SimulatedCluster(InterpreterNodes nodes) : ISimulatedClust
     private readonly NodeRun run = nodes.Run;
     private readonly Disturbances disturbances = new(nodes);
 
+    public event Action? Moved
+    {
+        add => nodes.Moved += value;
+        remove => nodes.Moved -= value;
+    }
+
     public long EntityBytes => nodes.Running.Sum(process => process.EntityBytes);
 
     /// <summary>Beside a node that is lost for good, it is enough that the others serve.</summary>
@@ -43,7 +49,6 @@ internal sealed class SimulatedCluster(InterpreterNodes nodes) : ISimulatedClust
         nodes.Running.FindAll(process => !process.HasProjections).ForEach(process => process.Node.Process.Crash());
         for (var deadline = run.World.Now + healWithin; !IsHealthy; await run.World.Delay(pollEvery))
         {
-            run.Machines.ForEach(machine => machine.Start());
             if (run.World.Now > deadline)
                 throw new TimeoutException($"{run.Running.Count(node => node.HasSession)} nodes have a session");
         }

@@ -1,8 +1,7 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
-using System.Globalization;
 using Divvy.TestKit.Etcd;
 using Divvy.Torture.Targets;
+using static Divvy.Torture.OptionParsers;
 
 namespace Divvy.Torture;
 
@@ -160,39 +159,5 @@ public static class TortureCommand
             + $" revision {summary.Revision}");
         foreach (var (failpoint, deaths) in summary.Failpoints)
             Console.WriteLine($"  died {deaths} times at {failpoint}");
-    }
-
-    private static Option<int> Count(string name, int standard, int most, string description) => new(name)
-    {
-        Description = description,
-        DefaultValueFactory = _ => standard,
-        CustomParser = result => ReadCount(result, most) ?? standard,
-    };
-
-    private static int? ReadCount(ArgumentResult result, int most)
-    {
-        var text = result.Tokens[0].Value;
-        if (int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= most)
-            return number;
-        result.AddError($"'{text}' is not a whole number from 1 to {most}.");
-        return null;
-    }
-
-    private static TimeSpan? ReadDuration(ArgumentResult result)
-    {
-        var text = result.Tokens[0].Value;
-        var unit = text.Length == 0 ? TimeSpan.Zero : text[^1] switch
-        {
-            's' => TimeSpan.FromSeconds(1),
-            'm' => TimeSpan.FromMinutes(1),
-            'h' => TimeSpan.FromHours(1),
-            _ => TimeSpan.Zero,
-        };
-        if (unit > TimeSpan.Zero
-            && double.TryParse(text.AsSpan(0, text.Length - 1), CultureInfo.InvariantCulture, out var number)
-            && number is > 0 and < 10_000)
-            return number * unit;
-        result.AddError($"'{text}' is no duration: say 90s, 30m or 2h.");
-        return null;
     }
 }

@@ -19,6 +19,10 @@ internal static class MutantsCommand
         };
         var jobs = SeedsCommand.Jobs(1, "Seeds at a time.");
         var check = new Option<bool>("--check") { Description = "Only apply and build each." };
+        var plant = new Option<bool>("--plant")
+        {
+            Description = "Only apply one mutant to a copy of the sources, and print the copy's directory.",
+        };
         var report = new Option<string?>("--report")
         {
             Description = "The file for the table. Default: artifacts/mutants/table.md.",
@@ -35,10 +39,12 @@ internal static class MutantsCommand
         });
         var command = new Command("mutants", "Break one rule of the product at a time, and see who notices.")
         {
-            names, seeds, jobs, check, report, dotnet,
+            names, seeds, jobs, check, plant, report, dotnet,
         };
         command.SetAction((parsed, cancellationToken) =>
         {
+            if (parsed.GetValue(plant))
+                return Task.FromResult(MutantBatch.Plant(parsed.GetValue(names)!));
             var build = new SimulatorBuild(parsed.GetValue(dotnet)!);
             var hunt = parsed.GetValue(check) ? null : new MutantHunt(parsed.GetValue(seeds), parsed.GetValue(jobs));
             return new MutantBatch(build, hunt, parsed.GetValue(report)).RunAsync(parsed.GetValue(names)!, cancellationToken);

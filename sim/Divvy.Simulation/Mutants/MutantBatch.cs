@@ -38,6 +38,26 @@ internal sealed class MutantBatch(SimulatorBuild build, MutantHunt? hunt, string
         }
     }
 
+    /// <summary>Leaves one mutant applied in a workspace of its own, in which sim/soak.sh builds real nodes.</summary>
+    public static int Plant(IReadOnlyList<string> names)
+    {
+        try
+        {
+            var root = FindRoot();
+            var mutant = MutantFile.LoadAll(Path.Combine(root, "sim", "mutants")).FirstOrDefault(one => names.SequenceEqual([one.Name]))
+                ?? throw new FormatException("--plant needs the name of one mutant in sim/mutants");
+            var workspace = MutantWorkspace.Open(root, Path.Combine(root, "artifacts", "mutants", "planted"));
+            workspace.Apply(mutant);
+            Console.WriteLine(workspace.Place);
+            return SimulatorCommand.Clean;
+        }
+        catch (FormatException wrong)
+        {
+            Console.Error.WriteLine($"divvy-sim: {wrong.Message}");
+            return SimulatorCommand.BadArguments;
+        }
+    }
+
     private async Task<int> CheckAsync(
         List<Mutant> chosen, MutantWorkspace workspace, CancellationToken cancellationToken)
     {

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Divvy.TestKit;
-using Divvy.Torture.Links;
+using Divvy.TestKit.Links;
 
 namespace Divvy.Torture.Tests.Links;
 
@@ -54,6 +54,19 @@ public sealed class LinkProxyTests : IAsyncLifetime
         held.IsCompleted.ShouldBeFalse();
         links.Heal(aborts: false);
         (await held).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Heal_OneOfTwoOverlappingCuts_OpensOnlyItsOwnLinks()
+    {
+        links.Cut([("n1", "n2"), ("n1", "n3")]);
+        links.Cut([("n1", "n2")]);
+        links.Heal([("n1", "n2"), ("n1", "n3")], aborts: false);
+        await links.PassAsync("n1", "n3", late.Token);
+        var held = links.PassAsync("n1", "n2", late.Token);
+        held.IsCompleted.ShouldBeFalse();
+        links.Heal([("n1", "n2")], aborts: false);
+        await held;
     }
 
     [Fact]

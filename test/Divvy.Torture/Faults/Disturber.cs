@@ -1,5 +1,5 @@
 using System.Globalization;
-using Divvy.Torture.Links;
+using Divvy.TestKit.Links;
 using Divvy.Torture.Members;
 
 namespace Divvy.Torture.Faults;

@@ -1,3 +1,4 @@
+using Divvy.TestKit.Links;
 using Divvy.Torture.Members;
 
 namespace Divvy.Torture.Links;

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
-namespace Divvy.Torture.Links;
+namespace Divvy.TestKit.Links;
 
 /// <summary>Stands before one port of one member. Each direction of each connection passes only while its link is open. It
 /// never looks into what passes.</summary>

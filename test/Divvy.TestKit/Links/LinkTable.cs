@@ -1,4 +1,4 @@
-namespace Divvy.Torture.Links;
+namespace Divvy.TestKit.Links;
 
 /// <summary>Which bytes pass between the members, and between clients and members, direction by direction. Thread-safe.</summary>
 public sealed class LinkTable
@@ -7,7 +7,7 @@ public sealed class LinkTable
     public const string Clients = "clients";
 
     private readonly Lock gate = new();
-    private readonly HashSet<(string From, string To)> cut = [];
+    private readonly List<(string From, string To)> cut = [];
     private TaskCompletionSource<bool> healed = NewSource();
     private int holding;
 
@@ -18,17 +18,21 @@ public sealed class LinkTable
     public void Cut(IEnumerable<(string From, string To)> links)
     {
         lock (gate)
-            cut.UnionWith(links);
+            cut.AddRange(links);
     }
 
     /// <summary>Everything passes again.</summary>
     /// <param name="aborts">Connections that held something back are broken, and it is lost. Else it arrives late.</param>
-    public void Heal(bool aborts)
+    public void Heal(bool aborts) => Heal(cut, aborts);
+
+    /// <summary>Ends one cut of these links. A link that was cut twice stays cut until it is healed twice.</summary>
+    public void Heal(IEnumerable<(string From, string To)> links, bool aborts)
     {
         TaskCompletionSource<bool> waiting;
         lock (gate)
         {
-            cut.Clear();
+            foreach (var link in links.ToList())
+                cut.Remove(link);
             (waiting, healed) = (healed, NewSource());
         }
 

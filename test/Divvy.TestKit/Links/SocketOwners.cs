@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Divvy.Torture.Links;
+namespace Divvy.TestKit.Links;
 
 /// <summary>Says which process has connected: everything on loopback comes from one address, so the kernel is asked whose
 /// socket has the source port (/proc/net/tcp, then the descriptors of the processes in question).</summary>

@@ -1,0 +1,80 @@
+#!/usr/bin/env bash
+# Builds and runs the soak: generated programs on real processes, amid faults and rolling upgrades. Linux only.
+#
+#   sim/soak.sh [OPTIONS]                 starts on an earlier release, upgrades to this checkout, rolls back, and so on
+#   sim/soak.sh --no-upgrades [OPTIONS]   runs only this checkout
+#   sim/soak.sh --mutant NAME [OPTIONS]   runs only this checkout with sim/mutants/NAME.mutant planted, which should fail
+#
+# It runs copies of the builds, so you can build again or start another soak meanwhile.
+set -euo pipefail
+release=568fec7c
+root=$(cd "$(dirname "$0")/.." && pwd)
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/divvy-tests
+output=bin/Release/net10.0
+node=Divvy.Programs.Node
+
+reject() { echo "soak.sh: $1" >&2; exit 2; }
+
+# Compiler servers outlive the build, and must not inherit the lock.
+build() {
+  echo "Building $1" >&2
+  dotnet build "$@" -c Release -p:RunAnalyzers=false --nologo -v quiet >"$copies/build.log" 9>&- || { cat "$copies/build.log" >&2; exit 2; }
+}
+
+# Compiles this checkout's interpreter with the release's libraries and generator, which stay in the cache.
+build_release() {
+  local sources=$cache/soak-$release
+  if [ ! -d "$sources" ]; then
+    git -C "$root" cat-file -e "$release" 2>/dev/null || reject "This clone lacks commit $release: fetch its history, or pass --no-upgrades."
+    mkdir -p "$sources.partial"
+    git -C "$root" archive "$release" | tar -x -C "$sources.partial"
+    mv "$sources.partial" "$sources"
+  fi
+  rm -rf "$sources/sim"
+  tar -c -C "$root" --exclude=bin --exclude=obj sim | tar -x -C "$sources"
+  build "$sources/sim/$node" -p:SourceRevisionId=$release
+  cp -R "$sources/sim/$node/$output" "$copies/previous"
+  options+=(--previous "$copies/previous/$node")
+}
+
+build_mutant() {
+  local sources
+  build "$root/sim/Divvy.Simulation"
+  sources=$(cd "$root" && "sim/Divvy.Simulation/$output/divvy-sim" mutants "$mutant" --plant)
+  build "$sources/sim/$node" -p:SourceRevisionId=mutant
+  cp -R "$sources/sim/$node/$output" "$copies/mutant"
+  options+=(--node "$copies/mutant/$node")
+}
+
+upgrades=true
+mutant=
+options=()
+while [ $# -gt 0 ]; do
+  case $1 in
+    --no-upgrades) upgrades=false ;;
+    --mutant)
+      mutant=${2:-}
+      [ -f "$root/sim/mutants/$mutant.mutant" ] || reject "There is no mutant '$mutant' in sim/mutants."
+      upgrades=false
+      shift ;;
+    --previous) upgrades=false; options+=("$1") ;;
+    -h | --help) sed -n '2,8s/^# \?//p' "$0"; upgrades=false; options+=("$1") ;;
+    *) options+=("$1") ;;
+  esac
+  shift
+done
+
+copies=$(mktemp -d -t divvy-soak-builds-XXXXXX)
+trap 'kill $(jobs -p) 2>/dev/null || true; wait; rm -rf "$copies"' EXIT
+mkdir -p "$cache"
+{
+  flock 9
+  build "$root/test/Divvy.Soak"
+  cp -R "$root/test/Divvy.Soak/$output" "$copies/current"
+  if $upgrades; then build_release; fi
+  if [ -n "$mutant" ]; then build_mutant; fi
+} 9>"$cache/soak.lock"
+
+# In a session of its own, Ctrl+C does not reach the nodes and PostgreSQL. The trap tells the soak, which stops them.
+setsid "$copies/current/Divvy.Soak" "${options[@]}" &
+wait $!

@@ -1,0 +1,3 @@
+using Divvy.Soak;
+
+return await SoakCommand.InvokeAsync(args, Console.Out, Console.Error);

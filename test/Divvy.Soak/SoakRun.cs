@@ -1,0 +1,121 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Divvy.Programs.Findings;
+using Divvy.Programs.Generation;
+using Divvy.Programs.Language;
+using Divvy.Programs.Recording;
+using Divvy.Programs.Running;
+using Divvy.Soak.Nodes;
+using Divvy.TestKit.Databases;
+
+namespace Divvy.Soak;
+
+/// <summary>Runs one generated script after another on one cluster, and reports the verdicts.</summary>
+internal sealed class SoakRun(SoakOptions options, TextWriter output)
+{
+    /// <summary>A round that takes this much longer than its script hangs.</summary>
+    private static readonly TimeSpan maxOvertime = TimeSpan.FromMinutes(10);
+
+    private readonly Settings settings = Swarm.DrawSettings(options.Seed) with
+    {
+        Nodes = Fleet.Size,
+        Database = options.HasDatabase,
+        Skew = 0,
+        // Receipts and stored responses outlive their rounds, and would fill a small store for good.
+        Megabytes = 512,
+    };
+
+    private readonly Outside outside = new(TimeProvider.System);
+    private readonly Journal journal = new();
+    private readonly Tally tally = new();
+    private Script? script;
+    private int rounds;
+    private int failedRounds;
+
+    /// <summary>Returns whether no round has failed. Cancellation abandons the round in progress.</summary>
+    public async Task<bool> RunAsync(CancellationToken cancellationToken)
+    {
+        output.WriteLine($"Seed {options.Seed} on {options.Engine}: {settings}");
+        var clock = Stopwatch.StartNew();
+        await using var server = await OutsideServer.StartAsync(outside);
+        await using var postgres = options.HasDatabase ? new Postgres() : null;
+        string[] arguments = [$"--Outside={server.Urls.Single()}", $"--Settings={JsonSerializer.Serialize(settings)}"];
+        await using var fleet = new Fleet(options.Previous ?? options.Node, arguments, postgres, journal);
+        try
+        {
+            if (postgres is not null)
+                await postgres.InitializeAsync();
+            await RunRoundsAsync(fleet, cancellationToken);
+        }
+        catch (Exception) when (cancellationToken.IsCancellationRequested)
+        {
+            rounds = Math.Max(0, rounds - 1);
+            output.WriteLine("Interrupted. The round in progress was not judged.");
+        }
+        catch (Exception failure)
+        {
+            journal.Failures.Enqueue($"The soak cannot continue: {failure}");
+            ReportFailures(fleet, verdict: null);
+        }
+
+        output.WriteLine(tally);
+        output.WriteLine($"Performed: {journal.Summarize()}");
+        output.WriteLine($"{rounds} rounds on {options.Engine} in {clock.Elapsed.TotalMinutes:F1} minutes, {failedRounds} failed");
+        return failedRounds == 0;
+    }
+
+    private async Task RunRoundsAsync(Fleet fleet, CancellationToken cancellationToken)
+    {
+        var cluster = new ProcessCluster(fleet, journal);
+        var upgrade = options.Previous is null ? null : new RollingUpgrade(fleet, options.Previous, options.Node, journal);
+        await cluster.HealAsync().WaitAsync(cancellationToken);
+        var clock = Stopwatch.StartNew();
+        do
+        {
+            if (upgrade is not null)
+                cluster.Upgrade = upgrade.StepAsync(options.RoundLength * Random.Shared.NextDouble());
+            await RunRoundAsync(fleet, cluster, cancellationToken);
+        }
+        while (clock.Elapsed < options.Duration && (failedRounds == 0 || options.KeepGoing));
+    }
+
+    private async Task RunRoundAsync(Fleet fleet, ProcessCluster cluster, CancellationToken cancellationToken)
+    {
+        var clock = Stopwatch.StartNew();
+        var seed = options.Seed + (ulong)rounds;
+        rounds++;
+        journal.Note($"round {rounds}");
+        var swarm = new SwarmOptions { IsSimulated = false, Round = rounds, Length = options.RoundLength, Programs = options.Programs };
+        script = Swarm.Draw(seed, settings, swarm);
+        var runner = new ScriptRunner(cluster, outside, script, rounds);
+        var verdict = await runner.RunAsync().WaitAsync(options.RoundLength + maxOvertime, cancellationToken);
+        tally.Add(seed, verdict);
+        foreach (var finding in verdict.Failures)
+            journal.Failures.Enqueue($"{finding}");
+
+        var commits = fleet.Nodes.Select(node => string.Concat(node.Version?.Split('+')[^1].Take(8) ?? "down"));
+        output.WriteLine($"Round {rounds}, seed {seed}: {verdict.Programs} programs, {verdict.Turns} turns,"
+            + $" {journal.Failures.Count} failures, {clock.Elapsed.TotalSeconds:F0} s, nodes on {string.Join(' ', commits)}");
+        if (!journal.Failures.IsEmpty)
+            ReportFailures(fleet, verdict);
+    }
+
+    private void ReportFailures(Fleet fleet, Verdict? verdict)
+    {
+        failedRounds++;
+        var failures = new List<string>();
+        while (journal.Failures.TryDequeue(out var failure))
+            failures.Add(failure);
+        failures.ForEach(output.WriteLine);
+
+        var directory = Path.Combine(options.Artifacts, $"{options.Engine}-seed-{options.Seed}-round-{rounds}");
+        Directory.CreateDirectory(directory);
+        File.WriteAllLines(Path.Combine(directory, "failures.txt"), failures);
+        File.WriteAllText(Path.Combine(directory, "script.txt"), script?.ToString());
+        File.WriteAllText(Path.Combine(directory, "runs.txt"), verdict?.Describe());
+        File.WriteAllLines(Path.Combine(directory, "timeline.txt"), journal.Timeline);
+        foreach (var node in fleet.Nodes)
+            File.WriteAllLines(Path.Combine(directory, $"{node.Ports.Name}.log"), node.Log);
+        output.WriteLine($"The script, its runs and the logs are in {directory}");
+    }
+}

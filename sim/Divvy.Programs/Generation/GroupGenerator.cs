@@ -111,6 +111,9 @@ internal sealed class GroupGenerator
             body.Add(Draw(Op.Wait, place));
         for (var count = random.Next(owner.IsEffect() ? 0 : 1, 4); count > 0 && budget > 0; count--)
             body.Add(Draw(DrawOp(allowed), place));
+        // Concurrency needs two, and sequences of calls are what can interleave.
+        while (owner is Op.Together or Op.Do && body.Count < 2 && !place.IsCrowded && place.Allows(Op.Call))
+            body.Add(Draw(owner == Op.Together && random.Chance(0.3) ? Op.Do : Op.Call, place));
         // Code fails most often after it has done something.
         if (place.Depth > 1 && place.Allows(Op.Flaky) && random.Chance(0.15))
             body.Add(Draw(Op.Flaky, place));

@@ -10,6 +10,8 @@ internal sealed class ObserverRules(Evidence evidence)
     /// <summary>The manual says that a row is usually a quarter of a second behind.</summary>
     private static readonly TimeSpan maxLag = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan slowWrite = TimeSpan.FromSeconds(15);
+
     private readonly History history = evidence.History;
 
     public void Check()
@@ -74,7 +76,7 @@ internal sealed class ObserverRules(Evidence evidence)
             if (!isPossible && !entity.Snapshots.Exists(one => one.Head == row.Head && one.Run.Id >= last))
             {
                 var problem = row.IsDeleted ? "the row of an entity that exists was deleted" : "a row has got a state that was not stored, or an older one";
-                var when = history.Happened(at, at, Op.Migrate) ? " during a migration" : "";
+                var when = history.Happened(at - slowWrite, at, Op.Migrate) ? " during a migration" : "";
                 evidence.Findings.Add(new("projections", problem, key, $"{key} has got #{row.Head} after #{last}{when}"));
                 return;
             }

@@ -36,7 +36,7 @@ internal sealed class ResidueRules(Evidence evidence)
             var (key, kind) = same.Key;
             if (own.Count <= CountAllowed(key, kind))
                 continue;
-            var details = $"{key} has {string.Join(' ', own.Select(value => value.Name))}{(kind is "change" ? evidence.BesideRejected : "")}";
+            var details = $"{key} has {string.Join(' ', own.Select(value => value.ExpiresMs == 0 ? value.Name : $"{value.Name}@{value.ExpiresMs}"))}{(kind is "change" ? evidence.BesideRejected : "")}";
             findings.Add(new("residue", $"values of the kind '{kind}' are left", key, details));
         }
 

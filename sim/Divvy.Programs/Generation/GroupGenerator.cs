@@ -15,6 +15,9 @@ internal sealed class GroupGenerator
     private readonly int group;
     private readonly double repeatChance;
 
+    /// <summary>It has many programs and favors nothing, so that rare features meet too.</summary>
+    private readonly bool isBroad;
+
     /// <summary>How many more instructions the current program may have.</summary>
     private int budget;
 
@@ -23,7 +26,8 @@ internal sealed class GroupGenerator
         this.random = random;
         this.mix = mix;
         this.group = group;
-        favored = [.. mix.Favored, .. random.Subset(mix.Enabled, 0.15)];
+        isBroad = random.Chance(0.04);
+        favored = [.. mix.Favored, .. random.Subset(mix.Enabled, isBroad ? 1 : 0.15)];
         favored.AddRange([.. favored.SelectMany(PartnersOf)]);
         entities = [$"a{group}", $"b{group}", $"c{group}"];
         if (random.Chance(0.4))
@@ -36,7 +40,7 @@ internal sealed class GroupGenerator
         List<Step> steps = [];
         var atMs = random.Next(lengthMs);
         var gapMs = random.Pick(3, 300, 3000, 8000);
-        for (var count = random.Next(2, 9); count > 0; count--)
+        for (var count = isBroad ? 30 : random.Next(2, 9); count > 0; count--)
         {
             budget = random.Pick(3, 6, 12);
             var op = random.Chance(0.5) ? Op.Call : DrawOp(Grammar.Programs);
@@ -114,6 +118,8 @@ internal sealed class GroupGenerator
         // Concurrency needs two, and sequences of calls are what can interleave.
         while (owner is Op.Together or Op.Do && body.Count < 2 && !place.IsCrowded && place.Allows(Op.Call))
             body.Add(Draw(owner == Op.Together && random.Chance(0.3) ? Op.Do : Op.Call, place));
+        if (body.Find(one => one.Op.IsTimer() || one.Op.IsEffect()) is { Times: 1 } work && random.Chance(0.1))
+            body.Add(new(work.Op.IsTimer() ? Op.Disarm : Op.Cancel, work.Name));
         // Code fails most often after it has done something.
         if (place.Depth > 1 && place.Allows(Op.Flaky) && random.Chance(0.15))
             body.Add(Draw(Op.Flaky, place));

@@ -49,7 +49,10 @@ public static class Swarm
         // The others excuse late work, as faults do.
         commands.RemoveAll(op => op is not (Op.Retry or Op.Drop or Op.Rebuild or Op.Rewind) && (isCalm || random.Chance(0.5)));
         var faults = isCalm ? [] : DrawFaults(random, settings, options, programs);
-        List<Step> steps = [.. programs.Concat(faults).Concat(DrawCommands(random, commands, lengthMs)).OrderBy(step => step.AtMs)];
+        // Operators act most when something is wrong.
+        var operations = DrawCommands(random, commands, lengthMs)
+            .ConvertAll(step => faults.Count > 0 && random.Chance(0.3) ? step with { AtMs = random.Pick(faults).AtMs + random.Next(1000) } : step);
+        List<Step> steps = [.. programs.Concat(faults).Concat(operations).OrderBy(step => step.AtMs)];
         if (enabled.Contains(Op.Later) && random.Chance(0.3))
         {
             // On another day, some of the same programs run again, and parked work may be retried.

@@ -39,9 +39,12 @@ internal static class FeatureUse
         (Feature.Exception, turn.Error is not "" && !Work.IsDeclined(turn)),
         (Feature.DeclaredException, Work.IsDeclined(turn)),
         (Feature.Context, turn.Start.Tenant is not null),
-        (Feature.AbandonedCall, turn.HasReturned && turn.Block.Exists(one => one.Instruction.Op == Op.Abandon && one.Instruction.Has(Op.Call))),
+        (Feature.AbandonedCall, IsAbandoned(turn) || (turn.HasReturned && turn.Block.Exists(one => one.Instruction.Op == Op.Abandon && one.Instruction.Has(Op.Call)))),
         .. turn.Observations.SelectMany(seen => OfCall(turn, seen)),
     ];
+
+    private static bool IsAbandoned(Run turn) =>
+        turn.Cause.Split('.') is [.., var outer, _] && outer.EndsWith(Instruction.WordOf(Op.Abandon), StringComparison.Ordinal);
 
     /// <summary>A call acts on both the caller and the callee.</summary>
     private static (Feature Feature, bool IsUsed)[] OfCall(Run caller, Observation seen) =>

@@ -27,7 +27,7 @@ internal sealed class ResidueRules(Evidence evidence)
     }
 
     /// <summary>Finds what is left besides the data of live entities, when no work is parked and all retentions have passed.</summary>
-    public List<Finding> FindResidue(IReadOnlyList<ExportedValue> values, long memoryBytes)
+    public List<Finding> FindResidue(IReadOnlyList<ExportedValue> values, bool hasExpiredValues, long memoryBytes)
     {
         List<Finding> findings = [];
         foreach (var same in values.GroupBy(value => (value.Key, Kind: StoredKinds.KindOf(value))))
@@ -36,10 +36,12 @@ internal sealed class ResidueRules(Evidence evidence)
             var (key, kind) = same.Key;
             if (own.Count <= CountAllowed(key, kind))
                 continue;
-            var details = $"{key} has {string.Join(' ', own.Select(value => value.ExpiresMs == 0 ? value.Name : $"{value.Name}@{value.ExpiresMs}"))}{(kind is "change" ? evidence.BesideRejected : "")}";
+            var details = $"{key} has {string.Join(' ', own.Select(value => value.Name))}{(kind is "change" ? evidence.BesideRejected : "")}";
             findings.Add(new("residue", $"values of the kind '{kind}' are left", key, details));
         }
 
+        if (hasExpiredValues)
+            findings.Add(new("residue", "expired values are left", "", "the engine has not deleted them"));
         if (memoryBytes != 0)
             findings.Add(new("residue", "idle entities are left in memory", "", $"{memoryBytes} bytes"));
         return findings;

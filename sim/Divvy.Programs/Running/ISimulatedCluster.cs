@@ -9,6 +9,9 @@ public interface ISimulatedCluster : ICluster
     /// <summary>The memory that the running nodes hold for the objects of entities.</summary>
     long EntityBytes { get; }
 
+    /// <summary>Whether the engine still has values that have expired, which no export shows.</summary>
+    Task<bool> HasExpiredValuesAsync();
+
     /// <summary>Sets all clocks ahead at one instant.</summary>
     void AdvanceClocks(TimeSpan time);
 

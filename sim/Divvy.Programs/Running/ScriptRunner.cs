@@ -147,6 +147,7 @@ public sealed class ScriptRunner
     private async Task<Evidence> CheckResidueAsync(ISimulatedCluster simulated, Evidence evidence)
     {
         var activity = outside.LastActivity;
+        List<Finding> before = [];
         List<Finding> residue = [];
         for (var passed = 0; passed < MaxRetentions; passed++)
         {
@@ -155,12 +156,15 @@ public sealed class ScriptRunner
             // Something has run after all, so the model must see it.
             if (activity != outside.LastActivity)
                 return await settlement.CheckAsync();
-            residue = new ResidueRules(evidence).FindResidue(await administrator.ExportAsync(), simulated.EntityBytes);
+            before = residue;
+            var values = await administrator.ExportAsync();
+            residue = new ResidueRules(evidence).FindResidue(values, await simulated.HasExpiredValuesAsync(), simulated.EntityBytes);
             if (residue.Count == 0)
                 break;
         }
 
-        evidence.Findings.AddRange(residue);
+        // A shard that has just moved has new values, whose retention has not passed.
+        evidence.Findings.AddRange(residue.Intersect(before));
         return evidence;
     }
 }

@@ -1,3 +1,4 @@
+using Divvy.Client.Storage;
 using Divvy.Coordination.Admin;
 using Divvy.Programs.Language;
 using Divvy.Programs.Recording;
@@ -98,6 +99,26 @@ internal sealed class SimulatedCluster(InterpreterNodes nodes) : ISimulatedClust
 
     public Task ImportAsync(IReadOnlyList<ExportedValue> values) => nodes.AdministerAsync(admin =>
         new ValueAdmin(admin).ImportAsync(Space, [.. values.Select(value => new ValueView(value.Key, value.Bytes, value.Name, value.ExpiresMs))], default));
+
+    public async Task<bool> HasExpiredValuesAsync()
+    {
+        try
+        {
+            foreach (var shard in run.Running.SelectMany(node => node.Shards.All).ToList())
+            {
+                var page = await shard.Reader.ReadAsync((engine, claim, token) => engine.FindDueAsync(claim, 0, shard.NowMs, "", token));
+                if (page.Entries.Count > 0)
+                    return true;
+            }
+
+            return false;
+        }
+        catch (ShardStoreException)
+        {
+            // The shard has just moved, so the check must be made again.
+            return true;
+        }
+    }
 
     public void AdvanceClocks(TimeSpan time)
     {

@@ -25,7 +25,10 @@ internal sealed class CommitOrder(Evidence evidence)
 
         history.Runs.ForEach(Check);
         foreach (var same in history.Runs.Where(run => run.IsCommitted).GroupBy(run => (run.Job.Work, run.Cause)).Where(same => same.Count() > 1))
-            evidence.Report("once", "a cause has taken effect twice", same.Last(), $"after {same.First()}");
+        {
+            var when = history.IsNearFailover(same.First()) ? ", which ran around a failover" : "";
+            evidence.Report("once", "a cause has taken effect twice", same.Last(), $"after {same.First()}{when}");
+        }
     }
 
     private bool HasCrossedFailover(Run run, DateTimeOffset notedAt)

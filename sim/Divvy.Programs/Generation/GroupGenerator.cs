@@ -8,6 +8,8 @@ internal sealed class GroupGenerator
 {
     private const int MaxDepth = 4;
 
+    private static readonly List<Instruction> fillers = BlockParser.Parse("60x distant t*; 60x distant u*; 20x put k3* 700");
+
     private readonly Random random;
     private readonly Mix mix;
     private readonly List<Op> favored;
@@ -17,6 +19,9 @@ internal sealed class GroupGenerator
 
     /// <summary>It has many programs and favors nothing, so that rare features meet too.</summary>
     private readonly bool isBroad;
+
+    /// <summary>Its first entity begins with more values than one transaction can change, and is often emptied.</summary>
+    private readonly bool isLarge;
 
     /// <summary>How many more instructions the current program may have.</summary>
     private int budget;
@@ -29,22 +34,29 @@ internal sealed class GroupGenerator
         isBroad = random.Chance(0.04);
         favored = [.. mix.Favored, .. random.Subset(mix.Enabled, isBroad ? 1 : 0.15)];
         favored.AddRange([.. favored.SelectMany(PartnersOf)]);
+        isLarge = random.Chance(0.02);
+        if (isLarge)
+            favored.AddRange([Op.Delete, Op.Empty, Op.Remove]);
         entities = [$"a{group}", $"b{group}", $"c{group}"];
         if (random.Chance(0.4))
             entities[random.Pick(0, 0, 1, 2)] = $"x{group}";
-        repeatChance = random.Chance(0.05) ? 0.3 : 0;
+        repeatChance = random.Chance(0.07) ? 0.3 : 0;
     }
 
     public List<Step> Draw(int lengthMs)
     {
-        List<Step> steps = [];
+        List<Step> steps = isLarge ? [.. fillers.Select(filler => new Step(0, new(Op.Call, entities[0]) { Body = [filler] }))] : [];
         var atMs = random.Next(lengthMs);
         var gapMs = random.Pick(3, 300, 3000, 8000);
         for (var count = isBroad ? 30 : random.Next(2, 9); count > 0; count--)
         {
             budget = random.Pick(3, 6, 12);
             var op = random.Chance(0.5) ? Op.Call : DrawOp(Grammar.Programs);
-            steps.Add(new(atMs % lengthMs, Draw(op, new())));
+            var program = Draw(op, new());
+            // A request right behind another one meets that turn's write in flight.
+            if (program is { Op: Op.Call, Times: 1 } && random.Chance(isLarge ? 0.5 : 0.15))
+                program = new(Op.Together) { Body = [program, DrawFollower(program.Name)] };
+            steps.Add(new(atMs % lengthMs, program));
             atMs += random.Next(gapMs);
         }
 
@@ -64,6 +76,10 @@ internal sealed class GroupGenerator
         Op.Do or Op.Try or Op.Abandon or Op.As => [Op.Call],
         _ => [],
     };
+
+    private Instruction DrawFollower(string entity) => random.Chance(0.5)
+        ? new(Op.Read, entity)
+        : new(Op.Call, entity) { Body = [Draw(DrawOp(Grammar.BodyOf(Op.Call)), new(Array.IndexOf(entities, entity), Depth: 1))] };
 
     private Op DrawOp(IReadOnlyList<Op> allowed)
     {
@@ -111,7 +127,7 @@ internal sealed class GroupGenerator
         List<Instruction> body = [];
         if (allowed.Count == 0)
             return body;
-        if (random.Chance(owner.IsEffect() ? 0.4 : 0.1))
+        if (random.Chance(owner.IsEffect() || place.IsRepeated ? 0.4 : 0.1))
             body.Add(Draw(Op.Wait, place));
         for (var count = random.Next(owner.IsEffect() ? 0 : 1, 4); count > 0 && budget > 0; count--)
             body.Add(Draw(DrawOp(allowed), place));

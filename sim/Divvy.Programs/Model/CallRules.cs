@@ -91,7 +91,7 @@ internal sealed class CallRules(Evidence evidence)
         // A later run of the caller can make the call again.
         var isLastRun = evidence.Causes[run.Cause].Count() == 1 || (run.IsCommitted && evidence.Causes[run.Cause].Last() == run);
         if (!seen.MayHaveRun && isLastRun && FindChange(seen.Path) is { } change)
-            evidence.Report("reruns", "a call that is said to have changed nothing has done so", run, $"has caused {change}: {seen.Result}");
+            evidence.Report("reruns", "a call that is said to have changed nothing has done so", run, $"has caused {change} in one of {evidence.Causes[change.Cause].Count()} runs: {seen.Result}");
         if (!history.IsFaulty(evidence.Causes[run.Cause].First().Began, run.Ended) && !HasReason(seen))
             evidence.Report("no call fails", $"a call has failed with {seen.Failure} without a fault", run, $"in {seen.Path}: {seen.Result}");
     }

@@ -27,6 +27,8 @@ internal sealed class CommitOrder(Evidence evidence)
         foreach (var same in history.Runs.Where(run => run.IsCommitted).GroupBy(run => (run.Job.Work, run.Cause)).Where(same => same.Count() > 1))
         {
             var when = history.IsNearFailover(same.First()) ? ", which ran around a failover" : "";
+            if (HasDropHitARun(same.First().Cause))
+                when += ", and a drop has hit its running caller";
             evidence.Report("once", "a cause has taken effect twice", same.Last(), $"after {same.First()}{when}");
         }
     }
@@ -36,6 +38,9 @@ internal sealed class CommitOrder(Evidence evidence)
         var noted = run.Began + (notedAt - run.Start.Now) + history.ClockError;
         return history.Operations.Any(one => one.Op == Op.Failover && run.Began <= one.Ended && one.Ended <= noted);
     }
+
+    private bool HasDropHitARun(string callee) => history.Runs.Exists(run => run.IsTurn
+        && callee.StartsWith($"{run.Cause}.", StringComparison.Ordinal) && history.Happened(run.Began, run.Ended, Op.Drop));
 
     private void MarkFrom(long head)
     {

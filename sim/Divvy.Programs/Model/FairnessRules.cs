@@ -76,10 +76,10 @@ internal sealed class FairnessRules(Evidence evidence)
             .Select(turn => (Turn: turn, Client: evidence.Causes[turn.Cause[..turn.Cause.LastIndexOf('.')]].ToList()))
             .Where(call => call.Client is [{ Role: Role.Client }])
             .ToList();
-        foreach (var (turn, _) in calls)
+        foreach (var (turn, client) in calls)
         {
             var waiting = calls.Count(other => other.Client[0].Began + travel < turn.Began && other.Turn.Began > turn.Ended);
-            if (waiting > history.Settings.Queue && history.IsCalm(TimeSpan.Zero, turn.Ended))
+            if (waiting > history.Settings.Queue && history.IsCalm(client[0].Began, turn.Ended))
             {
                 evidence.Report("bounded", "more calls have waited than the queue holds", turn, $"had {waiting} behind it");
                 return;

@@ -163,7 +163,7 @@ public sealed class ScriptRunner
                 break;
         }
 
-        // A shard that has just moved has new values, whose retention has not passed.
+        // What is new in the last export has not had its retention yet.
         evidence.Findings.AddRange(residue.Intersect(before));
         return evidence;
     }

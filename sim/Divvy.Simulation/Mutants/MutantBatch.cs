@@ -128,6 +128,8 @@ internal sealed class MutantBatch(SimulatorBuild build, MutantHunt? hunt, string
             : outcome.Mutant.UnitTest is { } test ? $"left to the unit test {test}" : "NOT CAUGHT";
         Console.WriteLine(FormattableString.Invariant(
             $"{outcome.Mutant.Name}: {text} after {outcome.Seeds} seeds, {took.TotalSeconds:F0} s"));
+        if (outcome.Violation is not "")
+            Console.WriteLine($"  {outcome.Violation}");
     }
 
     private static string FindRoot()

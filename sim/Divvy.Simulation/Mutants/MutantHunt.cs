@@ -30,7 +30,7 @@ internal sealed partial class MutantHunt(int? seeds, int jobs)
                 if (outcome.ExitCode == SimulatorCommand.BadArguments)
                     throw new InvalidOperationException($"the simulator of {mutant.Name} refuses: {outcome.Output}");
                 if (outcome.ExitCode != SimulatorCommand.Clean)
-                    return new MutantOutcome(mutant, CheckerIn(outcome), tried);
+                    return new MutantOutcome(mutant, CheckerIn(outcome), tried) { Violation = Violation().Match(outcome.Output).Value };
             }
         }
         finally
@@ -52,6 +52,6 @@ internal sealed partial class MutantHunt(int? seeds, int jobs)
         return outcome.Output.StartsWith("HUNG", StringComparison.Ordinal) ? "end of the run" : Crash;
     }
 
-    [GeneratedRegex("^VIOLATION of \"([^\"]+)\"", RegexOptions.Multiline)]
+    [GeneratedRegex("^VIOLATION of \"([^\"]+)\".*", RegexOptions.Multiline)]
     private static partial Regex Violation();
 }

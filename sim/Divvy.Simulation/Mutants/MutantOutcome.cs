@@ -6,6 +6,9 @@ namespace Divvy.Simulation.Mutants;
 /// <param name="Seeds">How many seeds that took, or were run in vain.</param>
 internal sealed record MutantOutcome(Mutant Mutant, string? CaughtBy, int Seeds)
 {
+    /// <summary>The first violation, which shows whether the mutant has caused it.</summary>
+    public string Violation { get; init; } = "";
+
     /// <summary>Somebody else than the checkers that were expected to.</summary>
     public bool IsCaughtByAnother =>
         CaughtBy is { } checker && !Mutant.Checkers.Any(expected => checker.Contains(expected, StringComparison.Ordinal));

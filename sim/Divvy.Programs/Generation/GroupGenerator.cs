@@ -54,8 +54,8 @@ internal sealed class GroupGenerator
             var op = random.Chance(0.5) ? Op.Call : DrawOp(Grammar.Programs);
             var program = Draw(op, new());
             // A request right behind another one meets that turn's write in flight.
-            if (program is { Op: Op.Call, Times: 1 } && random.Chance(isLarge ? 0.5 : 0.15))
-                program = new(Op.Together) { Body = [program, DrawFollower(program.Name)] };
+            if (program is { Op: Op.Call, Times: 1 } && random.Chance(isLarge || program.Body.Any(one => one.Times > 1) ? 0.8 : 0.15))
+                program = new(Op.Together) { Body = [program, DrawFollower(program)] };
             steps.Add(new(atMs % lengthMs, program));
             atMs += random.Next(gapMs);
         }
@@ -77,9 +77,10 @@ internal sealed class GroupGenerator
         _ => [],
     };
 
-    private Instruction DrawFollower(string entity) => random.Chance(0.5)
-        ? new(Op.Read, entity)
-        : new(Op.Call, entity) { Body = [Draw(DrawOp(Grammar.BodyOf(Op.Call)), new(Array.IndexOf(entities, entity), Depth: 1))] };
+    /// <summary>A read of the same entity, or the same call without its repetitions.</summary>
+    private Instruction DrawFollower(Instruction call) => random.Chance(0.5)
+        ? new(Op.Read, call.Name)
+        : call with { Body = [.. call.Body.Select(one => one with { Times = 1 })] };
 
     private Op DrawOp(IReadOnlyList<Op> allowed)
     {
@@ -105,7 +106,9 @@ internal sealed class GroupGenerator
         if (!place.IsRepeated && !op.IsHandler() && !op.IsRecurring() && op is not (Op.Wait or Op.Read or Op.List) && random.Chance(repeatChance))
         {
             var isSpread = one.Name is not "" && random.Chance(op.NamesEntity() ? 0.4 : 0.8);
-            one = one with { Times = random.Pick(6, 6, 24, 60, op is Op.Send or Op.Put ? 120 : 60), Name = isSpread ? $"{one.Name}*" : one.Name };
+            // Only messages and items fit into a turn in greater numbers.
+            var most = op is Op.Send or Op.Put ? 120 : 60;
+            one = one with { Times = random.Pick(6, 6, 24, most, most), Name = isSpread ? $"{one.Name}*" : one.Name };
             // Their waits and retries add up.
             budget = Math.Min(budget, 2);
             place = place with { Times = one.Times };

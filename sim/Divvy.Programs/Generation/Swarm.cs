@@ -39,7 +39,7 @@ public static class Swarm
         var enabled = random.Subset(Enum.GetValues<Op>().Where(op => options.IsSimulated || !op.NeedsSimulator()), random.Pick(0.5, 0.7, 1));
         // What all groups favor makes a backlog of its kind, which unrelated entities then share.
         var common = random.Subset(enabled.Intersect([Op.Set, Op.Put, Op.Send, Op.After, Op.Effect, Op.Read, Op.Together]), 0.25);
-        var mix = new Mix(enabled, common, RejectedShare: random.Pick(0, 0, 0.1, 0.9));
+        var mix = new Mix(enabled, common, RejectedShare: common.Contains(Op.Set) ? random.Pick(0.1, 0.9) : random.Pick(0, 0.3));
         List<Step> programs = [];
         for (var group = options.Round * GroupsPerRound; programs.Count < options.Programs; group++)
             programs.AddRange(new GroupGenerator(random, mix, group).Draw(lengthMs));

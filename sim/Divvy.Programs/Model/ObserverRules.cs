@@ -101,7 +101,7 @@ internal sealed class ObserverRules(Evidence evidence)
 
         var arrived = writes.Find(write => write.Row.Head == head).At;
         var wasRejected = evidence.Entities[key].Snapshots.Exists(one => one.Value < 0);
-        if (evidence.Find(head) is { } writer && !wasRejected && arrived - writer.Ended > maxLag && history.IsCalm(writer.Began, arrived))
+        if (evidence.Find(head) is { } writer && !wasRejected && arrived - writer.Ended > maxLag && history.IsCalm(arrived - maxLag, arrived))
             evidence.Findings.Add(new("fairness", "a row has waited for others", key, details));
     }
 }

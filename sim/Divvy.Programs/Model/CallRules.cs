@@ -21,6 +21,9 @@ internal sealed class CallRules(Evidence evidence)
     {
         foreach (var (run, seen) in evidence.Observations)
         {
+            // A turn whose time is up sends nothing.
+            if (seen.Failure is "TimedOut" && run.Ended - run.Began >= FairnessRules.TurnTimeout - FairnessRules.Slack && run.IsTurn)
+                continue;
             var isCycle = run.IsTurn && seen.Op is Op.Call or Op.Keyed or Op.Read && (seen.Name == run.Entity || run.Job.Callers.Contains(seen.Name));
             if (isCycle && seen.Failure is not "Cycle")
                 evidence.Report("cycles", "a call to its own chain has not failed at once", run, $"has got {seen.Failure} {seen.Result}");

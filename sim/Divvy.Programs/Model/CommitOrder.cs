@@ -18,7 +18,7 @@ internal sealed class CommitOrder(Evidence evidence)
         var witnesses = history.Values.Where(value => value.Name == nameof(Witness));
         foreach (var (id, notedAt) in witnesses.SelectMany(value => JsonSerializer.Deserialize<Dictionary<long, DateTimeOffset>>(value.Bytes)!))
         {
-            if (evidence.Find(id) is { IsCommitted: false } run && HasCrossedFailover(run, notedAt))
+            if (evidence.Find(id) is { IsCommitted: false } run && HasCrossedFailover(run, run.Began + (notedAt - run.Start.Now) + history.ClockError))
                 evidence.Doubtful.Add(run.Entity);
             MarkFrom(id);
         }
@@ -33,11 +33,8 @@ internal sealed class CommitOrder(Evidence evidence)
         }
     }
 
-    private bool HasCrossedFailover(Run run, DateTimeOffset notedAt)
-    {
-        var noted = run.Began + (notedAt - run.Start.Now) + history.ClockError;
-        return history.Operations.Any(one => one.Op == Op.Failover && run.Began <= one.Ended && one.Ended <= noted);
-    }
+    private bool HasCrossedFailover(Run sender, TimeSpan arrived) =>
+        history.Operations.Any(one => one.Op == Op.Failover && sender.Began <= one.Ended && one.Ended <= arrived);
 
     private bool HasDropHitARun(string callee) => history.Runs.Exists(run => run.IsTurn
         && callee.StartsWith($"{run.Cause}.", StringComparison.Ordinal) && history.Happened(run.Began, run.Ended, Op.Drop));
@@ -58,6 +55,8 @@ internal sealed class CommitOrder(Evidence evidence)
             evidence.Report("context", "a run has the wrong tenant", run, $"has '{run.Start.Tenant}' instead of '{run.Job.Tenant}'");
         if (evidence.Find(run.Job.Parent) is not { IsCommitted: false } parent)
             return;
+        if (run.IsTurn && HasCrossedFailover(parent, run.Began))
+            evidence.Doubtful.UnionWith([run.Entity, .. run.Observations.Where(seen => seen.Op.IsCall()).Select(seen => seen.Name)]);
         if (history.MayBeLost(parent) && run.IsCommitted)
             evidence.Report("going back", $"work is applied whose cause a {history.LossOf(parent)} has lost", run, $"from {parent}");
         // A turn of the same entity can be built on a write in flight, and then fails with it.

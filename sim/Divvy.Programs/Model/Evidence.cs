@@ -23,8 +23,8 @@ internal sealed partial class Evidence(History history)
 
     public Dictionary<string, EntityModel> Entities { get; } = [];
 
-    /// <summary>The entities whose note to their witness was in flight during a failover. If that message has outlived
-    /// its turn, the model takes a lost turn for committed, and what it then finds is a consequence of that one fault.</summary>
+    /// <summary>The entities that have run a message whose turn a failover has lost, or whose note to their witness may be
+    /// such a message. Whatever else the model finds in them can be a consequence of that one fault.</summary>
     public HashSet<string> Doubtful { get; } = [];
 
     public List<Finding> Findings { get; } = [];

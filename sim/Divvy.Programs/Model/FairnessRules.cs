@@ -11,13 +11,13 @@ internal sealed class FairnessRules(Evidence evidence)
     /// <summary>Within this time, a healthy cluster stores a turn and acts on it.</summary>
     public static readonly TimeSpan Slack = TimeSpan.FromSeconds(2);
 
+    public static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(20);
+
     /// <summary>An effect may be overtaken by this many later ones.</summary>
     private const int MaxOvertakers = 10;
 
     /// <summary>Work that is dropped from memory is found by the next scan, within ten seconds.</summary>
     private static readonly TimeSpan maxIdleWait = TimeSpan.FromSeconds(15);
-
-    private static readonly TimeSpan turnTimeout = TimeSpan.FromSeconds(20);
 
     private readonly History history = evidence.History;
 
@@ -30,7 +30,7 @@ internal sealed class FairnessRules(Evidence evidence)
         foreach (var run in history.Runs.Where(run => run is { IsTurn: true, Role: not Role.Call }))
         {
             var isCancelled = run.Error.StartsWith(nameof(TaskCanceledException), StringComparison.Ordinal);
-            if (isCancelled && run.Ended - run.Began < turnTimeout - Slack && history.IsCalm(run.Began, run.Ended))
+            if (isCancelled && run.Ended - run.Began < TurnTimeout - Slack && history.IsCalm(run.Began, run.Ended))
                 evidence.Report("progress", "a turn was cancelled before its time was up", run);
         }
     }

@@ -33,7 +33,7 @@ internal static class ReferenceModel
     public static Verdict VerdictOf(Evidence evidence)
     {
         var findings = evidence.Findings.ConvertAll(finding => evidence.Doubtful.Contains(finding.Entity) && finding.Excuse is null
-            ? new("going back", "an entity contradicts a note that has crossed a failover", finding.Entity, $"{finding}")
+            ? new("going back", "an entity is wrong after its message has crossed a failover", finding.Entity, $"{finding}")
             : finding);
         return new(evidence.History, findings, FeatureUse.Of(evidence));
     }

@@ -10,6 +10,9 @@ internal sealed class CallRules(Evidence evidence)
     /// <summary>The manual guarantees that a turn can change this many items, and it allows more of everything else.</summary>
     private const int SmallTurn = 20;
 
+    /// <summary>Less than the grace period of a move.</summary>
+    private static readonly TimeSpan shortCall = TimeSpan.FromSeconds(7.5);
+
     private readonly History history = evidence.History;
 
     /// <summary>For each entity, the turns whose callers have got a reply, and by when.</summary>
@@ -50,6 +53,11 @@ internal sealed class CallRules(Evidence evidence)
             evidence.Report("linearizable", "an acknowledged call is not stored", callee);
         else if (!callee.IsCommitted && run.IsCommitted)
             evidence.Report("going back", $"a turn is stored whose call a {history.LossOf(callee)} has lost", run, $"has called {callee}");
+
+        // A planned move, split or merge waits for a short turn.
+        var isPlain = run.Role == Role.Client && seen.Op == Op.Call && run.Ended - run.Began < shortCall;
+        if (isPlain && evidence.Causes[seen.Path].Count() > 1 && !history.IsFaulty(run.Began, run.Ended))
+            evidence.Report("progress", "a call has run twice without a fault", run, $"in {seen.Path}");
     }
 
     private void CheckRead(Run run, Observation seen)

@@ -75,6 +75,15 @@ public sealed class ReferenceModelTests
     });
 
     [Fact]
+    public void Check_SplitRepeatsATurn_IsFound() => Finds("a call has run twice without a fault", (history, isWrong) =>
+    {
+        history.Perform(isWrong ? Op.Split : Op.Crash);
+        var client = history.Client("call a");
+        history.Undo(history.Follow(client, Role.Call));
+        Sees(client, history.Follow(client, Role.Call).Id);
+    });
+
+    [Fact]
     public void Check_KeyUsedTwiceWithinItsRetention_IsFound() => Finds("a key has taken effect for two calls", (history, isWrong) =>
     {
         var first = history.Client("keyed a 1");

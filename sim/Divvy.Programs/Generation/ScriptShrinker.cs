@@ -9,7 +9,8 @@ namespace Divvy.Programs.Generation;
 public sealed class ScriptShrinker(Func<Script, bool> fails, int maxTries)
 {
     private const int FewSteps = 4;
-    private const int SeedsForGroup = 20;
+    private const int SeedsForGroup = 40;
+    private const int ShiftMs = 250;
     private const int SeedsForRace = 4;
 
     private readonly HashSet<string> tried = [];
@@ -28,11 +29,7 @@ public sealed class ScriptShrinker(Func<Script, bool> fails, int maxTries)
         var ofGroup = best.Steps.Where(step => !Grammar.Programs.Contains(step.Instruction.Op) || Mentions(step, GroupOf(entity))).ToList();
         seeds = 1;
         if (!Try(ofGroup) && entity is not "")
-        {
-            seeds = SeedsForGroup;
-            seeds = Try(ofGroup) ? SeedsForRace : 1;
-        }
-
+            seeds = Variants(best with { Steps = ofGroup }).Any(TryOnce) ? SeedsForRace : 1;
         ShrinkFully();
         if (best.Steps.Count > FewSteps)
         {
@@ -42,6 +39,13 @@ public sealed class ScriptShrinker(Func<Script, bool> fails, int maxTries)
 
         return best;
     }
+
+    /// <summary>The script with other seeds, and shifted against the periodic work of the nodes.</summary>
+    private static IEnumerable<Script> Variants(Script script) => Enumerable.Range(1, SeedsForGroup).Select(number => script with
+    {
+        Seed = script.Seed + (ulong)number,
+        Steps = [.. script.Steps.Select(step => step with { AtMs = step.AtMs + (number * ShiftMs) })],
+    });
 
     private static string GroupOf(string entity) => string.Concat(entity.Skip(1).TakeWhile(char.IsAsciiDigit));
 

@@ -95,6 +95,8 @@ internal sealed class ObserverRules(Evidence evidence)
         var details = $"{key} has #{view.Head}, and its row #{head}{evidence.BesideRejected}";
         if (head != view.Head)
         {
+            if (evidence.Find(head) is { IsCommitted: false } lost && history.MayBeLost(lost) && history.ClockError > TimeSpan.Zero)
+                details = $"{key} has #{view.Head}, and its row #{head}, which was lost while clocks differed";
             evidence.Findings.Add(new("projections", "a row lacks the last state", key, details) { IsPending = true });
             return;
         }

@@ -50,7 +50,8 @@ internal sealed class Execution(ProgramHost host, RunStart start, RunTicket tick
     public void Observe(Observation observation) => observations.Enqueue(observation);
 
     /// <summary>The argument of a message, timer or effect that this run stores.</summary>
-    public Job WorkOf(string path, Instruction one) => new(path, Id, Instruction.TextOf(one.Body)) { Tenant = start.Job.Tenant, IsLate = start.Job.IsLate };
+    public Job WorkOf(string path, Instruction one) =>
+        new(path, Id, Instruction.TextOf(one.Body)) { Tenant = start.Job.Tenant, IsLate = start.Job.IsLate };
 
     private async Task RunBlockAsync(string parent, IReadOnlyList<Instruction> block, Branch branch)
     {

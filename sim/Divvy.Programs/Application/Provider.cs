@@ -17,7 +17,13 @@ public abstract class Provider(ProgramHost host) : Effect
     public async Task<Guid> Charge(Job job, CancellationToken token)
     {
         var id = Id;
-        var start = new RunStart(Role.Effect, job, job.Path, job.Code) { Entity = EntityKey, EffectId = id, Attempts = Attempt, Tenant = CallContext.Tenant };
+        var start = new RunStart(Role.Effect, job, job.Path, job.Code)
+        {
+            Entity = EntityKey,
+            EffectId = id,
+            Attempts = Attempt,
+            Tenant = CallContext.Tenant,
+        };
         var execution = await Execution.BeginAsync(host, start, token);
         await execution.RunAsync((_, one) => throw new NotSupportedException($"An effect cannot execute '{one}'."));
         return id;

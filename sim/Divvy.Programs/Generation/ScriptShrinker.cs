@@ -51,7 +51,8 @@ public sealed class ScriptShrinker(Func<Script, bool> fails, int maxTries)
 
     private static bool Mentions(Step step, string group) => step.Instruction.Flatten().Any(one => one.Op.NamesEntity() && GroupOf(one.Name) == group);
 
-    private static List<T> Replace<T>(IReadOnlyList<T> all, int index, params IEnumerable<T> others) => [.. all.Take(index), .. others, .. all.Skip(index + 1)];
+    private static List<T> Replace<T>(IReadOnlyList<T> all, int index, params IEnumerable<T> others) =>
+        [.. all.Take(index), .. others, .. all.Skip(index + 1)];
 
     /// <summary>The instructions that are one change simpler, the largest changes first.</summary>
     private static IEnumerable<Instruction> Simpler(Instruction one)

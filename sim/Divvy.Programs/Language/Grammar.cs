@@ -41,6 +41,8 @@ public static class Grammar
 
     public static bool IsEffect(this Op op) => op is Op.Effect or Op.Ordered;
 
+    public static bool StoresWork(this Op op) => op == Op.Send || op.IsTimer() || op.IsEffect();
+
     public static bool IsCall(this Op op) => op is Op.Call or Op.Keyed;
 
     public static bool IsHandler(this Op op) => op is Op.OnResult or Op.OnFailure;
@@ -62,6 +64,8 @@ public static class Grammar
             return $"'{word}' cannot stand {place}";
         if (one.Name is "" && (one.Op.NamesEntity() || one.Op.IsTimer() || one.Op is Op.Disarm or Op.Request or Op.As))
             return $"'{word}' needs a name";
+        if (one.Op == Op.List && one.Number > 1000)
+            return "a page of 'list' has at most 1000 keys";
         if (one.Op.IsRecurring() && one.Number is < 10 or > 30_000)
             return $"'{word}' needs an interval from 10 to 30000";
         return one.Body.Select(inner => ErrorOf(inner, BodyOf(one.Op), $"in '{word}'")).FirstOrDefault(error => error is not null);

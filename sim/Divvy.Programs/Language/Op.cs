@@ -1,7 +1,7 @@
 namespace Divvy.Programs.Language;
 
 /// <summary>What an instruction does. A script spells it in lower case. NAME, N and BODY are the instruction's
-/// operands, and durations are in milliseconds.</summary>
+/// operands, and durations are in milliseconds. The order matters, because <see cref="Grammar"/> names ranges.</summary>
 public enum Op
 {
     /// <summary>Sets the state's value to N. The projected table rejects a negative value.</summary>

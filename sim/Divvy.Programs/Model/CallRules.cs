@@ -74,7 +74,10 @@ internal sealed class CallRules(Evidence evidence)
             return;
         var possible = SnapshotsDuring(run, seen.Name);
         if (!possible.Exists(one => (one?.Head ?? 0, one?.Value ?? 0, one?.Items ?? "0 items") == (view.Head, view.Value, view.Items)))
-            evidence.Report("linearizable", "a read has seen what its entity did not have then", run, $"has seen #{view.Head} with {view.Items} in {seen.Name}");
+        {
+            var details = $"has seen #{view.Head} with {view.Items} in {seen.Name}";
+            evidence.Report("linearizable", "a read has seen what its entity did not have then", run, details);
+        }
     }
 
     private void CheckExistence(Run run, Observation seen)
@@ -102,7 +105,11 @@ internal sealed class CallRules(Evidence evidence)
         // A later run of the caller can make the call again.
         var isLastRun = evidence.Causes[run.Cause].Count() == 1 || (run.IsCommitted && evidence.Causes[run.Cause].Last() == run);
         if (!seen.MayHaveRun && isLastRun && FindChange(seen.Path) is { } change)
-            evidence.Report("reruns", "a call that is said to have changed nothing has done so", run, $"has caused {change} in one of {evidence.Causes[change.Cause].Count()} runs: {seen.Result}");
+        {
+            var details = $"has caused {change} in one of {evidence.Causes[change.Cause].Count()} runs: {seen.Result}";
+            evidence.Report("reruns", "a call that is said to have changed nothing has done so", run, details);
+        }
+
         if (!history.IsFaulty(evidence.Causes[run.Cause].First().Began, run.Ended) && !HasReason(seen))
             evidence.Report("no call fails", $"a call has failed with {seen.Failure} without a fault", run, $"in {seen.Path}: {seen.Result}");
     }

@@ -38,9 +38,13 @@ internal sealed class EffectRules(Evidence evidence)
             evidence.Report("effects", "an effect that has never succeeded has a result", handler);
         if (effect.CancelledBy is not { } canceller)
             return;
-        var isLate = (Run run) => run.Began > canceller.Ended + FairnessRules.Slack && !history.IsFaulty(canceller.Began, canceller.Ended + FairnessRules.Slack);
+        var stored = canceller.Ended + FairnessRules.Slack;
+        var isLate = (Run run) => run.Began > stored && !history.IsFaulty(canceller.Began, stored);
         if (effect.Attempts.Find(run => canceller == effect.Parent || isLate(run)) is { } late)
-            evidence.Report("effects", $"{(effect.MayBeRetry(late) ? "an operator's retry" : "an attempt")} has run a cancelled effect", late, $"after {canceller}");
+        {
+            var what = effect.MayBeRetry(late) ? "an operator's retry" : "an attempt";
+            evidence.Report("effects", $"{what} has run a cancelled effect", late, $"after {canceller}");
+        }
     }
 
     /// <summary>A turn that runs again after its commit was lost must start its effects under the same identifiers. That
@@ -51,6 +55,9 @@ internal sealed class EffectRules(Evidence evidence)
         if (charges.Find(run => run.Start.EffectId != first.Start.EffectId) is not { } other || evidence.Find(first.Job.Parent) is not { } parent)
             return;
         if (parent.Role != Role.Call && other.Job.Parent != parent.Id)
-            evidence.Report("effects", $"a cause is charged under two identifiers{(history.MayBeLost(parent) ? " after going back" : "")}", other, $"after #{first.Id}");
+        {
+            var when = history.MayBeLost(parent) ? " after going back" : "";
+            evidence.Report("effects", $"a cause is charged under two identifiers{when}", other, $"after #{first.Id}");
+        }
     }
 }

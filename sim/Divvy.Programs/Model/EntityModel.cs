@@ -149,7 +149,8 @@ internal sealed class EntityModel(Evidence evidence, string key)
         var earliest = use?.Start.Now + Expiring.IdleTime - history.ClockError;
         if (observer.Start.Now + (observer.Ended - observer.Began) < earliest)
             return ("an entity has expired early", $"has found it deleted after {use}");
-        var due = current.Timers.All.FirstOrDefault(timer => TimersModel.NextDueOf(timer) < earliest && (timer.Op.IsRecurring() || timer.Attempts.Count == 0));
+        var waiting = current.Timers.All.Where(timer => timer.Op.IsRecurring() || timer.Attempts.Count == 0);
+        var due = waiting.FirstOrDefault(timer => TimersModel.NextDueOf(timer) < earliest);
         return due is null ? null : ("a timer that was due is removed", $"lacks {due}");
     }
 

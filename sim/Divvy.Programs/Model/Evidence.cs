@@ -32,7 +32,8 @@ internal sealed partial class Evidence(History history)
     public IEnumerable<(Run Run, Observation Seen)> Observations => History.Runs.SelectMany(run => run.Observations.Select(seen => (run, seen)));
 
     /// <summary>For the details of a finding: how many entities have had a state that the table rejects.</summary>
-    public string BesideRejected => field ??= $", beside {Entities.Values.Count(entity => entity.Snapshots.Exists(one => one.Value < 0))} rejected entities";
+    public string BesideRejected =>
+        field ??= $", beside {Entities.Values.Count(entity => entity.Snapshots.Exists(one => one.Value < 0))} rejected entities";
 
     public Run? Find(long id) => runs.GetValueOrDefault(id);
 
@@ -53,7 +54,7 @@ internal sealed partial class Evidence(History history)
             Add(null, record.Job.Path, new(Op.Record, record.Key));
         foreach (var run in History.Runs.Where(run => run.IsCommitted))
         {
-            foreach (var (path, one) in run.Block.Where(one => one.Instruction.Op is Op.Send or (>= Op.After and <= Op.Cron) or Op.Effect or Op.Ordered))
+            foreach (var (path, one) in run.Block.Where(one => one.Instruction.Op.StoresWork()))
                 Add(run, path, one);
         }
 

@@ -64,7 +64,10 @@ internal sealed class FairnessRules(Evidence evidence)
         {
             var overtakers = attempts.Count(other => other.Run.Start.Node == run.Start.Node && other.Due > due + Slack && other.Run.Began < run.Began);
             if (overtakers > MaxOvertakers)
-                evidence.Report("fairness", $"later effects have overtaken {(run.Start.Attempts > 1 ? "a retry" : "a first attempt")}", run, $"has waited for {overtakers}");
+            {
+                var what = run.Start.Attempts > 1 ? "a retry" : "a first attempt";
+                evidence.Report("fairness", $"later effects have overtaken {what}", run, $"has waited for {overtakers}");
+            }
         }
     }
 

@@ -39,7 +39,8 @@ internal static class FeatureUse
         (Feature.Exception, turn.Error is not "" && !Work.IsDeclined(turn)),
         (Feature.DeclaredException, Work.IsDeclined(turn)),
         (Feature.Context, turn.Start.Tenant is not null),
-        (Feature.AbandonedCall, IsAbandoned(turn) || (turn.HasReturned && turn.Block.Exists(one => one.Instruction.Op == Op.Abandon && one.Instruction.Has(Op.Call)))),
+        (Feature.AbandonedCall, IsAbandoned(turn)),
+        (Feature.AbandonedCall, turn.HasReturned && turn.Block.Exists(one => one.Instruction.Op == Op.Abandon && one.Instruction.Has(Op.Call))),
         .. turn.Observations.SelectMany(seen => OfCall(turn, seen)),
     ];
 
@@ -55,7 +56,8 @@ internal static class FeatureUse
         (Feature.KeyedCall, seen.Op == Op.Keyed),
         (Feature.KeyedRequest, seen.Op.IsCall() && caller.Role == Role.Request),
         (Feature.AwaitedCall, seen.Op == Op.Call && caller.IsTurn),
-        (Feature.ConcurrentCall, seen.Op == Op.Call && seen.Path[caller.Cause.Length..].Contains(Instruction.WordOf(Op.Together), StringComparison.Ordinal)),
+        (Feature.ConcurrentCall, seen.Op == Op.Call
+            && seen.Path[caller.Cause.Length..].Contains(Instruction.WordOf(Op.Together), StringComparison.Ordinal)),
     ];
 
     private static (Feature Feature, bool IsUsed)[] OfWork(History history, Work work)

@@ -75,7 +75,9 @@ internal sealed class ObserverRules(Evidence evidence)
             var isPossible = row.Head == 0 && (last == 0 || Expiring.Has(key));
             if (!isPossible && !entity.Snapshots.Exists(one => one.Head == row.Head && one.Run.Id >= last))
             {
-                var problem = row.IsDeleted ? "the row of an entity that exists was deleted" : "a row has got a state that was not stored, or an older one";
+                var problem = row.IsDeleted
+                    ? "the row of an entity that exists was deleted"
+                    : "a row has got a state that was not stored, or an older one";
                 var when = history.Happened(at - slowWrite, at, Op.Migrate) ? " during a migration" : "";
                 evidence.Findings.Add(new("projections", problem, key, $"{key} has got #{row.Head} after #{last}{when}"));
                 return;

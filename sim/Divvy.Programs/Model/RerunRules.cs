@@ -14,7 +14,8 @@ internal sealed partial class RerunRules(Evidence evidence)
     {
         foreach (var run in history.Runs.Where(run => run is { Role: Role.Call, Job.IsLate: true }))
             evidence.Report("reruns", "a run has made a call after its end", run);
-        foreach (var same in history.Runs.Where(run => run.Role is not (Role.Client or Role.Effect)).GroupBy(run => (run.Job.Work, run.Cause, run.Job.Input)))
+        var journaled = history.Runs.Where(run => run.Role is not (Role.Client or Role.Effect));
+        foreach (var same in journaled.GroupBy(run => (run.Job.Work, run.Cause, run.Job.Input)))
         {
             foreach (var (earlier, later) in same.Zip(same.Skip(1)).Where(pair => !history.WentBack(pair.First.Began, pair.Second.Ended)))
                 Compare(earlier, later);
@@ -39,7 +40,7 @@ internal sealed partial class RerunRules(Evidence evidence)
     {
         var thrower = Thrower().Match(later.Error).Groups[1].Value;
         if (thrower is not "" && thrower == Thrower().Match(earlier.Error).Groups[1].Value && history.IsCalm(earlier.Began, later.Ended))
-            evidence.Report("reruns", "the failure that has ended a run is replayed", later, $"has failed again by {evidence.Find(thrower)} in {{ {later.Start.Code} }}");
+            evidence.Report("reruns", "the failure that has ended a run is replayed", later, $"has failed again by {evidence.Find(thrower)}");
         foreach (var seen in later.Observations)
         {
             if (earlier.Observations.FirstOrDefault(one => one.Path == seen.Path) is not { Failure: null } first)
@@ -50,7 +51,8 @@ internal sealed partial class RerunRules(Evidence evidence)
             if (seen.Op.IsCall() && seen.Input != first.Input && earlier.Ended <= later.Began)
             {
                 var difference = first.Input.Split(' ').Zip(seen.Input.Split(' ')).FirstOrDefault(pair => pair.First != pair.Second);
-                evidence.Report("reruns", "a result that a call depends on is not replayed", later, $"has got {difference.Second} after {difference.First} before {seen.Path}");
+                var details = $"has got {difference.Second} after {difference.First} before {seen.Path}";
+                evidence.Report("reruns", "a result that a call depends on is not replayed", later, details);
                 return;
             }
 

@@ -22,7 +22,10 @@ internal sealed class ResidueRules(Evidence evidence)
             var allowed = turns.SelectMany(turn => turn.Block).Sum(one => JournalBytesOf(one.Instruction, viewBytes));
             var stored = pages.Sum(page => page.Bytes.Length);
             if (stored > allowed && turns.Count > 0)
-                evidence.Findings.Add(new("residue", "journals have grown with the attempts", pages.Key, $"{pages.Key} has {stored} bytes, and its calls need {allowed}"));
+            {
+                var details = $"{pages.Key} has {stored} bytes, and its calls need {allowed}";
+                evidence.Findings.Add(new("residue", "journals have grown with the attempts", pages.Key, details));
+            }
         }
     }
 

@@ -1,4 +1,5 @@
 using Divvy.Programs.Application;
+using Divvy.Programs.Findings;
 using Divvy.Programs.Language;
 using Divvy.Programs.Recording;
 
@@ -29,7 +30,7 @@ internal sealed class WorkRules(Evidence evidence)
     }
 
     private static bool IsHandler(ParkedWork parked) =>
-        parked.Call.StartsWith(nameof(Interpreter.Failed), StringComparison.Ordinal) || parked.Call.StartsWith(nameof(Interpreter.Succeeded), StringComparison.Ordinal);
+        parked.Call.Split('(')[0] is nameof(Interpreter.Failed) or nameof(Interpreter.Succeeded);
 
     private void CheckOutcomes(Work work)
     {
@@ -46,8 +47,10 @@ internal sealed class WorkRules(Evidence evidence)
         var details = $"{work}, with {work.Attempts.Count} attempts and {work.Handlers.Count} runs of handlers";
         if (work.Attempts.Concat(work.Handlers).Any(history.MayBeLostInFailover))
             details += ", of which a failover may have lost one";
+        var check = hasFailed ? "failures" : work.Check;
+        var finding = new Finding(check, "work has neither ended nor is it parked", work.Parent?.Entity ?? work.Entity, details);
         // No stored value shows that a record is still to come.
-        evidence.Findings.Add(new(hasFailed ? "failures" : work.Check, "work has neither ended nor is it parked", work.Parent?.Entity ?? work.Entity, details) { IsPending = work.Op == Op.Record });
+        evidence.Findings.Add(finding with { IsPending = work.Op == Op.Record });
     }
 
     /// <summary>How many outcomes must be visible.</summary>

@@ -80,7 +80,9 @@ internal sealed class History(Script script, string prefix = "")
 
     /// <summary>Whether nothing excuses late or repeated runs between two times.</summary>
     public bool IsCalm(TimeSpan from, TimeSpan to) =>
-        !IsFaulty(from, to) && !Happened(from - recovery, to, Op.Pause, Op.Later) && !Happened(from - moveTime, to + moveTime, Op.Move, Op.Split, Op.Merge);
+        !IsFaulty(from, to)
+        && !Happened(from - recovery, to, Op.Pause, Op.Later)
+        && !Happened(from - moveTime, to + moveTime, Op.Move, Op.Split, Op.Merge);
 
     /// <summary>The runs and operations in the order of their beginnings, one on each line.</summary>
     public string Describe()

@@ -12,7 +12,10 @@ internal static class ProgramsCommand
     {
         var range = new Argument<string>("range") { Description = "The seeds, FIRST..LAST, or a file with one in each line." };
         var tries = ShrinkCommand.Tries();
-        var command = new Command("programs", "Run generated programs on entities; shrink what fails, and require that all features meet.") { range, tries };
+        var command = new Command("programs", "Run generated programs on entities; shrink what fails, and require that all features meet.")
+        {
+            range, tries,
+        };
         command.SetAction(parsed =>
         {
             if (SeedList.Parse(parsed.GetValue(range)!, out var error) is { } seeds)

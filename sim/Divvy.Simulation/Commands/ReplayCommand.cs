@@ -10,7 +10,11 @@ internal static class ReplayCommand
 {
     public static Command Create()
     {
-        var names = new Argument<string[]>("scripts") { Description = "Files with scripts, or names in sim/open-faults.txt.", Arity = ArgumentArity.OneOrMore };
+        var names = new Argument<string[]>("scripts")
+        {
+            Description = "Files with scripts, or names in sim/open-faults.txt.",
+            Arity = ArgumentArity.OneOrMore,
+        };
         var runs = new Option<bool>("--runs") { Description = "Print each run of a method, with what it has seen." };
         var lines = new Option<bool>("--lines") { Description = "Print everything that happened in the cluster." };
         var command = new Command("replay", "Run scripts of programs, and print what the model finds.") { names, runs, lines };

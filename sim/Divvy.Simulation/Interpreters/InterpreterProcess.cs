@@ -45,7 +45,8 @@ internal sealed class InterpreterProcess
         var calls = new ShardCallOptions { HttpHandler = new SimUpgradeHandler(run.Network, process) };
         Options = settings.ApplyTo(new EntityOptions());
         CallEndpoint? callEndpoint = null;
-        var transport = new EntityTransport(new ShardCaller(router, calls, null) { LateDoor = new(() => callEndpoint) }, Options) { Dates = process.Clock };
+        var caller = new ShardCaller(router, calls, null) { LateDoor = new(() => callEndpoint) };
+        var transport = new EntityTransport(caller, Options) { Dates = process.Clock };
         Programs = new(new(transport), outside, process.Clock, node.Name);
         context = CreateContext(settings, outside, transport, run);
         callEndpoint = new(node.Host, calls, [new EntityHost(context, node.Shards).ToCallMethod()], node.Logs);
@@ -117,7 +118,12 @@ internal sealed class InterpreterProcess
     {
         var log = new LogSource(outside, Node.Process.Clock);
         var reading = new SourceOptions { MaxBufferedBytes = settings.Evict ? 4000 : 1 << 20, CheckInterval = TimeSpan.FromSeconds(2) };
-        HostedType[] types = [TypeOf(() => new Lasting(Programs), settings), TypeOf(() => new Expiring(Programs), settings), TypeOf(() => new Witness(), settings)];
+        HostedType[] types =
+        [
+            TypeOf(() => new Lasting(Programs), settings),
+            TypeOf(() => new Expiring(Programs), settings),
+            TypeOf(() => new Witness(), settings),
+        ];
         HostedEffect[] effects = [EffectOf<UnorderedProvider>(settings, isOrdered: false), EffectOf<OrderedProvider>(settings, isOrdered: true)];
         var services = new ServiceCollection().AddScoped(_ => new TurnScope()).AddLogging()
             .AddTransient(_ => new UnorderedProvider(Programs)).AddTransient(_ => new OrderedProvider(Programs))

@@ -19,6 +19,8 @@ internal sealed class ProgramWorkload(Script? given = null) : IWorkload
     /// <summary>None, because a script has its own faults.</summary>
     public IReadOnlyList<FaultKind> FaultKinds => [];
 
+    public int OwnFaults { get; private set; }
+
     /// <summary>Null: the run has not come to its end.</summary>
     public Verdict? Verdict { get; private set; }
 
@@ -26,13 +28,15 @@ internal sealed class ProgramWorkload(Script? given = null) : IWorkload
     {
         var settings = Swarm.DrawSettings(options.Seed) with { Nodes = options.Members };
         var script = Swarm.Draw(options.Seed, settings, new() { Length = options.Faulty });
-        var removed = script.Steps.Where(step => step.Instruction.Op.IsFault()).Where((_, index) => options.KeepFaults?.Contains(index + 1) == false).ToHashSet();
+        var faults = script.Steps.Where(step => step.Instruction.Op.IsFault());
+        var removed = faults.Where((_, index) => options.KeepFaults?.Contains(index + 1) == false).ToHashSet();
         return script with { Steps = [.. script.Steps.Where(step => !removed.Contains(step))] };
     }
 
     public async Task RunAsync(SimWorld world, SimulationOptions options, FaultPlan faults, RunReport report)
     {
         var script = given ?? ScriptOf(options);
+        OwnFaults = script.Steps.Count(step => step.Instruction.Op.IsFault());
         var outside = new Outside(world.Start("outside").Clock);
         outside.Began += start => world.Trace.Add(TraceKind.Decision, start.Node, start.Cause);
         var cluster = new SimulatedCluster(new(world, script.Settings, outside, report));

@@ -98,7 +98,8 @@ internal sealed class SimulatedCluster(InterpreterNodes nodes) : ISimulatedClust
     }
 
     public Task ImportAsync(IReadOnlyList<ExportedValue> values) => nodes.AdministerAsync(admin =>
-        new ValueAdmin(admin).ImportAsync(Space, [.. values.Select(value => new ValueView(value.Key, value.Bytes, value.Name, value.ExpiresMs))], default));
+        new ValueAdmin(admin).ImportAsync(
+            Space, [.. values.Select(value => new ValueView(value.Key, value.Bytes, value.Name, value.ExpiresMs))], default));
 
     public async Task<bool> HasExpiredValuesAsync()
     {

@@ -15,6 +15,9 @@ internal interface IWorkload
     /// <summary>Some that may come on top of all others, and wait for a moment of the protocol by themselves.</summary>
     IReadOnlyList<FaultKind> FurtherKinds => [];
 
+    /// <summary>How many faults its run has had besides those of the plan.</summary>
+    int OwnFaults => 0;
+
     /// <summary>Moments that any fault can be made to wait for; null: none.</summary>
     AimChoice? Aims => null;
 

@@ -30,7 +30,7 @@ internal static class Simulation
         });
         return new RunResult(
             options,
-            plan.Faults.Length,
+            plan.Faults.Length + workload.OwnFaults,
             world.Trace.Hash,
             world.Now,
             Stopwatch.GetElapsedTime(began),

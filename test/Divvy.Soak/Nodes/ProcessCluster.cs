@@ -101,6 +101,10 @@ internal sealed class ProcessCluster(Fleet fleet, Journal journal) : ICluster
 
     private async Task<Response> SendAsync(int node, string path, Job job, params (string Name, string Value)[] headers)
     {
+        // A client waits until some node takes requests. Otherwise most programs of a round with a power cut would not run.
+        var clock = Stopwatch.StartNew();
+        while (!fleet.Nodes.Any(one => one.IsRunning) && clock.Elapsed < Eventually.Patience)
+            await Task.Delay(pollInterval);
         try
         {
             return await NodeClient.SendAsync(fleet.ChooseRunning(node).Application, HttpMethod.Post, path, job, headers);

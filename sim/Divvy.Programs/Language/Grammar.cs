@@ -64,6 +64,9 @@ public static class Grammar
             return $"'{word}' cannot stand {place}";
         if (one.Name is "" && (one.Op.NamesEntity() || one.Op.IsTimer() || one.Op is Op.Disarm or Op.Request or Op.As))
             return $"'{word}' needs a name";
+        var mayNameNode = one.Op == Op.Move || (one.Op.IsFault() && one.Op != Op.FullShard);
+        if (mayNameNode && one.Name is not ("" or ['n', >= '1' and <= '9']))
+            return $"'{one.Name}' is not a node: use n1 to n9";
         if (one.Op == Op.List && one.Number > 1000)
             return "a page of 'list' has at most 1000 keys";
         if (one.Op.IsRecurring() && one.Number is < 10 or > 30_000)

@@ -44,7 +44,8 @@ internal static class ReplayCommand
     {
         try
         {
-            return OpenFault.All.FirstOrDefault(fault => fault.Name == name)?.Script ?? Script.Parse(File.ReadAllText(name));
+            var script = OpenFault.All.FirstOrDefault(fault => fault.Name == name)?.Script ?? Script.Parse(File.ReadAllText(name));
+            return script.Steps.Count > 0 ? script : throw new FormatException("the script has no steps");
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or FormatException or ArgumentException)
         {

@@ -75,6 +75,7 @@ public sealed class ProgramsCommandTests : IDisposable
 
     [Theory]
     [InlineData("at 0: cal a", "line 1: 'cal' is not an instruction")]
+    [InlineData("", "the script has no steps")]
     [InlineData(null, "Could not find file")]
     public async Task Replay_BadFile_NamesTheCause(string? text, string cause)
     {

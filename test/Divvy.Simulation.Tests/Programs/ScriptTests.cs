@@ -35,6 +35,7 @@ public sealed class ScriptTests
     [InlineData("at 0: call a { effect e { delete } }", "'delete' cannot stand in 'effect'")]
     [InlineData("at 0: call", "'call' needs a name")]
     [InlineData("at 0: call a { every t }", "'every' needs an interval")]
+    [InlineData("at 0: crash node2 100", "'node2' is not a node")]
     [InlineData("with node=3", "'node' is not a setting")]
     [InlineData("with nodes=0", "'nodes' must be from 1 to 9")]
     public void Parse_Mistake_NamesTheLineAndTheCause(string line, string cause)

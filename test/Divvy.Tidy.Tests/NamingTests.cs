@@ -17,6 +17,7 @@ public sealed class NamingTests
         ["src/Divvy.Client/Registration/Hosting"] = "Divvy.Client.Hosting",
         ["src/Divvy.Client/Registration/Routing"] = "Divvy.Client.Routing",
         ["src/Divvy.Gateway/Registration"] = "Divvy.Gateway",
+        ["src/Divvy.Entities/Model/*"] = "Divvy.Entities",
         ["src/Divvy.Entities/Registration"] = "Microsoft.Extensions.DependencyInjection",
         ["src/Divvy.Streams/Registration"] = "Microsoft.Extensions.DependencyInjection",
         ["src/Divvy.PostgreSql/Registration"] = "Microsoft.Extensions.DependencyInjection",
@@ -102,7 +103,8 @@ public sealed class NamingTests
     private static string ExpectedNamespace(string path)
     {
         var folder = Path.GetDirectoryName(path)!.Replace('\\', '/');
-        if (KeptNamespaces.TryGetValue(path, out var kept) || KeptNamespaces.TryGetValue(folder, out kept))
+        string[] patterns = [path, folder, $"{folder[..folder.LastIndexOf('/')]}/*"];
+        if (patterns.Select(KeptNamespaces.GetValueOrDefault).FirstOrDefault(name => name is not null) is { } kept)
             return kept;
         var parts = folder.Split('/');
         return string.Join('.', parts.Skip(2).Prepend(Repository.Projects.Single(one => one.Name == parts[1]).RootNamespace));

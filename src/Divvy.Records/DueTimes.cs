@@ -1,11 +1,15 @@
 namespace Divvy.Records;
 
-/// <summary>How a due time is passed to an engine, which knows only expiries. Nothing else depends on this encoding.
-/// </summary>
+/// <summary>How a due time is passed to an engine, which knows only expiries.</summary>
 /// <remarks>Each <see cref="DuePurpose"/> has a period of expiries in the far future. So every engine finds a due value
 /// through its index of expiries, an export carries it, and no release takes it for expired.</remarks>
 internal static class DueTimes
 {
+    /// <summary>The end of the due times that <see cref="AtOnce"/> returns, in the year 1973.</summary>
+    public const long LastAtOnceMs = 100_000_000_000;
+
+    private const long AtOnceDivisor = 100;
+
     /// <summary>In the year 8307.</summary>
     private const long WorkStart = 200_000_000_000_000;
 
@@ -14,6 +18,14 @@ internal static class DueTimes
 
     public static long Encode(long dueMs, DuePurpose purpose = DuePurpose.Work) =>
         StartOf(purpose) + Math.Max(1, dueMs);
+
+    /// <summary>The due time of work that runs as soon as it can. It has passed by every clock, so a clock that is set
+    /// back delays nothing, and it still says to a tenth of a second when the work was stored.</summary>
+    public static long AtOnce(long nowMs) => Math.Min(nowMs / AtOnceDivisor, LastAtOnceMs);
+
+    /// <summary>The Unix time from which work waits, which is its place among all other work.</summary>
+    public static long RankOf(long dueMs, long nowMs) =>
+        dueMs <= Math.Min(LastAtOnceMs, nowMs) ? Math.Min(dueMs * AtOnceDivisor, nowMs) : dueMs;
 
     /// <summary>The Unix time at which work is due. Null: the expiry stands for no work.</summary>
     public static long? Decode(long expiresMs) => expiresMs > WorkStart ? expiresMs - WorkStart : null;

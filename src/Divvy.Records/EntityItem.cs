@@ -55,7 +55,7 @@ internal sealed record EntityItem(
         try
         {
             var dueMs = DueTimes.Decode(expiresMs);
-            var due = dueMs > 1 ? dueMs : null;
+            var due = dueMs > DueTimes.LastAtOnceMs ? dueMs : null;
             return kind switch
             {
                 ValueNames.Timer when StoredTimer.Parser.ParseFrom(bytes) is var timer =>

@@ -53,12 +53,13 @@ internal static class ShardScans
     /// <param name="shard">The shard.</param>
     /// <param name="untilMs">Unix time.</param>
     /// <param name="purpose">What they are due for.</param>
+    /// <param name="afterMs">What is due until this time is not needed.</param>
     public static async IAsyncEnumerable<List<(StateKey Key, long DueMs)>> FindDueAsync(
-        this OpenShard shard, long untilMs, DuePurpose purpose = DuePurpose.Work)
+        this OpenShard shard, long untilMs, DuePurpose purpose = DuePurpose.Work, long afterMs = 0)
     {
         var start = DueTimes.StartOf(purpose);
         var end = DueTimes.Encode(untilMs, purpose);
-        await foreach (var page in FindExpiringAsync(shard, start, end).ConfigureAwait(false))
+        await foreach (var page in FindExpiringAsync(shard, start + afterMs, end).ConfigureAwait(false))
         {
             var due = page.Where(one => Bookkeeping.Includes(one.Key.Name));
             yield return [.. due.Select(one => (one.Key, one.AtMs - start))];

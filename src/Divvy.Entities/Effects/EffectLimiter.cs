@@ -1,23 +1,24 @@
 namespace Divvy.Entities.Effects;
 
 /// <summary>Limits the attempts of one class of effects that all shards of an instance run at once. Waiters get their
-/// places in order. Thread-safe.</summary>
+/// places in the order of their due times (E26 in docs/design/entities.md). Thread-safe.</summary>
 /// <param name="limit">The limit of the whole namespace.</param>
 /// <param name="instances">Returns how many instances share it.</param>
 internal sealed class EffectLimiter(int limit, Func<int> instances)
 {
     private readonly Lock gate = new();
-    private readonly LinkedList<TaskCompletionSource<bool>> waiting = [];
+    private readonly SortedDictionary<(long DueMs, long Arrival), TaskCompletionSource<bool>> waiting = [];
+    private long arrivals;
     private int taken;
 
     /// <summary>Waits for a place, which must be given back with <see cref="Leave"/>. False: it was cancelled, and
     /// has no place.</summary>
-    public async Task<bool> EnterAsync(CancellationToken cancellationToken)
+    public async Task<bool> EnterAsync(long dueMs, CancellationToken cancellationToken)
     {
         var admitted = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        LinkedListNode<TaskCompletionSource<bool>> waiter;
+        var waiter = (dueMs, Interlocked.Increment(ref arrivals));
         lock (gate)
-            waiter = waiting.AddLast(admitted);
+            waiting.Add(waiter, admitted);
         Admit();
         using var registration = cancellationToken.UnsafeRegister(_ => Withdraw(waiter), null);
         return await admitted.Task.ConfigureAwait(false);
@@ -36,20 +37,21 @@ internal sealed class EffectLimiter(int limit, Func<int> instances)
         var share = Math.Max(1, limit / Math.Max(1, instances()));
         lock (gate)
         {
-            for (; taken < share && waiting.First is { } next; taken++)
+            for (; taken < share && waiting.Count > 0; taken++)
             {
-                waiting.Remove(next);
+                var next = waiting.First();
+                waiting.Remove(next.Key);
                 next.Value.SetResult(true);
             }
         }
     }
 
-    private void Withdraw(LinkedListNode<TaskCompletionSource<bool>> waiter)
+    private void Withdraw((long, long) waiter)
     {
         lock (gate)
         {
-            if (waiter.Value.TrySetResult(false))
-                waiting.Remove(waiter);
+            if (waiting.Remove(waiter, out var admitted))
+                admitted.SetResult(false);
         }
     }
 }

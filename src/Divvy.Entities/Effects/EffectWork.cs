@@ -22,10 +22,12 @@ internal sealed class EffectWork(
     /// <summary>Makes one attempt when the class has a free place. False: it could not start, and is still due.
     /// </summary>
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
-    public async Task<bool> RunAsync(Address entity, StateKey key, Message effect)
+    public async Task<bool> RunAsync(Address entity, StateKey key, Message effect, long dueMs)
     {
         var attempt = new EffectAttempt(context, entity, effect);
-        var reply = effect.Effect.IsCancelled ? null : await AttemptAsync(attempt, key, effect).ConfigureAwait(false);
+        var reply = effect.Effect.IsCancelled
+            ? null
+            : await AttemptAsync(attempt, key, effect, DueTimes.RankOf(dueMs, context.NowMs)).ConfigureAwait(false);
         if (reply is null && !effect.Effect.IsCancelled)
             return false;
         await StoreAsync(entity, key, new(effect.Attempts, reply, attempt.Failures)).ConfigureAwait(false);
@@ -41,7 +43,7 @@ internal sealed class EffectWork(
     }
 
     /// <summary>Null: the effect was changed or paused while it waited for a place, or the shard is leaving.</summary>
-    private async Task<EntityReply?> AttemptAsync(EffectAttempt attempt, StateKey key, Message effect)
+    private async Task<EntityReply?> AttemptAsync(EffectAttempt attempt, StateKey key, Message effect, long dueMs)
     {
         // Not disposed: it has no timer, and its callbacks may still be running.
         var stop = new CancellationTokenSource();
@@ -54,7 +56,7 @@ internal sealed class EffectWork(
         var hasPlace = false;
         try
         {
-            hasPlace = limiter is not null && await limiter.EnterAsync(stop.Token).ConfigureAwait(false);
+            hasPlace = limiter is not null && await limiter.EnterAsync(dueMs, stop.Token).ConfigureAwait(false);
             var mayStart = await IsStoredAsync(key, effect).ConfigureAwait(false)
                 && !stop.IsCancellationRequested && !context.Options.IsPaused && !shard.IsPaused
                 && context.HasSession();

@@ -56,10 +56,11 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
             return dueMs;
         var own = new Address { Type = ValueNames.Parse(value.Name)!.Value.Type, Key = value.Key };
         var message = Message.Parser.ParseFrom(stored.Memory.Span);
-        if (message.Effect is null)
-            return await RunAsync(value).ConfigureAwait(false) ?? 0;
-        var hasRun = await effects.RunAsync(own, value, message).ConfigureAwait(false);
-        return hasRun ? 0 : context.NowMs + PauseMs;
+        if (message.Effect is null && await RunAsync(value).ConfigureAwait(false) is { } againMs)
+            return againMs;
+        if (message.Effect is not null && !await effects.RunAsync(own, value, message, dueMs).ConfigureAwait(false))
+            return context.NowMs + PauseMs;
+        return (await effects.FindFirstAsync(lane).ConfigureAwait(false))?.Value.DueMs;
     }
 
     /// <summary>Only the owner declares a job, so two versions of the application do not undo each other.</summary>
@@ -150,9 +151,11 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
         using (var view = shard.View())
             queued = context.Transport.TakeBatch(view.From(outbox, outbox.Name), one => one.Value.Bytes.Length);
 
-        // The session is checked after the clock was read: at that time no later owner had deleted the messages.
-        if (queued.Count == 0 || !context.HasSession())
+        if (queued.Count == 0)
             return null;
+        // The session is checked after the clock was read: at that time no later owner had deleted the messages.
+        if (!context.HasSession())
+            return context.NowMs + PauseMs;
         if (queued[0].Value.DueMs is { } dueMs && dueMs > context.NowMs)
             return dueMs;
         var envelopes = queued.ConvertAll(one => Envelope.Parser.ParseFrom(one.Value.Bytes));
@@ -177,8 +180,14 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
         if (reply.Delivered > 0 && Read(MessageBundles.QueueKeyOf(own)) is not null)
             shard.Worker!.NoteDue(MessageBundles.QueueKeyOf(own), 0);
         return reply.IsDone || reply.WasAttempted
-            ? 0
+            ? NextDueMs(outbox)
             : await DelayAsync($"{own.Text} to {receiver.Text}", reply, delivery.SentMs).ConfigureAwait(false);
+    }
+
+    private long? NextDueMs(StateKey outbox)
+    {
+        using var view = shard.View();
+        return view.From(outbox, outbox.Name).Select(one => one.Value.DueMs).FirstOrDefault();
     }
 
     /// <summary>Whether other messages wait for the deletion of the delivered ones, or may need their room.</summary>

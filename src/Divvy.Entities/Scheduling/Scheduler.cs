@@ -9,8 +9,8 @@ namespace Divvy.Entities.Scheduling;
 /// tells projections of the changes that they may lack. Thread-safe.</summary>
 /// <remarks>The stored values are the schedule, and only a window of it is in memory (E7 in docs/design/entities.md). A
 /// scan fills the window when the shard opens, and again before the window is half over. What is written meanwhile is
-/// added as it is stored. Work stays due until its own write says otherwise, so whatever is dropped or fails here is
-/// found by the next scan. </remarks>
+/// added as it is stored, and what finds no room is a <see cref="Backlog"/>. Work stays due until its own write says
+/// otherwise, so a scan from the beginning finds whatever was dropped here.</remarks>
 internal sealed partial class Scheduler(
     EntityContext context, OpenShard shard, DueWork work, ShardProjections projections)
 {
@@ -18,34 +18,27 @@ internal sealed partial class Scheduler(
     public const long OverdueMs = 10_000;
 
     private const long ScanEveryMs = 10_000;
-    private const long ScanAtMostEveryMs = 3000;
     private const long WindowMs = 2 * ScanEveryMs;
     private const long RetryMs = 1000;
 
-    /// <summary>At this many queued items, a scan waits until its last page has started. At twice as many, new items
-    /// are left to the next scan.</summary>
-    private const int MaxQueued = 10_000;
-
-    /// <summary>It bounds the work that waits for something slow. The <see cref="Pacer"/> bounds the rest.</summary>
-    private const int MaxRunning = 128;
-
-    private const int MaxForOneEntity = 16;
+    /// <summary>Scans from the beginning read at most this many values for each millisecond between them. So they take
+    /// a fixed share of the time, however large a backlog is.</summary>
+    private const int RereadsPerMs = 2;
 
     private readonly Lock gate = new();
+    private readonly DueQueues queues = new(context.Effects, context.Options.MaxQueuedWork);
 
-    // Separate, so that receivers that do not respond cannot delay timers.
-    private readonly WakeQueue timers = new(MaxRunning, MaxForOneEntity, value => value.Key);
-    private readonly WakeQueue messages =
-        new(MaxRunning, MaxForOneEntity, value => ValueNames.Parse(value.Name)!.Value.Tail);
+    /// <summary>The passes through backlogs that have paused.</summary>
+    private readonly Dictionary<Backlog, IAsyncEnumerator<List<(StateKey Key, long DueMs)>>> passes = [];
 
-    private readonly EffectQueues effects = new(context.Effects, MaxQueued);
+    private readonly HashSet<Backlog> reading = [];
 
     private ITimer? alarm;
     private long alarmMs = long.MaxValue;
     private long scanMs;
     private bool isScanning;
-    private TaskCompletionSource? room;
-    private long scannedMs;
+    private long fullScanMs;
+    private long scannedUntilMs;
     private long started;
     private long lastNowMs;
     private bool hasSeenOverdueTimer;
@@ -63,8 +56,7 @@ internal sealed partial class Scheduler(
             shard.WriteDeferred();
             lock (gate)
             {
-                var running = timers.RunningCount + messages.RunningCount + effects.All.Sum(one => one.RunningCount);
-                var isBusy = running > 0 || (isScanning && room is null);
+                var isBusy = isScanning || reading.Count > 0 || queues.All.Exists(queue => queue.RunningCount > 0);
                 return isBusy && shard.IsOpen ? null : started;
             }
         }
@@ -72,9 +64,8 @@ internal sealed partial class Scheduler(
 
     public bool IsPaused => context.Options.IsPaused || shard.IsPaused;
 
-    private int Queued => timers.Count + messages.Count;
-
-    private bool HasRoom => Queued < MaxQueued || Math.Min(timers.EarliestMs, messages.EarliestMs) > scannedMs;
+    /// <summary>Work that is due later is left to a scan.</summary>
+    private long WindowEndMs => Math.Max(scannedUntilMs, context.NowMs + WindowMs);
 
     /// <summary>Whether it is worth looking for overdue timers. It forgets those that it has seen so far.</summary>
     public bool TakeSignOfOverdueTimers()
@@ -82,14 +73,14 @@ internal sealed partial class Scheduler(
         lock (gate)
         {
             var hasSeen = Interlocked.Exchange(ref hasSeenOverdueTimer, false);
-            return hasSeen || IsPaused || timers.EarliestMs < context.NowMs - OverdueMs;
+            return hasSeen || IsPaused || queues.Timers.EarliestMs < context.NowMs - OverdueMs;
         }
     }
 
     public void Add(StateKey value, long dueMs)
     {
         lock (gate)
-            Queue(value, dueMs, mayGrow: Queued < 2 * MaxQueued);
+            Queue(value, dueMs);
         Run();
     }
 
@@ -101,7 +92,6 @@ internal sealed partial class Scheduler(
             var nowMs = context.NowMs;
             if (!shard.IsOpen || IsPaused)
             {
-                Interlocked.Exchange(ref room, null)?.SetResult();
                 Interlocked.Exchange(ref alarm, null)?.Dispose();
                 alarmMs = long.MaxValue;
                 return;
@@ -111,52 +101,54 @@ internal sealed partial class Scheduler(
             {
                 needsShift = true;
                 scanMs = nowMs;
+                fullScanMs = nowMs;
             }
 
             lastNowMs = nowMs;
-            var mayScanEarly = scanMs - nowMs <= ScanEveryMs - ScanAtMostEveryMs;
-            if (!isScanning && (scanMs <= nowMs || (mayScanEarly && effects.TakeNeedForScan())))
-            {
-                isScanning = true;
-                scanMs = nowMs + ScanEveryMs;
-                ThreadPool.UnsafeQueueUserWorkItem(until => _ = ScanAsync(until), nowMs + WindowMs, false);
-            }
-
-            Start(timers, nowMs);
-            Start(messages, nowMs);
-            if (room is not null && HasRoom)
-                Interlocked.Exchange(ref room, null).SetResult();
-            var nextMs = Math.Min(timers.NextMs, messages.NextMs);
-            foreach (var queue in effects.All)
+            if (!isScanning && scanMs <= nowMs)
+                StartScan(nowMs);
+            var nextMs = long.MaxValue;
+            foreach (var queue in queues.All)
             {
                 Start(queue, nowMs);
                 nextMs = Math.Min(nextMs, queue.NextMs);
+            }
+
+            foreach (var backlog in queues.Backlogs)
+            {
+                if (backlog.NeedsPage(nowMs) && reading.Add(backlog))
+                    ThreadPool.UnsafeQueueUserWorkItem(one => _ = ReadPageAsync(one), backlog, false);
             }
 
             SetAlarm(Math.Min(nextMs, isScanning ? nowMs + ScanEveryMs : scanMs), nowMs);
         }
     }
 
-    private void Queue(StateKey value, long dueMs, bool mayGrow = true)
+    /// <summary>False: the value is no work for the queues now.</summary>
+    /// <param name="value">The value.</param>
+    /// <param name="dueMs">Its stored due time.</param>
+    /// <param name="reader">The backlog whose pass has found it, and which takes only its own work.</param>
+    private bool Queue(StateKey value, long dueMs, Backlog? reader = null)
     {
-        if (dueMs > context.NowMs + WindowMs || ValueNames.Parse(value.Name) is not var (_, kind, tail))
-            return;
-        hasSeenOverdueTimer |= kind == ValueNames.Timer && dueMs < context.NowMs - OverdueMs;
-        if (kind == ValueNames.Effect)
-        {
-            effects.Add(value, tail, dueMs);
-            return;
-        }
+        if (dueMs > WindowEndMs || ValueNames.Parse(value.Name) is not var (_, kind, tail))
+            return false;
+        if (kind == ValueNames.Change && projections.TryTakeMark(value, dueMs))
+            return false;
+        var nowMs = context.NowMs;
+        hasSeenOverdueTimer |= kind == ValueNames.Timer && dueMs < nowMs - OverdueMs;
+        var (backlog, piece) = queues.PlaceOf(value, kind, tail, dueMs);
+        if (reader is null ? backlog.Admit(dueMs, nowMs) : backlog == reader)
+            backlog.Queue.Add(piece, DueTimes.RankOf(dueMs, nowMs));
+        return true;
+    }
 
-        if ((kind == ValueNames.Change && projections.TryTakeMark(value, dueMs)) || !mayGrow)
-            return;
-        // The messages for one receiver are one piece of work.
-        if (kind == ValueNames.Outbox)
-            messages.Add(value with { Name = value.Name[..(value.Name.LastIndexOf('/') + 1)] }, dueMs);
-        else if (kind is ValueNames.Mark or ValueNames.Bundle or ValueNames.Part)
-            messages.Add(value, dueMs);
-        else
-            timers.Add(value, dueMs);
+    private void StartScan(long nowMs)
+    {
+        var afterMs = fullScanMs <= nowMs || scannedUntilMs > nowMs + WindowMs ? 0 : scannedUntilMs;
+        isScanning = true;
+        scanMs = nowMs + ScanEveryMs;
+        scannedUntilMs = nowMs + WindowMs;
+        ThreadPool.UnsafeQueueUserWorkItem(untilMs => _ = ScanAsync(afterMs, untilMs), scannedUntilMs, false);
     }
 
     private void Start(WakeQueue queue, long nowMs)
@@ -188,9 +180,9 @@ internal sealed partial class Scheduler(
 
     private Task<long?> BeginAsync(WakeQueue queue, StateKey value)
     {
-        if (queue == timers)
+        if (queue == queues.Timers)
             return context.Timers.RunAsync(() => work.RunAsync(value));
-        return queue == messages ? work.RunAsync(value) : work.RunEffectAsync(value);
+        return queue == queues.Messages ? work.RunAsync(value) : work.RunEffectAsync(value);
     }
 
     private async Task WorkAsync(WakeQueue queue, StateKey value)
@@ -208,50 +200,103 @@ internal sealed partial class Scheduler(
         catch (Exception failure)
         {
             LogWorkFailed(context.Log, failure, value.ToString());
-            againMs = null;
+            againMs = context.NowMs + ScanEveryMs;
         }
 
         lock (gate)
         {
-            if (againMs <= context.NowMs + WindowMs)
-                queue.Add(value, againMs.Value);
+            if (againMs <= WindowEndMs)
+                queue.Add(value, DueTimes.RankOf(againMs.Value, context.NowMs));
             queue.End(value);
         }
 
         Run();
     }
 
-    private async Task ScanAsync(long untilMs)
+    private async Task ReadPageAsync(Backlog backlog)
     {
-        var hasFailed = false;
         try
         {
-            await foreach (var page in shard.FindDueAsync(untilMs).ConfigureAwait(false))
+            var pass = TakePass(backlog);
+            var hasPage = await pass.MoveNextAsync().ConfigureAwait(false);
+            lock (gate)
             {
-                Task? pause;
-                lock (gate)
+                foreach (var (value, dueMs) in hasPage ? pass.Current : [])
                 {
-                    page.ForEach(one => Queue(one.Key, one.DueMs));
-                    scannedMs = page.Count > 0 ? page.Max(one => one.DueMs) : 0;
-                    pause = HasRoom ? null : (room = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+                    Queue(value, dueMs, backlog);
+                    backlog.NoteRead(dueMs);
                 }
 
+                if (hasPage)
+                    passes[backlog] = pass;
+                else
+                    backlog.EndPass(isComplete: true);
+            }
+        }
+        catch (Exception failure)
+        {
+            LogUnlessOfStore(failure);
+            lock (gate)
+                backlog.EndPass(isComplete: false);
+            await Task.Delay(TimeSpan.FromMilliseconds(RetryMs), context.Transport.Time).ConfigureAwait(false);
+        }
+
+        lock (gate)
+            reading.Remove(backlog);
+        Run();
+    }
+
+    private IAsyncEnumerator<List<(StateKey Key, long DueMs)>> TakePass(Backlog backlog)
+    {
+        lock (gate)
+        {
+            if (passes.Remove(backlog, out var paused))
+                return paused;
+            var (afterMs, untilMs) = backlog.BeginPass(WindowEndMs);
+            return shard.FindDueAsync(untilMs, afterMs: afterMs).GetAsyncEnumerator();
+        }
+    }
+
+    private async Task ScanAsync(long afterMs, long untilMs)
+    {
+        Exception? failure = null;
+        var found = 0;
+        try
+        {
+            await foreach (var page in shard.FindDueAsync(untilMs, afterMs: afterMs).ConfigureAwait(false))
+            {
+                lock (gate)
+                    found += page.Count(one => Queue(one.Key, one.DueMs));
                 Run();
-                await (pause ?? Task.CompletedTask).ConfigureAwait(false);
             }
 
             await work.DeclareJobsAsync().ConfigureAwait(false);
             await ShiftTimersAsync().ConfigureAwait(false);
         }
-        catch (Exception failure)
+        catch (Exception thrown)
         {
-            if (!(hasFailed = failure is ShardStoreException))
-                LogWorkFailed(context.Log, failure, shard.Shard.ToString());
+            failure = thrown;
+            LogUnlessOfStore(thrown);
         }
 
         lock (gate)
-            (isScanning, scanMs) = (false, hasFailed ? context.NowMs + RetryMs : scanMs);
+        {
+            isScanning = false;
+            if (failure is ShardStoreException)
+                scanMs = context.NowMs + RetryMs;
+            if (failure is not null)
+                fullScanMs = 0;
+            else if (afterMs == 0)
+                fullScanMs = context.NowMs + (found / RereadsPerMs);
+        }
+
         Run();
+    }
+
+    private void LogUnlessOfStore(Exception failure)
+    {
+        if (failure is not ShardStoreException)
+            LogWorkFailed(context.Log, failure, shard.Shard.ToString());
     }
 
     private async Task ShiftTimersAsync()

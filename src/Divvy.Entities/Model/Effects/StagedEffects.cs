@@ -19,12 +19,12 @@ internal sealed class StagedEffects(string type, string key)
     public void Cancel(Guid id) => cancelled.Add($"{id:N}");
 
     /// <summary>Sets the values of the effects, which must have their positions.</summary>
-    public void WriteTo(ShardTransaction transaction, Action<string, StoredValue?> set)
+    public void WriteTo(ShardTransaction transaction, Action<string, StoredValue?> set, long nowMs)
     {
         foreach (var effect in added)
         {
             effect.Effect.IsCancelled = cancelled.Remove(effect.Effect.Id);
-            set(EffectNames.Of(type, effect), DueAtOnce(effect));
+            set(EffectNames.Of(type, effect), StoredValue.Due(effect.ToByteArray(), DueTimes.AtOnce(nowMs)));
         }
 
         if (cancelled.Count == 0)

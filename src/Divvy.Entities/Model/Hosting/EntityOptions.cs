@@ -54,6 +54,9 @@ public sealed class EntityOptions
     /// </summary>
     internal TimeSpan RerunPatience { get; set; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>About how much due work of one kind a shard keeps in memory.</summary>
+    internal int MaxQueuedWork { get; set; } = 10_000;
+
     internal IEnumerable<string> Errors()
     {
         var (errors, least, month) = (new OptionErrors(), TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(30));

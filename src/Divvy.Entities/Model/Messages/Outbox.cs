@@ -31,7 +31,7 @@ internal static class Outbox
             envelope.Message.Position = ValueNames.Position(++last);
             var rest = $"{envelope.Receiver.Digest}/{envelope.Message.Position}";
             var key = new StateKey(sender.Key, ValueNames.Of(sender.Type, ValueNames.Outbox, rest));
-            transaction.Store(key, StoredValue.Due(envelope.ToByteArray()));
+            transaction.Store(key, StoredValue.Due(envelope.ToByteArray(), DueTimes.AtOnce(context.NowMs)));
         }
 
         foreach (var effect in effects)

@@ -164,7 +164,7 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
                 throw new ShardStoreException(ShardStoreFailure.Unavailable, "The move of a bundle has failed.");
             if (single is not null || HasEffects)
                 Outbox.Append(context, transaction, Entity, single ?? [], effects?.Added ?? []);
-            effects?.WriteTo(transaction, Set);
+            effects?.WriteTo(transaction, Set, context.NowMs);
             if (events is not null)
                 EventLog.Append(context, transaction, Entity, events, Set);
             replacedTimers?.ForEach(name => DeleteJournalOfTimer(name, transaction));

@@ -1,0 +1,73 @@
+using Divvy.Client.Storage;
+using Divvy.Records;
+
+namespace Divvy.Entities.Scheduling;
+
+/// <summary>The work of one shard that is due soon. Timers, messages and each class of effects have a queue of their
+/// own, so a receiver or a provider that does not respond takes no room from the others. Reads no clock, sends nothing,
+/// not thread-safe.</summary>
+internal sealed class DueQueues
+{
+    /// <summary>It bounds the work that waits for something slow. The <see cref="Pacer"/> bounds the rest.</summary>
+    private const int MaxRunning = 128;
+
+    private const int MaxForOneEntity = 16;
+
+    /// <summary>Besides the attempts that the limiter of a class allows, these store outcomes or run handlers.
+    /// </summary>
+    private const int ExtraEffects = 16;
+
+    private readonly IReadOnlyDictionary<string, HostedEffect> classes;
+    private readonly int maxQueued;
+    private readonly Dictionary<string, WakeQueue> effects = [];
+
+    /// <summary>The store's index has the work that is due at once before all other work, whenever it was stored. So
+    /// each queue merges two backlogs.</summary>
+    private readonly Dictionary<(WakeQueue Queue, bool IsAtOnce), Backlog> backlogs = [];
+
+    public DueQueues(IReadOnlyDictionary<string, HostedEffect> classes, int maxQueued)
+    {
+        this.classes = classes;
+        this.maxQueued = maxQueued;
+        Timers = Register(new(MaxRunning, MaxForOneEntity, value => value.Key));
+        Messages = Register(new(MaxRunning, MaxForOneEntity, value => ValueNames.Parse(value.Name)!.Value.Tail));
+    }
+
+    public WakeQueue Timers { get; }
+
+    public WakeQueue Messages { get; }
+
+    public List<WakeQueue> All { get; } = [];
+
+    public Dictionary<(WakeQueue, bool), Backlog>.ValueCollection Backlogs => backlogs.Values;
+
+    /// <summary>Where a due value belongs. The messages for one receiver are one piece of work, and so are the effects
+    /// of one lane.</summary>
+    public (Backlog Backlog, StateKey Work) PlaceOf(StateKey value, string kind, string tail, long dueMs)
+    {
+        var (queue, name) = kind switch
+        {
+            ValueNames.Effect => (OfEffects(EffectNames.ClassOf(tail)), EffectNames.LaneOf(value.Name)),
+            ValueNames.Outbox => (Messages, value.Name[..(value.Name.LastIndexOf('/') + 1)]),
+            ValueNames.Mark or ValueNames.Bundle or ValueNames.Part => (Messages, value.Name),
+            _ => (Timers, value.Name),
+        };
+        return (backlogs[(queue, dueMs <= DueTimes.LastAtOnceMs)], value with { Name = name });
+    }
+
+    private WakeQueue OfEffects(string name)
+    {
+        if (effects.TryGetValue(name, out var queue))
+            return queue;
+        var running = (classes.GetValueOrDefault(name)?.Options.MaxConcurrency ?? 0) + ExtraEffects;
+        return effects[name] = Register(new(running, running, static _ => ""));
+    }
+
+    private WakeQueue Register(WakeQueue queue)
+    {
+        All.Add(queue);
+        backlogs[(queue, true)] = new(queue, maxQueued, DueTimes.LastAtOnceMs);
+        backlogs[(queue, false)] = new(queue, maxQueued, long.MaxValue);
+        return queue;
+    }
+}

@@ -29,7 +29,7 @@ internal static class Bookkeeping
     /// take a due value with a third slash for a timer, and fire it without end. It leaves these alone.</summary>
     public static bool HasColon(ReadOnlySpan<char> kind) => kind
         is "effect" or "change" or "fill" or "items" or "page" or "trash" or "bundle" or "erase" or "idle"
-        or "source" or "part";
+        or "source" or "part" or "incarnation" or "cleanup";
 
     /// <summary>Whether a value is a page of a collection. It is not loaded with its key, but only when it is used.
     /// </summary>

@@ -12,6 +12,13 @@ internal sealed partial class Handler
         var arguments = outcome is null ? ended.Invocation.Arguments : ended.Invocation.Arguments.Prepend(outcome);
         var invocation = new Invocation { Method = Method, Arguments = { arguments.Take(ArgumentCount) } };
         invocation.Context = ended.Invocation.Context;
-        return new() { Invocation = invocation, Position = ended.Position, Trace = ended.Trace };
+        return new()
+        {
+            Invocation = invocation,
+            Position = ended.Position,
+            Trace = ended.Trace,
+            Incarnation = ended.StartedIn,
+            IsOutcome = true,
+        };
     }
 }

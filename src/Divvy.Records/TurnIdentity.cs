@@ -5,7 +5,10 @@ namespace Divvy.Records;
 /// <param name="Id">Identifies the turn in its lane.</param>
 internal readonly record struct TurnIdentity(string Lane, string Id)
 {
+    public const string Epoch = "~epoch";
+
     private const string TimerLane = "timer/";
+    private const string OutcomeLane = "effect:";
 
     /// <summary>Longer parts of a value's name are replaced by their digest.</summary>
     private const int MaxPartLength = 64;
@@ -16,6 +19,16 @@ internal readonly record struct TurnIdentity(string Lane, string Id)
         && long.TryParse(Id.AsSpan(Id.LastIndexOf('/') + 1), out var ticks)
             ? new(ticks, TimeSpan.Zero)
             : null;
+
+    /// <summary>Null: no timer causes the turn.</summary>
+    public string? TimerName => Lane.StartsWith(TimerLane, StringComparison.Ordinal) ? Lane[TimerLane.Length..] : null;
+
+    public bool IsOutcomeOfEffect => Lane.StartsWith(OutcomeLane, StringComparison.Ordinal);
+
+    /// <param name="tail">The part of the effect's name that follows the kind.</param>
+    /// <param name="outcome">The call of its handler.</param>
+    public static TurnIdentity OfOutcome(string tail, Message outcome) =>
+        new(OutcomeLane + EffectNames.LaneOf(tail), outcome.Position);
 
     public static TurnIdentity OfTimer(string name, StoredTimer timer) =>
         new(TimerLane + name, $"{timer.Message.Position}/{timer.DueTicks}");
@@ -31,7 +44,7 @@ internal readonly record struct TurnIdentity(string Lane, string Id)
         $"{ValueNames.Of(type, ValueNames.Run)}{Shorten(Lane)}/{Shorten(Id)}/";
 
     /// <summary>The name of the value that changes the names of the lane's later calls.</summary>
-    public string EpochName(string type) => $"{PrefixOf(type, Lane)}~epoch";
+    public string EpochName(string type) => $"{PrefixOf(type, Lane)}{Epoch}";
 
     private static string Shorten(string text) => text.Length <= MaxPartLength ? text : ValueNames.Digest(text);
 }

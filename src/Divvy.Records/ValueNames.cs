@@ -87,6 +87,17 @@ internal static class ValueNames
     /// <summary>An <see cref="ArgumentPart"/>. It has no type. Due when its receiver is probed.</summary>
     public const string Part = "part";
 
+    /// <summary>A <c>Counter</c> with the entity's incarnation, while work of a former one can have an outcome. Due
+    /// when that is checked.</summary>
+    public const string Incarnation = "incarnation";
+
+    /// <summary>A <see cref="Records.Cleanup"/>. Due at once.</summary>
+    public const string Cleanup = "cleanup";
+
+    /// <summary>Begins the rest of a <see cref="Mark"/> that stands for a failure on its way back to the entity.
+    /// </summary>
+    public const string OwedOutcome = "outcome-";
+
     public const int MaxNameLength = 100;
 
     private const int DigestBytes = 16;

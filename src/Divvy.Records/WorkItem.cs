@@ -1,4 +1,3 @@
-using System.Globalization;
 using Google.Protobuf;
 
 namespace Divvy.Records;
@@ -66,9 +65,7 @@ internal readonly record struct WorkItem(WorkGroup Group, long SinceMs, long Cou
     /// <summary>Positions follow the sender's clock.</summary>
     private static long SentMsOf(Message message)
     {
-        var isTime = long.TryParse(
-            message.Position, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var ticks);
-        var sinceEpoch = Math.Max(0, ticks) - DateTimeOffset.UnixEpoch.Ticks;
-        return isTime ? Math.Clamp(sinceEpoch / TimeSpan.TicksPerMillisecond, 0, LatestMs) : 0;
+        var sinceEpoch = message.PositionTicks - DateTimeOffset.UnixEpoch.Ticks;
+        return Math.Clamp(sinceEpoch / TimeSpan.TicksPerMillisecond, 0, LatestMs);
     }
 }

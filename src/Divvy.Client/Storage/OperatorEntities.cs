@@ -32,8 +32,8 @@ internal sealed class OperatorEntities(OpenShard shard)
             return page;
         var changes = page.Entries.Select(entry => order.Action switch
         {
-            Action.Retry => RetryAsync(entry.Key),
-            Action.Drop => DropAsync(entry.Key, filter),
+            Action.Retry => ApplyAsync(entry.Key, WorkInput.Retry, new(WorkGroup.Parked)),
+            Action.Drop => ApplyAsync(entry.Key, WorkInput.Drop, filter),
             _ => throw new ArgumentException("it does not know this action and needs an upgrade"),
         });
         var areChanged = await Task.WhenAll(changes).ConfigureAwait(false);
@@ -81,40 +81,15 @@ internal sealed class OperatorEntities(OpenShard shard)
         }
     }
 
-    private Task<bool> RetryAsync(StateKey parked) => TransactAsync(parked.Key, transaction =>
-    {
-        if (!transaction.Contains(parked))
-            return false;
-        var (type, _, id) = ValueNames.Parse(parked.Name)!.Value;
-        var (name, expiresMs) = EntityItem.RetryOrder(type, id);
-        transaction.Store(parked with { Name = name }, new([], expiresMs));
-        return true;
-    });
-
-    /// <summary>The journal goes last, so that the message never exists without it.</summary>
-    private async Task<bool> DropAsync(StateKey parked, WorkFilter filter)
-    {
-        var pages = await TransactAsync(parked.Key, transaction =>
-        {
-            // It may have been retried and parked again since it was found.
-            if (transaction.Find(parked) is not { } stored || !Matches(filter, parked, stored.Memory))
-                return null;
-            transaction.Remove(parked);
-            var identity = TurnIdentity.Of(Parked.Parser.ParseFrom(stored.Memory.Span));
-            var journal = identity.JournalName(ValueNames.Parse(parked.Name)!.Value.Type);
-            return transaction.ListAhead(parked with { Name = journal });
-        }).ConfigureAwait(false);
-        foreach (var some in (pages ?? []).Chunk(ValueMethods.MaxChanges))
-            await TransactAsync(parked.Key, transaction => some.Count(transaction.Remove)).ConfigureAwait(false);
-        return pages is not null;
-    }
-
-    private Task<T> TransactAsync<T>(string key, Func<ShardTransaction, T> body) => shard.TransactAsync(
-        key,
+    private Task<bool> ApplyAsync(StateKey parked, WorkInput command, WorkFilter filter) => shard.TransactAsync(
+        parked.Key,
         transaction =>
         {
             transaction.IsOfOperator = true;
-            return body(transaction);
+            var work = new WorkValues(transaction, ValueNames.Parse(parked.Name)!.Value.Type, parked.Key);
+            // It may have been retried and parked again since it was found.
+            return transaction.Find(parked) is { } stored && Matches(filter, parked, stored.Memory)
+                && work.Apply(parked, command);
         },
         CancellationToken.None);
 }

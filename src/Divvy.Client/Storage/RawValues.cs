@@ -33,6 +33,8 @@ internal sealed class RawValues(OpenShards shards)
             var existed = transaction.Remove(key);
             if (value is not null)
                 transaction.Store(key, value);
+            else if (ValueNames.Parse(key.Name) is (var type, ValueNames.Run, _))
+                RemoveUnusedEpochs(new(transaction, type, key.Key), key.Name);
             return existed;
         }
     }
@@ -63,4 +65,11 @@ internal sealed class RawValues(OpenShards shards)
     /// <summary>The open shard with exactly this range.</summary>
     public OpenShard Require(HashRange range) =>
         shards.Require(range.Start) is var shard && shard.Shard.Range == range ? shard : throw OpenShards.NotOwner();
+
+    /// <summary>The command that drops one piece of work deletes its journal page by page.</summary>
+    private static void RemoveUnusedEpochs(WorkValues work, string page)
+    {
+        for (var end = page.LastIndexOf('/'); end > 0; end = page.LastIndexOf('/', end - 1))
+            work.RemoveEpochIfUnused($"{page[..end]}/{TurnIdentity.Epoch}");
+    }
 }

@@ -62,6 +62,9 @@ internal sealed record StoredValue
 
     public override int GetHashCode() => HashCode.Combine(ExpiresMs, Memory.Length);
 
+    /// <summary>Null: it holds no work.</summary>
+    public StoredWork? ToWork(StateKey key, long nowMs) => StoredWork.Of(key.Key, key.Name, Memory.Span, DueMs, nowMs);
+
     public bool IsLive(long nowMs) => ExpiresMs == 0 || nowMs < ExpiresMs;
 
     /// <summary>What a value, or its deletion, counts towards the limits.</summary>

@@ -30,6 +30,9 @@ internal sealed class EffectWork(
             : await AttemptAsync(attempt, key, effect, DueTimes.RankOf(dueMs, context.NowMs)).ConfigureAwait(false);
         if (reply is null && !effect.Effect.IsCancelled)
             return false;
+        // A declared exception speaks only for its own attempt, and a former owner may have begun another.
+        reply?.MayHaveRun =
+            reply.Declared is null || effect.Attempts > 0 || effect.Effect.Owner != context.OwnershipOf(shard);
         await StoreAsync(entity, key, new(effect.Attempts, reply, attempt.Failures)).ConfigureAwait(false);
         return true;
     }
@@ -85,11 +88,11 @@ internal sealed class EffectWork(
         {
             try
             {
-                var step = await shard
+                var next = await shard
                     .TransactAsync(key.Key, transaction => Apply(transaction, entity, key, ending), default)
                     .ConfigureAwait(false);
-                if (step.Parked is { } parked)
-                    EntityTelemetry.Parks(context, entity, Parking.IdOf(parked.Effect.Id), parked);
+                if (next.Step == WorkStep.Park)
+                    EntityTelemetry.Parks(context, entity, Parked.IdOf(next.Message.Effect.Id), next.Message);
                 return;
             }
             catch (ShardStoreException failure) when (shard.IsOpen && failure.Failure != ShardStoreFailure.TooLarge)
@@ -99,21 +102,33 @@ internal sealed class EffectWork(
         }
     }
 
-    private EffectStep Apply(ShardTransaction transaction, Address entity, StateKey key, Ending ending)
+    private WorkTransition Apply(ShardTransaction transaction, Address entity, StateKey key, Ending ending)
     {
         var effect = transaction.Find(key) is { } stored ? Message.Parser.ParseFrom(stored.Memory.Span) : null;
 
         // An operator has deleted it, or a write whose outcome was unknown has succeeded.
         if (effect?.Effect is null || effect.Attempts != ending.EarlierAttempts)
             return default;
-        var step = EffectStep.After(effect, ending.Reply, ending.Policy, context);
-        if (step.Next is { } next)
-            transaction.Store(key, StoredValue.Due(next.ToByteArray(), step.DueMs));
-        else
-            transaction.Remove(key);
-        if (step.Parked is { } failed)
-            Park(transaction, entity, failed);
-        return step;
+        var next = WorkTransition.After(WorkState.OfEffect(effect), effect, ending.Reply, ending.Policy, context);
+        switch (next.Step)
+        {
+            case WorkStep.Retry:
+                transaction.Store(key, StoredValue.Due(next.Message.ToByteArray(), context.NowMs + next.DelayMs));
+                break;
+            case WorkStep.HandleResult or WorkStep.HandleFailure:
+                transaction.Store(key, StoredValue.Due(next.Message.ToByteArray()));
+                break;
+            case WorkStep.Park:
+                transaction.Remove(key);
+                Park(transaction, entity, next.Message);
+                break;
+            default:
+                transaction.Remove(key);
+                IdleMark.NoteOutcome(context, transaction, entity, effect);
+                break;
+        }
+
+        return next;
     }
 
     private void Park(ShardTransaction transaction, Address entity, Message failed)
@@ -122,12 +137,12 @@ internal sealed class EffectWork(
         var parked = new Parked
         {
             Message = failed,
-            Origin = $"effect {Guid.Parse(id)}",
+            Origin = Parked.OriginOf(Guid.Parse(id)),
             ParkedMs = context.NowMs,
             Lane = ValueNames.Effect,
             Id = id,
         };
-        var name = ValueNames.Of(entity.Type, ValueNames.Parked, Parking.IdOf(id));
+        var name = ValueNames.Of(entity.Type, ValueNames.Parked, Parked.IdOf(id));
         transaction.Store(new(entity.Key, name), new(parked.ToByteArray(), 0));
     }
 

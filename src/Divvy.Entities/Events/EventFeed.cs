@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Divvy.Entities.Protocol;
 using Google.Protobuf;
 
 namespace Divvy.Entities.Events;
@@ -17,8 +18,7 @@ internal sealed record EventFeed(EntityTransport Transport, string Type, string 
         var stamp = 0L;
         while (true)
         {
-            var reply = await Transport.PollAsync(Type, Key, after ?? -1, stamp).WaitAsync(cancellationToken)
-                .ConfigureAwait(false);
+            var reply = await PollAsync(after ?? -1, stamp, cancellationToken).ConfigureAwait(false);
             if (reply.IsFault)
             {
                 var message = LogText.Escape($"The events of {Type}/{Key}: {reply.Error}");
@@ -39,6 +39,17 @@ internal sealed record EventFeed(EntityTransport Transport, string Type, string 
             await Task.Delay(TimeSpan.FromMilliseconds(reply.PauseMs), Transport.Time, cancellationToken)
                 .ConfigureAwait(false);
         }
+    }
+
+    private ValueTask<EntityReply> PollAsync(long after, long stamp, CancellationToken cancellation)
+    {
+        if (EntityTurn.Current is null && KeyedRequest.Handler is null)
+            return SendAsync(0, cancellation);
+        var poll = OutgoingCall.Of(Transport, Key, new() { Type = Type, EventsAfter = after });
+        return (poll with { Operation = SendAsync }).SendAsync(cancellation);
+
+        ValueTask<EntityReply> SendAsync(long _, CancellationToken token) =>
+            new(Transport.PollAsync(Type, Key, after, stamp).WaitAsync(token));
     }
 
     /// <summary>Consecutive events.</summary>

@@ -1,6 +1,7 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Journals;
 using Divvy.Entities.Protocol;
+using Divvy.Entities.Scheduling;
 using Divvy.Records;
 
 namespace Divvy.Entities.Hosting;
@@ -23,7 +24,14 @@ internal static class Probes
         var outbox = ValueNames.Of(type, ValueNames.Outbox, $"{probe.Receiver.Digest}/");
         using var view = shard.View();
         var oldest = view.From(new(key, outbox), outbox).Select(one => one.Key.Name).FirstOrDefault();
-        return oldest is not null && string.CompareOrdinal(oldest, outbox + probe.Position) <= 0;
+        if (oldest is not null && string.CompareOrdinal(oldest, outbox + probe.Position) <= 0)
+            return true;
+        if (!probe.Position.StartsWith(MarkProbe.AnyPosition))
+            return false;
+        var parked = ValueNames.Of(type, ValueNames.Parked);
+        return view.Stored(new(key, ValueNames.Of(type, ValueNames.Bundle))) is not null
+            || view.From(new(key, parked), parked)
+                .Any(one => probe.Receiver.Equals(Parked.Parser.ParseFrom(one.Value.Memory.Span).Sender));
     }
 
     private static bool MayResend(OpenShard shard, StoredJournal stored, Once call)

@@ -1,3 +1,4 @@
+using Divvy.Client.Calls;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Requests;
@@ -74,6 +75,8 @@ internal sealed class HandlerClaim(
     public async Task FailAsync(Exception failure)
     {
         var attempt = Attempt!;
+        if (attempt.NoteFailure(failure))
+            RequestTelemetry.LogReplayedFailure(homes.Log, EndpointName, LogText.Escape(failure.Message));
         await ThrowIfIncompleteAsync(attempt).ConfigureAwait(false);
         await TryAsync(attempt.ReleaseAsync).ConfigureAwait(false);
         RequestTelemetry.Count(home.Namespace, "failed");

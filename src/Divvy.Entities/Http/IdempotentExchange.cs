@@ -22,7 +22,6 @@ internal sealed class IdempotentExchange(HttpContext context, IdempotentEndpoint
         context.Features.Get<IHttpRequestTimeoutFeature>()?.RequestTimeoutToken ?? default);
 
     private readonly List<CancellationTokenRegistration> links = [];
-    private KeyedRequest request = null!;
     private ByteString fingerprint = null!;
     private ResponseCapture capture = null!;
 
@@ -71,16 +70,9 @@ internal sealed class IdempotentExchange(HttpContext context, IdempotentEndpoint
             await ClaimAsync().ConfigureAwait(false);
         if (claim!.Attempt is null)
             return Results.Empty;
-        request.Handler = claim.Attempt;
+        KeyedRequest.EnterHandler(claim.Attempt);
         receipt?.IsTracking = true;
-        try
-        {
-            return await handler().ConfigureAwait(false);
-        }
-        finally
-        {
-            request.Handler = null;
-        }
+        return await handler().ConfigureAwait(false);
     }
 
     public void Dispose()
@@ -94,7 +86,7 @@ internal sealed class IdempotentExchange(HttpContext context, IdempotentEndpoint
     {
         var response = context.Response;
         capture = new(response, beginStreaming: () => CancelWith(clientLeft));
-        request = new(Name);
+        var request = new KeyedRequest(Name);
         request.Enter();
         receipt?.Enter();
         context.Features.Set(this);
@@ -111,6 +103,7 @@ internal sealed class IdempotentExchange(HttpContext context, IdempotentEndpoint
         }
         finally
         {
+            await (claim?.Attempt?.SendRemainingAsync() ?? Task.CompletedTask).ConfigureAwait(false);
             request.End();
             receipt?.IsTracking = false;
             context.Features.Set<IdempotentExchange>(null);

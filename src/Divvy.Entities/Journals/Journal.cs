@@ -29,8 +29,8 @@ internal sealed class Journal
     {
         Pages = new(stored, maxPageBytes);
         needsRestartEntry = stored.Count > 0;
-        Replay(stored.SelectMany(page => page.Entries));
-        ForgetWhatNoEffectDependsOn();
+        if (stored.Count > 0)
+            Trim();
         foreach (var step in steps.Values)
         {
             unmatched.TryAdd(step.Hash, []);
@@ -60,6 +60,28 @@ internal sealed class Journal
             return null;
         UnmatchedEffects -= step.MayHaveEffect ? 1 : 0;
         return step;
+    }
+
+    /// <summary>The first call of an earlier run that may have taken effect, and that this run has not made.</summary>
+    public int? FindFirstUnmatchedEffect() =>
+        unmatched.Values.SelectMany(same => same).Where(step => step.MayHaveEffect).Min(step => (int?)step.Number);
+
+    /// <summary>The call whose failure has become an exception, or its cause; null: there is none.</summary>
+    public JournalStep? FindCause(Exception? thrown) => thrown is null
+        ? null
+        : Steps.FirstOrDefault(step => step.Reply?.Thrown == thrown) ?? FindCause(thrown.InnerException);
+
+    /// <summary>Forgets what the next run does not need, and cuts it off the pages. So a journal does not grow with the
+    /// runs that fail (E25).</summary>
+    public void Trim()
+    {
+        var entries = Pages.Entries.ToList();
+        Replay(entries);
+        var needed = CountNeeded(entries);
+        if (needed == entries.Count)
+            return;
+        Pages.Cut(needed);
+        Replay(entries.Take(needed));
     }
 
     public void AddRead(ByteString hash, EntityReply reply)
@@ -112,9 +134,28 @@ internal sealed class Journal
         Pages.Append(entry);
     }
 
+    private int CountNeeded(List<JournalEntry> entries)
+    {
+        var needed = 1 + entries.FindLastIndex(entry =>
+            steps.TryGetValue(entry.Step, out var step) && (entry.IsCall || (entry.IsReply && step.EndedAfter >= 0)));
+        Dictionary<int, int> begun = [];
+        foreach (var (index, entry) in entries.Index())
+        {
+            if (entry.IsCall)
+                begun[entry.Step] = index;
+            // A forgotten call that stays in the pages would look unfinished without its reply.
+            else if (entry.IsReply && !steps.ContainsKey(entry.Step) && begun[entry.Step] < needed)
+                needed = Math.Max(needed, index + 1);
+        }
+
+        return needed;
+    }
+
     /// <exception cref="InvalidDataException">The entries are damaged.</exception>
     private void Replay(IEnumerable<JournalEntry> entries)
     {
+        steps.Clear();
+        lastStep = -1;
         using var reply = new MemoryStream();
         foreach (var entry in entries)
         {
@@ -141,6 +182,8 @@ internal sealed class Journal
                     throw new InvalidDataException("The journal has an entry that this version does not know.");
             }
         }
+
+        ForgetWhatNoEffectDependsOn();
     }
 
     private JournalStep StepOf(JournalEntry entry) => steps.GetValueOrDefault(entry.Step)

@@ -29,6 +29,9 @@ internal sealed class JournalStep(int number, ByteString hash, Intent? intent)
     /// <summary>Whether it has taken effect is not known, so a later run may send it again.</summary>
     public bool IsOpen => MayHaveEffect && !IsLost && Reply?.IsDone != true;
 
+    /// <summary>This run has got the failure of an earlier one.</summary>
+    public bool IsReplayedFailure { get; set; }
+
     public void End(EntityReply? reply, bool mayHaveEffect, int lastStep)
     {
         Reply = reply;

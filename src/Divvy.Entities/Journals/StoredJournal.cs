@@ -34,17 +34,4 @@ internal readonly record struct StoredJournal(string Key, string Name)
 
         return pages;
     }
-
-    /// <summary>Deletes the pages after the first one, whose deletion must be durable. A turn's transaction has no
-    /// room for them.</summary>
-    public void DeleteLaterPages(OpenShard shard, int count)
-    {
-        for (var index = 1; index < count; index++)
-        {
-            var page = PageAt(index);
-            var first = PageAt(0);
-            // A later run may have begun a new journal.
-            shard.Write(Key, transaction => _ = transaction.Contains(first) || transaction.Remove(page));
-        }
-    }
 }

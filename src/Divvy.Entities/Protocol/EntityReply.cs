@@ -5,6 +5,9 @@ namespace Divvy.Entities.Protocol;
 
 internal sealed partial class EntityReply : IProtocolMessage
 {
+    public const string ReplayNote =
+        "This failure is replayed from an earlier run, which has reacted to it with a call that changes something.";
+
     private const int MaxErrorLength = 2000;
 
     public bool IsDone => Outcome == Outcome.Done;
@@ -22,7 +25,10 @@ internal sealed partial class EntityReply : IProtocolMessage
     /// <summary>The call, or a call that its method has made, has taken effect or may have.</summary>
     public bool MayHaveEffect => IsDone || MayHaveRun;
 
-    public string Cause => ErrorType == "" ? Error : $"{ErrorType}: {Error}";
+    public string Cause => (ErrorType == "" ? Error : $"{ErrorType}: {Error}") + (IsReplayed ? $" {ReplayNote}" : "");
+
+    /// <summary>The exception that the caller's code has got for this failure.</summary>
+    public Exception? Thrown { get; set; }
 
     public static EntityReply Failed(Outcome outcome, string error) =>
         new() { Outcome = outcome, Error = error.Length > MaxErrorLength ? $"{error[..MaxErrorLength]}..." : error };

@@ -109,6 +109,7 @@ public static class EntityServiceCollectionExtensions
             new EntityTransport(provider.GetRequiredKeyedService<ShardCaller>(space), OptionsOf(provider, space))
             {
                 AmbientTransactions = new(LoggerOf(provider)),
+                Log = LoggerOf(provider),
                 Dates = provider.GetService<TimeProvider>() ?? TimeProvider.System,
             });
         services.AddKeyedSingleton(

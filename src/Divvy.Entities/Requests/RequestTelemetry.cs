@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Divvy.Client;
+using Divvy.Entities.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Entities.Requests;
@@ -20,6 +21,10 @@ internal static partial class RequestTelemetry
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The outcome of a request to {Endpoint} is unknown. {Cause}")]
     public static partial void LogUnknown(ILogger logger, string? endpoint, string cause);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning, Message = "A request to {Endpoint} failed. {Cause} " + EntityReply.ReplayNote)]
+    public static partial void LogReplayedFailure(ILogger logger, string? endpoint, string cause);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

@@ -117,6 +117,10 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
             case ValueNames.Erase:
                 await Erasure.StepAsync(context, shard, own, default).ConfigureAwait(false);
                 return 0;
+            case ValueNames.Cleanup or ValueNames.Incarnation:
+                var cleanup = turns.NewTurn(own.Type, own.Key, new CleanupSource(), default);
+                var reply = await turns.RunAsync(cleanup, default).ConfigureAwait(false);
+                return reply.IsDone ? null : context.NowMs + PauseMs;
             default:
                 return await FireAsync(own, value, stored).ConfigureAwait(false);
         }
@@ -167,6 +171,8 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
         {
             foreach (var (key, _) in queued.Take(reply.Delivered))
                 transaction.Remove(key);
+            if (reply.OwesOutcome)
+                MarkProbe.ExpectOutcome(context, transaction, own, envelopes[0]);
             if (!reply.WasAttempted || !transaction.Contains(queued[reply.Delivered].Key))
                 return;
             var failed = envelopes[reply.Delivered];

@@ -1,4 +1,5 @@
 using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
 using Divvy.Entities.Turns;
 using Divvy.Records;
 using Microsoft.Extensions.Logging;
@@ -17,6 +18,9 @@ internal sealed partial class IdleSweep(EntityContext context, OpenShard shard, 
 
     /// <summary>Their deletions fit into one or two batches.</summary>
     private const int EntitiesAtOnce = 32;
+
+    /// <summary>An entity with more due timers is left to the scheduler, and to a later check.</summary>
+    private const int MaxTimersToFire = 8;
 
     /// <summary>The instance rests this many times as long as it has worked.</summary>
     private const int RestFactor = 7;
@@ -140,6 +144,14 @@ internal sealed partial class IdleSweep(EntityContext context, OpenShard shard, 
         }
     }
 
+    /// <summary>Returns the due timers that have kept the entity.</summary>
+    private async Task<List<string>> TryExpireAsync(string type, string key)
+    {
+        var source = new ExpirySource();
+        await turns.RunAsync(turns.NewTurn(type, key, source, default), default).ConfigureAwait(false);
+        return source.DueTimers;
+    }
+
     /// <summary>An entity that is busy must not keep the others from expiring.</summary>
     private async Task<bool> CheckAsync(StateKey mark)
     {
@@ -147,8 +159,13 @@ internal sealed partial class IdleSweep(EntityContext context, OpenShard shard, 
             return true;
         try
         {
-            await turns.RunAsync(turns.NewTurn(type, mark.Key, new ExpirySource(), default), default)
-                .ConfigureAwait(false);
+            // After an outage, or a step of a test's clock, it must not matter whether the scheduler comes first.
+            var timers = await TryExpireAsync(type, mark.Key).ConfigureAwait(false);
+            if (timers.Count is 0 or > MaxTimersToFire)
+                return true;
+            foreach (var request in timers.Select(timer => new EntityRequest { Type = type, Fire = timer }))
+                await context.Transport.SendAsync(mark.Key, request, default).ConfigureAwait(false);
+            await TryExpireAsync(type, mark.Key).ConfigureAwait(false);
             return true;
         }
         catch (ShardStoreException failure) when (failure.Failure == ShardStoreFailure.Overloaded)

@@ -2,6 +2,7 @@ using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Turns;
 using Divvy.Records;
+using Google.Protobuf;
 
 namespace Divvy.Entities.Scheduling;
 
@@ -13,7 +14,20 @@ namespace Divvy.Entities.Scheduling;
 /// <param name="stored">The mark.</param>
 internal sealed class MarkProbe(EntityContext context, OpenShard shard, StateKey key, StoredValue stored)
 {
+    /// <summary>Begins a position that is above all others.</summary>
+    public const char AnyPosition = '~';
+
     private readonly Mark mark = Mark.Parser.ParseFrom(stored.Bytes);
+
+    /// <summary>Stores a mark that stays due while the receiver of a message may still report its failure. So deletion
+    /// and expiry know of that outcome, although it is stored elsewhere (E23).</summary>
+    public static void ExpectOutcome(EntityContext context, ShardTransaction transaction, Address sender, Envelope sent)
+    {
+        var name = ValueNames.Of(sender.Type, ValueNames.Mark, ValueNames.OwedOutcome + sent.Receiver.Digest);
+        var mark = new Mark { Sender = sent.Receiver, Position = AnyPosition + sent.Message.Position };
+        var dueMs = context.ExpiryAfter(MessageSource.ProbeAfter, sender.Key);
+        transaction.Store(new(sender.Key, name), StoredValue.Due(mark.ToByteArray(), dueMs));
+    }
 
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
     public async Task RunAsync(Address receiver)

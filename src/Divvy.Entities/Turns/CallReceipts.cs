@@ -62,6 +62,6 @@ internal sealed class CallReceipts(Call call)
         turn.Changes.Set(ValueNames.Once, Name!, receipt, expiresMs);
     }
 
-    private static Receipt? Read(EntityTurn turn, scoped in ShardView view, string name) =>
+    public static Receipt? Read(EntityTurn turn, scoped in ShardView view, string name) =>
         view.Ahead(turn.KeyOf(ValueNames.Once, name)) is { } stored ? Receipt.Parser.ParseFrom(stored.Bytes) : null;
 }

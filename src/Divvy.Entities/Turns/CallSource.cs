@@ -20,14 +20,18 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     public Invocation Invocation => call.Invocation;
 
     public TurnIdentity Identity => call.Once is { IsOptional: false } once
-        ? new(receipts.Name!, once.Id is "" ? "key" : once.Id)
+        ? new(receipts.Name!, once.Id is "" ? KeySeed.TurnId : once.Id)
         : new(receipts.SlotName, ValueNames.Position(call.Number));
+
+    public long Seed { get; private set; }
 
     public bool IsCall => true;
 
     public EntityRequest? JournalHolder => request.KeepsJournal ? request : null;
 
     public IEnumerable<string> Chain => call.Chain;
+
+    private bool HasKey => call.Once is { Id: "", Record: "" };
 
     private TimeSpan SlotLife => TimeSpan.FromMilliseconds(call.RetryWindowMs) + EntityOptions.ReceiptMargin;
 
@@ -48,14 +52,25 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         return (ValueNames.Of(turn.Type, ValueNames.Mark, once.Name), StoredValue.Due(mark.ToByteArray(), dueMs));
     }
 
+    public Task? PrepareAsync(EntityTurn turn) =>
+        HasKey && turn.Method is { IsReadOnly: false } ? KeySeed.StoreAsync(turn, call.Once) : null;
+
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
         if (turn.IsReadOnly)
             return null;
         var last = receipts.FindInSlot(turn, view);
-        if (last.Number >= call.Number)
+        // A repeated HTTP request continues a call that has failed halfway (E24).
+        var continues = last.Reply is { IsDone: false, MayHaveRun: true } && call.Once is { Id: "", IsResent: true };
+        if (last.Number >= call.Number && !continues)
             return last.Reply is { } reply ? EntityReply.Recall(reply) : Obsolete();
-        if (call.Once is not { } once || receipts.FindNamed(turn, view, once) is not { } first)
+        if (call.Once is not { } once)
+            return null;
+        if (once.Turn is { } run && CallReceipts.Read(turn, view, run.Name) is { } later && IsBefore(run, later.Once))
+            return Obsolete();
+        var first = receipts.FindNamed(turn, view, once);
+        Seed = HasKey ? KeySeed.Of(first, call) : 0;
+        if (first is null)
             return null;
         if (first.Once.Id != once.Id || first.Reply is null)
             return IsBefore(once, first.Once) ? Obsolete() : null;
@@ -115,7 +130,14 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     private void AddReceipt(EntityTurn turn, Once once, EntityReply reply)
     {
         var context = turn.Context;
-        if (!(reply.IsDone || once.IsResent) || (once.IsOptional && !context.Transport.OlderInstances.MayBePresent))
+        if (!reply.IsDone && once.Turn is { IsResent: true } run)
+        {
+            var expiresMs = context.ExpiryAfter(SlotLife, turn.Key);
+            turn.Changes.Set(ValueNames.Once, run.Name, new Receipt { Once = run }, expiresMs);
+        }
+
+        var isNeeded = reply.IsDone || once is { IsResent: true, Id: not "" };
+        if (!isNeeded || (once.IsOptional && !context.Transport.OlderInstances.MayBePresent))
             return;
         var receipt = new Receipt { Reply = reply.IsDone ? reply : null, Once = once, RequestHash = Hash };
         receipts.KeepNamed(turn, receipt, ReceiptLife(context.Options));

@@ -11,15 +11,16 @@ internal sealed class ExpirySource : ITurnSource
     /// <summary>When to look again at an entity whose class this version lacks.</summary>
     private const long UnhostedCheckMs = 24 * 60 * 60 * 1000;
 
-    /// <summary>Values whose handlers, or whose retry by an operator, would need the state.</summary>
-    private static readonly string[] workKinds =
-        [ValueNames.Effect, ValueNames.Parked, ValueNames.Outbox, ValueNames.Bundle];
+    private readonly List<(long? DueMs, string Name)> dueTimers = [];
 
     public Invocation Invocation { get; } = new();
 
     public TurnIdentity Identity => new(ValueNames.Idle, "");
 
     public bool KeepsEntity => false;
+
+    /// <summary>The names of the due timers that keep the entity, the earliest first.</summary>
+    public List<string> DueTimers => [.. dueTimers.OrderBy(timer => timer.DueMs).Select(timer => timer.Name)];
 
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
@@ -39,7 +40,7 @@ internal sealed class ExpirySource : ITurnSource
             turn.Changes.Set(key.Name, null);
         else if (nowMs < usedUntilMs + idleMs)
             turn.Changes.Set(key.Name, IdleMark.Of(usedUntilMs, usedUntilMs + idleMs));
-        else if (HasWork(turn, view))
+        else if (HasWork(turn, view, usedUntilMs + idleMs))
             turn.Changes.Set(key.Name, IdleMark.Of(usedUntilMs, nowMs + IdleMark.StepOf(idleMs)));
         else
             turn.Changes.DeletesEntity = true;
@@ -50,14 +51,29 @@ internal sealed class ExpirySource : ITurnSource
     {
     }
 
-    private static bool HasWork(EntityTurn turn, scoped in ShardView view)
+    private static bool IsRecurring(StoredValue timer) =>
+        StoredTimer.Parser.ParseFrom(timer.Memory.Span).Schedule is not null;
+
+    private bool HasWork(EntityTurn turn, scoped in ShardView view, long idleUntilMs)
     {
-        foreach (var kind in workKinds)
+        foreach (var prefix in StoredWork.PrefixesOf(turn.Type))
         {
-            if (view.ListAhead(turn.KeyOf(kind)).Count > 0)
-                return true;
+            var isTimer = prefix == turn.KeyOf(ValueNames.Timer).Name;
+            foreach (var value in view.ListAhead(new(turn.Key, prefix)))
+            {
+                if (view.Ahead(value) is not { } stored)
+                    continue;
+                // Otherwise a timer that is always due would keep its entity for ever.
+                var byMs = isTimer && IsRecurring(stored) ? idleUntilMs : turn.Context.NowMs;
+                if (stored.ToWork(value, byMs) is not { } work
+                    || WorkMachine.Next(work.State, WorkInput.Expire) == WorkStep.Remove)
+                    continue;
+                if (!isTimer || stored.DueMs > turn.Context.NowMs)
+                    return true;
+                dueTimers.Add((stored.DueMs, value.Name));
+            }
         }
 
-        return false;
+        return dueTimers.Count > 0;
     }
 }

@@ -18,11 +18,17 @@ internal static class IdleMark
         StoredValue.Due(new Counter { Value = usedUntilMs }.ToByteArray(), checkMs, DuePurpose.IdleCheck);
 
     /// <summary>The mark of an entity that is in use.</summary>
-    public static StoredValue UsedNow(EntityTurn turn)
+    public static StoredValue UsedNow(EntityTurn turn) => UsedAt(turn.Context.NowMs, IdleMsOf(turn));
+
+    /// <summary>An effect has ended without a handler. That counts as a use of its entity too (E23).</summary>
+    public static void NoteOutcome(EntityContext context, ShardTransaction transaction, Address entity, Message effect)
     {
-        var idleMs = IdleMsOf(turn);
-        var usedUntilMs = turn.Context.NowMs + StepOf(idleMs);
-        return Of(usedUntilMs, usedUntilMs + idleMs);
+        if (context.Types.GetValueOrDefault(entity.Type)?.Type.Traits.IdleMs is not (> 0 and var idleMs))
+            return;
+        var key = new StateKey(entity.Key, ValueNames.Of(entity.Type, ValueNames.Idle));
+        var current = Incarnations.Read(transaction.Find(Incarnations.KeyOf(entity)));
+        if (effect.StartedIn >= current && transaction.Find(key) is { } mark && IsOutdated(mark, context.NowMs, idleMs))
+            transaction.Store(key, UsedAt(context.NowMs, idleMs));
     }
 
     /// <summary>0: this version of the class does not expire.</summary>
@@ -68,14 +74,23 @@ internal static class IdleMark
         }
     }
 
-    /// <summary>A mark that is far ahead was written by a version with a longer idle time.</summary>
+    private static StoredValue UsedAt(long nowMs, long idleMs)
+    {
+        var usedUntilMs = nowMs + StepOf(idleMs);
+        return Of(usedUntilMs, usedUntilMs + idleMs);
+    }
+
     private static bool IsOutdated(EntityTurn turn, StoredValue? mark, bool hasData)
     {
-        if (mark is null)
-            return hasData;
-        if (turn.Source is not (CallSource or MessageSource))
+        if (turn.IsOfFormerIncarnation)
             return false;
-        var aheadMs = TurnChanges.CountOf(mark) - turn.Context.NowMs;
-        return aheadMs < 0 || aheadMs > StepOf(IdleMsOf(turn));
+        return mark is null ? hasData : turn.Source.IsUse && IsOutdated(mark, turn.Context.NowMs, IdleMsOf(turn));
+    }
+
+    /// <summary>A mark that is far ahead was written by a version with a longer idle time.</summary>
+    private static bool IsOutdated(StoredValue mark, long nowMs, long idleMs)
+    {
+        var aheadMs = TurnChanges.CountOf(mark) - nowMs;
+        return aheadMs < 0 || aheadMs > StepOf(idleMs);
     }
 }

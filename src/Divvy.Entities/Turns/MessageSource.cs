@@ -15,7 +15,7 @@ namespace Divvy.Entities.Turns;
 /// <param name="index">Which of them.</param>
 /// <param name="sender">The digest of their sender.</param>
 /// <param name="invocation">That of the message, with the arguments from its parts if it has any.</param>
-internal sealed class MessageSource(Delivery delivery, int index, string sender, Invocation invocation) : ITurnSource
+internal sealed class MessageSource(Delivery delivery, int index, string sender, Invocation invocation) : WorkSource
 {
     /// <summary>The age, by either clock, from which a delivery is rejected.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromMinutes(2);
@@ -24,13 +24,11 @@ internal sealed class MessageSource(Delivery delivery, int index, string sender,
 
     private readonly Message message = delivery.Messages[index];
 
-    public Invocation Invocation => invocation;
+    public override Invocation Invocation => invocation;
 
-    public TurnIdentity Identity => new(sender, message.Position);
+    public override TurnIdentity Identity => new(sender, message.Position);
 
-    public bool IsMessage => true;
-
-    public string? Trace => message.Trace is "" ? null : message.Trace;
+    public override bool IsMessage => true;
 
     /// <summary>It has failed its last attempt, and is parked or handed to its sender's handler.</summary>
     public bool HasFailedFinally { get; private set; }
@@ -38,13 +36,21 @@ internal sealed class MessageSource(Delivery delivery, int index, string sender,
     /// <summary>It was applied or parked before.</summary>
     public bool IsRepeat { get; private set; }
 
-    public static string ParkedIdOf(string sender, string position) => Parking.IdOf($"{sender}/{position}");
+    protected override Message Message => message;
+
+    protected override WorkState State => WorkState.OfMessage(message);
+
+    protected override Address Sender => delivery.Sender;
+
+    protected override (string Id, string Origin) ParkedAs => (ParkedIdOf(sender, message.Position), Sender.Text);
+
+    public static string ParkedIdOf(string sender, string position) => Parked.IdOf($"{sender}/{position}");
 
     /// <summary>Empty: there is no mark.</summary>
     public static string PositionOf(StoredValue? mark) =>
         mark is null ? "" : Mark.Parser.ParseFrom(mark.Bytes).Position;
 
-    public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
+    public override EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
         var mark = PositionOf(view.Ahead(turn.KeyOf(ValueNames.Mark, sender)));
         IsRepeat = string.CompareOrdinal(mark, message.Position) >= 0;
@@ -57,18 +63,14 @@ internal sealed class MessageSource(Delivery delivery, int index, string sender,
             Outcome.Unavailable, $"The delivery is {age.TotalSeconds:0} s old, or the clocks differ by that much.");
     }
 
-    public void End(EntityTurn turn, EntityReply reply)
+    /// <summary>The sender stores the attempt.</summary>
+    protected override void Retry(EntityTurn turn, WorkTransition next, EntityReply reply) =>
+        reply.RetryAfterMs = next.DelayMs;
+
+    protected override void Remove(EntityTurn turn, EntityReply reply)
     {
         var context = turn.Context;
-        if (!reply.IsDone && Parking.RetryDelayMs(turn, message, reply) is { } delayMs)
-        {
-            reply.RetryAfterMs = delayMs;
-            return;
-        }
-
         HasFailedFinally = !reply.IsDone;
-        if (HasFailedFinally && !Parking.TryHandOver(turn, message, reply, delivery.Sender))
-            Parking.Park(turn, ParkedIdOf(sender, message.Position), message, reply, delivery.Sender.Text);
         var mark = new Mark { Sender = delivery.Sender, Position = message.Position };
         if (delivery.KeepMs > 0)
         {

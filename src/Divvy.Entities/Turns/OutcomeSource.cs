@@ -7,19 +7,23 @@ namespace Divvy.Entities.Turns;
 /// <summary>The result or final failure of an effect, which has taken the effect's place in the store. The turn of its
 /// handler deletes it, so it is applied once (E16 in docs/design/entities.md).</summary>
 /// <param name="rest">The part of the value's name that follows the kind.</param>
-internal sealed class OutcomeSource(string rest) : ITurnSource
+internal sealed class OutcomeSource(string rest) : WorkSource
 {
     private Message message = null!;
 
-    public Invocation Invocation => message.Invocation;
+    public override TurnIdentity Identity => TurnIdentity.OfOutcome(rest, message);
 
-    public TurnIdentity Identity => new($"{ValueNames.Effect}:{EffectNames.LaneOf(rest)}", message.Position);
+    public override bool IsMessage => true;
 
-    public bool IsMessage => true;
+    public override Guid? EffectId => Guid.Parse(EffectNames.IdOf(rest));
 
-    public string? Trace => message.Trace is "" ? null : message.Trace;
+    protected override Message Message => message;
 
-    public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
+    protected override WorkState State => WorkState.OfEffect(message);
+
+    protected override (string Id, string Origin) ParkedAs => (Parked.IdOf(rest), Parked.OriginOf(EffectId!.Value));
+
+    public override EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
         var key = turn.KeyOf(ValueNames.Effect, rest);
         if (view.Ahead(key) is not { } stored || stored.DueMs > turn.Context.NowMs)
@@ -28,18 +32,8 @@ internal sealed class OutcomeSource(string rest) : ITurnSource
         return message.Effect is null ? null : new();
     }
 
-    public void End(EntityTurn turn, EntityReply reply)
-    {
-        var nowMs = turn.Context.NowMs;
-        if (!reply.IsDone && Parking.RetryDelayMs(turn, message, reply) is { } delayMs)
-        {
-            var failed = FailedAttempts.Add(message, reply, nowMs);
-            turn.Changes.SetDue(ValueNames.Effect, rest, failed, nowMs + delayMs);
-            return;
-        }
+    protected override void Retry(EntityTurn turn, WorkTransition next, EntityReply reply) =>
+        turn.Changes.SetDue(ValueNames.Effect, rest, next.Message, turn.Context.NowMs + next.DelayMs);
 
-        turn.Changes.Delete(ValueNames.Effect, rest);
-        if (!reply.IsDone)
-            Parking.Park(turn, Parking.IdOf(rest), message, reply, $"effect {Guid.Parse(EffectNames.IdOf(rest))}");
-    }
+    protected override void Remove(EntityTurn turn, EntityReply reply) => turn.Changes.Delete(ValueNames.Effect, rest);
 }

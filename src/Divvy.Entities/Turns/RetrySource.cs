@@ -9,22 +9,36 @@ namespace Divvy.Entities.Turns;
 /// </summary>
 /// <param name="id">The parked message.</param>
 /// <param name="loaded">Its invocation with the arguments from its parts; null: it has no parts.</param>
-internal sealed class RetrySource(string id, Invocation? loaded) : ITurnSource
+internal sealed class RetrySource(string id, Invocation? loaded) : WorkSource
 {
     private Parked parked = null!;
 
-    public Invocation Invocation => loaded ?? parked.Message.Invocation;
+    public override Invocation Invocation => loaded ?? parked.Message.Invocation;
 
-    public TurnIdentity Identity => TurnIdentity.Of(parked);
+    public override TurnIdentity Identity => TurnIdentity.Of(parked);
 
     /// <summary>Without a journal, only the receipts of its lane can tell which calls it has made.</summary>
-    public bool HasLeftLane => parked.IsJournaled;
+    public override bool HasLeftLane => parked.IsJournaled;
 
-    public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
+    public override string? Trace => null;
+
+    public override Guid? EffectId => parked.EffectId;
+
+    protected override Message Message => parked.Message;
+
+    protected override WorkState State => WorkState.OfParked(parked) with { Phase = WorkPhase.Restarted };
+
+    protected override Address? Sender => parked.Sender;
+
+    protected override string TimeZone => parked.TimeZone;
+
+    protected override (string Id, string Origin) ParkedAs => (id, parked.Origin);
+
+    public override EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
         if (view.Ahead(turn.KeyOf(ValueNames.Retry, id)) is null)
             return new();
-        if (view.Ahead(turn.KeyOf(ValueNames.Parked, id)) is not { } stored)
+        if (view.Ahead(turn.KeyOf(ValueNames.Parked, id)) is not { } stored || IsCancelled(turn, view, stored))
         {
             turn.Changes.Delete(ValueNames.Retry, id);
             return new();
@@ -34,24 +48,39 @@ internal sealed class RetrySource(string id, Invocation? loaded) : ITurnSource
         return parked.Message.Effect is null ? null : Restart(turn, parked.Message);
     }
 
-    public void End(EntityTurn turn, EntityReply reply)
+    public override void ThrowIfDropped(EntityTurn turn, ShardTransaction transaction)
+    {
+        if (parked is not null && !transaction.Contains(turn.KeyOf(ValueNames.Parked, id)))
+            throw new ShardStoreException(ShardStoreFailure.Unavailable, "An operator has dropped the work.");
+    }
+
+    protected override void Retry(EntityTurn turn, WorkTransition next, EntityReply reply) =>
+        throw new InvalidOperationException("Work that an operator has retried gets only one attempt.");
+
+    protected override void Remove(EntityTurn turn, EntityReply reply)
     {
         turn.Changes.Delete(ValueNames.Retry, id);
-        if (reply.IsDone)
-            turn.Changes.Delete(ValueNames.Parked, id);
-        else
-            Parking.Park(turn, id, parked.Message, reply, parked.Origin);
+        turn.Changes.Delete(ValueNames.Parked, id);
+    }
+
+    /// <summary>The turn that has cancelled a timer may have had no room to remove all its occurrences.</summary>
+    private static bool IsCancelled(EntityTurn turn, scoped in ShardView view, StoredValue stored)
+    {
+        if (view.Ahead(turn.KeyOf(ValueNames.Cleanup)) is not { } cleanup)
+            return false;
+        var timers = Cleanup.Parser.ParseFrom(cleanup.Bytes).CancelledTimers;
+        return Parked.Parser.ParseFrom(stored.Bytes).FindCancelledTimer(timers) is not null;
     }
 
     /// <summary>An effect runs outside of turns, so it is stored again. It keeps its identifier, and gets one attempt.
     /// </summary>
     private EntityReply Restart(EntityTurn turn, Message effect)
     {
-        turn.Changes.Delete(ValueNames.Retry, id);
-        turn.Changes.Delete(ValueNames.Parked, id);
+        Remove(turn, new());
         effect.Effect.IsLastAttempt = true;
         effect.Effect.IsCancelled = false;
-        turn.Changes.Set(EffectNames.Of(turn.Type, effect), StoredValue.Due(effect.ToByteArray()));
+        var value = StoredValue.Due(effect.ToByteArray(), DueTimes.AtOnce(turn.Context.NowMs));
+        turn.Changes.Set(EffectNames.Of(turn.Type, effect), value);
         return new();
     }
 }

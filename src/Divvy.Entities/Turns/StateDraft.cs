@@ -59,7 +59,7 @@ internal static class StateDraft
     private static StoredValue? Take(EntityTurn turn)
     {
         using var view = turn.Shard.View();
-        var draft = view.Ahead(turn.KeyOf(ValueNames.Draft));
+        var draft = turn.IsOfFormerIncarnation ? null : view.Ahead(turn.KeyOf(ValueNames.Draft));
         if (draft is not null)
             turn.Changes.Delete(ValueNames.Draft, "");
         return draft;

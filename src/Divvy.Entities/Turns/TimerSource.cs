@@ -6,21 +6,30 @@ namespace Divvy.Entities.Turns;
 
 /// <summary>A timer that may be due (E7 in docs/design/entities.md). The stored timer alone decides, once the turn has
 /// begun. So a firing that was queued before the timer was cancelled, replaced or fired has no effect.</summary>
-internal sealed class TimerSource(string name) : ITurnSource
+internal sealed class TimerSource(string name) : WorkSource
 {
     private StoredTimer timer = null!;
 
-    public Invocation Invocation => timer.Message.Invocation;
+    public override bool IsUse => false;
 
-    public TurnIdentity Identity => TurnIdentity.OfTimer(name, timer);
+    public override TurnIdentity Identity => TurnIdentity.OfTimer(name, timer);
 
     /// <summary>A backlog of timers would otherwise take the memory of the entities that are being called.</summary>
-    public bool KeepsEntity => timer?.Schedule is not null;
+    public override bool KeepsEntity => timer?.Schedule is not null;
 
     /// <summary>The occurrences of a recurring timer would make one endless trace.</summary>
-    public string? Trace => timer.Schedule is null && timer.Message.Trace is not "" ? timer.Message.Trace : null;
+    public override string? Trace => timer.Schedule is null ? base.Trace : null;
 
-    public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
+    protected override Message Message => timer.Message;
+
+    protected override WorkState State => WorkState.Of(WorkKind.Timer, WorkPhase.Active, timer.Message);
+
+    protected override string TimeZone => timer.Schedule?.TimeZone ?? "";
+
+    protected override (string Id, string Origin) ParkedAs =>
+        (Parked.IdOf(Identity.Id), timer.Schedule is null ? $"timer {name}" : $"timer {name}, due {DueAt:u}");
+
+    public override EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
         var (context, key) = (turn.Context, turn.KeyOf(ValueNames.Timer, name));
         var now = context.Now;
@@ -32,34 +41,35 @@ internal sealed class TimerSource(string name) : ITurnSource
         if (timer.IsJob && !context.Jobs.Any(job => (job.Entity.Type, job.Entity.Key) == (turn.Type, turn.Key)))
         {
             turn.Changes.Delete(ValueNames.Timer, name);
+            turn.Changes.CutJournal(Identity, pages: 0);
             return new();
         }
 
         // Before the method, which may cancel or replace it.
         Advance(turn, now);
         if (TimerPolicy.IsSkipped(timer, now))
+        {
+            // A crash can have interrupted its first attempt.
+            turn.Changes.CutJournal(Identity, pages: 0);
             return new();
+        }
+
         if (timer.Message.Attempts == 0)
             EntityTelemetry.Fires(turn, now - TimerPolicy.DueOf(timer));
         return null;
     }
 
-    public void End(EntityTurn turn, EntityReply reply)
+    protected override void Retry(EntityTurn turn, WorkTransition next, EntityReply reply)
     {
-        if (reply.IsDone)
-            return;
-        var now = turn.Context.Now;
-        if (Parking.RetryDelayMs(turn, timer.Message, reply) is { } delayMs)
-        {
-            var failed = FailedAttempts.Add(timer.Message, reply, turn.Context.NowMs);
-            turn.Changes.SetTimer(name, new(timer) { Message = failed }, now.AddMilliseconds(delayMs));
-            return;
-        }
+        var wake = turn.Context.Now.AddMilliseconds(next.DelayMs);
+        turn.Changes.SetTimer(name, new(timer) { Message = next.Message }, wake);
+    }
 
-        var origin = timer.Schedule is null ? $"timer {name}" : $"timer {name}, due {Identity.DueAt:u}";
-        if (!Parking.TryHandOver(turn, timer.Message, reply, new() { Type = turn.Type, Key = turn.Key }))
-            Parking.Park(turn, Parking.IdOf(Identity.Id), timer.Message, reply, origin);
-        Advance(turn, now);
+    /// <summary>A failure has discarded the change that <see cref="Begin"/> has made.</summary>
+    protected override void Remove(EntityTurn turn, EntityReply reply)
+    {
+        if (!reply.IsDone)
+            Advance(turn, turn.Context.Now);
     }
 
     private void Advance(EntityTurn turn, DateTimeOffset now)

@@ -52,6 +52,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         KeyLoader.Hold? hold = null;
         try
         {
+            var prepared = turn.Source.PrepareAsync(turn);
             var hasWaited = ticket.Started is not null;
             if (ticket.Started is { } started)
             {
@@ -66,6 +67,8 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
                 hasWaited = true;
             }
 
+            if (prepared is not null)
+                await prepared.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             if (!turn.IsReadOnly && activation is { PendingBytes: > MaxPendingBytes, Pending: { } backlog })
             {
                 activation.PendingBytes = 0;
@@ -132,6 +135,12 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
             turn.Resume(view);
         }
 
+        if (turn.IsOfFormerIncarnation)
+        {
+            stored = null;
+            Retire(activation);
+        }
+
         lock (activation)
         {
             if (HasFailed(activation.Pending) || !Resident.AreEqual(activation.Resident?.Stored, stored?.Bytes))
@@ -149,6 +158,13 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
 
     private EntityReply Finish(EntityTurn turn, Activation activation, StoredValue? stored, EntityReply reply)
     {
+        if (turn.IsOfFormerIncarnation)
+        {
+            Retire(activation);
+            if (reply.IsDone && turn.Changes.KeepOnlyWork())
+                EntityLog.ChangeAfterDeletion(context.Log, turn);
+        }
+
         try
         {
             if (reply.IsDone)
@@ -187,11 +203,15 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         if (changes.HasMessages)
             PrepareMessages(turn, changes);
         if (changes.HasEffects)
-            RejectIfOutboxIsFull(turn, ValueNames.Effect, "unfinished effects");
+            RejectIfFull(turn, ValueNames.Effect, "unfinished effects");
+        // An effect that fails is always parked, so the limit applies here. A retry makes room for it.
+        if (changes.HasEffects && turn.Source is not RetrySource)
+            RejectIfFull(turn, ValueNames.Parked, "parked items");
         turn.Dependency = activation.Pending = shard.Write(turn.Key, transaction =>
         {
-            if (HasFailed(turn.Dependency)
-                || !Resident.AreEqual(transaction.Find(new(turn.Key, turn.Type))?.Bytes, stored?.Bytes))
+            turn.Source.ThrowIfDropped(turn, transaction);
+            var current = turn.IsOfFormerIncarnation ? null : transaction.Find(new(turn.Key, turn.Type));
+            if (HasFailed(turn.Dependency) || !Resident.AreEqual(current?.Bytes, stored?.Bytes))
             {
                 throw new ShardStoreException(
                     ShardStoreFailure.Unavailable, "An earlier write failed, or an operator changed the state.");
@@ -201,28 +221,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
             if (!changes.DeletesEntity)
                 IdleMark.Keep(turn, transaction);
         });
-        if (turn.Calls is { PageCount: > 1 } calls)
-            _ = DeleteJournalAsync(turn, calls);
         return reply;
-    }
-
-    private async Task DeleteJournalAsync(EntityTurn turn, TurnCalls calls)
-    {
-        var hold = shard.Loader?.Take([turn.Key]);
-        try
-        {
-            await turn.FlushAsync().ConfigureAwait(false);
-            calls.DeleteLaterPages();
-        }
-        catch (ShardStoreException)
-        {
-            // No run reads pages that the first one does not link.
-        }
-        finally
-        {
-            if (hold is { } held)
-                shard.Loader!.Release(held);
-        }
     }
 
     /// <summary>Messages that queue behind bundles have the limit of those.</summary>
@@ -232,22 +231,25 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         using (var view = shard.View())
             hasBundles = view.Ahead(turn.KeyOf(ValueNames.Bundle)) is not null;
         if (!hasBundles)
-            RejectIfOutboxIsFull(turn, ValueNames.Outbox, "undelivered messages");
+            RejectIfFull(turn, ValueNames.Outbox, "undelivered messages");
         changes.BundleIfNeeded(hasBundles);
     }
 
-    private void RejectIfOutboxIsFull(EntityTurn turn, string kind, string entries)
+    private void RejectIfFull(EntityTurn turn, string kind, string entries)
     {
         // Two full outboxes would wait for each other. So a message has more room, and beyond that it fails.
         var outbox = turn.KeyOf(kind);
         var isMessage = turn.Source.IsMessage;
-        var most = (int)Math.Min(int.MaxValue, (isMessage ? 2L : 1) * context.Options.MaxOutbox);
+        var (limit, option) = kind == ValueNames.Parked
+            ? (context.Options.MaxParked, nameof(EntityOptions.MaxParked))
+            : (context.Options.MaxOutbox, nameof(EntityOptions.MaxOutbox));
+        var most = (int)Math.Min(int.MaxValue, (isMessage ? 2L : 1) * limit);
         using var view = shard.View();
         if (view.From(outbox, outbox.Name).Skip(most - 1).Any())
         {
             throw new ShardStoreException(
                 isMessage ? ShardStoreFailure.TooLarge : ShardStoreFailure.Overloaded,
-                $"The entity has {most} {entries}; see Divvy:Entities:MaxOutbox.");
+                $"The entity has {most} {entries}; see Divvy:Entities:{option}.");
         }
     }
 }

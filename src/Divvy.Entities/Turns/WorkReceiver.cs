@@ -35,6 +35,7 @@ internal sealed class WorkReceiver(EntityContext context, OpenShard shard, TurnR
         EntityTurn? last = null;
         var delivered = 0;
         var repeats = 0;
+        var owesOutcome = false;
         while (delivered < messages.Count && (delivered == 0 || shard.Time.GetElapsedTime(start) <= deliverFor))
         {
             if (await LoadAsync(messages[delivered], caller.Token).ConfigureAwait(false) is not { } invocation)
@@ -56,6 +57,7 @@ internal sealed class WorkReceiver(EntityContext context, OpenShard shard, TurnR
                 break;
             }
 
+            owesOutcome |= messages[delivered].OnFailure is not null && (source.HasFailedFinally || source.IsRepeat);
             delivered++;
             repeats += source.IsRepeat ? 1 : 0;
         }
@@ -64,6 +66,7 @@ internal sealed class WorkReceiver(EntityContext context, OpenShard shard, TurnR
             await shard.ConfirmAsync(batch, key, caller.Token).ConfigureAwait(false);
         result.Delivered = delivered;
         result.Repeats = repeats;
+        result.OwesOutcome = owesOutcome;
         return result;
     }
 

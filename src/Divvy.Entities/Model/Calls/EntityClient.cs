@@ -25,13 +25,13 @@ public sealed class EntityClient
     /// <summary>Identifies the current HTTP request if its endpoint has <c>WithIdempotencyKey</c> and it has such a
     /// key. It is the same when the request runs again, so pass it to other systems as their idempotency key. Otherwise
     /// it is null.</summary>
-    public Guid? RequestId => KeyedRequest.Current?.Id;
+    public Guid? RequestId => KeyedRequest.Handler?.UseId();
 
     /// <summary>Creates an identifier, for example the key of a new entity. In a turn, and in an HTTP request with an
     /// idempotency key, each run gets the same identifiers in the same order. Elsewhere it is random.</summary>
     public Guid NewId() => EntityTurn.Current is { IsRunning: true } turn
         ? turn.NewId()
-        : KeyedRequest.Current?.NewId() ?? Guid.NewGuid();
+        : KeyedRequest.Handler?.NewId() ?? Guid.NewGuid();
 
     /// <summary>Gets a reference to an entity. Every key has one; it needs no creation.</summary>
     /// <param name="key">Case-sensitive, and at most 1,024 bytes as UTF-8.</param>
@@ -72,7 +72,8 @@ public sealed class EntityClient
         ArgumentNullException.ThrowIfNull(entity);
         EntityCallContext.RejectOutsideOfTurn(entity.Context ?? context, nameof(ExistsAsync));
         var request = new EntityRequest { Type = EntityType.Of<T>().Name, Exists = true };
-        var reply = await entity.Transport.SendAsync(entity.Key, request, cancellationToken).ConfigureAwait(false);
+        var reply = await OutgoingCall.Of(entity.Transport, entity.Key, request).SendAsync(cancellationToken)
+            .ConfigureAwait(false);
         return reply.IsDone ? reply.Exists : throw new EntityException($"{entity}: {reply.Cause}", reply, false);
     }
 
@@ -151,15 +152,19 @@ public sealed class EntityClient
     {
         EntityCallContext.RejectOutsideOfTurn(context, "Listing");
         var type = EntityType.Of<T>().Name;
-        var page = await Transport.ListAsync(type, from, limit, cancellation).ConfigureAwait(false);
+        var listing = OutgoingCall.Of(Transport, "", new() { Type = type, ListFrom = from, ListLimit = limit }) with
+        {
+            Operation = (_, token) => new(Transport.ListAsync(type, from, limit, token)),
+        };
+        var page = await listing.SendAsync(cancellation).ConfigureAwait(false);
         return page.IsDone ? page : throw new EntityException($"Listing {type}: {page.Error}", page, mayHaveRun: false);
     }
 
     private async Task<ProjectionStatus> AskAboutProjectionAsync(
         FillOperation operation, CancellationToken cancellation)
     {
-        var reply = await Transport.SendAsync(FillRecord.Key, new() { Fill = operation }, cancellation)
-            .ConfigureAwait(false);
+        var call = OutgoingCall.Of(Transport, FillRecord.Key, new() { Fill = operation }, !operation.Rebuild);
+        var reply = await call.SendAsync(cancellation).ConfigureAwait(false);
         return reply.IsDone
             ? new(reply.Fill.Progress, reply.Fill.IsFilled)
             : throw new EntityException($"The projection {operation.Projection}: {reply.Cause}", reply, false);

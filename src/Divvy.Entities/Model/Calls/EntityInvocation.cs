@@ -75,17 +75,11 @@ public readonly struct EntityInvocation
         }
     }
 
-    /// <summary>The call belongs to the turn or the HTTP request that the current code runs for, if there is one.
-    /// </summary>
     private static ValueTask<EntityReply> SendAsync(OutgoingCall call, CancellationToken cancellation)
     {
         if (!call.IsReadOnly)
             call.Transport.AmbientTransactions?.Check();
-        if (EntityTurn.Current is ({ IsRunning: true } or { HasTimedOut: true }) and var turn)
-            return turn.CallAsync(call, cancellation);
-        return KeyedRequest.Current is { } request
-            ? request.CallAsync(call, cancellation)
-            : call.Transport.CallAsync(call, cancellation);
+        return call.SendAsync(cancellation);
     }
 
     /// <summary>Work that has outlived its turn or effect may serve any caller, so it inherits nothing.</summary>
@@ -104,8 +98,8 @@ public readonly struct EntityInvocation
         if (reply.IsDone)
             return;
         var method = EntityType.Of<T>().Methods.GetValueOrDefault(invocation.Method);
-        var declared = method?.Failures.Read(reply, serializer);
-        throw declared ?? new EntityException($"{call}: {reply.Cause}", reply, reply.MayHaveRun);
+        reply.Thrown = method?.Failures.Read(reply, serializer);
+        throw reply.Thrown ?? new EntityException($"{call}: {reply.Cause}", reply, reply.MayHaveRun);
     }
 
     private OutgoingCall CallOf<T>(EntityRef<T> entity, bool isReadOnly)

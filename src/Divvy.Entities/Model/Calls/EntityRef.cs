@@ -36,7 +36,7 @@ public sealed class EntityRef<T>
     public async Task WaitForProjectionsAsync(CancellationToken cancellationToken = default)
     {
         var request = new EntityRequest { Type = EntityType.Of<T>().Name, AwaitProjections = true };
-        var reply = await Transport.SendAsync(Key, request, cancellationToken).ConfigureAwait(false);
+        var reply = await OutgoingCall.Of(Transport, Key, request).SendAsync(cancellationToken).ConfigureAwait(false);
         if (!reply.IsDone)
             throw new EntityException($"{this}: {reply.Cause}", reply, mayHaveRun: true);
     }

@@ -4,6 +4,8 @@ using Divvy.Client.Calls;
 using Divvy.Client.Storage;
 using Divvy.Core.Identity;
 using Divvy.Entities.Protocol;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Entities;
 
@@ -37,6 +39,10 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     public EntityOptions Options => options;
 
     public AmbientTransactionWarning? AmbientTransactions { get; init; }
+
+    public ILogger Log { get; init; } = NullLogger.Instance;
+
+    public LogThrottle LateCallLog { get; } = new();
 
     /// <summary>The clock of messages and their retries, which a test can replace.</summary>
     public TimeProvider Dates { get; init; } = calls.Router.Time;

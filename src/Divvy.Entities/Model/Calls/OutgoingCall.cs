@@ -1,3 +1,4 @@
+using Divvy.Client.Calls;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
 using Google.Protobuf;
@@ -13,8 +14,48 @@ namespace Divvy.Entities;
 internal readonly record struct OutgoingCall(
     EntityTransport Transport, string Type, string Key, Call Call, bool IsReadOnly)
 {
+    /// <summary>Sends a request that runs no method, such as one for a list; null: it is a call. It gets a random
+    /// number, which is the same whenever a request that changes something is sent again.</summary>
+    public Func<long, CancellationToken, ValueTask<EntityReply>>? Operation { get; init; }
+
     /// <summary>The entity, as the chain of a call names it.</summary>
     public string Target => $"{Transport.Namespace}/{Type}/{Key}";
+
+    /// <summary>Describes a request that runs no method, so that a run can record it like a call.</summary>
+    public static OutgoingCall Of(EntityTransport transport, string key, EntityRequest request, bool isReadOnly = true)
+    {
+        var invocation = new Invocation { Method = $"~{request.OperationCase}" };
+        invocation.Arguments.Add(request.ToByteString());
+        return new(transport, request.Type, key, new() { Invocation = invocation }, isReadOnly)
+        {
+            Operation = (_, cancellation) => transport.SendAsync(key, request, cancellation),
+        };
+    }
+
+    /// <summary>Sends it as a part of the turn or the HTTP request that the current code runs for, if there is one.
+    /// Every public API sends through this, so that a later run gets the same reply (E24 in docs/design/entities.md).
+    /// </summary>
+    public ValueTask<EntityReply> SendAsync(CancellationToken cancellation) => EntityTurn.Current is { } turn
+        ? turn.CallAsync(this, cancellation)
+        : KeyedRequest.CallAsync(this, cancellation);
+
+    /// <summary>Sends it without a journal.</summary>
+    public ValueTask<EntityReply> SendAloneAsync(CancellationToken cancellation) =>
+        Operation?.Invoke(Transport.Random.NextInt64(), cancellation) ?? Transport.CallAsync(this, cancellation);
+
+    /// <summary>Code that has outlived its run can only read, because each run would repeat its changes.</summary>
+    public ValueTask<EntityReply> SendAfterRunAsync(string run, CancellationToken cancellation) =>
+        IsReadOnly ? SendAloneAsync(cancellation) : throw RejectAfterRun(run);
+
+    /// <summary>Returns the exception to throw. It is logged too, because nobody may await the call.</summary>
+    public InvalidOperationException RejectAfterRun(string run)
+    {
+        var error = LogText.Escape(
+            $"The call {this} was not made, because {run} has ended. Await all calls, or use a message or an effect.");
+        if (Transport.LateCallLog.IsDue(Transport.Time.GetUtcNow().ToUnixTimeMilliseconds()))
+            EntityLog.CallAfterRun(Transport.Log, error);
+        return new(error);
+    }
 
     /// <summary>Identifies the call in a journal. A parameter that is added with a default value does not change it.
     /// </summary>

@@ -42,9 +42,13 @@ public abstract class Entity : IEntityContract
     /// <exception cref="InvalidOperationException">The method is read-only.</exception>
     protected Guid TurnId => Turn.Id;
 
-    /// <summary>The time for which this occurrence of a timer was scheduled, however late it runs. It is null if no
-    /// timer has caused the turn.</summary>
-    protected DateTimeOffset? DueAt => Turn.Source.IsCall ? null : Turn.Source.Identity.DueAt;
+    /// <summary>The time for which this occurrence of a timer was scheduled, however late it runs. It has the offset
+    /// of a cron expression's time zone, and is otherwise in UTC. It is null if no timer has caused the turn.</summary>
+    protected DateTimeOffset? DueAt => Turn.Source.DueAt;
+
+    /// <summary>The <see cref="Effect.Id"/> of the effect whose result or failure this turn handles; otherwise null.
+    /// </summary>
+    protected Guid? HandledEffectId => Turn.Source.EffectId;
 
     /// <summary>Whether the state can be changed without its setter.</summary>
     internal virtual bool HasMutableState => false;
@@ -64,7 +68,7 @@ public abstract class Entity : IEntityContract
         var (turn, receiver) = (Turn, EntityType.AddressOf<T>(key));
         if (!turn.Context.Types.ContainsKey(receiver.Type))
             throw new InvalidOperationException($"{receiver.Type} is not hosted: call AddEntity<{receiver.Type}>().");
-        return turn.Changes.Begin<T>(message => turn.Changes.Send(new() { Receiver = receiver, Message = message }));
+        return turn.Changes.Begin<T>(message => turn.Send(receiver, message));
     }
 
     /// <inheritdoc cref="Send{T}(string)"/>
@@ -100,7 +104,8 @@ public abstract class Entity : IEntityContract
         return Schedule<T>(name, TimerPolicy.First(recurrence.Schedule, Now), recurrence.Schedule);
     }
 
-    /// <summary>Cancels a timer, even if it is due and waits for its turn. An unknown name has no effect.</summary>
+    /// <summary>Cancels a timer, even if it is due, is being retried or is parked. An unknown name has no effect.
+    /// </summary>
     protected void CancelTimer(string name) => Turn.Changes.CancelTimer(CheckName(name));
 
     /// <summary>Lists this entity's timers, the earliest first. It includes the changes of this turn.</summary>
@@ -120,7 +125,8 @@ public abstract class Entity : IEntityContract
 
     /// <summary>Deletes this entity when the turn ends: its state, collections, timers, parked messages, earlier
     /// events, and the results that it keeps for repeated calls. Its messages are still delivered and its effects still
-    /// run, including those of this turn. A later call, message or handler finds a new entity.</summary>
+    /// run, including those of this turn. Their handlers find a new entity, and can only send messages and start
+    /// effects. A later call or message finds a new entity.</summary>
     /// <remarks>Some copies remain for a while, such as the responses to requests with an idempotency key. See
     /// docs/guides/deletion.md.</remarks>
     protected void DeleteEntity() => Turn.Changes.DeletesEntity = true;
@@ -147,7 +153,7 @@ public abstract class Entity : IEntityContract
 
     /// <summary>Cancels an effect of this entity: its token is cancelled, and it is not retried. Its failure handler
     /// then runs with <see cref="FinalFailure.IsCancelled"/>. If it has succeeded all the same, its result handler runs
-    /// instead. An effect that has ended is not affected.</summary>
+    /// instead. It also cancels a parked effect. One that has ended is not affected.</summary>
     /// <param name="id">The <see cref="PendingEffect{TResult}.Id"/>.</param>
     protected void CancelEffect(Guid id) => Turn.Changes.CancelEffect(id);
 

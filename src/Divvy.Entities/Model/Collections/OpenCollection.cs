@@ -31,7 +31,7 @@ internal sealed class OpenCollection
         this.pages = pages;
         rootKey = turn.KeyOf(ValueNames.Items, name);
         using (var view = turn.Shard.View())
-            stored = view.Ahead(rootKey);
+            stored = turn.IsOfFormerIncarnation ? null : view.Ahead(rootKey);
         Tree = new(stored is null ? NewRoot(keyFormat) : CollectionRoot.Parser.ParseFrom(stored.Memory.Span), pages);
     }
 

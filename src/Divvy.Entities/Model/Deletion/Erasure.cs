@@ -13,7 +13,7 @@ namespace Divvy.Entities;
 internal sealed class Erasure(EntityContext context, ShardTransaction transaction, Address entity)
 {
     /// <summary>The changes that one value can need, and one for the progress.</summary>
-    private const int Reserve = 3;
+    private const int Reserve = WorkValues.ChangesOfCommand + 1;
 
     /// <summary>How many values it looks at, which bounds the time for which it holds the shard's lock.</summary>
     private const int MaxValues = 500;
@@ -48,8 +48,12 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
             .Where(name => string.CompareOrdinal(name, first) >= 0).Order(StringComparer.Ordinal).ToList();
         foreach (var (index, name) in names.Index())
         {
-            if (index < MaxValues && HasRoom && TryErase(new(entity.Key, name), state))
+            if (index < MaxValues && HasRoom)
+            {
+                Erase(new(entity.Key, name), state);
                 continue;
+            }
+
             state.Next = name;
             transaction.Store(KeyOf(entity.Type, entity.Key), StoredValue.Due(state.ToByteArray()));
             return;
@@ -77,20 +81,23 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
         return erased is null ? bytes : new Receipt(receipt) { Reply = erased }.ToByteArray();
     }
 
-    /// <summary>False: the transaction is full. Messages, effects, marks and the journals of turns that can run again
-    /// stay, because without them something would be lost or happen twice.</summary>
-    private bool TryErase(StateKey value, ErasureState state)
+    /// <summary>Marks and the journals of turns that can run again stay, because without them something would happen
+    /// twice.</summary>
+    private void Erase(StateKey value, ErasureState state)
     {
         if (transaction.Find(value) is not { } stored || ValueNames.Parse(value.Name) is not var (_, kind, rest))
-            return true;
+            return;
+        var work = new WorkValues(transaction, entity.Type, entity.Key);
         switch (kind)
         {
-            case ValueNames.Timer when rest != EntityJob.TimerName:
-                return TryRemoveTurn(value, TurnIdentity.OfTimer(rest, StoredTimer.Parser.ParseFrom(stored.Bytes)));
-            case ValueNames.Parked:
-                return TryRemoveTurn(value, TurnIdentity.Of(Parked.Parser.ParseFrom(stored.Bytes)));
+            case ValueNames.Timer when rest == EntityJob.TimerName:
+                break;
+            case ValueNames.Run:
+                // Earlier versions have left pages that nothing links.
+                work.RequestCleanup();
+                break;
             case ValueNames.Event when string.CompareOrdinal(rest, ValueNames.Position(state.LastEvent)) <= 0:
-            case ValueNames.Retry or ValueNames.Draft or ValueNames.Idle:
+            case ValueNames.Draft or ValueNames.Idle:
                 transaction.Remove(value);
                 break;
             case ValueNames.Items:
@@ -110,23 +117,10 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
             case ValueNames.Once:
                 Replace(value, stored, EraseReceipt(stored.Bytes));
                 break;
+            default:
+                work.Apply(value, WorkInput.Delete);
+                break;
         }
-
-        return true;
-    }
-
-    /// <summary>Removes a timer or a parked message, which will never run again, after its journal.</summary>
-    private bool TryRemoveTurn(StateKey value, TurnIdentity turn)
-    {
-        foreach (var page in transaction.ListAhead(value with { Name = turn.JournalName(entity.Type) }))
-        {
-            if (!HasRoom)
-                return false;
-            transaction.Remove(page);
-        }
-
-        transaction.Remove(value);
-        return true;
     }
 
     private void Replace(StateKey value, StoredValue stored, byte[]? erased)

@@ -12,6 +12,15 @@ internal static partial class EntityLog
             + " key, or store the change in one turn and reveal it in the next. This is logged once for each method.")]
     public static partial void FlushAfterChange(ILogger logger, EntityTurn turn);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Error} This is logged at most once a minute.")]
+    public static partial void CallAfterRun(ILogger logger, string error);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "{Turn} handles an outcome for an entity that was deleted. Its messages and effects are stored, and"
+            + " its other changes are discarded.")]
+    public static partial void ChangeAfterDeletion(ILogger logger, EntityTurn turn);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "Disposing an entity or one of its services failed.")]
     public static partial void DisposeFailed(ILogger logger, Exception failure);
 }

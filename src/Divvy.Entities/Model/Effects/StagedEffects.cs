@@ -10,6 +10,9 @@ internal sealed class StagedEffects(string type, string key)
     private readonly List<Message> added = [];
     private readonly HashSet<string> cancelled = [];
 
+    /// <summary>The most values that it changes. A parked effect that is cancelled moves.</summary>
+    public int ChangeCount => added.Count + (2 * cancelled.Count);
+
     public bool HasNew => added.Count > 0;
 
     public IReadOnlyList<Message> Added => added;
@@ -18,28 +21,22 @@ internal sealed class StagedEffects(string type, string key)
 
     public void Cancel(Guid id) => cancelled.Add($"{id:N}");
 
-    /// <summary>Sets the values of the effects, which must have their positions.</summary>
-    public void WriteTo(ShardTransaction transaction, Action<string, StoredValue?> set, long nowMs)
+    /// <summary>Stores the effects, which must have their positions.</summary>
+    public void WriteTo(ShardTransaction transaction, long nowMs)
     {
         foreach (var effect in added)
         {
-            effect.Effect.IsCancelled = cancelled.Remove(effect.Effect.Id);
-            set(EffectNames.Of(type, effect), StoredValue.Due(effect.ToByteArray(), DueTimes.AtOnce(nowMs)));
+            var value = StoredValue.Due(effect.ToByteArray(), DueTimes.AtOnce(nowMs));
+            transaction.Store(new(key, EffectNames.Of(type, effect)), value);
         }
 
         if (cancelled.Count == 0)
             return;
-        var all = transaction.ListAhead(new(key, ValueNames.Of(type, ValueNames.Effect)));
-        foreach (var value in all.Where(one => cancelled.Contains(EffectNames.IdOf(one.Name))))
-        {
-            var message = transaction.Find(value) is { } stored ? Message.Parser.ParseFrom(stored.Bytes) : null;
-            // Otherwise it has ended, and its outcome stands.
-            if (message?.Effect is not { } effect)
-                continue;
-            effect.IsCancelled = true;
-            set(value.Name, DueAtOnce(message));
-        }
+        var work = new WorkValues(transaction, type, key);
+        var active = work.List(ValueNames.Of(type, ValueNames.Effect)).Select(one => one.Key.Name)
+            .Where(name => cancelled.Contains(EffectNames.IdOf(name)));
+        var parked = cancelled.Select(id => ValueNames.Of(type, ValueNames.Parked, Parked.IdOf(id)));
+        foreach (var name in active.Concat(parked))
+            work.Apply(new(key, name), WorkInput.Cancel);
     }
-
-    private static StoredValue DueAtOnce(Message effect) => StoredValue.Due(effect.ToByteArray());
 }

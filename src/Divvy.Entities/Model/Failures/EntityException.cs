@@ -11,6 +11,7 @@ public sealed class EntityException : Exception, IHttpFailure
         : base(LogText.Escape(message), cause)
     {
         Reply = reply;
+        reply.Thrown = this;
         MayHaveRun = mayHaveRun;
     }
 

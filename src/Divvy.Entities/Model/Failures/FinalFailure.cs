@@ -23,9 +23,9 @@ public sealed partial record FinalFailure
     /// <summary>How many attempts have failed. Those that a crash or a move has interrupted are not counted.</summary>
     public int Attempts { get; init; }
 
-    /// <summary>Whether something may have happened that must be undone. For an effect, it is false only after an
-    /// exception that the method declares with <see cref="ThrowsAttribute{TException}"/>. For a message or timer, it is
-    /// true if the method's calls may have changed other entities.</summary>
+    /// <summary>Whether something may have happened that must be undone. For an effect, it is false only if its one
+    /// attempt has thrown an exception that the method declares with <see cref="ThrowsAttribute{TException}"/>. For a
+    /// message or timer, it is true if the calls of any attempt may have changed other entities.</summary>
     public bool MayHaveRun { get; init; }
 
     /// <summary>Whether the entity has cancelled the effect.</summary>
@@ -62,7 +62,7 @@ public sealed partial record FinalFailure
         Message = reply.Error,
         ExceptionType = reply.ErrorType is "" ? null : reply.ErrorType,
         Attempts = failed.Attempts,
-        MayHaveRun = failed.Effect is null ? reply.MayHaveRun : reply.Declared is null,
+        MayHaveRun = reply.MayHaveRun,
         IsCancelled = failed.Effect?.IsCancelled == true,
         ExceptionData = reply.Declared?.ToByteString().ToBase64(),
     };

@@ -21,6 +21,10 @@ public sealed class EntityOptions
     /// that add more fail. Default: 4,096.</summary>
     public int MaxOutbox { get; set; } = 4096;
 
+    /// <summary>How much parked work an entity may have. Beyond it, messages and timers that fail are retried each
+    /// minute instead, and turns that start effects fail. Default: 4,096.</summary>
+    public int MaxParked { get; set; } = 4096;
+
     /// <summary>How often a failing message or timer is tried if its method has no retry policy. The delay doubles from
     /// one second to one minute. Default: 10.</summary>
     public int MaxAttempts { get; set; } = 10;
@@ -65,6 +69,7 @@ public sealed class EntityOptions
             TurnTimeout, TurnTimeout >= least && TurnTimeout < CallTimeout, "above 0 and less than CallTimeout");
         errors.Positive(MaxQueuedTurns);
         errors.Positive(MaxOutbox);
+        errors.Positive(MaxParked);
         errors.Positive(MaxAttempts);
         errors.InRange(IdempotencyRetention, least, month);
         errors.NotNegative(MaxIdempotencyBytes);

@@ -24,8 +24,7 @@ internal static class Outbox
         IEnumerable<Envelope> messages,
         IEnumerable<Message> effects)
     {
-        var counterKey = new StateKey(sender.Key, ValueNames.Of(sender.Type, ValueNames.Last, ValueNames.Outbox));
-        var last = Math.Max(TurnChanges.CountOf(transaction.Find(counterKey)), context.Now.UtcTicks);
+        var last = ReadLast(context, transaction, sender);
         foreach (var envelope in messages)
         {
             envelope.Message.Position = ValueNames.Position(++last);
@@ -36,7 +35,26 @@ internal static class Outbox
 
         foreach (var effect in effects)
             effect.Position = ValueNames.Position(++last);
-        var counter = new Counter { Value = last };
-        transaction.Store(counterKey, new(counter.ToByteArray(), context.ExpiryAfter(positionLasts, sender.Key)));
+        StoreLast(context, transaction, sender, last);
+    }
+
+    /// <summary>Returns a number between the positions so far and all later ones.</summary>
+    public static long TakePosition(EntityContext context, ShardTransaction transaction, Address sender, long above)
+    {
+        var position = Math.Max(above, ReadLast(context, transaction, sender)) + 1;
+        StoreLast(context, transaction, sender, position);
+        return position;
+    }
+
+    private static StateKey CounterKeyOf(Address sender) =>
+        new(sender.Key, ValueNames.Of(sender.Type, ValueNames.Last, ValueNames.Outbox));
+
+    private static long ReadLast(EntityContext context, ShardTransaction transaction, Address sender) =>
+        Math.Max(TurnChanges.CountOf(transaction.Find(CounterKeyOf(sender))), context.Now.UtcTicks);
+
+    private static void StoreLast(EntityContext context, ShardTransaction transaction, Address sender, long last)
+    {
+        var expiresMs = context.ExpiryAfter(positionLasts, sender.Key);
+        transaction.Store(CounterKeyOf(sender), new(new Counter { Value = last }.ToByteArray(), expiresMs));
     }
 }

@@ -9,44 +9,37 @@ namespace Divvy.Entities;
 internal sealed class KeyedRequest(Func<RequestName> name)
 {
     private static readonly AsyncLocal<KeyedRequest?> ambient = new();
+    private static readonly AsyncLocal<RequestAttempt?> handler = new();
 
     private readonly Lock gate = new();
     private readonly Dictionary<string, int> filterCalls = [];
     private volatile bool hasEnded;
-    private int createdIds;
 
-    /// <summary>Null outside of such a request, and in work that has outlived it.</summary>
-    public static KeyedRequest? Current => ambient.Value is { hasEnded: false } request ? request : null;
+    /// <summary>The attempt whose handler has started the current code; null also if its request has ended.</summary>
+    public static RequestAttempt? Handler => ambient.Value is { hasEnded: false } ? handler.Value : null;
 
-    /// <summary>Null: the endpoint's filters are running, and not its handler.</summary>
-    public RequestAttempt? Handler { get; set; }
+    /// <summary>From here on, this flow of control runs the handler, and not the endpoint's filters.</summary>
+    public static void EnterHandler(RequestAttempt attempt) => handler.Value = attempt;
 
-    /// <summary>Null while the filters run.</summary>
-    public Guid? Id
+    /// <summary>Makes a call for the current request, if there is one.</summary>
+    public static ValueTask<EntityReply> CallAsync(OutgoingCall call, CancellationToken cancellation)
     {
-        get
-        {
-            Handler?.IsIdUsed = true;
-            return Handler?.Id;
-        }
+        if (handler.Value is { } attempt)
+            return attempt.CallAsync(call, cancellation);
+        // Filters run for every repeat, and must read current data. The callee recognizes their other calls.
+        if (!call.IsReadOnly && ambient.Value is { hasEnded: false } request)
+            call.Call.Once ??= new() { Name = request.NameFilterCall(call) };
+        return call.SendAloneAsync(cancellation);
     }
 
     /// <summary>From here on, this flow of control runs for the request.</summary>
-    public void Enter() => ambient.Value = this;
+    public void Enter()
+    {
+        ambient.Value = this;
+        handler.Value = null;
+    }
 
     public void End() => hasEnded = true;
-
-    public Guid? NewId() => Id is { } id ? DerivedIds.Of(id, Interlocked.Increment(ref createdIds)) : null;
-
-    public ValueTask<EntityReply> CallAsync(OutgoingCall call, CancellationToken cancellation)
-    {
-        if (Handler is { } attempt)
-            return attempt.CallAsync(call, cancellation);
-        // Filters run for every repeat, and must read current data. The callee recognizes their other calls.
-        if (!call.IsReadOnly)
-            call.Call.Once ??= new() { Name = NameFilterCall(call) };
-        return call.Transport.CallAsync(call, cancellation);
-    }
 
     private string NameFilterCall(OutgoingCall call)
     {

@@ -25,6 +25,7 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
     private readonly ITimer? renewal;
     private volatile bool isFinishing;
     private int renewals;
+    private int createdIds;
 
     private RequestAttempt(EntityTransport home, RequestName name, Guid id, RecordClient? record, Journal journal)
         : base(journal, home)
@@ -71,6 +72,15 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
         return new(home, name, id, record: null, new([], StoredJournal.PageBytes(int.MaxValue)));
     }
 
+    /// <summary>Gives <see cref="Id"/> to the application.</summary>
+    public Guid UseId()
+    {
+        IsIdUsed = true;
+        return Id;
+    }
+
+    public Guid NewId() => DerivedIds.Of(UseId(), Interlocked.Increment(ref createdIds));
+
     /// <summary>Stores the response for all repeats.</summary>
     /// <param name="response">Null: it is too large to keep.</param>
     /// <exception cref="EntityException">It could not be stored.</exception>
@@ -93,9 +103,9 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
             return;
         }
 
-        if (Stopped is null)
+        if (Stopped is null && TakeForNextRun(hasTimedOut: false) is { } pages)
         {
-            await StoreAsync(Inspect(static journal => journal.Pages.TakeChanged())).ConfigureAwait(false);
+            await StoreAsync(pages).ConfigureAwait(false);
             ReturnSlots(Inspect(OpenIntents));
         }
 
@@ -136,7 +146,7 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
     protected override ValueTask<EntityReply> SendAsync(
         OutgoingCall call, Intent intent, bool isResent, CancellationToken cancellation)
     {
-        call.Call.Once = intent.Once;
+        call.Call.Once = isResent ? new(intent.Once) { IsResent = true } : intent.Once;
         call.Call.Page = intent.Page;
         call.Call.Slot = intent.Slot;
         call.Call.Number = intent.Number;

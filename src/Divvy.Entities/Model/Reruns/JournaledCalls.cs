@@ -8,16 +8,32 @@ namespace Divvy.Entities;
 
 /// <summary>Makes the calls of one run of a turn or request through its <see cref="Journals.Journal"/> (E13 in
 /// docs/design/entities.md). A subclass names the calls and stores the journal. Thread-safe.</summary>
-/// <param name="journal">What earlier runs have done.</param>
-/// <param name="home">The namespace that stores the journal.</param>
-internal abstract class JournaledCalls(Journal journal, EntityTransport home)
+/// <remarks>A run owns its calls (E24). Those that its code has begun are sent before it ends, awaited or not, and
+/// after that no more are accepted.</remarks>
+internal abstract class JournaledCalls
 {
     private readonly Lock gate = new();
     private readonly Dictionary<string, int> counts = [];
-    private readonly TaskCompletionSource allMatched = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Journal journal;
+    private readonly ReplayProgress progress;
     private Task lastWrite = Task.CompletedTask;
     private volatile Exception? stopped;
-    private bool hasEnded;
+    private TaskCompletionSource? allSent;
+    private JournalStep? cause;
+    private int unsent;
+    private bool hasCodeEnded;
+    private volatile bool hasEnded;
+
+    /// <summary>A write of the journal is in flight or has failed, so its stored pages are not known.</summary>
+    private volatile bool isInDoubt;
+
+    /// <param name="journal">What earlier runs have done.</param>
+    /// <param name="home">The namespace that stores the journal.</param>
+    protected JournaledCalls(Journal journal, EntityTransport home)
+    {
+        this.journal = journal;
+        progress = new(journal, gate, home);
+    }
 
     /// <summary>Why the run must not continue, even if its code has caught that exception; null: it may.</summary>
     public Exception? Stopped => stopped;
@@ -33,21 +49,43 @@ internal abstract class JournaledCalls(Journal journal, EntityTransport home)
     public async ValueTask<EntityReply> CallAsync(OutgoingCall call, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        ThrowIfStopped();
-        var hash = call.ToJournalHash();
-        if (Match(hash) is { } recorded)
-            return recorded.Reply ?? await ResendAsync(call, recorded, cancellation).ConfigureAwait(false);
-        if (call.IsReadOnly)
+        if (!TryAccept())
+            return await call.SendAfterRunAsync(Subject, cancellation).ConfigureAwait(false);
+        Task<EntityReply> sent;
+        try
         {
-            var reply = await call.Transport.ReadAsync(call, cancellation).ConfigureAwait(false);
-            if (reply.Outcome != Outcome.NeedsSlot)
-                return Record(reply, () => journal.AddRead(hash, reply));
+            await PrepareAsync().ConfigureAwait(false);
+            sent = await BeginAsync(call, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            NoteSent();
         }
 
-        await AwaitRecordedCallsAsync(call).ConfigureAwait(false);
-        return AddIntent(call, hash) is { } step
-            ? await SaveAndSendAsync(call, step, cancellation).ConfigureAwait(false)
-            : await call.Transport.WriteAsync(call, isResent: false, cancellation).ConfigureAwait(false);
+        return await sent.ConfigureAwait(false);
+    }
+
+    /// <summary>The code has returned or thrown. Completes when the calls that it has begun are on their way.</summary>
+    public Task SendRemainingAsync()
+    {
+        lock (gate)
+        {
+            hasCodeEnded = true;
+            progress.NoteEnd();
+            if (unsent > 0)
+                allSent ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+            return allSent?.Task ?? Task.CompletedTask;
+        }
+    }
+
+    /// <summary>The code has thrown an exception. Returns whether that is the replayed failure of a call.</summary>
+    public bool NoteFailure(Exception thrown)
+    {
+        lock (gate)
+        {
+            cause = journal.FindCause(thrown);
+            return cause?.IsReplayedFailure == true;
+        }
     }
 
     /// <summary>Call it when the code has ended.</summary>
@@ -63,6 +101,9 @@ internal abstract class JournaledCalls(Journal journal, EntityTransport home)
                     + " Base decisions only on the arguments, the state and the results of calls.");
         }
     }
+
+    /// <summary>Waits for what must precede any call.</summary>
+    protected virtual Task PrepareAsync() => Task.CompletedTask;
 
     /// <summary>Describes a new call that can change something. It runs under the lock.</summary>
     protected abstract Intent Describe(OutgoingCall call);
@@ -103,6 +144,20 @@ internal abstract class JournaledCalls(Journal journal, EntityTransport home)
             hasEnded = true;
     }
 
+    /// <summary>The pages that a run that has failed and ended leaves for the next; null: none can be stored.</summary>
+    /// <param name="hasTimedOut">The next run has no time to hold back failures for long.</param>
+    protected List<(int Index, ByteString Bytes)>? TakeForNextRun(bool hasTimedOut)
+    {
+        lock (gate)
+        {
+            if (isInDoubt || journal.Pages.Count == 0)
+                return null;
+            journal.Trim();
+            journal.Pages.FailedRun = hasTimedOut ? null : progress.DescribeFailure(cause);
+            return journal.Pages.TakeChanged();
+        }
+    }
+
     /// <summary>Runs a write after the earlier ones have ended. Its failure stops the run.</summary>
     protected Task WriteInOrderAsync(Func<Task> write)
     {
@@ -135,8 +190,55 @@ internal abstract class JournaledCalls(Journal journal, EntityTransport home)
 
     protected void ThrowIfStopped()
     {
-        if (stopped is { } cause)
-            ExceptionDispatchInfo.Throw(cause);
+        if (stopped is { } reason)
+            ExceptionDispatchInfo.Throw(reason);
+    }
+
+    private bool TryAccept()
+    {
+        lock (gate)
+        {
+            if (hasCodeEnded || hasEnded)
+                return false;
+            unsent++;
+            return true;
+        }
+    }
+
+    private void NoteSent()
+    {
+        lock (gate)
+        {
+            if (--unsent == 0)
+                allSent?.SetResult();
+        }
+    }
+
+    /// <summary>Sends a call if it needs to be sent, and returns its future reply.</summary>
+    private async ValueTask<Task<EntityReply>> BeginAsync(OutgoingCall call, CancellationToken cancellation)
+    {
+        ThrowIfStopped();
+        var hash = call.ToJournalHash();
+        if (Match(hash) is { } recorded)
+        {
+            if (recorded.IsLost)
+                throw Stop($"The reply to {call} in an earlier run of {Subject} was too large to keep.");
+            if (recorded.Reply is { IsDone: false })
+                recorded.IsReplayedFailure = !await progress.MayRetryAsync(recorded).ConfigureAwait(false);
+            if (recorded.Reply is { } reply && (reply.IsDone || recorded.IsReplayedFailure))
+                return Task.FromResult(reply);
+            if (recorded.MayHaveEffect)
+                return SendAsync(call, recorded, isResent: true, cancellation);
+            lock (gate)
+                journal.Pages.EraseHash(recorded.Number);
+        }
+
+        if (call.IsReadOnly)
+            return ReadAsync(call, hash, cancellation);
+        await AwaitRecordedCallsAsync(call).ConfigureAwait(false);
+        var step = AddIntent(call, hash);
+        await SaveAsync(step).ConfigureAwait(false);
+        return SendAsync(call, step, isResent: false, cancellation);
     }
 
     private JournalStep? Match(ByteString hash)
@@ -144,74 +246,79 @@ internal abstract class JournaledCalls(Journal journal, EntityTransport home)
         lock (gate)
         {
             var step = journal.Match(hash);
-            if (journal.UnmatchedEffects == 0)
-                allMatched.TrySetResult();
+            progress.NoteCall(step);
             return step;
         }
+    }
+
+    private async Task<EntityReply> ReadAsync(OutgoingCall call, ByteString hash, CancellationToken cancellation)
+    {
+        var reading = call.Operation?.Invoke(0, cancellation) ?? call.Transport.ReadAsync(call, cancellation);
+        var reply = await reading.ConfigureAwait(false);
+        return reply.Outcome == Outcome.NeedsSlot
+            ? await CallAsync(call with { IsReadOnly = false }, cancellation).ConfigureAwait(false)
+            : Record(reply, () => journal.AddRead(hash, reply));
     }
 
     /// <summary>A new call is allowed only when the run has made all earlier calls again. A concurrent branch of the
     /// code may be about to make them, so the call waits briefly.</summary>
     private async ValueTask AwaitRecordedCallsAsync(OutgoingCall call)
     {
-        await allMatched.Task.WaitAsync(home.Options.RerunPatience, home.Time)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!allMatched.Task.IsCompleted)
-        {
-            throw Stop(
-                $"The call {call} was not made, because an earlier run of {Subject} has made another call instead, so"
-                    + " its outcome is unknown. Create identifiers with NewId, and keep the time and random values out"
-                    + " of the arguments of calls.");
-        }
+        var areMade = await progress.WaitForRecordedCallsAsync().ConfigureAwait(false) ?? throw Stop(
+            $"The call {call} was not made, because an earlier run of {Subject} has made another call instead, so"
+                + " its outcome is unknown. Create identifiers with NewId, and keep the time and random values out"
+                + " of the arguments of calls.");
+        if (!areMade && Inspect(static journal => journal.UnmatchedEffects > 0))
+            throw call.RejectAfterRun(Subject);
     }
 
-    /// <summary>Null: the run has ended without awaiting the call, which is then not part of it.</summary>
-    private JournalStep? AddIntent(OutgoingCall call, ByteString hash)
+    private JournalStep AddIntent(OutgoingCall call, ByteString hash)
     {
         lock (gate)
         {
             ThrowIfStopped();
             if (hasEnded)
-                return null;
-            var intent = Describe(call);
+                throw call.RejectAfterRun(Subject);
+            var intent = call.Operation is null
+                ? Describe(call)
+                : new() { Once = new(), Number = call.Transport.Random.NextInt64() };
             intent.Hash = hash;
-            return journal.AddIntent(intent);
+            var step = journal.AddIntent(intent);
+            progress.NoteCall(step);
+            return step;
         }
     }
 
     /// <summary>Concurrent calls share a write: the first one to get its turn stores the intents of all.</summary>
-    private Task SaveAsync() => WriteInOrderAsync(() =>
-    {
-        ThrowIfStopped();
-        return StoreAsync(Inspect(static journal => journal.Pages.TakeChanged()));
-    });
-
-    private async ValueTask<EntityReply> SaveAndSendAsync(
-        OutgoingCall call, JournalStep step, CancellationToken cancellation)
+    private async ValueTask SaveAsync(JournalStep step)
     {
         try
         {
-            await SaveAsync().ConfigureAwait(false);
+            await WriteInOrderAsync(async () =>
+            {
+                ThrowIfStopped();
+                isInDoubt = true;
+                await StoreAsync(Inspect(static journal => journal.Pages.TakeChanged())).ConfigureAwait(false);
+                isInDoubt = false;
+            }).ConfigureAwait(false);
         }
         catch
         {
-            var unsent = EntityReply.Failed(Outcome.Unavailable, "The call was not sent.");
-            Record(unsent, () => journal.AddReply(step, unsent));
+            var failure = EntityReply.Failed(Outcome.Unavailable, "The call was not sent.");
+            Record(failure, () => journal.AddReply(step, failure));
             throw;
         }
-
-        return await SendAsync(call, step, isResent: false, cancellation).ConfigureAwait(false);
     }
 
-    private ValueTask<EntityReply> ResendAsync(OutgoingCall call, JournalStep step, CancellationToken cancellation) =>
-        step.IsLost
-            ? throw Stop($"The reply to {call} in an earlier run of {Subject} was too large to keep.")
-            : SendAsync(call, step, isResent: true, cancellation);
-
-    private async ValueTask<EntityReply> SendAsync(
+    private async Task<EntityReply> SendAsync(
         OutgoingCall call, JournalStep step, bool isResent, CancellationToken cancellation)
     {
-        var reply = await SendAsync(call, step.Intent!, isResent, cancellation).ConfigureAwait(false);
+        if (hasEnded)
+            throw call.RejectAfterRun(Subject);
+        var intent = step.Intent!;
+        var reply = await (call.Operation?.Invoke(intent.Number, cancellation)
+            ?? SendAsync(call, intent, isResent, cancellation)).ConfigureAwait(false);
+        reply.MayHaveRun |= call.Operation is not null && !reply.IsDone && (isResent || !reply.IsFault);
         return Record(reply, () => journal.AddReply(step, reply));
     }
 

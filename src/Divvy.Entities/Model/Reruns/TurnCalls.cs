@@ -39,9 +39,6 @@ internal sealed class TurnCalls : JournaledCalls
         expiresMs = storedExpiresMs ?? (window is { } life ? turn.Context.ExpiryAfter(life, turn.Key) : 0);
     }
 
-    /// <summary>How many pages the journal has.</summary>
-    public int PageCount => Inspect(static journal => journal.Pages.Count);
-
     protected override string Subject => turn.ToString();
 
     /// <summary>For a turn that has no journal yet.</summary>
@@ -63,20 +60,24 @@ internal sealed class TurnCalls : JournaledCalls
     public void Close(bool hasSucceeded)
     {
         End();
-        if (PageCount == 0)
-            return;
         if (hasSucceeded || !HasEffects)
         {
-            if (isInStore)
-                turn.Changes.Set(stored.PageAt(0).Name, null);
+            // A crash can have left later pages without the first.
+            if (isInStore || !turn.Source.IsCall)
+                turn.Changes.CutJournal(identity, pages: 0);
             return;
         }
 
         // Without these replies the next run asks the callees again, so they can be left out if they are too large.
-        var changed = Inspect(static journal => journal.Pages.TakeChanged());
-        hasUnsavedReplies = changed.Count > MaxPagesWithTurn;
-        foreach (var (index, bytes) in hasUnsavedReplies ? [] : changed)
+        if (TakeForNextRun(turn.HasTimedOut) is not { Count: <= MaxPagesWithTurn } changed)
+        {
+            hasUnsavedReplies = true;
+            return;
+        }
+
+        foreach (var (index, bytes) in changed)
             turn.Changes.Set(stored.PageAt(index).Name, new(bytes.ToByteArray(), expiresMs));
+        turn.Changes.CutJournal(identity, Inspect(static journal => journal.Pages.Count));
     }
 
     /// <summary>The turn is parked, and its lane continues without it. If it may have to ask a callee again, later
@@ -87,22 +88,14 @@ internal sealed class TurnCalls : JournaledCalls
             turn.Changes.Set(identity.EpochName(turn.Type), new(Encoding.UTF8.GetBytes(identity.Id), 0));
     }
 
-    /// <summary>The turn has failed, and will never run again.</summary>
-    public void Abandon()
-    {
-        if (PageCount > 0)
-            turn.Changes.Set(stored.PageAt(0).Name, null);
-    }
-
-    /// <summary>Call it when the turn's changes are durable.</summary>
-    public void DeleteLaterPages() => stored.DeleteLaterPages(turn.Shard, PageCount);
+    protected override Task PrepareAsync() => turn.PrepareCallAsync();
 
     protected override Intent Describe(OutgoingCall call)
     {
         var options = turn.Context.Options;
         if (call.Call.Once is { } byKey)
             return new() { Once = byKey, RecognizedUntilMs = After(call.Transport.Options.IdempotencyRetention) };
-        var once = new Once { Name = NextReceiptName(call, lane ??= ReadLane()), Id = identity.Id };
+        var once = new Once { Name = NextReceiptName(call, lane ??= ReadLane()), Id = turn.IdInLane };
         var shortLife = call.Transport.Options.CallTimeout + EntityOptions.ReceiptMargin;
         once.IsLasting = turn.Source.RerunWindow(options) is not { } window || window > shortLife;
         if (!once.IsLasting)
@@ -121,13 +114,17 @@ internal sealed class TurnCalls : JournaledCalls
         if (isResent && intent.RecognizedUntilMs > 0 && turn.Context.NowMs > intent.RecognizedUntilMs)
             throw Stop($"An earlier run of {Subject} has called {call} too long ago to learn the outcome.");
         var home = turn.Context.Transport;
-        call.Call.Once = intent.Once.Id is "" ? intent.Once : new(intent.Once)
+        var ordered = new Once(intent.Once)
         {
             Cluster = home.Cluster ?? "",
             Generation = turn.Shard.Shard.Generation.Value,
             Sequence = home.NextSequence(),
             IsResent = isResent,
         };
+        var hasKey = intent.Once.Id is "";
+        if (hasKey)
+            ordered.Name = ValueNames.Digest($"{turn.Id}/{intent.Once.Name}");
+        call.Call.Once = hasKey ? new(intent.Once) { Turn = ordered } : ordered;
         return call.Transport.WriteAsync(call, isResent, cancellation);
     }
 
@@ -142,8 +139,7 @@ internal sealed class TurnCalls : JournaledCalls
             {
                 // Checked under the shard's lock, so a turn that has ended cannot overwrite what came after it.
                 turn.ThrowIfTimedOut();
-                if (!turn.IsRunning)
-                    return;
+                turn.Source.ThrowIfDropped(turn, transaction);
                 transaction.Store(stored.PageAt(index), new(bytes.ToByteArray(), expiresMs));
                 if (turn.Source.MarkOf(turn) is var (name, mark))
                     transaction.Store(new(turn.Key, name), mark);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Divvy.Entities.Protocol;
 using Divvy.Records;
 
 namespace Divvy.Entities;
@@ -38,8 +39,20 @@ public sealed class EntityBatch<T>
     /// retries of a method that fails.</summary>
     /// <returns>How many records were ignored as repeats.</returns>
     /// <exception cref="InvalidOperationException">This process may not call a record's method.</exception>
-    public Task<int> DeliverAsync(CancellationToken cancellationToken = default) =>
-        new RecordDelivery(transport, EntityType.Of<T>().Name, source).RunAsync(records, cancellationToken);
+    public async Task<int> DeliverAsync(CancellationToken cancellationToken = default)
+    {
+        var type = EntityType.Of<T>().Name;
+        var ends = records.Take(1).Concat(records.TakeLast(1)).Select(one => one.Message.Position);
+        var request = new EntityRequest { Type = type, Delivery = new() };
+        var delivery = new RecordDelivery(transport, type, source);
+        // Positions already keep a record from taking effect twice, so a later run needs only the result.
+        var call = OutgoingCall.Of(transport, string.Join('/', ends.Prepend(source)), request) with
+        {
+            Operation = async (_, token) =>
+                new() { Repeats = await delivery.RunAsync(records, token).ConfigureAwait(false) },
+        };
+        return (await call.SendAsync(cancellationToken).ConfigureAwait(false)).Repeats;
+    }
 
     internal static (string Key, Message Message) ToMessage(
         EntityTransport transport, string key, RecordPosition position, Action<EntitySender<T>> deliver)

@@ -46,8 +46,7 @@ public sealed class SourcePartition
     public Task ReplayAsync(long? offset = null, CancellationToken cancellationToken = default)
     {
         Checked(offset.GetValueOrDefault());
-        return SendAsync(
-            new() { Replay = SourceCheckpoint.Replay(transport.Random.NextInt64(), offset) }, cancellationToken);
+        return SendAsync(new() { Replay = SourceCheckpoint.Replay(0, offset) }, cancellationToken);
     }
 
     private static long Checked(long offset)
@@ -61,7 +60,17 @@ public sealed class SourcePartition
         operation.Source = source;
         operation.Partition = partition;
         var key = SourceCheckpoint.KeyOf(source, partition);
-        var reply = await transport.SendAsync(key, new() { Source = operation }, cancellation).ConfigureAwait(false);
+        var request = new EntityRequest { Source = operation };
+        var isReadOnly = operation.KindCase == SourceOperation.KindOneofCase.None;
+        var call = OutgoingCall.Of(transport, key, request, isReadOnly) with
+        {
+            Operation = (epoch, token) =>
+            {
+                operation.Replay?.Epoch = epoch;
+                return transport.SendAsync(key, request, token);
+            },
+        };
+        var reply = await call.SendAsync(cancellation).ConfigureAwait(false);
         return reply.IsDone
             ? reply.Partition
             : throw new EntityException($"The partition {key}: {reply.Cause}", reply, mayHaveRun: !reply.IsFault);

@@ -17,7 +17,7 @@ public sealed record EntityTimer(string Name, string Method, DateTimeOffset DueA
         Dictionary<string, StoredValue?> values = [];
         using (var view = turn.Shard.View())
         {
-            foreach (var timer in view.ListAhead(prefix))
+            foreach (var timer in turn.IsOfFormerIncarnation ? [] : view.ListAhead(prefix))
                 values[timer.Name] = view.Ahead(timer);
         }
 
@@ -31,8 +31,8 @@ public sealed record EntityTimer(string Name, string Method, DateTimeOffset DueA
                where !timer.IsJob
                let name = one.Key[prefix.Name.Length..]
                orderby TimerPolicy.DueOf(timer), timer.Message.Position
-               select new EntityTimer(
-                   name, timer.Message.Invocation.Method, TimerPolicy.DueOf(timer), timer.Schedule is not null),
+               let due = TimerPolicy.InZone(TimerPolicy.DueOf(timer), timer.Schedule?.TimeZone)
+               select new EntityTimer(name, timer.Message.Invocation.Method, due, timer.Schedule is not null),
         ];
     }
 }

@@ -17,6 +17,12 @@ internal static class TimerPolicy
     public static DateTimeOffset DueOf(StoredTimer timer) =>
         new(timer.ShiftedTicks > 0 ? timer.ShiftedTicks : timer.DueTicks, TimeSpan.Zero);
 
+    /// <summary>The same instant as the clocks of a schedule's time zone show it.</summary>
+    public static DateTimeOffset InZone(DateTimeOffset time, string? zone) =>
+        !string.IsNullOrEmpty(zone) && TimeZoneInfo.TryFindSystemTimeZoneById(zone, out var found)
+            ? TimeZoneInfo.ConvertTime(time, found)
+            : time;
+
     /// <summary>An interval timer that is further away than its interval was set by a clock that has been set back
     /// since. Returns when it fires instead; null: it is not such a timer.</summary>
     public static DateTimeOffset? Shifted(StoredTimer timer, DateTimeOffset now)

@@ -20,7 +20,9 @@ public sealed class EntityTurn
     private TurnChanges? changes;
     private TurnCollections? collections;
     private volatile Entity? entity;
+    private long incarnation;
     private int createdIds;
+    private bool hasMethodEnded;
 
     internal EntityTurn(
         EntityContext context, OpenShard shard, string type, string key, ITurnSource source, TurnCaller caller)
@@ -86,6 +88,22 @@ public sealed class EntityTurn
     /// <summary>Another version has marked the entity for expiry, and would not see that this one uses it.</summary>
     internal bool HasForeignIdleMark { get; set; }
 
+    /// <summary>It handles an outcome for an entity that was deleted. It sees a new entity, and only its messages and
+    /// effects are stored (E23).</summary>
+    internal bool IsOfFormerIncarnation { get; private set; }
+
+    /// <summary>The incarnation that its messages and effects belong to.</summary>
+    internal long Incarnation
+    {
+        get
+        {
+            if (incarnation > 0)
+                return incarnation;
+            using var view = Shard.View();
+            return incarnation = Incarnations.Read(view.Ahead(KeyOf(ValueNames.Incarnation)));
+        }
+    }
+
     /// <summary>Nobody wants its result any more, so its failure is not the method's.</summary>
     internal bool IsCalledOff => Caller.HasLostShard || (Source.IsCall && Caller.HasCancelled);
 
@@ -111,7 +129,10 @@ public sealed class EntityTurn
     /// <summary>The same in every run of the turn.</summary>
     internal Guid Id => !MayWrite
         ? throw ReadOnly("has no identifier")
-        : DerivedIds.Of(Encoding.UTF8.GetBytes($"{Key.Length}/{Address}/{Source.Identity.Lane}/{Source.Identity.Id}"));
+        : DerivedIds.Of(Encoding.UTF8.GetBytes($"{Key.Length}/{Address}/{Source.Identity.Lane}/{IdInLane}"));
+
+    /// <summary>Differs from that of every other turn of the same lane.</summary>
+    internal string IdInLane => Source.Seed == 0 ? Source.Identity.Id : $"{Source.Identity.Id}/{Source.Seed:x}";
 
     /// <summary>Null: it has changed nothing.</summary>
     internal TurnChanges? Staged => changes is { IsEmpty: false } ? changes : null;
@@ -180,11 +201,25 @@ public sealed class EntityTurn
         return new() { Method = method.Name, ArgumentCount = method.ArgumentCount.GetValueOrDefault() };
     }
 
-    /// <summary>Loads what earlier runs of the turn have called.</summary>
+    /// <summary>Loads what earlier runs of the turn have called, and finds out whose turn it is.</summary>
     internal void Resume(scoped in ShardView view)
     {
         if (!IsReadOnly)
             calls = TurnCalls.Resume(this, view);
+        if (Source.Incarnation is not (> 0 and var own))
+            return;
+        var current = Incarnations.Read(view.Ahead(KeyOf(ValueNames.Incarnation)));
+        IsOfFormerIncarnation = own < current;
+        incarnation = Math.Min(own, current);
+    }
+
+    internal void Send(Address receiver, Message message)
+    {
+        // Otherwise a message to itself would bring a deleted entity back.
+        message.IsOutcome = IsOfFormerIncarnation && receiver.Type == Type && receiver.Key == Key;
+        if (message.IsOutcome || message.OnFailure is not null)
+            message.Incarnation = Incarnation;
+        Changes.Send(new() { Receiver = receiver, Message = message });
     }
 
     /// <summary>From here on, this flow of control runs the entity's method.</summary>
@@ -226,19 +261,40 @@ public sealed class EntityTurn
     internal async ValueTask<EntityReply> CallAsync(OutgoingCall call, CancellationToken cancellationToken)
     {
         ThrowIfTimedOut();
-        var mayWrite = MayWrite;
-        if (!mayWrite && !call.IsReadOnly)
-            throw ReadOnly("can call only such methods");
-        AddChain(call);
+        if (Volatile.Read(ref hasMethodEnded))
+            return await call.SendAfterRunAsync($"{this}", cancellationToken).ConfigureAwait(false);
+        if (call.Operation is null)
+        {
+            if (!MayWrite && !call.IsReadOnly)
+                throw ReadOnly("can call only such methods");
+            AddChain(call);
+        }
 
-        // The call reveals what earlier turns have changed (E3).
+        if (!MayWrite)
+        {
+            await PrepareCallAsync().ConfigureAwait(false);
+            return await call.SendAloneAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        var journaled = LazyInitializer.EnsureInitialized(ref calls, () => TurnCalls.Begin(this));
+        // The method may have ended on another thread before it had any calls to wait for.
+        return Volatile.Read(ref hasMethodEnded)
+            ? await call.SendAfterRunAsync($"{this}", cancellationToken).ConfigureAwait(false)
+            : await journaled.CallAsync(call, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>A call reveals what earlier turns have changed (E3).</summary>
+    internal async Task PrepareCallAsync()
+    {
         await FlushAsync().ConfigureAwait(false);
         ThrowIfTimedOut();
-        // A call that the method has not awaited can get here after the turn.
-        if (!mayWrite || !IsRunning)
-            return await call.Transport.CallAsync(call, cancellationToken).ConfigureAwait(false);
-        var journaled = LazyInitializer.EnsureInitialized(ref calls, () => TurnCalls.Begin(this));
-        return await journaled.CallAsync(call, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="JournaledCalls.SendRemainingAsync"/>
+    internal Task SendRemainingCallsAsync()
+    {
+        Interlocked.Exchange(ref hasMethodEnded, true);
+        return calls?.SendRemainingAsync() ?? Task.CompletedTask;
     }
 
     internal void ThrowIfTimedOut()

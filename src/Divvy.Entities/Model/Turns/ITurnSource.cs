@@ -14,12 +14,27 @@ internal interface ITurnSource
     /// <summary>Known after <see cref="Begin"/> has returned null.</summary>
     TurnIdentity Identity { get; }
 
+    /// <summary>Tells the turn from an earlier one with the same identity; 0: there can be none.</summary>
+    long Seed => 0;
+
     /// <summary>Whether the application waits for the turn. Otherwise Divvy retries it until it has run.</summary>
     bool IsCall => false;
 
     /// <summary>Whether the turn empties an outbox or ends an effect, which other entities may be waiting for.
     /// </summary>
     bool IsMessage => false;
+
+    /// <summary>Whether the turn puts off the expiry of its entity.</summary>
+    bool IsUse => IsCall;
+
+    /// <summary>The only incarnation that the turn can change; null: the current one.</summary>
+    long? Incarnation => null;
+
+    /// <summary>The effect whose outcome the turn handles.</summary>
+    Guid? EffectId => null;
+
+    /// <summary>The due time of a timer's occurrence, in the zone of its schedule.</summary>
+    DateTimeOffset? DueAt => null;
 
     /// <summary>The request, if its caller keeps the journal of its first attempt; otherwise null.</summary>
     EntityRequest? JournalHolder => null;
@@ -43,8 +58,18 @@ internal interface ITurnSource
     /// the journal expires, or is deleted with its message or timer.</summary>
     (string Name, StoredValue Value)? MarkOf(EntityTurn turn) => null;
 
+    /// <summary>Stores what must be durable before the method runs, while the turn waits in its queue; null: nothing.
+    /// </summary>
+    Task? PrepareAsync(EntityTurn turn) => null;
+
     /// <summary>Null: the method runs. Otherwise the reply.</summary>
     EntityReply? Begin(EntityTurn turn, scoped in ShardView view);
+
+    /// <summary>Call it in each transaction of the turn.</summary>
+    /// <exception cref="ShardStoreException">An operator has dropped the work since the turn began.</exception>
+    void ThrowIfDropped(EntityTurn turn, ShardTransaction transaction)
+    {
+    }
 
     /// <summary>The method has ended. After a failure, the turn's changes were discarded.</summary>
     void End(EntityTurn turn, EntityReply reply);

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text;
 using Divvy.Client.Storage;
-using Divvy.Entities.Journals;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
 using Divvy.Rpc;
@@ -18,18 +17,19 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     private List<Envelope>? messages;
     private StagedEffects? effects;
     private List<ByteString>? events;
-    private List<string>? replacedTimers;
+    private Dictionary<string, WorkInput>? endedTimers;
+    private List<(TurnIdentity Turn, int Pages)>? journals;
     private MessageBundles? bundles;
     private int unfinished;
 
-    public bool IsEmpty => values.Count == 0 && !HasOwnChanges;
+    public bool IsEmpty => values.Count == 0 && journals is null && Cleanup is null && !HasOwnChanges;
 
     public bool HasMessages => messages is not null;
 
     public bool HasEffects => effects?.HasNew == true;
 
     /// <summary>The method has changed something other than the state.</summary>
-    public bool HasOwnChanges => messages is not null || events is not null || replacedTimers is not null
+    public bool HasOwnChanges => messages is not null || events is not null || endedTimers is not null
         || effects is not null || Collections is not null || DeletesEntity;
 
     /// <summary>Null: the turn has changed none.</summary>
@@ -37,6 +37,9 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
 
     /// <summary>The entity is deleted after the other changes.</summary>
     public bool DeletesEntity { get; set; }
+
+    /// <summary>Removes values in the turn's transaction, after the other changes.</summary>
+    public Action<ShardTransaction>? Cleanup { get; set; }
 
     /// <summary>A <c>Send</c>, <c>Schedule</c> or <c>Run</c> was not followed by a method.</summary>
     public bool IsUnfinished => Volatile.Read(ref unfinished) > 0;
@@ -67,10 +70,10 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
         return new(turn, message =>
         {
             Finish(message);
-            // It is not derived from the turn's, which repeats if an idempotency key is used again after its retention.
             var random = context.Transport.Random;
             var id = DerivedIds.Of(Encoding.UTF8.GetBytes($"{turn.Id}/{random.NextInt64()}/{random.NextInt64()}"));
-            message.Effect = new() { Id = $"{id:N}", IsOrdered = isOrdered };
+            message.Effect = new() { Id = $"{id:N}", IsOrdered = isOrdered, Owner = context.OwnershipOf(turn.Shard) };
+            message.Incarnation = turn.Incarnation;
             lock (gate)
                 (effects ??= new(type, key)).Add(message);
         });
@@ -121,19 +124,42 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     public void StartTimer(string name, StoredTimer timer)
     {
         timer.Message.Position = ValueNames.Position(context.Transport.Random.NextInt64());
-        CancelTimer(name);
+        lock (gate)
+            (endedTimers ??= []).TryAdd(name, WorkInput.Replace);
         SetTimer(name, timer, TimerPolicy.DueOf(timer));
     }
 
     public void CancelTimer(string name)
     {
         lock (gate)
-            (replacedTimers ??= []).Add(name);
+            (endedTimers ??= [])[name] = WorkInput.Cancel;
         Delete(ValueNames.Timer, name);
     }
 
     public void SetTimer(string name, StoredTimer timer, DateTimeOffset wake) =>
         SetDue(ValueNames.Timer, name, timer, wake.ToUnixTimeMilliseconds());
+
+    /// <inheritdoc cref="WorkValues.CutJournal"/>
+    public void CutJournal(TurnIdentity turn, int pages)
+    {
+        lock (gate)
+            (journals ??= new(capacity: 1)).Add((turn, pages));
+    }
+
+    /// <summary>Discards all but the messages and effects. False: there was nothing else.</summary>
+    public bool KeepOnlyWork()
+    {
+        lock (gate)
+        {
+            var hadChanges = values.Count > 0 || events is not null || Collections is not null;
+            values.Clear();
+            events = null;
+            endedTimers = null;
+            Collections = null;
+            DeletesEntity = false;
+            return hadChanges;
+        }
+    }
 
     /// <summary>The values that the turn has set or deleted so far, whose names have a prefix.</summary>
     public List<KeyValuePair<string, StoredValue?>> List(string prefix)
@@ -146,8 +172,8 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     public void BundleIfNeeded(bool hasBundles)
     {
         // An event also deletes an old one, and a timer its journal. The rest is for counters and marks.
-        var others = values.Count + (2 * (events?.Count ?? 0)) + (replacedTimers?.Count ?? 0)
-            + (effects?.Added.Count ?? 0) + (Collections?.ChangeCount ?? 0) + context.Projections.Count + 4;
+        var others = values.Count + (2 * (events?.Count ?? 0)) + (endedTimers?.Count ?? 0) + (journals?.Count ?? 0)
+            + (effects?.ChangeCount ?? 0) + (Collections?.ChangeCount ?? 0) + context.Projections.Count + 6;
         if (messages is not null && (hasBundles || messages.Count + others > ValueMethods.MaxChanges))
             bundles = new(messages, context);
     }
@@ -164,15 +190,19 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
                 throw new ShardStoreException(ShardStoreFailure.Unavailable, "The move of a bundle has failed.");
             if (single is not null || HasEffects)
                 Outbox.Append(context, transaction, Entity, single ?? [], effects?.Added ?? []);
-            effects?.WriteTo(transaction, Set, context.NowMs);
+            effects?.WriteTo(transaction, context.NowMs);
             if (events is not null)
                 EventLog.Append(context, transaction, Entity, events, Set);
-            replacedTimers?.ForEach(name => DeleteJournalOfTimer(name, transaction));
+            EndTimers(transaction);
             WriteValues(transaction);
+            if (erasure is null)
+                Collections?.WriteTo(transaction, context.RoomIn(transaction) - (journals?.Count ?? 0) - 1);
+            RemoveEndedWork(transaction);
             if (erasure is not null)
+            {
+                Incarnations.End(context, transaction, Entity);
                 new Erasure(context, transaction, Entity).Continue(erasure);
-            else
-                Collections?.WriteTo(transaction, context.RoomIn(transaction));
+            }
         }
 
         var bytes = 0;
@@ -223,12 +253,36 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
         }
     }
 
-    /// <summary>An occurrence that has failed after a call will not run again.</summary>
-    private void DeleteJournalOfTimer(string name, ShardTransaction transaction)
+    /// <summary>An occurrence that has failed after a call will not run again, so its journal goes too.</summary>
+    private void EndTimers(ShardTransaction transaction)
     {
-        if (transaction.Find(new(key, ValueNames.Of(type, ValueNames.Timer, name))) is not { } stored)
+        if (endedTimers is null)
             return;
-        var identity = TurnIdentity.OfTimer(name, StoredTimer.Parser.ParseFrom(stored.Bytes));
-        transaction.Remove(new StoredJournal(key, identity.JournalName(type)).PageAt(0));
+        foreach (var (name, input) in endedTimers)
+        {
+            var timer = new StateKey(key, ValueNames.Of(type, ValueNames.Timer, name));
+            if (transaction.Find(timer)?.ToWork(timer, context.NowMs) is { Turn: { } turn } work
+                && WorkMachine.Next(work.State, input) == WorkStep.Remove)
+                (journals ??= []).Add((turn, 0));
+        }
+    }
+
+    /// <summary>It comes last, because it leaves to a cleanup what the transaction has no room for.</summary>
+    private void RemoveEndedWork(ShardTransaction transaction)
+    {
+        var work = new WorkValues(transaction, type, key);
+        if (journals is not null)
+        {
+            foreach (var (turn, pages) in journals)
+                work.CutJournal(turn, pages);
+        }
+
+        if (endedTimers?.ContainsValue(WorkInput.Cancel) == true)
+        {
+            var cancelled = endedTimers.Where(timer => timer.Value == WorkInput.Cancel);
+            work.CancelParked(cancelled.ToDictionary(timer => timer.Key, _ => long.MaxValue));
+        }
+
+        Cleanup?.Invoke(transaction);
     }
 }

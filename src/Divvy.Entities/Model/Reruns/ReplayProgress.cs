@@ -1,0 +1,131 @@
+using System.Runtime.CompilerServices;
+using Divvy.Entities.Journals;
+using Divvy.Entities.Protocol;
+
+namespace Divvy.Entities;
+
+/// <summary>Follows a run as it makes the calls of earlier runs again, and finds out which of their failures it must
+/// get too (E24 in docs/design/entities.md). Thread-safe.</summary>
+/// <remarks>A call that follows a failure in the journal can be a reaction to it, such as a refund, or can come from
+/// concurrent code. So the failure is held back. If the run makes all recorded calls without it, none of them depends
+/// on it, and the call that has failed is made again. If the run stalls, it gets the failure. A wait that is too short
+/// therefore costs an attempt, and never repeats an effect.</remarks>
+/// <param name="journal">What earlier runs have done.</param>
+/// <param name="gate">Guards the journal.</param>
+/// <param name="home">Has the clock and the options.</param>
+internal sealed class ReplayProgress(Journal journal, Lock gate, EntityTransport home)
+{
+    private static readonly TimeSpan margin = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan shortestHold = TimeSpan.FromMilliseconds(1);
+
+    /// <summary>True: the run has made all recorded calls. False: its code has ended before that.</summary>
+    private readonly TaskCompletionSource<bool> allMatched = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private readonly List<JournalStep> held = [];
+    private readonly FailedRun? former = journal.Pages.FailedRun;
+    private readonly long start = home.Time.GetTimestamp();
+
+    /// <summary>How long the next stall lasts. It halves with each, which bounds their sum.</summary>
+    private TimeSpan? hold;
+
+    /// <summary>Changes when the run can continue, so that all waits begin again.</summary>
+    private int round;
+
+    private TimeSpan stalledFor;
+    private TimeSpan lastEffectAfter;
+
+    /// <summary>Long enough for code that is half as fast as it was in the last run.</summary>
+    private TimeSpan LongHold => TimeSpan.FromMilliseconds(Math.Min(
+        (2.0 * (former?.TookMs ?? 0)) + margin.TotalMilliseconds, home.Options.TurnTimeout.TotalMilliseconds / 2));
+
+    /// <summary>The run has made a call, which the journal has matched or added. Call it under the lock.</summary>
+    public void NoteCall(JournalStep? step)
+    {
+        if (step?.MayHaveEffect == true)
+            lastEffectAfter = home.Time.GetElapsedTime(start) - stalledFor;
+        if (journal.UnmatchedEffects == 0)
+            allMatched.TrySetResult(true);
+    }
+
+    public void NoteEnd() => allMatched.TrySetResult(false);
+
+    /// <summary>Describes this run for the next one. Call it under the lock.</summary>
+    public FailedRun DescribeFailure(JournalStep? cause)
+    {
+        var run = new FailedRun { TookMs = (uint)Math.Clamp(lastEffectAfter.TotalMilliseconds, 1, uint.MaxValue) };
+        if (cause is not null)
+            run.Step = cause.Number;
+        return run;
+    }
+
+    /// <summary>Waits until concurrent code has made all recorded calls. False: the code has ended without them. Null:
+    /// it has not made them in time.</summary>
+    public async ValueTask<bool?> WaitForRecordedCallsAsync()
+    {
+        while (!allMatched.Task.IsCompleted)
+        {
+            var before = Volatile.Read(ref round);
+            await WaitAsync(home.Options.RerunPatience);
+            lock (gate)
+            {
+                if (!allMatched.Task.IsCompleted && held.Count == 0 && round == before)
+                    return null;
+            }
+        }
+
+        return await allMatched.Task.ConfigureAwait(false);
+    }
+
+    /// <summary>Holds back a recorded failure. True: no recorded call depends on it.</summary>
+    public async Task<bool> MayRetryAsync(JournalStep failed)
+    {
+        BeginHolding(failed);
+        while (!allMatched.Task.IsCompleted)
+        {
+            (int Round, TimeSpan Hold) stall;
+            lock (gate)
+                stall = (round, hold!.Value);
+            await WaitAsync(stall.Hold);
+            if (TryRelease(failed, stall.Round))
+                return false;
+        }
+
+        return await allMatched.Task.ConfigureAwait(false);
+    }
+
+    private ConfiguredTaskAwaitable WaitAsync(TimeSpan limit) =>
+        ((Task)allMatched.Task).WaitAsync(limit > shortestHold ? limit : shortestHold, home.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private bool HasEndedTheLastRun(JournalStep step) => former is { HasStep: true } && former.Step == step.Number;
+
+    private void BeginHolding(JournalStep failed)
+    {
+        lock (gate)
+        {
+            held.Add(failed);
+            hold ??= former is { HasStep: true } ? margin : LongHold;
+            if (!HasEndedTheLastRun(failed))
+                return;
+            hold = LongHold;
+            round++;
+        }
+    }
+
+    /// <summary>Ends a stall with the failure that the missing call most probably waits for.</summary>
+    private bool TryRelease(JournalStep failed, int stalledRound)
+    {
+        lock (gate)
+        {
+            if (round != stalledRound || journal.FindFirstUnmatchedEffect() is not { } missing)
+                return false;
+            if (failed != held.MaxBy(step => (step.EndedAfter < missing, !HasEndedTheLastRun(step), step.EndedAfter)))
+                return false;
+            held.Remove(failed);
+            stalledFor += hold!.Value;
+            hold /= 2;
+            round++;
+            return true;
+        }
+    }
+}

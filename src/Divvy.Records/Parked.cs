@@ -1,0 +1,24 @@
+namespace Divvy.Records;
+
+internal sealed partial class Parked
+{
+    private const int IdLength = 16;
+    private const string EffectOrigin = "effect ";
+
+    /// <summary>The effect, if it or the handler of its outcome is parked.</summary>
+    public Guid? EffectId =>
+        Lane == ValueNames.Effect || TurnIdentity.Of(this).IsOutcomeOfEffect
+            ? Guid.Parse(Origin.AsSpan(EffectOrigin.Length))
+            : null;
+
+    /// <summary>The identifier under which work is parked, from a text that identifies the work.</summary>
+    public static string IdOf(string text) => ValueNames.Digest(text)[..IdLength];
+
+    public static string OriginOf(Guid effect) => $"{EffectOrigin}{effect}";
+
+    /// <summary>The name of its timer, if that is cancelled; see <see cref="Cleanup.CancelledTimers"/>.</summary>
+    public string? FindCancelledTimer(IReadOnlyDictionary<string, long> timers) =>
+        TurnIdentity.Of(this).TimerName is { } name && timers.TryGetValue(name, out var untilMs) && ParkedMs <= untilMs
+            ? name
+            : null;
+}

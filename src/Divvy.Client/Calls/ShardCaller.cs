@@ -8,6 +8,7 @@ using Divvy.Client.Framing;
 using Divvy.Client.Http;
 using Divvy.Client.Metering;
 using Divvy.Client.Overload;
+using Divvy.Client.Peers;
 using Divvy.Client.Routing;
 using Divvy.Core.Identity;
 using Divvy.Core.Routing;
@@ -47,7 +48,7 @@ public sealed class ShardCaller : IDisposable
         lines = new CallConnectionPool(router.Namespace, options.ForConnections(), router.Time, router.Proxies)
         {
             Cluster = () => router.Cluster,
-            Credential = () => router.Credential,
+            Credential = FindCredential,
         };
         deadlineMs = (long)options.Deadline.TotalMilliseconds;
     }
@@ -59,9 +60,21 @@ public sealed class ShardCaller : IDisposable
 
     internal ShardCallOptions Options => options;
 
+    /// <summary>Whether an instance uses its own credential if that of its router lacks the role <c>host</c>, which
+    /// the messages of its entities need.</summary>
+    private bool ActsAsHost { get; init; }
+
     /// <inheritdoc cref="ShardCallOptions.ForEntities"/>
     internal ShardCaller ForEntities(TimeSpan deadline) =>
-        new(router, options.ForEntities(deadline), door) { LateDoor = LateDoor };
+        new(router, options.ForEntities(deadline), door) { LateDoor = LateDoor, ActsAsHost = true };
+
+    private PeerCredential? FindCredential()
+    {
+        var ofRouter = router.Credential;
+        if (!ActsAsHost || ofRouter is not { IsHost: false })
+            return ofRouter;
+        return (door ?? LateDoor?.Value)?.Host.Verifier.IssuedCredential ?? ofRouter;
+    }
 
     /// <summary>Calls the handler for <typeparamref name="TRequest"/> on the owner of the key's shard.</summary>
     /// <exception cref="ShardCallException">The call failed. The exception reports why, and whether the handler may

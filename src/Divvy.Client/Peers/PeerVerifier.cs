@@ -35,6 +35,9 @@ internal sealed class PeerVerifier(bool mayAcceptOlderPeers, TimeProvider time)
     public PeerCredential Credential =>
         issued ?? (own ??= new(CredentialSignature.Issue(ownKey.Bytes.Span, "", isHost: true)));
 
+    /// <summary>The credential that other instances accept; null: no server has issued one.</summary>
+    public PeerCredential? IssuedCredential => issued;
+
     /// <summary>Whether a request without a credential counts as a peer's.</summary>
     public bool AcceptsOlderPeers =>
         Volatile.Read(ref olderPeersUntil) is not long.MinValue and var until && time.GetTimestamp() < until;

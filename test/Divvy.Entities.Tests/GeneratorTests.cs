@@ -104,6 +104,88 @@ public sealed class GeneratorTests
         errors.Any().ShouldBe(text is not null);
     }
 
+    [Theory]
+    [InlineData("_ = other.AddAsync();")]
+    [InlineData("_ = other.AddAsync().ConfigureAwait(false);")]
+    [InlineData("_ = other?.AddAsync();")]
+    [InlineData("_ = a ? other.AddAsync() : Task.CompletedTask;")]
+    [InlineData("_ = entities.Get<IB>(Key).PingAsync();")]
+    [InlineData("other.AddAsync();")]
+    [InlineData("list.ForEach(_ => other.AddAsync());")]
+    [InlineData("Task t; t = other.AddAsync();")]
+    [InlineData("Task t = other.AddAsync();")]
+    [InlineData("var t = other.AddAsync(); if (a) return; await t;")]
+    [InlineData("var t = other.AddAsync(); if (a) await t;")]
+    [InlineData("var t = other.AddAsync(); if (a) { await t; return; } State++;")]
+    [InlineData("var t = other.AddAsync(); if (a) await t; else State++;")]
+    [InlineData("var t = other.AddAsync(); foreach (var one in list) { if (a) return; } await t;")]
+    [InlineData("var t = other.AddAsync(); switch (State) { case 1: return; } await t;")]
+    [InlineData("var t = other.AddAsync(); try { if (a) return; } finally { State++; } await t;")]
+    [InlineData("foreach (var one in list) { var t = other.AddAsync(); if (a) continue; await t; }")]
+    [InlineData("async Task Local() { var t = other.AddAsync(); if (a) return; await t; } await Local();")]
+    public Task CallInATurn_WhoseTaskIsDropped_IsReported(string body) => CheckCallAsync(body, isReported: true);
+
+    [Theory]
+    [InlineData("await other.AddAsync();")]
+    [InlineData("_ = await other.AddAsync().ConfigureAwait(false);")]
+    [InlineData("await (_ = other.AddAsync());")]
+    [InlineData("other.AddAsync().Wait();")]
+    [InlineData("other.AddAsync()?.Wait();")]
+    [InlineData("Send<A>(Key).Add();")]
+    [InlineData("_ = Task.Delay(1);")]
+    [InlineData("_ = other.OwnAsync();")]
+    [InlineData("list.Add(other.AddAsync());")]
+    [InlineData("Outside.Kept = other.AddAsync();")]
+    [InlineData("ref var kept = ref Outside.Kept; kept = other.AddAsync();")]
+    [InlineData("Func<Task> later = () => other.AddAsync();")]
+    [InlineData("Task? t = null; if (a) t = other.AddAsync(); if (a) await t!;")]
+    [InlineData("Task t = other.AddAsync(), u = t; await u;")]
+    [InlineData("var t = other.AddAsync(); var u = other.AddAsync(); await Task.WhenAll(t, u);")]
+    [InlineData("var t = other.AddAsync(); list.Add(t); if (a) return; await t;")]
+    [InlineData("var t = other.AddAsync(); if (a) await t; else await t;")]
+    [InlineData("var t = other.AddAsync(); if (a) await t; if (!a) await t;")]
+    [InlineData("var t = other.AddAsync(); if (a) await t; else if (!a) await t;")]
+    [InlineData("var t = other.AddAsync(); if (a) await t; if (!a) throw new Exception();")]
+    [InlineData("var t = other.AddAsync(); if (true) await t;")]
+    [InlineData("var t = other.AddAsync(); if (a) throw new Exception(); await t;")]
+    [InlineData("var t = other.AddAsync(); if (a) await t; else Outside.Fail();")]
+    [InlineData("var t = other.AddAsync(); if (a) { Outside.Fail(); return; } await t;")]
+    [InlineData("var t = other.AddAsync(); try { State++; } catch { return; } await t;")]
+    [InlineData("var t = other.AddAsync(); try { if (a) return; } finally { await t; }")]
+    [InlineData("var t = other.AddAsync(); for (var i = 0; i < 2; i++) await t;")]
+    [InlineData("var t = other.AddAsync(); foreach (var one in list) { if (a) break; } await t;")]
+    [InlineData("var t = other.AddAsync(); switch (a) { case true: await t; break; case false: await t; break; }")]
+    [InlineData("var t = other.AddAsync(); await Local(); return; Task Local() => t;")]
+    [InlineData("var t = other.AddAsync(); list.ForEach(_ => { return; }); await t;")]
+    [InlineData("var t = other.AddAsync(); goto use; end: return; use: await t; goto end;")]
+    public Task CallInATurn_WhoseTaskMayBeUsed_IsNotReported(string body) => CheckCallAsync(body, isReported: false);
+
+    private static async Task CheckCallAsync(string body, bool isReported)
+    {
+        var source = $$"""
+            public interface IB : IEntityContract { void Ping(); }
+            public class E(EntityClient entities) : Effect { public void M() => _ = entities.Get<A>("").AddAsync(); }
+            public class A(EntityClient entities) : Entity<int>
+            {
+                public int Add() => ++State;
+                public Task<int> Returned() => entities.Get<A>("").AddAsync();
+                public static void Start(EntityRef<A> other) => _ = other.AddAsync();
+                private async Task M(EntityRef<A> other, bool a, List<Task> list) { {{body}} }
+            }
+            public static class Outside
+            {
+                public static Task? Kept;
+                public static Task OwnAsync(this EntityRef<A> other) { _ = other.AddAsync(); return Task.CompletedTask; }
+                [System.Diagnostics.CodeAnalysis.DoesNotReturn] public static void Fail() => throw new Exception();
+            }
+            """;
+
+        var found = await Generate(source, out _).WithAnalyzers([Load<DiagnosticAnalyzer>("UnawaitedCallAnalyzer")]).GetAllDiagnosticsAsync();
+
+        found.Where(one => one.Severity == DiagnosticSeverity.Error || !one.Id.StartsWith("CS", StringComparison.Ordinal))
+            .Select(one => $"{one.Severity} {one.Id}").ShouldBe(isReported ? ["Warning DIVVY011"] : []);
+    }
+
     [Fact]
     public void EffectsAndDeclaredExceptions_AsPeopleWriteThem_Compile() => Compile(
         """

@@ -27,9 +27,9 @@ internal static class LocalCall
         if (method.TryCopyRequest(ref request, door.Options) is { } invalid)
             return RejectRequest(call, invalid, door.Options);
         if (method.IsGuarded && await door.AuthorizeLocalAsync().ConfigureAwait(false) is var rights
-            && !method.Allows(rights, isForwarded: false, request))
+            && method.FindDenial(rights, isForwarded: false, request) is { } denial)
         {
-            call.Refuse(new CallRefusal(rights.DescribeForbidden()));
+            call.Refuse(new CallRefusal(denial));
             return CallStatus.Forbidden;
         }
         var dueMs = door.NowMs + (long)left.TotalMilliseconds;

@@ -39,8 +39,10 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
     public IEnumerable<EntityShard> Shards => shards.All.Select(shard => (EntityShard)shard.Worker!);
 
     /// <summary>The handler of the calls, with the authorization of the hosted classes.</summary>
-    public CallMethod ToCallMethod() =>
-        new CallMethod<EntityRequest, EntityReply>(this) { Guards = new EntityGuards(context.Types.Values) };
+    public CallMethod ToCallMethod() => new CallMethod<EntityRequest, EntityReply>(this)
+    {
+        Guards = new EntityGuards(context.Types.Values, context.Sources.Select(source => source.Name)),
+    };
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<EntityReply> HandleAsync(
@@ -79,6 +81,9 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
 
     private static EntityShard EntitiesOf(OpenShard shard) => (EntityShard)shard.Worker!;
 
+    private static EntityReply NeedsUpgrade() =>
+        EntityReply.Failed(Outcome.Unavailable, "The owner needs an upgrade for this request.");
+
     private static EntityReply Exists(OpenShard shard, StateKey state)
     {
         using var view = shard.View();
@@ -96,7 +101,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
     private ValueTask<EntityReply> HandleOtherAsync(Shard shard, EntityRequest request, TurnCaller caller)
     {
         if (shard.Key is not { } key)
-            return new(ListAsync(request, caller.Token));
+            return request.HasListFrom ? new(ListAsync(request, caller.Token)) : new(NeedsUpgrade());
         var open = shards.Require(KeyHash.Of(key));
         return request switch
         {
@@ -109,8 +114,9 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             { AwaitProjections: true } => new(EntitiesOf(open).Projections.WaitAsync(request.Type, key, caller)),
             { Fill: { } fill } => new(FillRecords.HandleAsync(context, open, fill, caller.Token)),
             { Source: { } source } => new(EntitiesOf(open).Sources.HandleAsync(key, source, caller.Token)),
-            { Part: { } part } => new(new StoredParts(context, open).HandleAsync(key, part, caller.Token)),
-            _ => new(EntityReply.Failed(Outcome.Unavailable, "The owner needs an upgrade for this request.")),
+            { Part: { KindCase: not PartOperation.KindOneofCase.None } part } =>
+                new(new StoredParts(context, open).HandleAsync(key, part, caller.Token)),
+            _ => new(NeedsUpgrade()),
         };
     }
 

@@ -26,8 +26,8 @@ internal abstract class CallMethod(string name) : CallGuard(name)
         return this;
     }
 
-    /// <summary>Whether a caller may make a call with this request.</summary>
-    public abstract bool Allows(
+    /// <summary>Why a caller may not make a call with this request; null: it may.</summary>
+    public abstract string? FindDenial(
         CallerRights rights, bool isForwarded, ReadOnlySpan<byte> payload, IShardCallSerializer serializer);
 
     /// <summary>Has the serializer learn its types; no handler runs.</summary>
@@ -54,18 +54,25 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
 
     public bool IsGuarded => Authorization.Count > 0 || RequestGuards.Count > 0;
 
-    public bool Allows(CallerRights rights, bool isForwarded, TRequest request)
+    /// <summary>Checks only the policies, which is enough for a caller in the process of a host.</summary>
+    public string? FindDenial(CallerRights rights, bool isForwarded, TRequest request)
     {
         var guards = Guards?.Of(request, isFromHost: rights.Peer is { IsHost: true }) ?? [];
-        return guards.Append(this).All(guard => rights.Allows(guard, isForwarded));
+        var unmet = guards.Append(this).FirstOrDefault(guard => !rights.Allows(guard, isForwarded));
+        return unmet is null ? null : rights.DescribeForbidden(unmet);
     }
 
-    public override bool Allows(
+    public override string? FindDenial(
         CallerRights rights, bool isForwarded, ReadOnlySpan<byte> payload, IShardCallSerializer serializer)
     {
+        // A peer without a credential can be an instance whose server issues none (docs/operate/trust.md).
+        if (rights.Peer is { IsHost: false } && Guards?.FindReservedForHosts(payload) is { } reserved)
+            return rights.DescribeReserved(reserved);
         if (RequestGuards.Count == 0 || rights.Forbidden.Count == 0)
-            return rights.Allows(this, isForwarded);
-        return ReadIfValid(payload, serializer, out var request) && Allows(rights, isForwarded, request);
+            return rights.Allows(this, isForwarded) ? null : rights.DescribeForbidden(this);
+        return ReadIfValid(payload, serializer, out var request)
+            ? FindDenial(rights, isForwarded, request)
+            : "the request is malformed, so it cannot be authorized";
     }
 
     public CopyFailure? TryCopyRequest(ref TRequest request, ShardCallOptions options) =>

@@ -8,6 +8,8 @@ namespace Divvy.Client.Calls.Server;
 /// <param name="Expires">When its login to the application ends; null: it has none, or that does not end.</param>
 internal sealed record CallerRights(PeerIdentity? Peer, IReadOnlySet<CallGuard> Forbidden, DateTimeOffset? Expires)
 {
+    private string Subject => $"the caller (user '{Peer?.User}' of the servers)";
+
     /// <summary>False: the caller has to connect again.</summary>
     public bool IsCurrent(PeerVerifier verifier, TimeProvider time) =>
         (Peer is null ? verifier.AcceptsOlderPeers : !Peer.Key.IsRetired)
@@ -17,6 +19,9 @@ internal sealed record CallerRights(PeerIdentity? Peer, IReadOnlySet<CallGuard> 
     public bool Allows(CallGuard guard, bool isForwarded) =>
         guard.Authorization.Count == 0 || !Forbidden.Contains(guard) || (isForwarded && Peer is { IsHost: true });
 
-    public string DescribeForbidden() =>
-        $"the caller (user '{Peer?.User}' of the servers) does not meet the handler's authorization policy";
+    public string DescribeForbidden(CallGuard guard) => guard is CallMethod
+        ? $"{Subject} does not meet the handler's authorization policy"
+        : $"{Subject} does not meet the authorization policy of '{guard.Name}'";
+
+    public string DescribeReserved(string part) => $"{Subject} needs the role host to send {part}";
 }

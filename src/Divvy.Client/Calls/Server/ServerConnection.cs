@@ -227,9 +227,9 @@ internal sealed class ServerConnection : InboundConnection, ITicked
             Refuse(number, CallStatus.NotExecuted, new CallRefusal("the credentials of its connection have expired"));
             return true;
         }
-        if (method.Allows(rights, isForwarded, payload, Door.Options.Serializer))
+        if (method.FindDenial(rights, isForwarded, payload, Door.Options.Serializer) is not { } denial)
             return false;
-        Refuse(number, CallStatus.Forbidden, new CallRefusal(rights.DescribeForbidden()));
+        Refuse(number, CallStatus.Forbidden, new CallRefusal(denial));
         return true;
     }
 

@@ -32,7 +32,7 @@ build_release() {
   fi
   rm -rf "$sources/sim"
   tar -c -C "$root" --exclude=bin --exclude=obj sim | tar -x -C "$sources"
-  build "$sources/sim/$node" -p:SourceRevisionId=$release
+  build "$sources/sim/$node" -p:SourceRevisionId=$release -p:IsFormerRelease=true
   cp -R "$sources/sim/$node/$output" "$copies/previous"
   options+=(--previous "$copies/previous/$node")
 }

@@ -12,8 +12,8 @@ public sealed class UnawaitedCallAnalyzer : DiagnosticAnalyzer
 {
     private static readonly DiagnosticDescriptor notAwaited = EntityRules.Rule(
         "DIVVY011", "The call to an entity is not awaited",
-        "'{0}' is not awaited on every path, and a call that is still unsent when the turn ends is never sent: await"
-            + " it, or use Send",
+        "'{0}' is not awaited on every path, so nobody sees its failure, and a crash can lose it: await it, or use"
+            + " Send",
         DiagnosticSeverity.Warning);
 
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =

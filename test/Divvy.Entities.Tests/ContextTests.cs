@@ -71,21 +71,27 @@ public sealed class ContextTests
     {
         await using var world = await World.StartAsync(1);
         var (ended, leaked) = (new TaskCompletionSource(), Task.CompletedTask);
+        var detached = Task.CompletedTask;
         var charge = world.ShelfCode.Add(async shelf =>
         {
             await shelf.Entities.Get<Shelf>("b").WithIdempotencyKey("once").NoteContextAsync();
-            leaked = Task.Run(async () =>
+            leaked = Task.Run(NoteLaterAsync);
+            using (ExecutionContext.SuppressFlow())
+                detached = Task.Run(NoteLaterAsync);
+            return "";
+
+            async Task NoteLaterAsync()
             {
                 await ended.Task;
                 await shelf.Entities.Get<Shelf>("b").WithIdempotencyKey("later").NoteContextAsync();
-            });
-            return "";
+            }
         });
 
         foreach (var context in new[] { Ann, Ann with { User = "support" } })
             await world.ClientFor("a").For(context).Get<Shelf>("a").WriteAsync(charge);
         ended.SetResult();
-        await leaked;
+        await Should.ThrowAsync<InvalidOperationException>(leaked);
+        await detached;
 
         (await world.Shelf("b").NotesAsync()).ShouldBe(["acme/ann", "/"]);
     }

@@ -90,12 +90,14 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
         var runner = new ScriptRunner(cluster, outside, script, rounds);
         var verdict = await runner.RunAsync().WaitAsync(options.RoundLength + maxOvertime, cancellationToken);
         tally.Add(seed, verdict);
-        foreach (var finding in verdict.Failures)
+        var byIsOfRelease = verdict.Failures.ToLookup(finding => options.Previous is not null && ReleaseFaults.Excuse(finding));
+        foreach (var finding in byIsOfRelease[false])
             journal.Failures.Enqueue($"{finding}");
 
         var commits = fleet.Nodes.Select(node => string.Concat(node.Version?.Split('+')[^1].Take(8) ?? "down"));
         output.WriteLine($"Round {rounds}, seed {seed}: {verdict.Programs} programs, {verdict.Turns} turns,"
-            + $" {journal.Failures.Count} failures, {clock.Elapsed.TotalSeconds:F0} s, nodes on {string.Join(' ', commits)}");
+            + $" {journal.Failures.Count} failures, {byIsOfRelease[true].Count()} known faults of the release,"
+            + $" {clock.Elapsed.TotalSeconds:F0} s, nodes on {string.Join(' ', commits)}");
         if (!journal.Failures.IsEmpty)
             ReportFailures(fleet, verdict);
     }

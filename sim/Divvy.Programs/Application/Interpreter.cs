@@ -11,6 +11,8 @@ namespace Divvy.Programs.Application;
 /// turns. A turn whose number may vanish from the state also sends it to a <see cref="Witness"/>.</remarks>
 public abstract partial class Interpreter(ProgramHost host) : Entity<InterpreterState, string>
 {
+    private static readonly string[] handlers = [Instruction.WordOf(Op.OnResult), Instruction.WordOf(Op.OnFailure)];
+
     private bool isActivated;
 
     [Throws<DeclinedException>]
@@ -67,8 +69,12 @@ public abstract partial class Interpreter(ProgramHost host) : Entity<Interpreter
 
     private EntityView View() => new(State.Head, State.Value, [.. GetTimers().Select(timer => timer.Name)]);
 
-    private string? FindLeak()
+    private string? FindLeak(RunStart start)
     {
+#if !FORMER_RELEASE
+        if (HandledEffectId.GetValueOrDefault() != start.EffectId)
+            return "is told of another effect than its own";
+#endif
         if (ProgramHost.Ambient.Value is not null)
             return "sees an ambient value of its caller";
         return isActivated ? null : "runs on an object that was not activated";
@@ -76,9 +82,10 @@ public abstract partial class Interpreter(ProgramHost host) : Entity<Interpreter
 
     private async Task<long> RunAsync(RunStart start, CancellationToken token)
     {
-        start = start with { Entity = Key, DueAt = DueAt, Tenant = CallContext.Tenant, Found = View(), Leak = start.Leak ?? FindLeak() };
+        start = start with { Entity = Key, DueAt = DueAt, Tenant = CallContext.Tenant, Found = View(), Leak = start.Leak ?? FindLeak(start) };
         var execution = await Execution.BeginAsync(host, start, token);
-        var mayVanish = Expiring.Has(Key) || start.Role is Role.Result or Role.Failure;
+        // After a deletion, neither a handler nor its message to the same entity changes the state.
+        var mayVanish = Expiring.Has(Key) || handlers.Any(word => start.Cause.Contains(word, StringComparison.Ordinal));
         State.Head = execution.Id;
         await execution.RunAsync((path, one) =>
         {

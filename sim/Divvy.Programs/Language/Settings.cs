@@ -16,7 +16,7 @@ public sealed record Settings
     /// <summary>Whether each turn gets a new object.</summary>
     public bool PerTurn { get; init; }
 
-    /// <summary>Whether idle entities leave memory at once.</summary>
+    /// <summary>Whether idle entities leave memory at once. The simulator then also keeps little due work there.</summary>
     public bool Evict { get; init; }
 
     /// <summary>The attempts of a message, timer or handler.</summary>

@@ -9,6 +9,7 @@ internal sealed class EntityModel(Evidence evidence, string key)
 {
     private readonly History history = evidence.History;
     private readonly Dictionary<Run, Incarnation> incarnations = [];
+    private readonly HashSet<Run> afterDeletion = [];
     private Incarnation current = new(evidence);
 
     /// <summary>The entity after each committed turn.</summary>
@@ -27,28 +28,29 @@ internal sealed class EntityModel(Evidence evidence, string key)
     {
         var turns = evidence.Turns[key].Where(run => run.IsCommitted).ToList();
         var last = history.FinalView(key);
-        foreach (var (index, run) in turns.Index())
-            Replay(run, nextHead: index + 1 < turns.Count ? turns[index + 1].Start.Found!.Head : last.Head);
+        var seenHeads = turns.Select(run => run.Start.Found!.Head).Append(last.Head).ToHashSet();
+        foreach (var run in turns)
+            Replay(run, wasSeen: seenHeads.Contains(run.Id));
         var reader = history.FinalReads[key];
         NoticeExpiry(last, reader);
         Compare(last, reader);
         return this;
     }
 
-    private void Replay(Run run, long nextHead)
+    private void Replay(Run run, bool wasSeen)
     {
         var work = evidence.Work.GetValueOrDefault(run.Job.Work);
-        NoticeExpiry(run.Start.Found!, run);
-        incarnations[run] = current;
-        if (run.IsHandler && work?.Parent is { } parent && incarnations[parent] is var former && former != current)
+        var own = work?.Parent is { } parent && (run.IsHandler || afterDeletion.Contains(parent)) ? incarnations[parent] : null;
+        if (own is { End: "deletion" } && !wasSeen && run.Start.Found is { Head: 0, Value: 0, Timers: [] })
         {
-            var mayHaveVanished = Expiring.Has(key) || run.Has(Op.Clear) || run.Has(Op.Delete);
-            if (nextHead == current.Head && (nextHead != 0 || !mayHaveVanished))
-                return;
-            if (nextHead != current.Head)
-                evidence.Report("incarnations", $"an outcome has changed its entity after its {former.End}", run, $"from {parent}");
+            ReplayAfterDeletion(run, own);
+            return;
         }
 
+        NoticeExpiry(run.Start.Found!, run);
+        incarnations[run] = current;
+        if (own is not null && own != current)
+            evidence.Report("incarnations", $"an outcome has reached its entity after its {own.End}", run, $"from {work!.Parent}");
         if (run.Role == Role.Timer && work is not null)
             current.Timers.Fire(work, run);
         Compare(run.Start.Found!, run);
@@ -58,6 +60,19 @@ internal sealed class EntityModel(Evidence evidence, string key)
         if (run.Has(Op.Delete))
             End("deletion");
         Snapshots.Add(new(run, current.Head, current.Value, $"{current.Items}"));
+    }
+
+    /// <summary>A handler of a deleted entity works on a new one, of which only the messages and effects remain.</summary>
+    private void ReplayAfterDeletion(Run run, Incarnation former)
+    {
+        incarnations[run] = former;
+        afterDeletion.Add(run);
+        var successor = current;
+        current = new(evidence);
+        foreach (var (path, one) in run.Block.Where(one => one.Instruction.Op != Op.Publish))
+            Execute(run, path, one);
+        current.Timers.RemoveAll();
+        current = successor;
     }
 
     private void Compare(EntityView seen, Run observer)

@@ -16,7 +16,7 @@ internal static class StoredKinds
     /// <summary>Whether a value is work that will run without an operator.</summary>
     public static bool IsUnfinished(ExportedValue value) => KindOf(value) switch
     {
-        "out" or "effect" or "retry" or "bundle" or "trash" or "erase" => true,
+        "out" or "effect" or "retry" or "bundle" or "trash" or "erase" or "cleanup" => true,
         "timer" => value.ExpiresMs < DueOffsetMs + Interpreter.DistantDate.ToUnixTimeMilliseconds(),
         _ => false,
     };

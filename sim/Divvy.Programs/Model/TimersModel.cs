@@ -10,8 +10,8 @@ internal sealed class TimersModel(Evidence evidence)
     private readonly History history = evidence.History;
     private readonly Dictionary<string, Work> set = [];
 
-    /// <summary>The last timer of each name, also after it has fired or failed.</summary>
-    private readonly Dictionary<string, Work> latest = [];
+    /// <summary>The timers that are not cancelled, also after they have fired, have failed or were replaced.</summary>
+    private readonly List<Work> uncancelled = [];
 
     public IReadOnlyCollection<Work> All => set.Values;
 
@@ -30,14 +30,15 @@ internal sealed class TimersModel(Evidence evidence)
     {
         Remove(timer.Instruction.Name);
         set[timer.Instruction.Name] = timer;
-        latest[timer.Instruction.Name] = timer;
+        uncancelled.Add(timer);
     }
 
     public void Cancel(string name, Run run)
     {
         Remove(name);
-        if (latest.Remove(name, out var timer))
+        foreach (var timer in uncancelled.Where(timer => timer.Instruction.Name == name))
             timer.CancelledBy = run;
+        uncancelled.RemoveAll(timer => timer.CancelledBy is not null);
     }
 
     public void RemoveAll() => set.Keys.ToList().ForEach(Remove);
@@ -49,8 +50,7 @@ internal sealed class TimersModel(Evidence evidence)
             set.Remove(timer.Instruction.Name);
         if (!isSet && !timer.MayBeRetry(run))
             evidence.Report("timers", "a timer that is not set has fired", run);
-        // Each parked occurrence of a recurring timer has work of its own.
-        else if (timer is { Op: Op.After, CancelledBy: { } canceller })
+        else if (timer.CancelledBy is { } canceller)
             evidence.Report("timers", "an operator's retry has fired a cancelled timer", run, $"after {canceller}");
         CheckDueTime(timer, run);
     }

@@ -65,13 +65,14 @@ internal sealed class WorkRules(Evidence evidence)
         return succeedsQuietly || isCancelledQuietly ? 0 : 1;
     }
 
-    /// <summary>Whether the runs of one cause can have been parked, and then dropped or deleted with their entity.</summary>
+    /// <summary>Whether the runs of one cause can have been parked, and then dropped, cancelled or deleted with their entity.</summary>
     private bool MayBeRemoved(Work work, List<Run> runs)
     {
         if (runs.Exists(run => run.IsCommitted) || !work.MayHaveFailed(runs))
             return false;
         var failed = runs.FindLast(run => !work.MayBeRetry(run) && !history.MayBeLost(run)) ?? runs[0];
         return history.Happened(failed.Began, history.Ended, Op.Drop)
+            || (failed.Role == Role.Timer && work.CancelledBy is not null)
             || evidence.Turns[failed.Entity].Any(turn => turn.IsCommitted && turn.Ended >= failed.Began && turn.Has(Op.Delete));
     }
 
@@ -102,7 +103,7 @@ internal sealed class WorkRules(Evidence evidence)
     private Run? FindChange(Work work, RunStart told)
     {
         if (work.Op.IsEffect())
-            return told.IsDeclined ? null : work.Attempts.FirstOrDefault();
+            return work.Attempts.Find(run => !told.IsDeclined || !(Work.IsDeclined(run) || history.MayBeLost(run)));
         var calls = work.Attempts.SelectMany(run => run.Observations).Where(seen => seen.Op.IsCall());
         return work.Op.IsRecurring() ? null : calls.Select(seen => evidence.Find(seen.Result)).FirstOrDefault(callee => callee?.IsCommitted == true);
     }

@@ -44,6 +44,8 @@ internal sealed class InterpreterProcess
         };
         var calls = new ShardCallOptions { HttpHandler = new SimUpgradeHandler(run.Network, process) };
         Options = settings.ApplyTo(new EntityOptions());
+        if (settings.Evict)
+            Options.MaxQueuedWork = 4;
         CallEndpoint? callEndpoint = null;
         var caller = new ShardCaller(router, calls, null) { LateDoor = new(() => callEndpoint) };
         var transport = new EntityTransport(caller, Options) { Dates = process.Clock };

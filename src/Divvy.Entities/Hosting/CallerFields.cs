@@ -17,16 +17,20 @@ internal static class CallerFields
             CallerContext.ValuesFieldNumber),
     };
 
+    private static readonly int[] onceFields =
+    [
+        Once.NameFieldNumber, Once.IdFieldNumber, Once.GenerationFieldNumber, Once.IsLastingFieldNumber,
+        Once.ClusterFieldNumber, Once.SequenceFieldNumber, Once.IsResentFieldNumber, Once.RecordFieldNumber,
+        Once.IsOptionalFieldNumber,
+    ];
+
     /// <summary>The caller can be an entity of another namespace, so it has a chain and a lane.</summary>
     private static readonly AllowedFields call = new(
         Call.PageFieldNumber, Call.SlotFieldNumber, Call.NumberFieldNumber, Call.RetryWindowMsFieldNumber,
         Call.ChainFieldNumber)
     {
         [Call.InvocationFieldNumber] = invocation,
-        [Call.OnceFieldNumber] = new(
-            Once.NameFieldNumber, Once.IdFieldNumber, Once.GenerationFieldNumber, Once.IsLastingFieldNumber,
-            Once.ClusterFieldNumber, Once.SequenceFieldNumber, Once.IsResentFieldNumber, Once.RecordFieldNumber,
-            Once.IsOptionalFieldNumber),
+        [Call.OnceFieldNumber] = new(onceFields) { [Once.TurnFieldNumber] = new(onceFields) },
     };
 
     /// <summary>A record of a log, whose reader counts its failed attempts.</summary>

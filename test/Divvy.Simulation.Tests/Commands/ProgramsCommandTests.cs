@@ -60,15 +60,15 @@ public sealed class ProgramsCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Shrink_Finding_PrintsOneStepThatReplays()
+    public async Task Shrink_Finding_PrintsTwoStepsThatReplay()
     {
-        const string Fault = "due-at-has-no-zone";
+        const string Fault = "empty-cluster-deletes-rows";
         var (_, script) = await SimulatorProcess.RunAsync(patience, "shrink", "--workload", "entities", "--seed", "1", "--finding", Fault);
         await File.WriteAllTextAsync(folder.File("small.txt"), script);
 
         var (_, output) = await SimulatorProcess.RunAsync(patience, "replay", folder.File("small.txt"), "--runs");
 
-        Script.Parse(script).Steps.ShouldHaveSingleItem();
+        Script.Parse(script).Steps.Count.ShouldBe(2);
         output.ShouldContain($"open fault {Fault}");
         output.ShouldContain(": committed");
     }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 
 namespace Shop;
 
@@ -79,3 +80,56 @@ public sealed class Mailer : Entity<int>
         run[2] = NowMs;
     }
 }
+
+/// <summary>Stores effects, timers or messages that are due at once, and counts those that have run.</summary>
+public sealed class Worker : Entity<long>
+{
+    private static long finished;
+    private static long firstAt;
+    private static long lastAt;
+
+    /// <summary>How many items have run in this process.</summary>
+    internal static long Finished => Interlocked.Read(ref finished);
+
+    /// <summary>Returns the seconds from the first item to the last one since the previous call.</summary>
+    internal static double TakeSeconds() => Stopwatch.GetElapsedTime(Interlocked.Exchange(ref firstAt, 0), lastAt).TotalSeconds;
+
+    public void Start(string kind, int count)
+    {
+        for (var item = 0; item < count; item++)
+        {
+            State++;
+            switch (kind)
+            {
+                case "timers":
+                    Schedule<Worker>($"timer-{State}", TimeSpan.Zero).Finish();
+                    break;
+                case "messages":
+                    Send<Worker>($"of {Key}").Finish();
+                    break;
+#if !VERSION_0_2
+                case "effects":
+                    Run<Jobs>().Work().Then(Finish);
+                    break;
+#endif
+                default:
+                    throw new NotSupportedException($"This version has no {kind}.");
+            }
+        }
+    }
+
+    public void Finish()
+    {
+        State++;
+        lastAt = Stopwatch.GetTimestamp();
+        Interlocked.CompareExchange(ref firstAt, lastAt, 0);
+        Interlocked.Increment(ref finished);
+    }
+}
+
+#if !VERSION_0_2
+public sealed class Jobs : Effect
+{
+    public Task Work() => Task.CompletedTask;
+}
+#endif

@@ -11,6 +11,10 @@ if (args is ["keyed", var rate, var seconds, .. var urls])
 var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
 builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
 builder.AddShardNode("shop").Services.AddEntity<Counter>().AddEntity<Cart>().AddEntity<Order>().AddEntity<Wallet>().AddEntity<Mailer>();
+builder.Services.AddEntity<Worker>();
+#if !VERSION_0_2
+builder.Services.AddEffect<Jobs>();
+#endif
 var app = builder.Build();
 var entities = app.Services.GetRequiredService<EntityClient>();
 
@@ -28,12 +32,15 @@ app.MapPost("/counters/{key}", (string key) => entities.Get<Counter>(key).AddAsy
 app.MapPost("/turns", (string kind, int keys, int seconds) => TurnLoad.RunAsync(entities, kind, keys, seconds));
 app.MapPost("/backlog", (int senders, int ms) => Parallel.ForAsync(
     0, senders, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (sender, token) => await entities.Get<Order>($"{sender}").ConfirmAsync(ms, token)));
+app.MapPost("/fill", (string kind, int count) => TurnLoad.FillAsync(entities, kind, count));
+app.MapGet("/finished", () => Worker.Finished);
+app.MapPost("/seconds", Worker.TakeSeconds);
 app.MapGet("/mails", () => Mailer.Runs);
 app.MapGet("/wallets/{key}", (string key) => entities.Get<Wallet>(key).ShowAsync());
 app.MapPost("/orders", async (int price, ClaimsPrincipal user) =>
 {
     var wallet = $"{user.FindFirstValue("sub")}@{user.FindFirstValue("tenant")}";
-#if RELEASED
+#if VERSION_0_2
     var id = Guid.NewGuid().ToString();
 #else
     var id = entities.NewId().ToString();

@@ -7,8 +7,17 @@ internal static class TurnLoad
 {
     private const int Callers = 64;
 
-    /// <summary>Returns the calls per second.</summary>
-    public static async Task<long> RunAsync(EntityClient entities, string kind, int keys, int seconds)
+    /// <summary>Few enough for one transaction, so that messages are not bundled.</summary>
+    private const int ItemsPerEntity = 80;
+
+    /// <summary>Stores effects, timers or messages, with one turn on each of as many entities as they need.</summary>
+    public static Task FillAsync(EntityClient entities, string kind, int count) => Parallel.ForEachAsync(
+        Enumerable.Range(0, count).Chunk(ItemsPerEntity),
+        new ParallelOptions { MaxDegreeOfParallelism = Callers },
+        async (items, token) => await entities.Get<Worker>($"from-{items[0]}").StartAsync(kind, items.Length, token));
+
+    /// <summary>Returns the number of calls, and the seconds that they took.</summary>
+    public static async Task<double[]> RunAsync(EntityClient entities, string kind, int keys, int seconds)
     {
         string[] names = [.. Enumerable.Range(0, keys).Select(key => $"key-{key}")];
         if (kind == "reads")
@@ -18,6 +27,7 @@ internal static class TurnLoad
             "writes" => key => entities.Get<Counter>(key).AddAsync(),
             "reads" => key => entities.Get<Cart>(key).CountAsync(),
             "transfers" => key => entities.Get<Order>(key).TransferAsync(),
+            "effects" or "timers" or "messages" => key => entities.Get<Worker>(key).StartAsync(kind, 1),
             _ => key => entities.Get<Order>(key).RelayAsync(),
         };
         var watch = Stopwatch.StartNew();
@@ -28,6 +38,6 @@ internal static class TurnLoad
                 await call(names[Random.Shared.Next(keys)]);
             return count;
         })));
-        return (long)(counts.Sum() / watch.Elapsed.TotalSeconds);
+        return [counts.Sum(), watch.Elapsed.TotalSeconds];
     }
 }

@@ -2,39 +2,77 @@
 """Measures entities in a shop that is built from packages, on three nodes with the embedded store.
 With Divvy__Store__ConnectionString in the environment, backlog, keyed and crash use nodes without disks.
 
-usage: bench/entities/run.py build [FEED [RELEASED_FEED]]     packs this checkout and commit 16519ce7, unless their packages are given
+usage: bench/entities/run.py build [FEED [RELEASED_FEED]]     packs this checkout and the release, unless their packages are given
        bench/entities/run.py turns [ROUNDS [SECONDS [NODES]]] calls per second without a key, beside the release
+       bench/entities/run.py work [ROUNDS [STARTS [NODES]]]   writes, transfers, effects and messages per second, beside the release
+       bench/entities/run.py due KIND [SHARDS [SECONDS [SIZE...]]]
+                                                              the time for each item of a backlog of effects, timers or messages
        bench/entities/run.py database [ROUNDS [SECONDS]]      durable writes to the PostgreSQL in CONNECTION, beside the release
        bench/entities/run.py snapshot [SECONDS]               the same while a snapshot is open; needs psql and a URL in CONNECTION
        bench/entities/run.py backlog [SENDERS [MS]]           one slow receiver, whose owner is stopped halfway
        bench/entities/run.py keyed [RATE [SECONDS [NODES]]]   requests with new idempotency keys to one entity
        bench/entities/run.py crash [ORDERS]                   two tenants repeat their orders while a node is killed
 
+RELEASE names the commit to compare with (default: 16519ce7, version 0.2.0). APPS names the directory of the builds
+(default: artifacts/bench-entities). The packages of each release are kept there, so build packs them only once.
+
+work needs a release that has effects, such as RELEASE=568fec7c. It starts each version STARTS times (default: 3) and
+runs the loads one after another while the nodes are cold. Then the warm versions alternate ROUNDS times (default: 15).
+A transfer changes one entity and calls another. An effect counts when its handler runs, and a message when it is applied.
+
+due starts one node with SHARDS shards (default: 20) for each SIZE (default: 100000 and 1000000). It warms the node up,
+pauses the namespace, stores the items, resumes, and measures from the first one that runs.
+After SECONDS (default: 240), it stops and reports on the items that have run.
+With CONNECTION set, the values are in that PostgreSQL database.
+
 Further settings come from the environment, such as Divvy__Entities__MaxIdempotencyBytes. Run nothing else meanwhile.
 """
-import concurrent.futures, contextlib, http.client, itertools, json, os, pathlib, shutil, socket, statistics, subprocess, sys
+import concurrent.futures, contextlib, http.client, itertools, json, os, pathlib, re, shutil, socket, statistics, subprocess, sys
 import tempfile, time, urllib.error, urllib.request
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
-OUT = ROOT / "artifacts" / "bench-entities"
-RELEASE = "16519ce7"
+OUT = pathlib.Path(os.environ.get("APPS", ROOT / "artifacts" / "bench-entities")).resolve()
+VERSION_0_2 = "16519ce7"
+RELEASE = os.environ.get("RELEASE", VERSION_0_2)
+STORED_WORK = "effects", "timers", "messages"
+
+
+def directory_of(version):
+    """A release is kept under its commit, because a name such as HEAD~1 moves."""
+    if version == "current":
+        return OUT / version
+    return OUT / subprocess.check_output(["git", "-C", ROOT, "rev-parse", "--short=8", RELEASE], text=True).strip()
+
+
+def pack_release():
+    feed = directory_of("released") / "feed"
+    if not feed.exists():
+        with tempfile.TemporaryDirectory() as source:
+            subprocess.run(f"git -C '{ROOT}' archive {RELEASE} | tar -x -C '{source}'", shell=True, check=True)
+            subprocess.run([f"{source}/eng/pack.sh", f"{source}/feed"], check=True)
+            shutil.copytree(f"{source}/feed", feed)
+    return feed
 
 
 def build(feed=None, released_feed=None):
-    shutil.rmtree(OUT, ignore_errors=True)
     if not feed:
-        subprocess.run([ROOT / "eng/pack.sh", feed := OUT / "feed"], check=True)
-    if not released_feed:
-        (OUT / "source").mkdir(parents=True)
-        subprocess.run(f"git -C '{ROOT}' archive {RELEASE} | tar -x -C '{OUT}/source'", shell=True, check=True)
-        subprocess.run([OUT / "source/eng/pack.sh", released_feed := OUT / "released-feed"], check=True)
-    for name, packages in ("current", feed), ("released", released_feed):
-        source = shutil.copytree(HERE, OUT / f"{name}-source")
+        shutil.rmtree(feed := directory_of("current") / "feed", ignore_errors=True)
+        subprocess.run([ROOT / "eng/pack.sh", feed], check=True)
+    for version, packages in ("current", feed), ("released", released_feed or pack_release()):
+        packages = pathlib.Path(packages).resolve()
+        shutil.rmtree(shop := directory_of(version) / "shop", ignore_errors=True)
+        source = shutil.copytree(HERE, shop / "source")
+        constants = ["-p:DefineConstants=VERSION_0_2"] if directory_of(version).name == VERSION_0_2 else []
         subprocess.run(
-            ["dotnet", "build", source, "-c", "Release", "-v", "quiet", "--nologo", "-o", OUT / name,
-             f"-p:RestoreAdditionalProjectSources={packages}", f"-p:DefineConstants={name.upper()}"],
-            check=True, env=os.environ | {"NUGET_PACKAGES": str(OUT / f"{name}-packages")})
+            ["dotnet", "build", source, "-c", "Release", "-v", "quiet", "--nologo", "-o", shop / "bin",
+             f"-p:RestoreAdditionalProjectSources={packages}", *constants],
+            check=True, env=os.environ | {"NUGET_PACKAGES": str(shop / "packages")})
+
+
+def program_of(version):
+    program = directory_of(version) / "shop/bin/shop.dll"
+    return program if program.exists() else sys.exit(f"{program} is missing; run build first")
 
 
 def free_port():
@@ -49,7 +87,7 @@ class Node:
         self.log = pathlib.Path(directory, f"{self.url.split(':')[-1]}.log")
         with self.log.open("w") as log:
             self.process = subprocess.Popen(
-                ["dotnet", OUT / version / "shop.dll", "--urls", self.url, f"--Divvy:Node:Port={node_port}", *arguments],
+                ["dotnet", program_of(version), "--urls", self.url, f"--Divvy:Node:Port={node_port}", *arguments],
                 cwd=directory, stdout=log, stderr=log)
 
     def ask(self, path, method="GET", headers={}):
@@ -87,8 +125,27 @@ def cluster(version="current", count=3, arguments=()):
                 node.process.wait()
 
 
+def finished(nodes):
+    return sum(node.ask("/finished") for node in nodes)
+
+
+def drain(nodes, total, seconds):
+    """Waits until that many items have run, or the time is up. Returns how many are left, and the seconds that it took."""
+    began = time.monotonic()
+    while (left := total - finished(nodes)) > 0 and time.monotonic() - began < seconds:
+        # Polling takes processor time from the nodes, so it slows down as the wait gets longer.
+        time.sleep(0.02 + (time.monotonic() - began) / 200)
+    return max(left, 0), time.monotonic() - began
+
+
 def rate(nodes, kind, keys, seconds):
-    return nodes[0].ask(f"/turns?kind={kind}&keys={keys}&seconds={seconds}", "POST")
+    before = finished(nodes)
+    calls, elapsed = nodes[0].ask(f"/turns?kind={kind}&keys={keys}&seconds={seconds}", "POST")
+    if kind in STORED_WORK:
+        left, waited = drain(nodes, before + calls, 120)
+        assert not left, f"{left} of {calls} {kind} have not run"
+        elapsed += waited
+    return calls / elapsed
 
 
 def wait_until_idle(nodes):
@@ -135,11 +192,83 @@ def turns(rounds=31, seconds=1, count=3):
     compare_all([("writes", 1000), ("writes", 1), ("reads", 1000), ("transfers", 1000), ("relays", 1000)], rounds, seconds, count)
 
 
+def work(rounds=15, starts=3, count=3):
+    # Messages come last, because their cleanup continues in the background.
+    loads = [(kind, 1000) for kind in ("writes", "transfers", "effects", "messages")]
+    cold = {"released": [], "current": []}
+    for start in range(starts):
+        for version in sorted(cold, reverse=start % 2 == 0):
+            with cluster(version, count) as nodes:
+                cold[version].append({load: rate(nodes, *load, 3) for load in loads})
+    for load in loads if starts else ():
+        report(*load, "cold, first 3 s", [(old[load], new[load]) for old, new in zip(cold["released"], cold["current"])])
+    if rounds:
+        compare_all(loads, rounds, 1, count)
+
+
+@contextlib.contextmanager
+def paused(admin):
+    def ask(method, query="", body=None):
+        url = f"http://{admin}/api/v1/namespaces/shop/pause{query}"
+        with urllib.request.urlopen(urllib.request.Request(url, body, {"Content-Type": "application/json"}, method=method)) as response:
+            return json.load(response)
+
+    pause = ask("POST", body=b"{}")
+    until("the pause", lambda: not ask("GET", f"?id={pause['id']}")["waitingFor"])
+    yield
+    ask("DELETE")
+
+
+def describe_memory(node, admin):
+    peak = re.search(r"VmHWM:\s+(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())[1]
+    with urllib.request.urlopen(f"http://{admin}/metrics") as metrics:
+        stored = re.search(r"^divvy_store_used_bytes\S* (\S+)", metrics.read().decode(), re.M)[1]
+    return f"peak memory {int(peak) >> 10} MiB, embedded store {float(stored) / 2**20:.1f} MiB"
+
+
+def time_per_item(kind, shards, seconds, size):
+    admin = f"127.0.0.1:{free_port()}"
+    # A long garbage collection must not end the node's session.
+    arguments = [f"--Divvy:Node:Admin={admin}", f"--Divvy:Node:Shards={shards}", "--Divvy:Node:SessionTtl=12s",
+                 f"--Divvy:Store:MaxBytes={8 << 30}", *(in_database("current") if "CONNECTION" in os.environ else ())]
+    with cluster("current", 1, arguments) as nodes:
+        for _ in range(4):
+            rate(nodes, kind, 1000, 2)
+            wait_until_idle(nodes)
+        before = finished(nodes)
+        nodes[0].ask("/seconds", "POST")
+        with paused(admin):
+            began = time.monotonic()
+            nodes[0].ask(f"/fill?kind={kind}&count={size}", "POST")
+            filling = time.monotonic() - began
+            # Shards scan every ten seconds. After a pause that long, a backlog of any size begins with a scan.
+            time.sleep(max(1, 10 - filling))
+            assert finished(nodes) == before, "items have run during the pause"
+            print(f"{size} {kind} on {shards} shards: stored in {filling:.1f} s; {describe_memory(nodes[0], admin)}", flush=True)
+        left, _ = drain(nodes, before + size, seconds)
+        assert left < size, "no item has run"
+        # The node keeps the time, because it learns of the end of the pause only with its next heartbeat.
+        elapsed = nodes[0].ask("/seconds", "POST")
+        each = elapsed / (size - left)
+        print(f"  {'only' if left else 'all'} {size - left} ran in {elapsed:.1f} s: {each * 1e6:.1f} microseconds each;"
+              f" {describe_memory(nodes[0], admin)}", flush=True)
+        return each
+
+
+def due(kind=None, shards=20, seconds=240, *sizes):
+    if kind not in STORED_WORK:
+        sys.exit(__doc__)
+    first, *others = sizes or (100_000, 1_000_000)
+    base = time_per_item(kind, shards, seconds, first)
+    for size in others:
+        print(f"  {time_per_item(kind, shards, seconds, size) / base:.2f} x the time for each of {first}", flush=True)
+
+
 def in_database(version):
-    """A new schema. The nodes keep their disks, as those of the release must."""
+    """A new schema. The nodes keep their disks, as those of version 0.2.0 must."""
     connection = os.environ.get("CONNECTION") or sys.exit("set CONNECTION to the URL of a PostgreSQL database")
-    arguments = [f"--Divvy:Store:ConnectionString={connection}", f"--Divvy:Store:Schema={version}_{os.getpid()}"]
-    return arguments + ["--Divvy:Node:Diskless=false"] if version == "current" else arguments
+    arguments = [f"--Divvy:Store:ConnectionString={connection}", f"--Divvy:Store:Schema={version}_{time.time_ns()}"]
+    return arguments + ["--Divvy:Node:Diskless=false"] if directory_of(version).name != VERSION_0_2 else arguments
 
 
 def database(rounds=31, seconds=1):
@@ -185,7 +314,7 @@ def backlog(senders=10_000, ms=20):
 
 def keyed(per_second=1000, seconds=600, count=3):
     with cluster(count=count) as nodes:
-        load = lambda lasts: subprocess.run(["dotnet", OUT / "current/shop.dll", "keyed", str(per_second), str(lasts), *(node.url for node in nodes)], check=True)
+        load = lambda lasts: subprocess.run(["dotnet", program_of("current"), "keyed", str(per_second), str(lasts), *(node.url for node in nodes)], check=True)
         heap = lambda: [node.ask("/heap") >> 20 for node in nodes]
         before = heap()
         load(seconds)
@@ -225,7 +354,7 @@ def crash(orders=600):
         sys.exit(0 if paid == charged else "the charges differ from the responses")
 
 
-commands = {command.__name__: command for command in (build, turns, database, snapshot, backlog, keyed, crash)}
+commands = {command.__name__: command for command in (build, turns, work, due, database, snapshot, backlog, keyed, crash)}
 if len(sys.argv) < 2 or sys.argv[1] not in commands:
     sys.exit(__doc__)
 commands[sys.argv[1]](*(int(word) if word.isdigit() else word for word in sys.argv[2:]))

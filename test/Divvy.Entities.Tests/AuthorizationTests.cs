@@ -3,6 +3,7 @@ using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.Records;
 using Divvy.TestKit;
+using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.Extensions.DependencyInjection;
@@ -77,6 +78,28 @@ public sealed class AuthorizationTests(RoleCluster cluster) : IClassFixture<Role
     [InlineData("8a01008a01021800", "'source.rewind'")] // Two messages that the parser merges
     public void Request_WithAnUnusualEncoding_IsDenied(string hex, string cause) =>
         VaultGuards().FindReservedForHosts(Convert.FromHexString(hex)).ShouldNotBeNull().ShouldContain(cause);
+
+    [Fact]
+    public void Request_WithRandomDamage_IsAllowedOnlyIfItsParsedFormIs()
+    {
+        var guards = VaultGuards();
+        var whole = EntityRequest.Parser.ParseJson("""{ "type": "a", "delivery": { "sender": { "key": "log" }, "messages": [{ "position": "1", "invocation": { "method": "M" } }] } }""");
+        var allowed = 0;
+        for (var seed = 0; seed < 5000; seed++)
+        {
+            var random = new Random(seed);
+            var bytes = whole.ToByteArray();
+            for (var count = random.Next(1, 4); count > 0; count--)
+                bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
+            if (guards.FindReservedForHosts(bytes) is not null || Record.Exception(() => EntityRequest.Parser.ParseFrom(bytes)) is not null)
+                continue;
+
+            allowed++;
+            guards.FindReservedForHosts(EntityRequest.Parser.ParseFrom(bytes).ToByteArray()).ShouldBeNull($"seed {seed}");
+        }
+
+        allowed.ShouldBeInRange(1, 2500);
+    }
 
     [Fact]
     public async Task UnknownOperation_IsForbiddenToTheRoleCall_AndTemporaryForAHost()

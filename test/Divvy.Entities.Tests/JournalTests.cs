@@ -53,6 +53,36 @@ public sealed class JournalTests
         }
     }
 
+    /// <summary>Version 0.3.0 has stored the reads of every failed run. Their pages are used again.</summary>
+    [Fact]
+    public void ForgottenPages_OverwrittenUntilACrash_LeaveAJournalThatIsWhole()
+    {
+        for (var seed = 0; seed < 300; seed++)
+        {
+            var random = new Random(seed);
+            Dictionary<int, JournalPage> disk = [];
+            var first = new Journal([], PageBytes);
+            var paid = ReplyOf(random);
+            first.AddReply(first.AddIntent(IntentOf("paid")), paid);
+            first.AddRead(Hash("forgotten"), ReplyOf(random));
+            first.AddRead(Hash("forgotten"), ReplyOf(random));
+            var second = new Journal(Store(disk, first), PageBytes);
+            var read = ReplyOf(random);
+            second.AddRead(Hash("read"), read);
+            second.AddIntent(IntentOf("booked"));
+
+            foreach (var (index, bytes) in second.Pages.TakeChanged())
+            {
+                disk[index] = JournalPage.Parser.ParseFrom(bytes);
+                var third = new Journal(Read(disk), PageBytes);
+                third.Match(Hash("paid"))!.Reply.ShouldBe(paid, $"seed {seed}");
+                (third.Match(Hash("read"))?.Reply).ShouldBe(third.Match(Hash("booked")) is null ? null : read, $"seed {seed}");
+            }
+
+            Read(disk).SelectMany(page => page.Entries).ShouldNotContain(entry => entry.ReadHash == Hash("forgotten"));
+        }
+    }
+
     [Fact]
     public void DamagedPages_AreReadOrRejected()
     {

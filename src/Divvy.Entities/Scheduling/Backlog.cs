@@ -38,6 +38,9 @@ internal sealed class Backlog(WakeQueue queue, int maxQueued, long lastMs)
 
     public bool NeedsPage(long nowMs) => FrontMs != None && (queue.Count < maxQueued / 2 || GoesFirst(FrontMs, nowMs));
 
+    /// <summary>Queued work that is due later must wait for the next page.</summary>
+    public long StartsUntilMs(long nowMs) => Math.Min(nowMs, DueTimes.RankOf(FrontMs, nowMs));
+
     /// <summary>Returns the period to read, which excludes its start.</summary>
     public (long AfterMs, long UntilMs) BeginPass(long untilMs)
     {

@@ -55,6 +55,10 @@ internal sealed class DueQueues
         return (backlogs[(queue, dueMs <= DueTimes.LastAtOnceMs)], value with { Name = name });
     }
 
+    /// <inheritdoc cref="Backlog.StartsUntilMs"/>
+    public long StartsUntilMs(WakeQueue queue, long nowMs) =>
+        Math.Min(backlogs[(queue, true)].StartsUntilMs(nowMs), backlogs[(queue, false)].StartsUntilMs(nowMs));
+
     private WakeQueue OfEffects(string name)
     {
         if (effects.TryGetValue(name, out var queue))

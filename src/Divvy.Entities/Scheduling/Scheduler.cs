@@ -110,8 +110,11 @@ internal sealed partial class Scheduler(
             var nextMs = long.MaxValue;
             foreach (var queue in queues.All)
             {
-                Start(queue, nowMs);
-                nextMs = Math.Min(nextMs, queue.NextMs);
+                if (queue.NextMs <= nowMs)
+                    Start(queue, queues.StartsUntilMs(queue, nowMs));
+                // Work that is still due waits for a page, whose arrival starts it.
+                if (queue.NextMs > nowMs)
+                    nextMs = Math.Min(nextMs, queue.NextMs);
             }
 
             foreach (var backlog in queues.Backlogs)
@@ -151,9 +154,9 @@ internal sealed partial class Scheduler(
         ThreadPool.UnsafeQueueUserWorkItem(untilMs => _ = ScanAsync(afterMs, untilMs), scannedUntilMs, false);
     }
 
-    private void Start(WakeQueue queue, long nowMs)
+    private void Start(WakeQueue queue, long untilMs)
     {
-        for (; queue.TryTake(nowMs, out var value); started++)
+        for (; queue.TryTake(untilMs, out var value); started++)
             ThreadPool.UnsafeQueueUserWorkItem(one => _ = WorkAsync(one.queue, one.value), (queue, value), false);
     }
 

@@ -95,12 +95,27 @@ internal sealed class InMemoryEngine : IStateEngine
         }
     }
 
-    public async ValueTask<StatePage> FindDueAsync(
+    /// <summary>The earliest come first, as in the real engines. A page ends only between two times, so a time is its
+    /// cursor.</summary>
+    public ValueTask<StatePage> FindDueAsync(
         ShardClaim claim, long afterMs, long untilMs, string from, CancellationToken cancellationToken)
     {
-        var page = await ScanAsync(claim, from, cancellationToken).ConfigureAwait(false);
-        var due = page.Entries.Where(one => one.ExpiresMs > afterMs && one.ExpiresMs <= untilMs);
-        return page with { Entries = [.. due] };
+        var firstMs = from is "" ? afterMs + 1 : long.Parse(from, CultureInfo.InvariantCulture);
+        lock (gate)
+        {
+            var table = TableOf(claim);
+            var due = table.Hashes.GetViewBetween(claim.Range.Start, claim.Range.Last).SelectMany(table.At)
+                .Where(one => one.ExpiresMs >= firstMs && one.ExpiresMs <= untilMs).OrderBy(one => one.ExpiresMs);
+            List<StateEntry> entries = [];
+            foreach (var entry in due)
+            {
+                if (entries.Count >= PageSize && entry.ExpiresMs > entries[^1].ExpiresMs)
+                    return new(new StatePage(entries, $"{entry.ExpiresMs}", StampOf(claim)));
+                entries.Add(entry);
+            }
+
+            return new(new StatePage(entries, "", StampOf(claim)));
+        }
     }
 
     private Table TableOf(ShardClaim claim) =>

@@ -1,3 +1,5 @@
+using System.Text;
+using Divvy.Client.Storage;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.Records;
 using Microsoft.AspNetCore.Builder;
@@ -65,6 +67,57 @@ public sealed class RunOwnershipTests
         (await world["wallet"].ItemsAsync()).ShouldHaveSingleItem();
         var parked = (await world.ValuesAsync("k", ValueNames.Parked, nameof(Scripted))).Single().Value;
         Parked.Parser.ParseFrom(parked.Bytes).Message.Error.ShouldStartWith("System.FormatException: reserve fails. This failure is replayed");
+    }
+
+    [Fact]
+    public async Task Failures_ThatOneRefundCovers_AreAllReplayed()
+    {
+        await using var world = await World.StartAsync();
+        world.Programs["buy"] = async run =>
+        {
+            Task[] reserving = [run["stock"].AppendAsync("reserve"), run["stock"].AppendAsync("reserve")];
+            await Task.WhenAny(world.Script.RunsOf("end") == 0 ? [Task.WhenAll(reserving)] : reserving);
+            await run["wallet"].AppendAsync("refund");
+            await Task.WhenAny(Task.WhenAll(reserving));
+            await world.Script.RunAsync("end", default);
+            return "refunded";
+        };
+        world.Script.Fail("reserve");
+        world.Script.Fail("end");
+        await world.Scripted("from").TellAsync("k", "buy");
+        await world.Cluster.WaitForEntitiesAsync();
+
+        world.Script.Steps.Clear();
+        await world.AdvanceAsync(Minute);
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["refunded"]);
+        (await world["stock"].ItemsAsync()).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task KeyedCall_WhoseSeedFindsNoRoom_GetsNoIdentifier()
+    {
+        await using var world = await World.StartAsync(1, more: services => services.AddShardStore(World.Space, store => store.MaxBytes = 1 << 20));
+        var hasRun = false;
+        world.Programs["id"] = _ => Task.FromResult($"{hasRun = true}");
+        for (var length = 1 << 17; length > 0; length /= 2)
+            await Record.ExceptionAsync(() => world["k"].GrowAsync(length));
+
+        var failure = await Should.ThrowAsync<EntityException>(world.Scripted("k").WithIdempotencyKey("cart").RunAsync("id"));
+
+        (failure.Failure, hasRun).ShouldBe((EntityFailure.Full, false));
+    }
+
+    [Fact]
+    public async Task KeyedCall_BesideAnOwnerWithoutSeeds_HasTheIdentifierOfThatVersion()
+    {
+        await using var world = await World.StartAsync(1);
+        world.Programs["id"] = run => Task.FromResult($"{run.TurnId}");
+        world.ClientFor("k").Transport.OlderInstances.ObserveOwner(protocol: 1);
+
+        var id = await world.Scripted("k").WithIdempotencyKey("cart").RunAsync("id");
+
+        id.ShouldBe($"{DerivedIds.Of(Encoding.UTF8.GetBytes($"1/demo/Scripted/k/{ValueNames.Digest("key/cart")}/key"))}");
     }
 
     [Fact]

@@ -80,18 +80,20 @@ public sealed class WorkLifeTests(ITestOutputHelper output)
         (await world.ValuesAsync("k", ValueNames.Parked)).ShouldBeEmpty();
     }
 
-    [Fact]
-    public async Task Effect_CancelledWhileParked_ReachesItsFailureHandler()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(150)]
+    public async Task Effects_CancelledWhileParked_ReachTheirFailureHandlers(int count)
     {
         await using var world = await World.StartAsync();
-        await world.Clerk("k").StartUnserializableAsync();
+        await Task.WhenAll(Enumerable.Range(0, count).Select(_ => world.Clerk("k").StartUnserializableAsync()));
         await world.Cluster.WaitForEntitiesAsync();
-        var parked = Parked.Parser.ParseFrom((await world.ValuesAsync("k", ValueNames.Parked, nameof(Clerk))).Single().Value.Bytes);
+        var parked = (await world.ValuesAsync("k", ValueNames.Parked, nameof(Clerk))).Values.Select(one => Parked.Parser.ParseFrom(one.Bytes));
 
-        await world.Clerk("k").CancelAsync(Guid.Parse(parked.Message.Effect.Id));
+        await world.Clerk("k").CancelAllAsync([.. parked.Select(one => Guid.Parse(one.Message.Effect.Id))]);
         await world.Cluster.WaitForEntitiesAsync();
 
-        (await world.Clerk("k").NotesAsync()).ShouldBe(["lost"]);
+        (await world.Clerk("k").NotesAsync()).ShouldBe(Enumerable.Repeat("lost", count));
         (await world.ValuesAsync("k", ValueNames.Parked, nameof(Clerk))).ShouldBeEmpty();
     }
 

@@ -26,7 +26,7 @@ internal sealed class CommitOrder(Evidence evidence)
         history.Runs.ForEach(Check);
         foreach (var same in history.Runs.Where(run => run.IsCommitted).GroupBy(run => (run.Job.Work, run.Cause)).Where(same => same.Count() > 1))
         {
-            var when = history.IsNearFailover(same.First()) ? ", which ran around a failover" : "";
+            var when = history.IsNearFailover(same.First()) || HasFailoverLostARequest(same.First().Cause) ? ", which ran around a failover" : "";
             if (HasDropHitARun(same.First().Cause))
                 when += ", and a drop has hit its running caller";
             evidence.Report("once", "a cause has taken effect twice", same.Last(), $"after {same.First()}{when}");
@@ -35,6 +35,9 @@ internal sealed class CommitOrder(Evidence evidence)
 
     private bool HasCrossedFailover(Run sender, TimeSpan arrived) =>
         history.Operations.Any(one => one.Op == Op.Failover && sender.Began <= one.Ended && one.Ended <= arrived);
+
+    private bool HasFailoverLostARequest(string callee) => history.Runs.Exists(run => run.Role == Role.Request
+        && callee.StartsWith($"{run.Cause}.", StringComparison.Ordinal) && history.MayBeLostInFailover(run));
 
     private bool HasDropHitARun(string callee) => history.Runs.Exists(run => run.IsTurn
         && callee.StartsWith($"{run.Cause}.", StringComparison.Ordinal) && history.Happened(run.Began, run.Ended, Op.Drop));

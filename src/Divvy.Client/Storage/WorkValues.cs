@@ -103,6 +103,9 @@ internal readonly struct WorkValues(ShardTransaction transaction, string type, s
         Dictionary<string, long> left = [];
         foreach (var (value, stored) in List(ValueNames.Of(type, ValueNames.Parked)))
         {
+            // Most other work need not be parsed.
+            if (stored.Memory.Span.IndexOf("timer/"u8) < 0)
+                continue;
             var parked = Parked.Parser.ParseFrom(stored.Memory.Span);
             if (parked.FindCancelledTimer(timers) is not { } name)
                 continue;
@@ -114,6 +117,24 @@ internal readonly struct WorkValues(ShardTransaction transaction, string type, s
 
         if (left.Count > 0)
             RequestCleanup(cleanup => cleanup.CancelledTimers.MergeFrom(left));
+    }
+
+    /// <summary>Cancels those of some effects that are parked.</summary>
+    public void CancelParked(IEnumerable<string> effects)
+    {
+        List<string> left = [];
+        foreach (var id in effects)
+        {
+            var value = new StateKey(key, ValueNames.Of(type, ValueNames.Parked, Parked.IdOf(id)));
+            var bytes = transaction.Changes.Sum(change => change.Value?.Memory.Length ?? 0);
+            if (HasRoom && bytes < ValueMethods.MaxBytes / 2)
+                Apply(value, WorkInput.Cancel);
+            else if (transaction.Contains(value))
+                left.Add(id);
+        }
+
+        if (left.Count > 0)
+            RequestCleanup(cleanup => cleanup.CancelledEffects.Add(left));
     }
 
     /// <summary>The owner ends a running attempt when it sees the change, and then tells the failure handler.</summary>

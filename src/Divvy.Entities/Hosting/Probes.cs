@@ -3,6 +3,7 @@ using Divvy.Entities.Journals;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Scheduling;
 using Divvy.Records;
+using Google.Protobuf;
 
 namespace Divvy.Entities.Hosting;
 
@@ -29,8 +30,10 @@ internal static class Probes
         if (!probe.Position.StartsWith(MarkProbe.AnyPosition))
             return false;
         var parked = ValueNames.Of(type, ValueNames.Parked);
+        // Searching the bytes first is much cheaper than parsing thousands of values under the shard's lock.
+        var sender = probe.Receiver.ToByteArray();
         return view.Stored(new(key, ValueNames.Of(type, ValueNames.Bundle))) is not null
-            || view.From(new(key, parked), parked)
+            || view.From(new(key, parked), parked).Where(one => one.Value.Memory.Span.IndexOf(sender) >= 0)
                 .Any(one => probe.Receiver.Equals(Parked.Parser.ParseFrom(one.Value.Memory.Span).Sender));
     }
 

@@ -84,11 +84,11 @@ internal sealed class Journal
         Replay(entries.Take(needed));
     }
 
-    public void AddRead(ByteString hash, EntityReply reply)
+    public void AddRead(ByteString hash, EntityReply reply, int maxBytes = MaxBytes)
     {
         var step = Add(lastStep + 1, hash, intent: null);
         Append(new() { Step = step.Number, ReadHash = hash });
-        AddReply(step, reply);
+        AddReply(step, reply, maxBytes);
     }
 
     /// <summary>Adds a call that can change something. Store the journal before sending it.</summary>
@@ -99,9 +99,9 @@ internal sealed class Journal
         return step;
     }
 
-    public void AddReply(JournalStep step, EntityReply reply)
+    public void AddReply(JournalStep step, EntityReply reply, int maxBytes = MaxBytes)
     {
-        if (Pages.Bytes + reply.CalculateSize() > MaxBytes)
+        if (Pages.Bytes + reply.CalculateSize() > maxBytes)
         {
             step.End(null, reply.MayHaveEffect, lastStep);
             Append(new() { Step = step.Number, LostReply = reply.MayHaveEffect });

@@ -8,7 +8,13 @@ namespace Divvy.Entities.Protocol;
 internal sealed partial class EntityRequest : IProtocolMessage, ICheckpointHolder
 {
     /// <summary>The version of the protocol that requests and replies state.</summary>
-    public const int CurrentProtocol = 1;
+    public const int CurrentProtocol = 2;
+
+    /// <summary>The first protocol with journals and request records.</summary>
+    public const int RecordsProtocol = 1;
+
+    /// <summary>The first protocol whose owners give the calls with an idempotency key a seed.</summary>
+    public const int SeedsProtocol = 2;
 
     public void NoteRetry()
     {

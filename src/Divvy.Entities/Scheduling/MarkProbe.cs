@@ -37,7 +37,7 @@ internal sealed class MarkProbe(EntityContext context, OpenShard shard, StateKey
         var reply = await context.Transport.SendAsync(mark.Sender.Key, request, default).ConfigureAwait(false);
         if (!reply.IsDone || reply.IsPending)
         {
-            var dueMs = context.ExpiryAfter(MessageSource.ProbeAfter, key.Key);
+            var dueMs = context.ExpiryAfter(NextDelay(), key.Key);
             await WriteIfUnchangedAsync(transaction => transaction.Store(key, StoredValue.Due(stored.Bytes, dueMs)))
                 .ConfigureAwait(false);
         }
@@ -66,6 +66,15 @@ internal sealed class MarkProbe(EntityContext context, OpenShard shard, StateKey
         foreach (var value in values)
             await SetExpiryAsync(value, expiresMs).ConfigureAwait(false);
         await WriteIfUnchangedAsync(transaction => transaction.Remove(key)).ConfigureAwait(false);
+    }
+
+    /// <summary>A message can be parked for weeks, so the delay for its outcome grows with its age.</summary>
+    private TimeSpan NextDelay()
+    {
+        if (mark.Position is not [AnyPosition, .. var position])
+            return MessageSource.ProbeAfter;
+        var age = context.Now.UtcTicks - new Message { Position = position }.PositionTicks;
+        return TimeSpan.FromTicks(Math.Clamp(age, MessageSource.ProbeAfter.Ticks, TimeSpan.TicksPerHour));
     }
 
     private long After(TimeSpan span) => context.NowMs + (long)span.TotalMilliseconds;

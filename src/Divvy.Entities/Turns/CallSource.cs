@@ -25,6 +25,8 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
 
     public long Seed { get; private set; }
 
+    public ShardStoreException? SeedFailure { get; private set; }
+
     public bool IsCall => true;
 
     public EntityRequest? JournalHolder => request.KeepsJournal ? request : null;
@@ -53,7 +55,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     }
 
     public Task? PrepareAsync(EntityTurn turn) =>
-        HasKey && turn.Method is { IsReadOnly: false } ? KeySeed.StoreAsync(turn, call.Once) : null;
+        HasKey && turn.Method is { IsReadOnly: false } ? StoreSeedAsync(turn) : null;
 
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
@@ -69,7 +71,10 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         if (once.Turn is { } run && CallReceipts.Read(turn, view, run.Name) is { } later && IsBefore(run, later.Once))
             return Obsolete();
         var first = receipts.FindNamed(turn, view, once);
-        Seed = HasKey ? KeySeed.Of(first, call) : 0;
+        Seed = first?.Seed ?? 0;
+        SeedFailure = HasKey && first is null
+            ? SeedFailure ?? new(ShardStoreFailure.Unavailable, "The idempotency key has just expired.")
+            : null;
         if (first is null)
             return null;
         if (first.Once.Id != once.Id || first.Reply is null)
@@ -110,6 +115,9 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     private static EntityReply Reused(Once once) => once.Id is ""
         ? EntityReply.Failed(Outcome.KeyReused, "The idempotency key was used for another request.")
         : EntityReply.Unknown("An earlier run of the calling turn has made this call with other arguments.");
+
+    private async Task StoreSeedAsync(EntityTurn turn) =>
+        SeedFailure = await KeySeed.StoreAsync(turn, request).ConfigureAwait(false);
 
     /// <summary>Whether the named receipt alone stops every other attempt: it lasts as long as that of a slot, and only
     /// a later call of its lane replaces it. An older owner does not compare sequences, and needs the slot.</summary>

@@ -34,7 +34,9 @@ internal sealed class CleanupSource : ITurnSource
         // Whatever finds no room stores it again.
         transaction.Remove(key);
         var work = new WorkValues(transaction, turn.Type, turn.Key);
-        work.CancelParked(Cleanup.Parser.ParseFrom(stored.Bytes).CancelledTimers);
+        var cleanup = Cleanup.Parser.ParseFrom(stored.Bytes);
+        work.CancelParked(cleanup.CancelledTimers);
+        work.CancelParked(cleanup.CancelledEffects);
         var byIsEpoch = work.List(turn.KeyOf(ValueNames.Run).Name).Select(one => one.Key)
             .ToLookup(value => value.Name.EndsWith(TurnIdentity.Epoch, StringComparison.Ordinal));
         foreach (var pages in byIsEpoch[false].GroupBy(page => page.Name[..(page.Name.LastIndexOf('/') + 1)]))

@@ -1,4 +1,5 @@
 using Divvy.Client.Storage;
+using Divvy.Entities.Journals;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
 
@@ -51,8 +52,14 @@ internal sealed class ExpirySource : ITurnSource
     {
     }
 
-    private static bool IsRecurring(StoredValue timer) =>
-        StoredTimer.Parser.ParseFrom(timer.Memory.Span).Schedule is not null;
+    /// <summary>Whether a timer recurs, and no run of its occurrence has made a call.</summary>
+    private static bool IsUnstartedRecurrence(StateKey value, StoredValue stored, scoped in ShardView view)
+    {
+        var (type, _, name) = ValueNames.Parse(value.Name)!.Value;
+        var timer = StoredTimer.Parser.ParseFrom(stored.Memory.Span);
+        var journal = new StoredJournal(value.Key, TurnIdentity.OfTimer(name, timer).JournalName(type));
+        return timer.Schedule is not null && view.Ahead(journal.PageAt(0)) is null;
+    }
 
     private bool HasWork(EntityTurn turn, scoped in ShardView view, long idleUntilMs)
     {
@@ -64,7 +71,7 @@ internal sealed class ExpirySource : ITurnSource
                 if (view.Ahead(value) is not { } stored)
                     continue;
                 // Otherwise a timer that is always due would keep its entity for ever.
-                var byMs = isTimer && IsRecurring(stored) ? idleUntilMs : turn.Context.NowMs;
+                var byMs = isTimer && IsUnstartedRecurrence(value, stored, view) ? idleUntilMs : turn.Context.NowMs;
                 if (stored.ToWork(value, byMs) is not { } work
                     || WorkMachine.Next(work.State, WorkInput.Expire) == WorkStep.Remove)
                     continue;

@@ -1,5 +1,4 @@
 using Divvy.Client.Storage;
-using Divvy.Core.Keys;
 using Divvy.Entities.Journals;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
@@ -16,29 +15,28 @@ internal static class KeySeed
 {
     public const string TurnId = "key";
 
-    /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
-    public static async Task StoreAsync(EntityTurn turn, Once once)
+    /// <summary>Returns the failure of a store that is full, because a call that frees space must still run.</summary>
+    /// <exception cref="ShardStoreException">The store has failed otherwise, or the shard has left.</exception>
+    public static async Task<ShardStoreException?> StoreAsync(EntityTurn turn, EntityRequest request)
     {
+        await turn.Context.Transport.GreetOwnersAsync().ConfigureAwait(false);
         try
         {
-            await turn.Shard.TransactAsync(turn.Key, transaction => Store(turn, once, transaction), default)
+            await turn.Shard.TransactAsync(turn.Key, transaction => Store(turn, request, transaction), default)
                 .ConfigureAwait(false);
+            return null;
         }
         catch (ShardStoreException failure) when (failure.Failure == ShardStoreFailure.Full)
         {
-            // A call that frees space must still run.
+            return failure;
         }
     }
 
-    /// <summary>Without a stored seed, the identifiers are the same only in Divvy's own retries of the call.</summary>
-    public static long Of(Receipt? receipt, Call call) =>
-        receipt?.Seed ?? (long)KeyHash.Of($"{call.Page}/{call.Number}");
-
-    private static bool Store(EntityTurn turn, Once once, ShardTransaction transaction)
+    private static bool Store(EntityTurn turn, EntityRequest request, ShardTransaction transaction)
     {
-        var key = turn.KeyOf(ValueNames.Once, once.Name);
+        var key = turn.KeyOf(ValueNames.Once, request.Call.Once.Name);
         var stored = transaction.Find(key);
-        var receipt = stored is null ? Create(turn, once, transaction) : Receipt.Parser.ParseFrom(stored.Memory.Span);
+        var receipt = stored is null ? Create(turn, request, transaction) : Receipt.Parser.ParseFrom(stored.Bytes);
         var options = turn.Context.Options;
         // It outlasts the call's journal, whose expiry is rounded up by a quarter.
         var life = (1.25 * options.IdempotencyRetention) + options.CallTimeout + options.TurnTimeout;
@@ -49,11 +47,15 @@ internal static class KeySeed
         return true;
     }
 
-    /// <summary>A call that a version without seeds has begun keeps its identifiers.</summary>
-    private static Receipt Create(EntityTurn turn, Once once, ShardTransaction transaction)
+    /// <summary>A call that a version without seeds may have begun, or may continue, has that version's identifiers.
+    /// </summary>
+    private static Receipt Create(EntityTurn turn, EntityRequest request, ShardTransaction transaction)
     {
-        var journal = new StoredJournal(turn.Key, new TurnIdentity(once.Name, TurnId).JournalName(turn.Type));
-        var hasBegun = transaction.Contains(journal.PageAt(0));
-        return new() { Once = new(), Seed = hasBegun ? 0 : turn.Context.Transport.Random.NextInt64() };
+        var transport = turn.Context.Transport;
+        var identity = new TurnIdentity(request.Call.Once.Name, TurnId);
+        var isShared = transport.OlderInstances.MayLackSeeds
+            || request is { IsRetry: true, Protocol: < EntityRequest.SeedsProtocol }
+            || transaction.Contains(new StoredJournal(turn.Key, identity.JournalName(turn.Type)).PageAt(0));
+        return new() { Once = new(), Seed = isShared ? 0 : transport.Random.NextInt64() };
     }
 }

@@ -186,6 +186,8 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
     {
         // From here on, work that the method has left running cannot reach the state.
         turn.Leave();
+        if (turn.Stopped is { } stopped)
+            throw stopped;
         turn.Calls?.ThrowIfIncomplete();
         objects.Complete();
         return turn.Result is { } result ? new() { Result = result } : new();
@@ -197,7 +199,7 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
         objects.Discard();
         if (turn.IsCalledOff)
             throw new OperationCanceledException("The turn was called off.", thrown, turn.Caller.Token);
-        var stopped = turn.Calls?.Stopped ?? turn.Collections?.Stopped as ShardStoreException;
+        var stopped = turn.Stopped ?? turn.Calls?.Stopped ?? turn.Collections?.Stopped as ShardStoreException;
         var failure = stopped ?? thrown;
         // Divvy's own reads and writes are no fault of the method.
         var isOwn = !hasEnteredMethod || stopped is not null;

@@ -63,14 +63,9 @@ internal sealed class RetrySource(string id, Invocation? loaded) : WorkSource
         turn.Changes.Delete(ValueNames.Parked, id);
     }
 
-    /// <summary>The turn that has cancelled a timer may have had no room to remove all its occurrences.</summary>
-    private static bool IsCancelled(EntityTurn turn, scoped in ShardView view, StoredValue stored)
-    {
-        if (view.Ahead(turn.KeyOf(ValueNames.Cleanup)) is not { } cleanup)
-            return false;
-        var timers = Cleanup.Parser.ParseFrom(cleanup.Bytes).CancelledTimers;
-        return Parked.Parser.ParseFrom(stored.Bytes).FindCancelledTimer(timers) is not null;
-    }
+    private static bool IsCancelled(EntityTurn turn, scoped in ShardView view, StoredValue stored) =>
+        view.Ahead(turn.KeyOf(ValueNames.Cleanup)) is { } cleanup
+        && Cleanup.Parser.ParseFrom(cleanup.Bytes).Cancels(Parked.Parser.ParseFrom(stored.Bytes));
 
     /// <summary>An effect runs outside of turns, so it is stored again. It keeps its identifier, and gets one attempt.
     /// </summary>

@@ -34,6 +34,8 @@ public sealed class Clerk(Script script, EntityClient entities) : Entity<List<st
 
     public void Cancel(Guid id) => CancelEffect(id);
 
+    public void CancelAll(Guid[] ids) => Array.ForEach(ids, CancelEffect);
+
     public void StartAndCancel(string step) => CancelEffect(Start(step));
 
     public async Task Done(string result, string step)

@@ -142,7 +142,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         {
             var reply = await caller.CallAsync<EntityRequest, EntityReply>(key, request, cancellation)
                 .ConfigureAwait(false);
-            OlderInstances.Observe(reply.Protocol);
+            OlderInstances.ObserveOwner(reply.Protocol);
             return reply.Outcome == Outcome.Retry
                 ? await RetryAsync(key, request, reply, start, cancellation).ConfigureAwait(false)
                 : reply;
@@ -253,7 +253,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         {
             var reply = await SendListAsync(shard, "", $"{ulong.MaxValue:x16}", 1, patience.Token)
                 .ConfigureAwait(false);
-            OlderInstances.Observe(reply.Protocol);
+            OlderInstances.ObserveOwner(reply.Protocol);
         }
         catch (Exception silent) when (silent is ShardCallException or OperationCanceledException)
         {
@@ -276,7 +276,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
                 await PauseAsync(failures, both.Token).ConfigureAwait(false);
                 reply = await caller.CallAsync<EntityRequest, EntityReply>(key, request, both.Token)
                     .ConfigureAwait(false);
-                OlderInstances.Observe(reply.Protocol);
+                OlderInstances.ObserveOwner(reply.Protocol);
             }
 
             return reply;

@@ -8,14 +8,28 @@ namespace Divvy.Entities;
 internal sealed class OlderInstances(TimeProvider time, TimeSpan memory)
 {
     private long lastSeen = long.MinValue;
+    private long lastSeenWithoutSeeds = long.MinValue;
 
-    public bool MayBePresent =>
-        Volatile.Read(ref lastSeen) is not long.MinValue and var seen && time.GetElapsedTime(seen) < memory;
+    public bool MayBePresent => IsRecent(Volatile.Read(ref lastSeen));
 
-    /// <summary>Notes the protocol that a request or reply states.</summary>
+    /// <summary>Whether a shard can move to or from an owner that derives identifiers from a call's key alone.
+    /// </summary>
+    public bool MayLackSeeds => IsRecent(Volatile.Read(ref lastSeenWithoutSeeds));
+
+    /// <summary>Notes the protocol that a request states.</summary>
     public void Observe(int protocol)
     {
-        if (protocol < EntityRequest.CurrentProtocol)
+        if (protocol < EntityRequest.RecordsProtocol)
             Volatile.Write(ref lastSeen, time.GetTimestamp());
     }
+
+    /// <summary>Notes the protocol that a reply states.</summary>
+    public void ObserveOwner(int protocol)
+    {
+        Observe(protocol);
+        if (protocol < EntityRequest.SeedsProtocol)
+            Volatile.Write(ref lastSeenWithoutSeeds, time.GetTimestamp());
+    }
+
+    private bool IsRecent(long seen) => seen != long.MinValue && time.GetElapsedTime(seen) < memory;
 }

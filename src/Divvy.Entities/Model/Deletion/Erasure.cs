@@ -91,6 +91,7 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
         switch (kind)
         {
             case ValueNames.Timer when rest == EntityJob.TimerName:
+            case ValueNames.Parked when IsCancelled(stored):
                 break;
             case ValueNames.Run:
                 // Earlier versions have left pages that nothing links.
@@ -122,6 +123,11 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
                 break;
         }
     }
+
+    /// <summary>The cleanup still has to tell its failure handler.</summary>
+    private bool IsCancelled(StoredValue parked) =>
+        transaction.Find(new(entity.Key, ValueNames.Of(entity.Type, ValueNames.Cleanup))) is { } cleanup
+        && Cleanup.Parser.ParseFrom(cleanup.Bytes).Cancels(Parked.Parser.ParseFrom(parked.Bytes));
 
     private void Replace(StateKey value, StoredValue stored, byte[]? erased)
     {

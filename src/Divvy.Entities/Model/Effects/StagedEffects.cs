@@ -10,8 +10,9 @@ internal sealed class StagedEffects(string type, string key)
     private readonly List<Message> added = [];
     private readonly HashSet<string> cancelled = [];
 
-    /// <summary>The most values that it changes. A parked effect that is cancelled moves.</summary>
-    public int ChangeCount => added.Count + (2 * cancelled.Count);
+    public int ChangeCount => added.Count + cancelled.Count;
+
+    public IEnumerable<string> Cancelled => cancelled;
 
     public bool HasNew => added.Count > 0;
 
@@ -21,7 +22,7 @@ internal sealed class StagedEffects(string type, string key)
 
     public void Cancel(Guid id) => cancelled.Add($"{id:N}");
 
-    /// <summary>Stores the effects, which must have their positions.</summary>
+    /// <summary>Stores the effects, which must have their positions, and cancels those that are not parked.</summary>
     public void WriteTo(ShardTransaction transaction, long nowMs)
     {
         foreach (var effect in added)
@@ -35,8 +36,7 @@ internal sealed class StagedEffects(string type, string key)
         var work = new WorkValues(transaction, type, key);
         var active = work.List(ValueNames.Of(type, ValueNames.Effect)).Select(one => one.Key.Name)
             .Where(name => cancelled.Contains(EffectNames.IdOf(name)));
-        var parked = cancelled.Select(id => ValueNames.Of(type, ValueNames.Parked, Parked.IdOf(id)));
-        foreach (var name in active.Concat(parked))
+        foreach (var name in active)
             work.Apply(new(key, name), WorkInput.Cancel);
     }
 }

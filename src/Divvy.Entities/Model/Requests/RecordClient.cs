@@ -107,7 +107,7 @@ internal sealed class RecordClient(EntityTransport transport, string key)
         operation.Attempt = Attempt;
         operation.RetentionMs = (long)transport.Options.IdempotencyRetention.TotalMilliseconds;
         var reply = await transport.SendAsync(target, new() { Record = operation }, default).ConfigureAwait(false);
-        if (reply.Outcome == Outcome.UnknownMethod || reply.Protocol < EntityRequest.CurrentProtocol)
+        if (reply.Outcome == Outcome.UnknownMethod || reply.Protocol < EntityRequest.RecordsProtocol)
             return null;
         return reply.IsDone ? reply : throw Failure(reply);
     }

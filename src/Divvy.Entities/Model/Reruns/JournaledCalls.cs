@@ -12,6 +12,10 @@ namespace Divvy.Entities;
 /// after that no more are accepted.</remarks>
 internal abstract class JournaledCalls
 {
+    /// <summary>The size of a journal up to which it takes lists and events. The rest is for the replies of methods.
+    /// </summary>
+    private const int MaxListed = Journal.MaxBytes / 4;
+
     private readonly Lock gate = new();
     private readonly Dictionary<string, int> counts = [];
     private readonly Journal journal;
@@ -221,6 +225,9 @@ internal abstract class JournaledCalls
         var hash = call.ToJournalHash();
         if (Match(hash) is { } recorded)
         {
+            // A long list is read again. If it has changed, the calls that depend on it do not match.
+            if (recorded.IsLost && call is { Operation: not null, IsReadOnly: true })
+                return call.SendAloneAsync(cancellation).AsTask();
             if (recorded.IsLost)
                 throw Stop($"The reply to {call} in an earlier run of {Subject} was too large to keep.");
             if (recorded.Reply is { IsDone: false })
@@ -257,7 +264,7 @@ internal abstract class JournaledCalls
         var reply = await reading.ConfigureAwait(false);
         return reply.Outcome == Outcome.NeedsSlot
             ? await CallAsync(call with { IsReadOnly = false }, cancellation).ConfigureAwait(false)
-            : Record(reply, () => journal.AddRead(hash, reply));
+            : Record(reply, () => journal.AddRead(hash, reply, call.Operation is null ? Journal.MaxBytes : MaxListed));
     }
 
     /// <summary>A new call is allowed only when the run has made all earlier calls again. A concurrent branch of the

@@ -21,12 +21,12 @@ internal sealed class ReplayProgress(Journal journal, Lock gate, EntityTransport
     /// <summary>True: the run has made all recorded calls. False: its code has ended before that.</summary>
     private readonly TaskCompletionSource<bool> allMatched = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private readonly List<JournalStep> held = [];
+    private readonly Dictionary<JournalStep, TaskCompletionSource> held = [];
     private readonly FailedRun? former = journal.Pages.FailedRun;
     private readonly long start = home.Time.GetTimestamp();
 
     /// <summary>How long the next stall lasts. It halves with each, which bounds their sum.</summary>
-    private TimeSpan? hold;
+    private TimeSpan hold = margin;
 
     /// <summary>Changes when the run can continue, so that all waits begin again.</summary>
     private int round;
@@ -65,7 +65,7 @@ internal sealed class ReplayProgress(Journal journal, Lock gate, EntityTransport
         while (!allMatched.Task.IsCompleted)
         {
             var before = Volatile.Read(ref round);
-            await WaitAsync(home.Options.RerunPatience);
+            await WaitAsync(allMatched.Task, home.Options.RerunPatience);
             lock (gate)
             {
                 if (!allMatched.Task.IsCompleted && held.Count == 0 && round == before)
@@ -79,53 +79,62 @@ internal sealed class ReplayProgress(Journal journal, Lock gate, EntityTransport
     /// <summary>Holds back a recorded failure. True: no recorded call depends on it.</summary>
     public async Task<bool> MayRetryAsync(JournalStep failed)
     {
-        BeginHolding(failed);
-        while (!allMatched.Task.IsCompleted)
+        var released = BeginHolding(failed);
+        var decided = Task.WhenAny(released, allMatched.Task);
+        while (!decided.IsCompleted)
         {
             (int Round, TimeSpan Hold) stall;
             lock (gate)
-                stall = (round, hold!.Value);
-            await WaitAsync(stall.Hold);
-            if (TryRelease(failed, stall.Round))
-                return false;
+                stall = (round, hold);
+            await WaitAsync(decided, stall.Hold);
+            if (!decided.IsCompleted)
+                EndStall(stall.Round);
         }
 
-        return await allMatched.Task.ConfigureAwait(false);
+        return !released.IsCompleted && await allMatched.Task.ConfigureAwait(false);
     }
 
-    private ConfiguredTaskAwaitable WaitAsync(TimeSpan limit) =>
-        ((Task)allMatched.Task).WaitAsync(limit > shortestHold ? limit : shortestHold, home.Time)
+    private ConfiguredTaskAwaitable WaitAsync(Task task, TimeSpan limit) =>
+        task.WaitAsync(limit > shortestHold ? limit : shortestHold, home.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private bool HasEndedTheLastRun(JournalStep step) => former is { HasStep: true } && former.Step == step.Number;
 
-    private void BeginHolding(JournalStep failed)
+    /// <summary>The task completes if the run is to get the failure.</summary>
+    private Task BeginHolding(JournalStep failed)
     {
         lock (gate)
         {
-            held.Add(failed);
-            hold ??= former is { HasStep: true } ? margin : LongHold;
-            if (!HasEndedTheLastRun(failed))
-                return;
-            hold = LongHold;
-            round++;
+            held[failed] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            if (HasEndedTheLastRun(failed))
+            {
+                hold = LongHold;
+                round++;
+            }
+
+            return held[failed].Task;
         }
     }
 
-    /// <summary>Ends a stall with the failure that the missing call most probably waits for.</summary>
-    private bool TryRelease(JournalStep failed, int stalledRound)
+    /// <summary>Releases all failures that the missing call may react to, because one refund can cover several calls.
+    /// The one that has ended the last run waits for a stall of its own.</summary>
+    private void EndStall(int stalledRound)
     {
         lock (gate)
         {
-            if (round != stalledRound || journal.FindFirstUnmatchedEffect() is not { } missing)
-                return false;
-            if (failed != held.MaxBy(step => (step.EndedAfter < missing, !HasEndedTheLastRun(step), step.EndedAfter)))
-                return false;
-            held.Remove(failed);
-            stalledFor += hold!.Value;
+            if (round != stalledRound || held.Count == 0 || journal.FindFirstUnmatchedEffect() is not { } missing)
+                return;
+            var likeliest = held.Keys.GroupBy(step => (step.EndedAfter < missing, !HasEndedTheLastRun(step)))
+                .MaxBy(steps => steps.Key)!;
+            foreach (var step in likeliest)
+            {
+                held[step].SetResult();
+                held.Remove(step);
+            }
+
+            stalledFor += hold;
             hold /= 2;
             round++;
-            return true;
         }
     }
 }

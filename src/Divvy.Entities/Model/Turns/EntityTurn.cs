@@ -132,7 +132,15 @@ public sealed class EntityTurn
         : DerivedIds.Of(Encoding.UTF8.GetBytes($"{Key.Length}/{Address}/{Source.Identity.Lane}/{IdInLane}"));
 
     /// <summary>Differs from that of every other turn of the same lane.</summary>
-    internal string IdInLane => Source.Seed == 0 ? Source.Identity.Id : $"{Source.Identity.Id}/{Source.Seed:x}";
+    internal string IdInLane => Source switch
+    {
+        { SeedFailure: { } failure } => throw (Stopped = failure),
+        { Seed: 0 } => Source.Identity.Id,
+        _ => $"{Source.Identity.Id}/{Source.Seed:x}",
+    };
+
+    /// <summary>Why the turn must fail, even if its method has caught that exception; null: it need not.</summary>
+    internal ShardStoreException? Stopped { get; private set; }
 
     /// <summary>Null: it has changed nothing.</summary>
     internal TurnChanges? Staged => changes is { IsEmpty: false } ? changes : null;

@@ -17,6 +17,9 @@ internal interface ITurnSource
     /// <summary>Tells the turn from an earlier one with the same identity; 0: there can be none.</summary>
     long Seed => 0;
 
+    /// <summary>Why the seed is not stored, so that the turn can have no identifier; null: it can.</summary>
+    ShardStoreException? SeedFailure => null;
+
     /// <summary>Whether the application waits for the turn. Otherwise Divvy retries it until it has run.</summary>
     bool IsCall => false;
 

@@ -71,7 +71,8 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
         {
             Finish(message);
             var random = context.Transport.Random;
-            var id = DerivedIds.Of(Encoding.UTF8.GetBytes($"{turn.Id}/{random.NextInt64()}/{random.NextInt64()}"));
+            var source = $"{turn.Address}/{turn.Source.Identity.Id}/{random.NextInt64()}/{random.NextInt64()}";
+            var id = DerivedIds.Of(Encoding.UTF8.GetBytes(source));
             message.Effect = new() { Id = $"{id:N}", IsOrdered = isOrdered, Owner = context.OwnershipOf(turn.Shard) };
             message.Incarnation = turn.Incarnation;
             lock (gate)
@@ -283,6 +284,8 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
             work.CancelParked(cancelled.ToDictionary(timer => timer.Key, _ => long.MaxValue));
         }
 
+        if (effects is not null)
+            work.CancelParked(effects.Cancelled);
         Cleanup?.Invoke(transaction);
     }
 }

@@ -100,8 +100,12 @@ public sealed class RunOwnershipTests
         await using var world = await World.StartAsync(1, more: services => services.AddShardStore(World.Space, store => store.MaxBytes = 1 << 20));
         var hasRun = false;
         world.Programs["id"] = _ => Task.FromResult($"{hasRun = true}");
-        for (var length = 1 << 17; length > 0; length /= 2)
-            await Record.ExceptionAsync(() => world["k"].GrowAsync(length));
+        var count = 0;
+        foreach (var length in new[] { 100_000, 5000, 1 })
+        {
+            while (await Record.ExceptionAsync(() => world.WriteAsync("k", $"{count}", new(new byte[length], 0))) is null)
+                count++;
+        }
 
         var failure = await Should.ThrowAsync<EntityException>(world.Scripted("k").WithIdempotencyKey("cart").RunAsync("id"));
 

@@ -1,5 +1,4 @@
 using Divvy.Records;
-using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 using Action = Divvy.Rpc.Sharding.OperatorWork.Types.Action;
 

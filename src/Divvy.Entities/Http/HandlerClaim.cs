@@ -1,4 +1,3 @@
-using Divvy.Client.Calls;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Requests;

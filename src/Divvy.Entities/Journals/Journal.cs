@@ -78,10 +78,9 @@ internal sealed class Journal
         var entries = Pages.Entries.ToList();
         Replay(entries);
         var needed = CountNeeded(entries);
-        if (needed == entries.Count)
-            return;
-        Pages.Cut(needed);
-        Replay(entries.Take(needed));
+        var isCut = TryMoveLateReplies(entries[..needed]) || (needed < entries.Count && Pages.TryCut(needed, []));
+        if (isCut)
+            Replay(Pages.Entries);
     }
 
     public void AddRead(ByteString hash, EntityReply reply, int maxBytes = MaxBytes)
@@ -132,6 +131,17 @@ internal sealed class Journal
             Pages.Append(new() { Restart = true });
         needsRestartEntry = false;
         Pages.Append(entry);
+    }
+
+    /// <summary>The reply of a concurrent call can follow forgotten calls. It then takes their place.</summary>
+    private bool TryMoveLateReplies(List<JournalEntry> entries)
+    {
+        var lastKept = entries.FindLastIndex(entry => entry.IsCall && steps.ContainsKey(entry.Step));
+        if (entries.FindIndex(lastKept + 1, entry => entry.IsCall) is not (>= 0 and var firstForgotten))
+            return false;
+        var firstStep = entries[firstForgotten].Step;
+        var replies = entries[firstForgotten..].FindAll(entry => entry.IsReply && entry.Step < firstStep);
+        return Pages.TryCut(firstForgotten, replies);
     }
 
     private int CountNeeded(List<JournalEntry> entries)

@@ -56,20 +56,24 @@ internal sealed class JournalPages(List<JournalPage> stored, int maxPageBytes)
         }
     }
 
-    /// <summary>Keeps only the first entries.</summary>
-    public void Cut(int count)
+    /// <summary>Keeps only the first entries, and adds some others. False: one write of a page cannot do that.
+    /// </summary>
+    public bool TryCut(int count, List<JournalEntry> moved)
     {
         var index = 0;
         for (; count > pages[index].Entries.Count; index++)
             count -= pages[index].Entries.Count;
-        var last = new JournalPage { Entries = { pages[index].Entries.Take(count) } };
+        var last = new JournalPage { Entries = { pages[index].Entries.Take(count), moved } };
         last.FailedRun = pages[index].FailedRun;
+        if (moved.Count > 0 && last.CalculateSize() + Framing > maxPageBytes)
+            return false;
         pages.RemoveRange(index, pages.Count - index);
         pages.Add(last);
         unlinked ??= (index, last.ToByteString());
         firstChanged = Math.Min(index, firstChanged ?? index);
         lastPageBytes = last.CalculateSize();
         Bytes = pages.Sum(page => page.CalculateSize());
+        return true;
     }
 
     public void Append(JournalEntry entry)

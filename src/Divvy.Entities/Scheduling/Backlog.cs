@@ -13,6 +13,9 @@ internal sealed class Backlog(WakeQueue queue, int maxQueued, long lastMs)
 {
     private const long None = long.MaxValue;
 
+    /// <summary>Further room for new work that a pass has already gone by, which would wait for its end.</summary>
+    private const int RoomBehindPass = 2000;
+
     /// <summary>The due time at which the next pass begins.</summary>
     private long leftMs = None;
 
@@ -29,7 +32,8 @@ internal sealed class Backlog(WakeQueue queue, int maxQueued, long lastMs)
     public bool Admit(long dueMs, long nowMs)
     {
         var isNearlyEmpty = queue.Count < maxQueued / 10;
-        var hasRoom = queue.Count < maxQueued || GoesFirst(dueMs, nowMs);
+        var limit = readMs is null ? maxQueued : maxQueued + RoomBehindPass;
+        var hasRoom = queue.Count < limit || GoesFirst(dueMs, nowMs);
         if (isNearlyEmpty || (hasRoom && dueMs <= FrontMs))
             return true;
         leftMs = Math.Min(leftMs, dueMs);

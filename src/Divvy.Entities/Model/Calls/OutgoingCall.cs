@@ -1,4 +1,3 @@
-using Divvy.Client.Calls;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
 using Google.Protobuf;

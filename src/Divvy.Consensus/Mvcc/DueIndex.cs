@@ -50,8 +50,7 @@ internal sealed class DueIndex(PackedMap contents)
     public List<(long Ms, byte[] Key)> Find(
         (ulong First, ulong Last) hashes, (long Ms, byte[]? Key) after, long untilMs, int count)
     {
-        // The keys of the first entry can all be before the start.
-        var wanted = FindEntries(hashes, after, untilMs, count + 1);
+        var wanted = FindEntries(hashes, after, untilMs, count);
         List<(long Ms, byte[] Key)> found = [];
         foreach (var hash in wanted.Select(entry => entry.Hash).Distinct())
         {
@@ -91,19 +90,21 @@ internal sealed class DueIndex(PackedMap contents)
     }
 
     /// <summary>An entry without a value counts one.</summary>
+    private static int CountOf(ReadOnlyMemory<byte> stored) => stored.IsEmpty ? 1 : BitConverter.ToInt32(stored.Span);
+
     private void Count(ulong hash, long ms, int change)
     {
         var entry = Write(stackalloc byte[EntryBytes], hash, (ulong)ms);
         var count = change;
         if (entries.TryGet(entry, out var stored))
-            count += stored.IsEmpty ? 1 : BitConverter.ToInt32(stored.Span);
+            count += CountOf(stored);
         if (count == 0)
             entries.Remove(entry);
         else
             entries.Set(entry, count == 1 ? default : BitConverter.GetBytes(count));
     }
 
-    /// <summary>The earliest entries from the start on.</summary>
+    /// <summary>The earliest entries from the start on, until they stand for enough values.</summary>
     private SortedSet<(long Ms, ulong Hash)> FindEntries(
         (ulong First, ulong Last) hashes, (long Ms, byte[]? Key) after, long untilMs, int count)
     {
@@ -123,10 +124,15 @@ internal sealed class DueIndex(PackedMap contents)
         }
 
         SortedSet<(long Ms, ulong Hash)> found = [];
-        while (found.Count < count && walks.TryDequeue(out var earliest, out var entry))
+        while (count > 0 && walks.TryDequeue(out var earliest, out var entry))
         {
             if (entry.Hash >= hashes.First && entry.Hash <= hashes.Last)
+            {
+                // The keys of the first entry can all be before the start.
+                count -= found.Count == 0 ? 0 : CountOf(earliest.Value);
                 found.Add(entry);
+            }
+
             if (earliest.MoveNext())
                 walks.Enqueue(earliest, Read(earliest.Key));
         }

@@ -11,10 +11,14 @@ internal sealed class EffectLimiter(int limit, Func<int> instances)
     private long arrivals;
     private int taken;
 
+    private int Share => Math.Max(1, limit / Math.Max(1, instances()));
+
     /// <summary>Waits for a place, which must be given back with <see cref="Leave"/>. False: it was cancelled, and
     /// has no place.</summary>
     public async Task<bool> EnterAsync(long dueMs, CancellationToken cancellationToken)
     {
+        if (TryEnterAtOnce())
+            return true;
         var admitted = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         var waiter = (dueMs, Interlocked.Increment(ref arrivals));
         lock (gate)
@@ -34,7 +38,7 @@ internal sealed class EffectLimiter(int limit, Func<int> instances)
     /// <summary>Gives out the free places. There are more of them when an instance has left.</summary>
     public void Admit()
     {
-        var share = Math.Max(1, limit / Math.Max(1, instances()));
+        var share = Share;
         lock (gate)
         {
             for (; taken < share && waiting.Count > 0; taken++)
@@ -43,6 +47,18 @@ internal sealed class EffectLimiter(int limit, Func<int> instances)
                 waiting.Remove(next.Key);
                 next.Value.SetResult(true);
             }
+        }
+    }
+
+    private bool TryEnterAtOnce()
+    {
+        var share = Share;
+        lock (gate)
+        {
+            if (taken >= share || waiting.Count > 0)
+                return false;
+            taken++;
+            return true;
         }
     }
 

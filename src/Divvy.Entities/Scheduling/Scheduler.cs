@@ -271,6 +271,8 @@ internal sealed partial class Scheduler(
                 lock (gate)
                     found += page.Count(one => Queue(one.Key, one.DueMs));
                 Run();
+                // Pages from memory come at once, and the scans of all shards would take every thread.
+                await Task.Yield();
             }
 
             await work.DeclareJobsAsync().ConfigureAwait(false);

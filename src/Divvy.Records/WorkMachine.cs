@@ -48,6 +48,8 @@ internal static class WorkMachine
 
     private static WorkStep Delete(WorkState work) => work switch
     {
+        // It may be the refund for an entity that was deleted before.
+        { IsOfFormerIncarnation: true } => WorkStep.Keep,
         // Its sender waits to be told.
         { Kind: WorkKind.Message, HasFailureHandler: true } => WorkStep.Keep,
         { Kind: WorkKind.Timer } or { Phase: WorkPhase.Parked } => WorkStep.Remove,

@@ -9,6 +9,9 @@ namespace Divvy.Records;
 internal readonly record struct WorkState(
     WorkKind Kind, WorkPhase Phase, bool HasResultHandler = false, bool HasFailureHandler = false, bool CanPark = true)
 {
+    /// <summary>It has outlived a deletion of its entity.</summary>
+    public bool IsOfFormerIncarnation { get; init; }
+
     public static WorkState Of(WorkKind kind, WorkPhase phase, Message message) =>
         new(kind, phase, message.Effect?.OnResult is not null, message.OnFailure is not null);
 

@@ -17,8 +17,9 @@ public sealed class WorkMachineTests
             from hasResultHandler in both
             from hasFailureHandler in both
             from canPark in both
+            from isFormer in both
             from input in Enum.GetValues<WorkInput>()
-            select (new WorkState(kind, phase, hasResultHandler, hasFailureHandler, canPark), input);
+            select (new WorkState(kind, phase, hasResultHandler, hasFailureHandler, canPark) { IsOfFormerIncarnation = isFormer }, input);
 
         foreach (var (work, input) in cases)
         {
@@ -36,6 +37,7 @@ public sealed class WorkMachineTests
         "It has a failure handler." => work.HasFailureHandler,
         "It has no failure handler." => !work.HasFailureHandler,
         "It cannot be parked." => !work.CanPark,
+        "It is of a former incarnation." => work.IsOfFormerIncarnation,
         _ => throw new FormatException(condition),
     };
 }

@@ -26,6 +26,8 @@ internal static class ReleaseFaults
         @"expiry: a timer that was being retried is removed:",
         @"timers: DueAt does not show the time of its schedule:",
         @"residue: journals have grown with the attempts:",
+        @"\w+: work has neither ended nor is it parked: .*, before a deletion$",
+        @"failures: MayHaveRun is wrongly false: .* after #\d+ \(effect ",
     ];
 
     public static bool Excuse(Finding finding) => patterns.Any(pattern => Regex.IsMatch($"{finding}", $"^(?:{pattern})"));

@@ -13,6 +13,7 @@ internal sealed class Execution(ProgramHost host, RunStart start, RunTicket tick
     private readonly ConcurrentQueue<Observation> observations = [];
     private OwnInstruction own = null!;
     private volatile bool hasEnded;
+    private long endedAt;
 
     /// <summary>Executes an instruction that only some kinds of runs have. Returns its result, or null.</summary>
     public delegate Task<string?> OwnInstruction(string path, Instruction instruction);
@@ -43,6 +44,7 @@ internal sealed class Execution(ProgramHost host, RunStart start, RunTicket tick
         finally
         {
             await host.Outside.EndAsync(new(Id, error, [.. observations]));
+            endedAt = host.Time.GetTimestamp();
             hasEnded = true;
         }
     }
@@ -51,7 +53,7 @@ internal sealed class Execution(ProgramHost host, RunStart start, RunTicket tick
 
     /// <summary>The argument of a message, timer or effect that this run stores.</summary>
     public Job WorkOf(string path, Instruction one) =>
-        new(path, Id, Instruction.TextOf(one.Body)) { Tenant = start.Job.Tenant, IsLate = start.Job.IsLate };
+        new(path, Id, Instruction.TextOf(one.Body)) { Tenant = start.Job.Tenant, LateBy = start.Job.LateBy };
 
     private async Task RunBlockAsync(string parent, IReadOnlyList<Instruction> block, Branch branch)
     {
@@ -140,7 +142,7 @@ internal sealed class Execution(ProgramHost host, RunStart start, RunTicket tick
         {
             Tenant = branch.Tenant,
             Input = branch.Input,
-            IsLate = start.Job.IsLate || (hasEnded && start.Role != Role.Client),
+            LateBy = start.Job.LateBy ?? (hasEnded && start.Role != Role.Client ? host.Time.GetElapsedTime(endedAt) : null),
             Callers = start.Entity is "" ? [] : [.. start.Job.Callers, start.Entity],
         };
         var callee = await (one.Op == Op.Keyed ? target.CallAsync(job, $"{one.Number}") : target.CallAsync(job));

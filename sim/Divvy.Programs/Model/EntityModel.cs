@@ -24,6 +24,9 @@ internal sealed class EntityModel(Evidence evidence, string key)
 
     public int TimerCount => current.Timers.All.Count;
 
+    /// <summary>The turn that has deleted the incarnation of a committed turn; null: none has.</summary>
+    public Run? DeletionOf(Run run) => incarnations.GetValueOrDefault(run)?.DeletedBy;
+
     public EntityModel Replay()
     {
         var turns = evidence.Turns[key].Where(run => run.IsCommitted).ToList();
@@ -58,7 +61,11 @@ internal sealed class EntityModel(Evidence evidence, string key)
         if (work?.MayBeRetry(run) != true && run.Role != Role.Timer)
             current.Uses.Add(run);
         if (run.Has(Op.Delete))
+        {
+            current.DeletedBy = run;
             End("deletion");
+        }
+
         Snapshots.Add(new(run, current.Head, current.Value, $"{current.Items}"));
     }
 
@@ -208,6 +215,8 @@ internal sealed class EntityModel(Evidence evidence, string key)
 
         /// <summary>The turns that put off its expiry.</summary>
         public List<Run> Uses { get; } = [];
+
+        public Run? DeletedBy { get; set; }
 
         /// <summary>What has ended it.</summary>
         public string End { get; set; } = "";

@@ -12,7 +12,9 @@ internal sealed partial class RerunRules(Evidence evidence)
 
     public void Check()
     {
-        foreach (var run in history.Runs.Where(run => run is { Role: Role.Call, Job.IsLate: true }))
+        // In real time, a run ends a little after its block, for example when its response is written.
+        var returning = TimeSpan.FromMilliseconds(history.HasVirtualTime ? 0 : 150);
+        foreach (var run in history.Runs.Where(run => run.Role == Role.Call && run.Job.LateBy >= returning))
             evidence.Report("reruns", "a run has made a call after its end", run);
         var journaled = history.Runs.Where(run => run.Role is not (Role.Client or Role.Effect));
         foreach (var same in journaled.GroupBy(run => (run.Job.Work, run.Cause, run.Job.Input)))

@@ -47,6 +47,8 @@ internal sealed class WorkRules(Evidence evidence)
         var details = $"{work}, with {work.Attempts.Count} attempts and {work.Handlers.Count} runs of handlers";
         if (work.Attempts.Concat(work.Handlers).Any(history.MayBeLostInFailover))
             details += ", of which a failover may have lost one";
+        else if (work.Attempts.Where(run => run.Role == Role.Effect).Concat(work.Handlers).Any(IsDeletedAfter))
+            details += ", before a deletion";
         var check = hasFailed ? "failures" : work.Check;
         var finding = new Finding(check, "work has neither ended nor is it parked", work.Parent?.Entity ?? work.Entity, details);
         // No stored value shows that a record is still to come.
@@ -73,8 +75,13 @@ internal sealed class WorkRules(Evidence evidence)
         var failed = runs.FindLast(run => !work.MayBeRetry(run) && !history.MayBeLost(run)) ?? runs[0];
         return history.Happened(failed.Began, history.Ended, Op.Drop)
             || (failed.Role == Role.Timer && work.CancelledBy is not null)
-            || evidence.Turns[failed.Entity].Any(turn => turn.IsCommitted && turn.Ended >= failed.Began && turn.Has(Op.Delete));
+            || (failed.IsHandler || failed.Role == Role.Effect
+                ? evidence.Entities[failed.Entity].DeletionOf(work.Parent!)?.Ended >= failed.Began
+                : IsDeletedAfter(failed));
     }
+
+    private bool IsDeletedAfter(Run run) =>
+        evidence.Turns[run.Entity].Any(turn => turn.IsCommitted && turn.Ended >= run.Began && turn.Has(Op.Delete));
 
     private void CheckFailure(Work work)
     {

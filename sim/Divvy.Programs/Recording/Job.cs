@@ -21,8 +21,8 @@ public sealed record Job(string Path, long Parent, string Code)
     /// <summary>Of a call: the entities that wait for it.</summary>
     public IReadOnlyList<string> Callers { get; init; } = [];
 
-    /// <summary>It is a call that a run has begun after its end, or follows from one.</summary>
-    public bool IsLate { get; init; }
+    /// <summary>How long after the end of its caller's block a call was begun, or the call that it follows from; null: before that.</summary>
+    public TimeSpan? LateBy { get; init; }
 
     /// <summary>Of a timer: its name.</summary>
     public string? Timer { get; init; }

@@ -46,7 +46,7 @@ internal sealed class Run(long id, RunStart start, TimeSpan began)
     public string? ResultOf(string path) => Observations.FirstOrDefault(one => one.Path == path)?.Result;
 
     public override string ToString() =>
-        $"#{id} ({(Job.IsLate ? "late " : "")}{Role.ToString().ToLowerInvariant()} {Cause}{(Entity is "" ? "" : $" of {Entity}")})";
+        $"#{id} ({(Job.LateBy is not null ? "late " : "")}{Role.ToString().ToLowerInvariant()} {Cause}{(Entity is "" ? "" : $" of {Entity}")})";
 
     /// <summary>A line for a timeline.</summary>
     public string Describe()

@@ -30,11 +30,14 @@ internal readonly struct WorkValues(ShardTransaction transaction, string type, s
     }
 
     /// <summary>Applies a command. False: the value is no work, or stays as it is.</summary>
-    public bool Apply(StateKey value, WorkInput command)
+    /// <param name="value">The value.</param>
+    /// <param name="command">The command.</param>
+    /// <param name="incarnation">The incarnation that a deletion ends.</param>
+    public bool Apply(StateKey value, WorkInput command, long incarnation = 0)
     {
         if (transaction.Find(value) is not { } stored || stored.ToWork(value, nowMs: 0) is not { } work)
             return false;
-        switch (WorkMachine.Next(work.State, command))
+        switch (WorkMachine.Next(work.State with { IsOfFormerIncarnation = work.Incarnation < incarnation }, command))
         {
             case WorkStep.Remove:
                 transaction.Remove(value);

@@ -6,7 +6,8 @@ namespace Divvy.Entities.Protocol;
 internal sealed partial class EntityReply : IProtocolMessage
 {
     public const string ReplayNote =
-        "This failure is replayed from an earlier run, which has reacted to it with a call that changes something.";
+        "This failure is replayed from an earlier run, which changed another entity after it. If that change was a"
+        + " reaction to the failure, no retry can succeed.";
 
     private const int MaxErrorLength = 2000;
 

@@ -82,6 +82,7 @@ internal abstract class WorkSource : ITurnSource
         if (next.Step != WorkStep.Park || State.Phase != WorkPhase.Active || CanPark(turn))
             return next;
         reply.Error += $" It cannot be parked, because {turn.Type}/{turn.Key} has reached Divvy:Entities:MaxParked.";
+        EntityTelemetry.LogFailed(turn.Context.Log, null, turn, reply.Cause);
         return WorkTransition.After(State with { CanPark = false }, Message, reply, policy, turn.Context);
     }
 

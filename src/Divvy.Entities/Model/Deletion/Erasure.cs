@@ -119,7 +119,7 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
                 Replace(value, stored, EraseReceipt(stored.Bytes));
                 break;
             default:
-                work.Apply(value, WorkInput.Delete);
+                work.Apply(value, WorkInput.Delete, state.Incarnation);
                 break;
         }
     }

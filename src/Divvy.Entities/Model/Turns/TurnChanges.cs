@@ -216,7 +216,11 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     private ErasureState BeginErasure(ShardTransaction transaction)
     {
         SetState(null);
-        return new() { LastEvent = CountOf(transaction.Find(EventLog.CounterKeyOf(Entity))) };
+        return new()
+        {
+            LastEvent = CountOf(transaction.Find(EventLog.CounterKeyOf(Entity))),
+            Incarnation = Incarnations.Read(transaction.Find(Incarnations.KeyOf(Entity))),
+        };
     }
 
     private void WriteValues(ShardTransaction transaction)

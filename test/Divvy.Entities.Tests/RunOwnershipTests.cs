@@ -1,7 +1,9 @@
 using System.Text;
 using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.Records;
+using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -122,6 +124,32 @@ public sealed class RunOwnershipTests
         var id = await world.Scripted("k").WithIdempotencyKey("cart").RunAsync("id");
 
         id.ShouldBe($"{DerivedIds.Of(Encoding.UTF8.GetBytes($"1/demo/Scripted/k/{ValueNames.Digest("key/cart")}/key"))}");
+    }
+
+    [Theory]
+    [InlineData(0, "+00:00")]
+    [InlineData(EntityRequest.CurrentProtocol, "+09:00")]
+    public async Task DueAt_InARetry_IsAsTheVersionOfItsJournalHasShownIt(int protocol, string offset)
+    {
+        await using var world = await World.StartAsync(1);
+        world.Programs["bill"] = async run =>
+        {
+            await run["wallet"].AppendAsync("pay");
+            await world.Script.RunAsync("end", default);
+            return $"{run.DueAt:zzz}";
+        };
+        world.Script.Fail("end");
+        await world.Scripted("k").RunDailyInTokyoAsync("bill");
+        await world.AdvanceAsync(TimeSpan.FromDays(1));
+        var (name, stored) = (await world.ValuesAsync("k", ValueNames.Run, nameof(Scripted))).Single();
+        var page = JournalPage.Parser.ParseFrom(stored.Bytes);
+        page.Protocol = Math.Min(page.Protocol, protocol);
+        await world.WriteAsync("k", ValueNames.Of(nameof(Scripted), ValueNames.Run, name), new(page.ToByteArray(), 0));
+
+        world.Script.Steps.Clear();
+        await world.AdvanceAsync(Minute);
+
+        (await world.Scripted("k").ResultsAsync())[0].ShouldBe(offset);
     }
 
     [Fact]

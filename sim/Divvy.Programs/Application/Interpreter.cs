@@ -25,7 +25,7 @@ public abstract partial class Interpreter(ProgramHost host) : Entity<Interpreter
     [Throws<DeclinedException>]
     public Task Fire(Job job, CancellationToken token)
     {
-        var cause = job.Until is null ? job.Path : $"{job.Path}@{DueAt:MMddHHmmssfff}";
+        var cause = job.Until is null ? job.Path : $"{job.Path}@{DueAt?.UtcDateTime:MMddHHmmssfff}";
         var code = DueAt > job.Until ? $"{new Instruction(Op.Disarm, job.Timer!)}" : job.Code;
         return RunAsync(new(Role.Timer, job, cause, code), token);
     }

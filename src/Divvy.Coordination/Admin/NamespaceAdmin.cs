@@ -69,12 +69,13 @@ internal sealed class NamespaceAdmin(AdminServices services)
         {
             var space = services.Find(name);
             var changed = update(space.Config!);
-            if (changed == space.Config)
-                return View(space);
+            // The mirror can be behind, so only the store can confirm that there is nothing to change.
             var txn = EtcdTxn.If(EtcdCompare.ModRevision(key).Equal(space.ConfigRevision.Value))
-                .Then(EtcdOp.Put(key, StoreCodec.Encode(changed)))
+                .Then(changed == space.Config ? EtcdOp.Get(key) : EtcdOp.Put(key, StoreCodec.Encode(changed)))
                 .Else(EtcdOp.Get(key));
             var result = await services.Store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
+            if (result.Succeeded && changed == space.Config)
+                return View(space);
             if (result.Succeeded)
             {
                 await services.SeeAsync(result.Revision, cancellationToken).ConfigureAwait(false);

@@ -30,6 +30,9 @@ internal sealed class JournalPages(List<JournalPage> stored, int maxPageBytes)
 
     public IEnumerable<JournalEntry> Entries => pages.SelectMany(page => page.Entries);
 
+    /// <summary>Whether version 0.3.0 has begun the journal.</summary>
+    public bool IsOfOlderVersion { get; } = stored is [{ Protocol: 0 }, ..];
+
     public FailedRun? FailedRun
     {
         get => pages.FirstOrDefault()?.FailedRun;
@@ -65,6 +68,7 @@ internal sealed class JournalPages(List<JournalPage> stored, int maxPageBytes)
             count -= pages[index].Entries.Count;
         var last = new JournalPage { Entries = { pages[index].Entries.Take(count), moved } };
         last.FailedRun = pages[index].FailedRun;
+        last.Protocol = pages[index].Protocol;
         if (moved.Count > 0 && last.CalculateSize() + Framing > maxPageBytes)
             return false;
         pages.RemoveRange(index, pages.Count - index);
@@ -83,7 +87,7 @@ internal sealed class JournalPages(List<JournalPage> stored, int maxPageBytes)
         if (pages.Count == 0 || (lastPageBytes > 0 && lastPageBytes + bytes + Framing > maxPageBytes))
         {
             pages.LastOrDefault()?.HasNext = true;
-            pages.Add(new());
+            pages.Add(new() { Protocol = EntityRequest.CurrentProtocol });
             lastPageBytes = 0;
         }
 

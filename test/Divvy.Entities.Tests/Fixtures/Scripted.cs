@@ -15,6 +15,8 @@ public sealed class Scripted(Programs programs, EntityClient entities) : Entity<
     public void RunEvery(TimeSpan interval, string program) =>
         Schedule<Scripted>("timer", Recurrence.Every(interval, MissedOccurrences.FireAll)).Run(program);
 
+    public void RunDailyInTokyo(string program) => Schedule<Scripted>("timer", Recurrence.Cron("0 0 * * *", "Asia/Tokyo")).Run(program);
+
     public void Cancel() => CancelTimer("timer");
 
     public void Tell(string to, string program) => Send<Scripted>(to).Run(program);

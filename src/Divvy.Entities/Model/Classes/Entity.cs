@@ -44,7 +44,7 @@ public abstract class Entity : IEntityContract
 
     /// <summary>The time for which this occurrence of a timer was scheduled, however late it runs. It has the offset
     /// of a cron expression's time zone, and is otherwise in UTC. It is null if no timer has caused the turn.</summary>
-    protected DateTimeOffset? DueAt => Turn.Source.DueAt;
+    protected DateTimeOffset? DueAt => Turn.DueAt;
 
     /// <summary>The <see cref="Effect.Id"/> of the effect whose result or failure this turn handles; otherwise null.
     /// </summary>

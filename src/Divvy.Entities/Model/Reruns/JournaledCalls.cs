@@ -45,6 +45,9 @@ internal abstract class JournaledCalls
     /// <summary>Whether a call of this or an earlier run has taken effect, or may have.</summary>
     public bool HasEffects => Inspect(static journal => journal.HasEffects);
 
+    /// <inheritdoc cref="JournalPages.IsOfOlderVersion"/>
+    public bool IsOfOlderVersion => journal.Pages.IsOfOlderVersion;
+
     /// <summary>What the messages call the code that runs.</summary>
     protected abstract string Subject { get; }
 
@@ -242,6 +245,9 @@ internal abstract class JournaledCalls
 
         if (call.IsReadOnly)
             return ReadAsync(call, hash, cancellation);
+        // That version has not recorded such a request, so it is no sign of another path.
+        if (call.Operation is not null && IsOfOlderVersion)
+            return call.SendAloneAsync(cancellation).AsTask();
         await AwaitRecordedCallsAsync(call).ConfigureAwait(false);
         var step = AddIntent(call, hash);
         await SaveAsync(step).ConfigureAwait(false);

@@ -104,6 +104,9 @@ public sealed class EntityTurn
         }
     }
 
+    /// <summary>It stays in UTC if an earlier run may have passed it to a call like that.</summary>
+    internal DateTimeOffset? DueAt => calls?.IsOfOlderVersion == true ? Source.DueAt?.ToUniversalTime() : Source.DueAt;
+
     /// <summary>Nobody wants its result any more, so its failure is not the method's.</summary>
     internal bool IsCalledOff => Caller.HasLostShard || (Source.IsCall && Caller.HasCancelled);
 

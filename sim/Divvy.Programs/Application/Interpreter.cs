@@ -25,7 +25,8 @@ public abstract partial class Interpreter(ProgramHost host) : Entity<Interpreter
     [Throws<DeclinedException>]
     public Task Fire(Job job, CancellationToken token)
     {
-        var cause = job.Until is null ? job.Path : $"{job.Path}@{DueAt?.UtcDateTime:MMddHHmmssfff}";
+        // After the clock was set back, two occurrences can have the same due time.
+        var cause = job.Until is null ? job.Path : $"{job.Path}@{DueAt?.UtcDateTime:MMddHHmmssfff}-{$"{TurnId:N}"[..4]}";
         var code = DueAt > job.Until ? $"{new Instruction(Op.Disarm, job.Timer!)}" : job.Code;
         return RunAsync(new(Role.Timer, job, cause, code), token);
     }

@@ -36,6 +36,10 @@ internal sealed class CommitOrder(Evidence evidence)
     private bool HasCrossedFailover(Run sender, TimeSpan arrived) =>
         history.Operations.Any(one => one.Op == Op.Failover && sender.Began <= one.Ended && one.Ended <= arrived);
 
+    /// <summary>Whether the message for a failure handler was sent during a failover, and sent again after it.</summary>
+    private bool IsLostHandOver(Run first, Run handler) =>
+        first.Id < handler.Id && history.MayBeLostInFailover(first) && HasCrossedFailover(first, handler.Began);
+
     private bool HasFailoverLostARequest(string callee) => history.Runs.Exists(run => run.Role == Role.Request
         && callee.StartsWith($"{run.Cause}.", StringComparison.Ordinal) && history.MayBeLostInFailover(run));
 
@@ -56,6 +60,8 @@ internal sealed class CommitOrder(Evidence evidence)
             evidence.Report("isolation", $"a turn {leak}", run);
         if (run.Start.Tenant != run.Job.Tenant)
             evidence.Report("context", "a run has the wrong tenant", run, $"has '{run.Start.Tenant}' instead of '{run.Job.Tenant}'");
+        if (run is { Role: Role.Failure, IsCommitted: true } && evidence.Causes[run.Cause].Any(first => IsLostHandOver(first, run)))
+            evidence.Doubtful.Add(run.Entity);
         if (evidence.Find(run.Job.Parent) is not { IsCommitted: false } parent)
             return;
         if (run.IsTurn && HasCrossedFailover(parent, run.Began))

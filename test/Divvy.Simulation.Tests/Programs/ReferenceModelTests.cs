@@ -246,11 +246,12 @@ public sealed class ReferenceModelTests
     });
 
     [Fact]
-    public void Check_OutcomeChangesASuccessor_IsFound() => Finds("an outcome has changed its entity after its deletion", (history, isWrong) =>
+    public void Check_OutcomeChangesASuccessor_IsFound() => Finds("an outcome has reached its entity after its deletion", (history, isWrong) =>
     {
         var former = history.Call("a", "effect e { onresult }; delete");
         var successor = history.Call("a");
         history.Follow(former, Role.Effect);
+        history.Heads["a"] = isWrong ? successor.Id : 0;
         var handler = history.Follow(former, Role.Result);
         history.Heads["a"] = isWrong ? handler.Id : successor.Id;
     });

@@ -61,7 +61,7 @@ internal sealed class CommitOrder(Evidence evidence)
         if (run.Start.Tenant != run.Job.Tenant)
             evidence.Report("context", "a run has the wrong tenant", run, $"has '{run.Start.Tenant}' instead of '{run.Job.Tenant}'");
         if (run is { Role: Role.Failure, IsCommitted: true } && evidence.Causes[run.Cause].Any(first => IsLostHandOver(first, run)))
-            evidence.Doubtful.Add(run.Entity);
+            evidence.Doubtful.UnionWith(history.Runs.Where(other => other.Job.Work == run.Job.Work).Select(other => other.Entity));
         if (evidence.Find(run.Job.Parent) is not { IsCommitted: false } parent)
             return;
         if (run.IsTurn && HasCrossedFailover(parent, run.Began))

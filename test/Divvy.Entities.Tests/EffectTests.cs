@@ -36,6 +36,17 @@ public sealed class EffectTests
     }
 
     [Fact]
+    public async Task Cancellation_ThatIsTooLargeForItsHandler_IsParked()
+    {
+        await using var world = await World.StartAsync(more: services => services.AddShardStore(World.Space, store => store.MaxValueBytes = 720));
+
+        await world.Clerk("k").StartAndCancelAsync(new string('x', 338));
+        await world.Cluster.WaitForEntitiesAsync();
+
+        (await world.ValuesAsync("k", ValueNames.Parked, nameof(Clerk))).ShouldHaveSingleItem();
+    }
+
+    [Fact]
     public async Task Effect_OfATurnThatIsNotStored_NeverRuns()
     {
         await using var world = await World.StartAsync();

@@ -37,7 +37,9 @@ internal readonly record struct WorkTransition(WorkStep Step, Message Message, l
             var call = failed.OnFailure.ToMessage(told.ToBytes(), failed);
             if (context.CanStore(call))
                 return new(step, call);
-            step = WorkMachine.Next(state with { HasFailureHandler = false }, input);
+            // Without its handler, a cancelled effect would be removed, and nobody would learn of it.
+            var lost = state.Phase == WorkPhase.Cancelled ? WorkInput.LostResult : input;
+            step = WorkMachine.Next(state with { HasFailureHandler = false }, lost);
         }
 
         return new(step, failed, step == WorkStep.Retry ? delayMs ?? NoRoomDelayMs : 0);

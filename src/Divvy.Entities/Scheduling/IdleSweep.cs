@@ -163,7 +163,8 @@ internal sealed partial class IdleSweep(EntityContext context, OpenShard shard, 
             var timers = await TryExpireAsync(type, mark.Key).ConfigureAwait(false);
             if (timers.Count is 0 or > MaxTimersToFire)
                 return true;
-            foreach (var request in timers.Select(timer => new EntityRequest { Type = type, Fire = timer }))
+            var firings = timers.Select(timer => new EntityRequest { Type = type, Fire = timer });
+            foreach (var request in firings.TakeWhile(_ => MayRun))
                 await context.Transport.SendAsync(mark.Key, request, default).ConfigureAwait(false);
             await TryExpireAsync(type, mark.Key).ConfigureAwait(false);
             return true;

@@ -39,10 +39,10 @@ internal sealed class Owners : DisposableGroup
     public OpenShards Instance(IStateEngine engine, ShardStoreOptions? options = null, TimeProvider? time = null) => Own(new OpenShards(
         new ServerChannels([new InProcessChannel(new RpcServices())]), options ?? new(), time ?? TimeProvider.System, Log, engine));
 
-    public ShardContext Shard(long generation, HashRange range = default, Func<byte[], Task>? sendNote = null) => new()
+    public ShardContext Shard(long generation, HashRange range = default, Func<byte[], Task>? sendNote = null, string? name = null) => new()
     {
         Namespace = "game",
-        Shard = new(range.ToString()),
+        Shard = new(name ?? range.ToString()),
         Range = range,
         Generation = new(generation),
         Attempt = 1,

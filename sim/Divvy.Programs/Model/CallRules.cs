@@ -67,6 +67,8 @@ internal sealed class CallRules(Evidence evidence)
         {
             if (!history.MayBeLost(writer))
                 evidence.Report("linearizable", "a read has seen a turn that is not stored", writer, $"was seen by {run}");
+            else if (run.IsCommitted)
+                evidence.Report("going back", "a turn is stored that has read a lost state", run, $"has seen {writer}");
             return;
         }
 

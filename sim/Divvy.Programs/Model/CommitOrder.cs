@@ -16,32 +16,15 @@ internal sealed class CommitOrder(Evidence evidence)
         foreach (var key in history.FinalReads.Keys)
             MarkFrom(history.FinalView(key).Head);
         var witnesses = history.Values.Where(value => value.Name == nameof(Witness));
-        foreach (var (id, notedAt) in witnesses.SelectMany(value => JsonSerializer.Deserialize<Dictionary<long, DateTimeOffset>>(value.Bytes)!))
-        {
-            if (evidence.Find(id) is { IsCommitted: false } run && HasCrossedFailover(run, run.Began + (notedAt - run.Start.Now) + history.ClockError))
-                evidence.Doubtful.Add(run.Entity);
+        foreach (var id in witnesses.SelectMany(value => JsonSerializer.Deserialize<Dictionary<long, DateTimeOffset>>(value.Bytes)!.Keys))
             MarkFrom(id);
-        }
-
         history.Runs.ForEach(Check);
         foreach (var same in history.Runs.Where(run => run.IsCommitted).GroupBy(run => (run.Job.Work, run.Cause)).Where(same => same.Count() > 1))
         {
-            var when = history.IsNearFailover(same.First()) || HasFailoverLostARequest(same.First().Cause) ? ", which ran around a failover" : "";
-            if (HasDropHitARun(same.First().Cause))
-                when += ", and a drop has hit its running caller";
+            var when = HasDropHitARun(same.First().Cause) ? ", and a drop has hit its running caller" : "";
             evidence.Report("once", "a cause has taken effect twice", same.Last(), $"after {same.First()}{when}");
         }
     }
-
-    private bool HasCrossedFailover(Run sender, TimeSpan arrived) =>
-        history.Operations.Any(one => one.Op == Op.Failover && sender.Began <= one.Ended && one.Ended <= arrived);
-
-    /// <summary>Whether the message for a failure handler was sent during a failover, and sent again after it.</summary>
-    private bool IsLostHandOver(Run first, Run handler) =>
-        first.Id < handler.Id && history.MayBeLostInFailover(first) && HasCrossedFailover(first, handler.Began);
-
-    private bool HasFailoverLostARequest(string callee) => history.Runs.Exists(run => run.Role == Role.Request
-        && callee.StartsWith($"{run.Cause}.", StringComparison.Ordinal) && history.MayBeLostInFailover(run));
 
     private bool HasDropHitARun(string callee) => history.Runs.Exists(run => run.IsTurn
         && callee.StartsWith($"{run.Cause}.", StringComparison.Ordinal) && history.Happened(run.Began, run.Ended, Op.Drop));
@@ -60,12 +43,8 @@ internal sealed class CommitOrder(Evidence evidence)
             evidence.Report("isolation", $"a turn {leak}", run);
         if (run.Start.Tenant != run.Job.Tenant)
             evidence.Report("context", "a run has the wrong tenant", run, $"has '{run.Start.Tenant}' instead of '{run.Job.Tenant}'");
-        if (run is { Role: Role.Failure, IsCommitted: true } && evidence.Causes[run.Cause].Any(first => IsLostHandOver(first, run)))
-            evidence.Doubtful.UnionWith(history.Runs.Where(other => other.Job.Work == run.Job.Work).Select(other => other.Entity));
         if (evidence.Find(run.Job.Parent) is not { IsCommitted: false } parent)
             return;
-        if (run.IsTurn && HasCrossedFailover(parent, run.Began))
-            evidence.Doubtful.UnionWith([run.Entity, .. run.Observations.Where(seen => seen.Op.IsCall()).Select(seen => seen.Name)]);
         if (history.MayBeLost(parent) && run.IsCommitted)
             evidence.Report("going back", $"work is applied whose cause a {history.LossOf(parent)} has lost", run, $"from {parent}");
         // A turn of the same entity can be built on a write in flight, and then fails with it.

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Divvy.Programs.Language;
 using Divvy.Programs.Recording;
 
@@ -5,8 +6,14 @@ namespace Divvy.Programs.Model;
 
 /// <summary>What a provider may see, by docs/guides/effects.md: each charge has one cause, each cause one identifier,
 /// a cancelled effect no further attempt, and ordered effects their order.</summary>
-internal sealed class EffectRules(Evidence evidence)
+internal sealed partial class EffectRules(Evidence evidence)
 {
+    /// <summary>Seven eighths of the retention of idempotency keys.</summary>
+    private static readonly TimeSpan keyPeriod = TimeSpan.FromMinutes(52.5);
+
+    /// <summary>A key's first run begins within this time after the key has got its identifiers.</summary>
+    private static readonly TimeSpan keyDelay = TimeSpan.FromSeconds(30);
+
     private readonly History history = evidence.History;
 
     public void Check()
@@ -14,9 +21,9 @@ internal sealed class EffectRules(Evidence evidence)
         var effects = evidence.Work.Values.Where(work => work.Op.IsEffect()).ToList();
         effects.ForEach(Check);
         var charges = history.Runs.FindAll(run => run.Role == Role.Effect);
-        foreach (var same in charges.GroupBy(run => run.Start.EffectId).Where(same => same.DistinctBy(run => run.Cause).Count() > 1))
+        foreach (var same in charges.GroupBy(run => run.Start.EffectId).Where(same => same.DistinctBy(run => DueTime().Replace(run.Cause, "")).Count() > 1))
             evidence.Report("effects", "two causes share an identifier", same.Last(), $"and {same.First()}");
-        foreach (var same in charges.GroupBy(run => (run.Cause, evidence.Find(run.Job.Parent)?.Job.Work)))
+        foreach (var same in charges.GroupBy(run => run.Cause))
             CheckRepeats([.. same]);
         foreach (var lane in effects.Where(work => work is { Op: Op.Ordered, CancelledBy: null }).GroupBy(work => work.Entity))
         {
@@ -28,6 +35,10 @@ internal sealed class EffectRules(Evidence evidence)
             }
         }
     }
+
+    /// <summary>The due time in the path of an occurrence. It differs if the timer was set again after going back.</summary>
+    [GeneratedRegex(@"(?<=@)\d{13}-")]
+    private static partial Regex DueTime();
 
     private void Check(Work effect)
     {
@@ -47,17 +58,27 @@ internal sealed class EffectRules(Evidence evidence)
         }
     }
 
-    /// <summary>A turn that runs again after its commit was lost must start its effects under the same identifiers. That
-    /// cannot hold for a call without a key.</summary>
+    /// <summary>A key whose record is lost counts as new if it comes with other arguments, or in another period of time.</summary>
+    private bool MayBeNewUseOfKey(Run charge)
+    {
+        var keyed = history.Runs.Where(run => charge.Cause.StartsWith($"{run.Cause}.", StringComparison.Ordinal))
+            .Where(run => run.Role == Role.Request || run.Cause.Split('.')[^1].Contains(Instruction.WordOf(Op.Keyed), StringComparison.Ordinal));
+        var slack = keyDelay + history.ClockError;
+        return keyed.GroupBy(run => run.Cause).Any(uses => uses.DistinctBy(run => run.Job.Input).Count() > 1
+            || PeriodOf(uses.First().Start.Now - slack) != PeriodOf(uses.Last().Start.Now + history.ClockError));
+
+        static long PeriodOf(DateTimeOffset time) => (long)((time - DateTimeOffset.UnixEpoch) / keyPeriod);
+    }
+
+    /// <summary>Turns that run again after their commits were lost must start their effects under the same identifiers.</summary>
     private void CheckRepeats(List<Run> charges)
     {
         var first = charges[0];
         if (charges.Find(run => run.Start.EffectId != first.Start.EffectId) is not { } other || evidence.Find(first.Job.Parent) is not { } parent)
             return;
-        if (parent.Role != Role.Call && other.Job.Parent != parent.Id)
-        {
-            var when = history.MayBeLost(parent) ? " after going back" : "";
-            evidence.Report("effects", $"a cause is charged under two identifiers{when}", other, $"after #{first.Id}");
-        }
+        if (history.MayBeLost(parent) && MayBeNewUseOfKey(first))
+            return;
+        var when = history.MayBeLost(parent) ? " after going back" : "";
+        evidence.Report("effects", $"a cause is charged under two identifiers{when}", other, $"after #{first.Id}");
     }
 }

@@ -23,10 +23,6 @@ internal sealed partial class Evidence(History history)
 
     public Dictionary<string, EntityModel> Entities { get; } = [];
 
-    /// <summary>The entities that have run a message whose turn a failover has lost, or whose note to their witness may be
-    /// such a message. Whatever else the model finds in them can be a consequence of that one fault.</summary>
-    public HashSet<string> Doubtful { get; } = [];
-
     public List<Finding> Findings { get; } = [];
 
     public IEnumerable<(Run Run, Observation Seen)> Observations => History.Runs.SelectMany(run => run.Observations.Select(seen => (run, seen)));

@@ -30,11 +30,5 @@ internal static class ReferenceModel
         return evidence;
     }
 
-    public static Verdict VerdictOf(Evidence evidence)
-    {
-        var findings = evidence.Findings.ConvertAll(finding => evidence.Doubtful.Contains(finding.Entity) && finding.Excuse is null
-            ? new("going back", "an entity is wrong after its message has crossed a failover", finding.Entity, $"{finding}")
-            : finding);
-        return new(evidence.History, findings, FeatureUse.Of(evidence));
-    }
+    public static Verdict VerdictOf(Evidence evidence) => new(evidence.History, [.. evidence.Findings], FeatureUse.Of(evidence));
 }

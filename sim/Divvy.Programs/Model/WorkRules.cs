@@ -45,9 +45,7 @@ internal sealed class WorkRules(Evidence evidence)
             return;
         var hasFailed = hasHandler && work.MayHaveFailed(work.Attempts);
         var details = $"{work}, with {work.Attempts.Count} attempts and {work.Handlers.Count} runs of handlers";
-        if (work.Attempts.Concat(work.Handlers).Any(history.MayBeLostInFailover))
-            details += ", of which a failover may have lost one";
-        else if (work.Attempts.Where(run => run.Role == Role.Effect).Concat(work.Handlers).Any(IsDeletedAfter))
+        if (work.Attempts.Where(run => run.Role == Role.Effect).Concat(work.Handlers).Any(IsDeletedAfter))
             details += ", before a deletion";
         var check = hasFailed ? "failures" : work.Check;
         var finding = new Finding(check, "work has neither ended nor is it parked", work.Parent?.Entity ?? work.Entity, details);

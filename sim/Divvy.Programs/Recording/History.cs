@@ -67,12 +67,7 @@ internal sealed class History(Script script, string prefix = "")
     /// <summary>Whether a restore or a failover may have undone a run.</summary>
     public bool MayBeLost(Run run) => WentBack(run.Began, run.Ended + commitTime);
 
-    public bool MayBeLostInFailover(Run run) => Happened(run.Began, run.Ended + commitTime, Op.Failover);
-
-    /// <summary>Whether the request for a run can have been sent before a failover, and retried after it.</summary>
-    public bool IsNearFailover(Run run) => Happened(run.Began - recovery, run.Ended, Op.Failover);
-
-    public string LossOf(Run run) => MayBeLostInFailover(run) ? "failover" : "restore";
+    public string LossOf(Run run) => Happened(run.Began, run.Ended + commitTime, Op.Failover) ? "failover" : "restore";
 
     /// <summary>Whether a fault or a pause excuses a failed call between two times. A planned move does not.</summary>
     public bool IsFaulty(TimeSpan from, TimeSpan to) => !HasVirtualTime || Operations.Any(one =>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Divvy.Programs.Findings;
+using Divvy.Programs.Language;
 using Divvy.Simulation.Interpreters;
 using Divvy.Simulation.Runs;
 
@@ -12,28 +13,32 @@ internal static class ProgramsCommand
     {
         var range = new Argument<string>("range") { Description = "The seeds, FIRST..LAST, or a file with one in each line." };
         var tries = ShrinkCommand.Tries();
+        var with = new Option<Op[]>("--with") { Description = "Run only the seeds that have this fault or command. Repeat it for alternatives." };
         var command = new Command("programs", "Run generated programs on entities; shrink what fails, and require that all features meet.")
         {
-            range, tries,
+            range, tries, with,
         };
         command.SetAction(parsed =>
         {
             if (SeedList.Parse(parsed.GetValue(range)!, out var error) is { } seeds)
-                return Run(seeds.Select(entry => entry.Seed), parsed.GetValue(tries));
+                return Run(seeds.Select(entry => entry.Seed), parsed.GetValue(tries), parsed.GetValue(with) ?? []);
             Console.Error.WriteLine($"divvy-sim: {error}");
             return SimulatorCommand.BadArguments;
         });
         return command;
     }
 
-    private static int Run(IEnumerable<ulong> seeds, int tries)
+    private static int Run(IEnumerable<ulong> seeds, int tries, Op[] wanted)
     {
         var tally = new Tally();
         var effort = default(Effort);
         HashSet<(string Check, string Problem)> kinds = [];
         foreach (var seed in seeds)
         {
-            var run = ScriptRun.Of(ProgramWorkload.ScriptOf(SimulationOptions.Draw(seed, WorkloadKind.Entities)));
+            var script = ProgramWorkload.ScriptOf(SimulationOptions.Draw(seed, WorkloadKind.Entities));
+            if (wanted.Length > 0 && !script.Steps.Any(step => wanted.Contains(step.Instruction.Op)))
+                continue;
+            var run = ScriptRun.Of(script);
             effort += new Effort(run.Result.Simulated, run.Result.Processor);
             if (run.Verdict is not null)
                 tally.Add(seed, run.Verdict);

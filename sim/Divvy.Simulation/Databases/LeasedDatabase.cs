@@ -17,6 +17,7 @@ internal sealed class LeasedDatabase(SimWorld world, string space, string identi
 
     private readonly Dictionary<(long Generation, HashRange Range), SimProcess?> writers = [];
     private readonly Dictionary<(string Name, string Address), TimeSpan> nodes = [];
+    private readonly long startMicros = FirstMicros + (long)world.Now.TotalMicroseconds;
     private LeaseRow row = new(space, identity, 0);
 
     /// <summary>Raised with the former and the new row.</summary>
@@ -24,7 +25,7 @@ internal sealed class LeasedDatabase(SimWorld world, string space, string identi
 
     public InMemoryEngine Values { get; } = new() { PageSize = pageSize };
 
-    public LeaseRow Row => row with { NowMicros = FirstMicros + (long)world.Now.TotalMicroseconds };
+    public LeaseRow Row => row with { NowMicros = FirstMicros + (long)world.Now.TotalMicroseconds, ServerStartMicros = startMicros };
 
     public byte[] Settings { get; private set; } = [];
 
@@ -57,6 +58,9 @@ internal sealed class LeasedDatabase(SimWorld world, string space, string identi
 
     public bool Commit(SimProcess writer, ShardClaim claim, StateBatch batch)
     {
+        // Another server only confirms a batch that it has already.
+        if (claim.Tenancy.ServerStartMicros is not 0 and var start && start != startMicros)
+            batch = batch with { Previous = batch.Sequence };
         if (writers.GetValueOrDefault((claim.Generation.Value, claim.Range)) != writer
             || !Values.CommitAsync(claim, batch, default).AsTask().GetAwaiter().GetResult())
             return false;

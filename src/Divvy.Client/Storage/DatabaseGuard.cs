@@ -14,8 +14,15 @@ namespace Divvy.Client.Storage;
 /// claimed only in the epoch of the last round. An instance that learns of another epoch, or that it must not use the
 /// database, ends its session, so that its shards are dropped and come back in new generations.</remarks>
 internal sealed partial class DatabaseGuard(
-    ShardHost host, ILeaseTable table, ServerEngine servers, string name, TimeProvider time, ILogger logger)
+    ShardHost host,
+    ILeaseTable table,
+    ServerEngine servers,
+    ResidentBudget budget,
+    string name,
+    TimeProvider time,
+    ILogger logger)
 {
+    private const int MaxKnownEras = 16;
     private const string NotChecked = "The instance has not checked its database yet.";
 
     private static readonly TimeSpan renewEvery = TimeSpan.FromSeconds(1);
@@ -27,6 +34,10 @@ internal sealed partial class DatabaseGuard(
     private readonly DatabaseHealth health = new(time);
     private readonly SemaphoreSlim oneRound = new(1);
     private volatile Tenancy? tenancy;
+
+    /// <summary>The eras in which this process has held the lease, the latest first.</summary>
+    private volatile long[] eras = [];
+
     private SyncDatabaseResponse? cluster;
     private SyncDatabaseRequest? lastReport;
 
@@ -59,6 +70,9 @@ internal sealed partial class DatabaseGuard(
         host.RestartSession();
         throw new ShardStoreException(ShardStoreFailure.Unavailable, $"{claim} is waiting for a new generation.");
     }
+
+    /// <summary>Whether this process has seen another era follow the given one (D7).</summary>
+    public bool HasEnded(long era) => Array.IndexOf(eras, era) > 0;
 
     public void NoteWrite() => Volatile.Write(ref hasWritten, 1);
 
@@ -132,6 +146,7 @@ internal sealed partial class DatabaseGuard(
         cluster = response;
         lastReport = report;
         health.NoteOthers(response.OthersAreReady);
+        budget.OthersPercent = response.OthersResidentPercent;
     }
 
     private SyncDatabaseRequest NewReport() => new()
@@ -143,6 +158,7 @@ internal sealed partial class DatabaseGuard(
         GivesUp = health.GivesUp,
         Problem = health.Problem ?? health.RejectedClaim ?? "",
         Warning = health.Warning ?? "",
+        ResidentPercent = budget.OwnPercent,
         Seen = cluster?.Cluster == host.Cluster ? own?.Clone() : null,
     };
 
@@ -244,7 +260,12 @@ internal sealed partial class DatabaseGuard(
 
     private void Hold(LeaseRow row, DatabaseRecord seen)
     {
-        var next = new Tenancy(row.Cluster, row.Epoch, cluster!.Record.GenerationFloor, row.EventFloor);
+        var next = new Tenancy(row.Cluster, row.Epoch, cluster!.Record.GenerationFloor, row.EventFloor)
+        {
+            ServerStartMicros = row.ServerStartMicros,
+        };
+        if (eras.FirstOrDefault() != next.Era)
+            eras = [next.Era, .. eras.Take(MaxKnownEras - 1)];
         if (tenancy != next)
             LogHeld(logger, host.Namespace, name, row.Epoch);
         own = seen;

@@ -154,7 +154,7 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
         throw new ShardStoreException(
             isInDoubt ? ShardStoreFailure.OutcomeUnknown : ShardStoreFailure.NotOwner,
             $"The store rejects writes of {claim}: the shard has a later owner"
-                + (IsDatabase ? ", or the database has lost its last writes." : "."));
+                + (IsDatabase ? ", or the database has restarted or lost its last writes." : "."));
     }
 
     private static bool IsTransient(ShardStoreException failure) =>

@@ -12,7 +12,7 @@ internal sealed class FencedReader(OpenShard shard, BatchSender sender, IShardSe
         Func<IStateEngine, ShardClaim, CancellationToken, ValueTask<StatePage>> read)
     {
         var client = services.Client;
-        var acknowledged = new WriteStamp(shard.Claim.Generation.Value, sender.Sequence);
+        var acknowledged = shard.Acknowledged;
         try
         {
             var page = await client.ReadAsync(token => read(client.Engine, shard.Claim, token), shard.Closed)
@@ -35,6 +35,12 @@ internal sealed class FencedReader(OpenShard shard, BatchSender sender, IShardSe
     /// either, a former owner would serve from its memory for ever.</summary>
     public void Tick()
     {
+        if (services.Client.Guard?.HasEnded(shard.Era) == true)
+        {
+            services.Fence(shard, null);
+            return;
+        }
+
         var current = sender.Sequence;
         if (current == sequenceAtLastTick && services.Client.Guard?.IsReady == true && fenceCheck.IsCompleted)
             fenceCheck = CheckFenceAsync();

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Divvy.Client.Hosting;
+using Divvy.Client.Storage.Leases;
 using Divvy.Rpc.Sharding;
 
 namespace Divvy.Client.Storage;
@@ -20,10 +21,10 @@ internal sealed class OpenShard
     // Not disposed: it has no timer, and a write may still hold its token.
     private readonly CancellationTokenSource closed = new();
 
-    public OpenShard(ShardContext shard, ShardValues values, long claimed, IShardServices services)
+    public OpenShard(ShardContext shard, ShardValues values, long claimed, Tenancy tenancy, IShardServices services)
     {
         Shard = shard;
-        Claim = ShardClaim.Of(shard);
+        Claim = ShardClaim.Of(shard) with { Tenancy = tenancy };
         this.values = values;
         this.services = services;
         sender = new BatchSender(this, gate, values, watchers, claimed, services);
@@ -37,6 +38,15 @@ internal sealed class OpenShard
     public ShardContext Shard { get; }
 
     public ShardClaim Claim { get; }
+
+    /// <summary>The only <see cref="Tenancy.Era"/> in which it can write; 0: it is bound to none.</summary>
+    public long Era => Claim.Tenancy.Era;
+
+    /// <summary>The stamp of the last write that was acknowledged, or of the claim.</summary>
+    public WriteStamp Acknowledged => new(Claim.Generation.Value, sender.Sequence);
+
+    /// <summary>The size of the stored values that are in memory.</summary>
+    public long Bytes => values.Bytes;
 
     /// <summary>Cancelled when the shard is closed.</summary>
     public CancellationToken Closed => closed.Token;

@@ -52,6 +52,7 @@ internal sealed class OpenShards : IShardServices, IDisposable
             trimmer = new CacheTrimmer(Budget);
         }
         Lifecycle = new ShardLifecycle(this, this.servers);
+        Resident = new ResidentBudget(options, CountResidentBytes, () => Lifecycle.PreloadedBytes);
         Monitor = new StoreMonitor(this);
         reloader = new ShardReloader(gate, Lifecycle, Client, time, this.logger);
         ticker = time.CreateTimer(_ => Tick(), null, tickEvery, tickEvery);
@@ -68,6 +69,8 @@ internal sealed class OpenShards : IShardServices, IDisposable
     public ShardLifecycle Lifecycle { get; }
 
     public StoreMonitor Monitor { get; }
+
+    public ResidentBudget Resident { get; }
 
     /// <summary>The limit of the cache, or null if all values are resident.</summary>
     public CacheBudget? Budget { get; }
@@ -97,7 +100,7 @@ internal sealed class OpenShards : IShardServices, IDisposable
         host = owner;
         if (Client.Engine is not ILeasedEngine engine)
             return Task.CompletedTask;
-        Client.Guard = new(owner, engine.Leases, servers, clusterName, Time, logger);
+        Client.Guard = new(owner, engine.Leases, servers, Resident, clusterName, Time, logger);
         return Client.Guard.RunAsync(owner.Ended);
     }
 
@@ -192,6 +195,8 @@ internal sealed class OpenShards : IShardServices, IDisposable
         Close(_ => true);
         (Client.Engine as IDisposable)?.Dispose();
     }
+
+    private long CountResidentBytes() => Budget is null ? All.Sum(shard => shard.Bytes) : 0;
 
     private void Tick()
     {

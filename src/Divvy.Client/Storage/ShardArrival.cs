@@ -8,7 +8,7 @@ namespace Divvy.Client.Storage;
 /// changed since (R31). Its methods are called one at a time.</summary>
 /// <remarks>Only the engine's stamps decide whether that is enough. Without a matching note from the former owner, the
 /// shard is loaded again in full.</remarks>
-internal sealed class ShardArrival(EngineClient client, ShardStoreOptions options)
+internal sealed class ShardArrival(EngineClient client, ShardStoreOptions options, ResidentBudget budget)
 {
     /// <summary>Keys in one read.</summary>
     public const int ReadSize = 256;
@@ -20,6 +20,11 @@ internal sealed class ShardArrival(EngineClient client, ShardStoreOptions option
 
     /// <summary>The values, and a stamp up to which they include every write.</summary>
     private (ShardValues Values, WriteStamp Stamp)? loaded;
+
+    /// <summary>The database's era before the preload began.</summary>
+    public long Era { get; init; }
+
+    public long PreloadedBytes { get; private set; }
 
     /// <summary>Call it once a second, from any thread. False: it is no longer worth its memory.</summary>
     public bool Tick() => Interlocked.Increment(ref idleTicks) < MaxIdleTicks;
@@ -33,8 +38,10 @@ internal sealed class ShardArrival(EngineClient client, ShardStoreOptions option
         if (first.Stamp is not { Generation: > 0 } stamp)
             return;
         var values = NewValues(shard);
-        if (await ScanAsync(shard, values, first, stamp, cancellationToken).ConfigureAwait(false))
-            loaded = (values, stamp);
+        if (!await ScanAsync(shard, values, first, stamp, cancellationToken).ConfigureAwait(false))
+            return;
+        loaded = (values, stamp);
+        PreloadedBytes = values.Bytes;
     }
 
     /// <summary>Claims the shard and returns its values, with the stamp of the claim.</summary>
@@ -62,10 +69,20 @@ internal sealed class ShardArrival(EngineClient client, ShardStoreOptions option
     /// <summary>False: it was read from a replica that lags, or the claim is lost.</summary>
     private static bool IsCurrent(StatePage page, WriteStamp stamp) => page.Stamp?.Includes(stamp) != false;
 
-    /// <summary>A database can hold far more than fits in memory. The margin is for shards that were split unevenly.
-    /// </summary>
-    private long MaxBytesOf(ShardContext shard) =>
-        Math.Min(options.MaxBytes, 4 * Math.Min(long.MaxValue / 4, options.ShareOf(shard.Range)));
+    /// <summary>A database can hold far more than fits in memory, if it was written under another limit.</summary>
+    private void ThrowIfTooLarge(ShardContext shard, ShardValues values)
+    {
+        const int SharesThatAlwaysLoad = 4;
+        var share = options.ShareOf(shard.Range);
+        var isLarge = values.Bytes > options.MaxBytes || values.Bytes / SharesThatAlwaysLoad > share;
+        if (client.IsDatabase && isLarge && budget.IsOverrun)
+        {
+            throw new ShardStoreException(
+                ShardStoreFailure.Full,
+                $"Shard {shard.Shard} has more than {share} bytes of values, and this instance more than twice its"
+                    + " limit. Set Divvy:Store:Loading to OnDemand, or raise Divvy:Store:MaxBytes.");
+        }
+    }
 
     private ShardValues NewValues(ShardContext shard) =>
         new(shard.Shard.Value, options.ShareOf(shard.Range), new ResidentValues(options.PlainKeys));
@@ -88,30 +105,33 @@ internal sealed class ShardArrival(EngineClient client, ShardStoreOptions option
         ShardContext shard, ShardValues into, StatePage? first, WriteStamp stamp, CancellationToken cancellationToken)
     {
         var (claim, from) = (ShardClaim.Of(shard), "");
-        do
+        var countedBytes = 0L;
+        try
         {
-            var page = first ?? await client.AwaitAsync(
-                shard, () => client.Engine.ScanAsync(claim, from, cancellationToken), cancellationToken)
-                .ConfigureAwait(false);
-            if (!IsCurrent(page, stamp))
-                return false;
-            foreach (var entry in page.Entries)
-                into.Store(entry);
-            // A shard of one page loads at once, and the servers need not hear of it.
-            if (from.Length > 0 || page.Next.Length > 0)
-                shard.ReportProgress($"{into.Count} values read");
-            if (client.IsDatabase && into.Bytes > MaxBytesOf(shard))
+            do
             {
-                throw new ShardStoreException(
-                    ShardStoreFailure.Full,
-                    $"Shard {shard.Shard} has more than {MaxBytesOf(shard)} bytes of values. Set"
-                        + " Divvy:Store:Loading to OnDemand, or raise Divvy:Store:MaxBytes.");
+                var page = first ?? await client.AwaitAsync(
+                    shard, () => client.Engine.ScanAsync(claim, from, cancellationToken), cancellationToken)
+                    .ConfigureAwait(false);
+                if (!IsCurrent(page, stamp))
+                    return false;
+                foreach (var entry in page.Entries)
+                    into.Store(entry);
+                // A shard of one page loads at once, and the servers need not hear of it.
+                if (from.Length > 0 || page.Next.Length > 0)
+                    shard.ReportProgress($"{into.Count} values read");
+                budget.AddLoading(into.Bytes - countedBytes);
+                countedBytes = into.Bytes;
+                ThrowIfTooLarge(shard, into);
+                (first, from) = (null, page.Next);
             }
-
-            (first, from) = (null, page.Next);
+            while (from.Length > 0);
+            return true;
         }
-        while (from.Length > 0);
-        return true;
+        finally
+        {
+            budget.AddLoading(-countedBytes);
+        }
     }
 
     private async Task<bool> RefreshAsync(

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using Divvy.Client.Hosting;
+using Divvy.Client.Storage.Leases;
+using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
 using Divvy.Rpc.Sharding;
@@ -12,6 +14,8 @@ internal sealed class ShardLifecycle(OpenShards shards, ServerEngine servers)
 {
     private readonly ShardNotes notes = new();
     private readonly ConcurrentDictionary<ShardId, ShardArrival> arrivals = [];
+
+    public long PreloadedBytes => arrivals.Sum(arrival => arrival.Value.PreloadedBytes);
 
     private EngineClient Client => shards.Client;
 
@@ -31,7 +35,8 @@ internal sealed class ShardLifecycle(OpenShards shards, ServerEngine servers)
         // Values in this process are counted in a moment, once the shard is claimed.
         if (shards.Budget is null && Client.FindTable(shard.Namespace) is null)
         {
-            var arrival = new ShardArrival(Client, shards.Options);
+            var tenancy = await AwaitTenancyAsync(shard, cancellationToken).ConfigureAwait(false);
+            var arrival = new ShardArrival(Client, shards.Options, shards.Resident) { Era = tenancy.Era };
             await arrival.PreloadAsync(shard, cancellationToken).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
             arrivals[shard.Shard] = arrival;
@@ -61,6 +66,8 @@ internal sealed class ShardLifecycle(OpenShards shards, ServerEngine servers)
     /// <param name="cancellation">Cancels the load.</param>
     public async Task<OpenShard> LoadAsync(ShardContext shard, ShardArrival? arrival, CancellationToken cancellation)
     {
+        // It is read first, so that no value of an earlier era counts as one of this era.
+        var tenancy = await AwaitTenancyAsync(shard, cancellation).ConfigureAwait(false);
         ShardValues values;
         WriteStamp claimed;
         if (shards.Budget is { } budget)
@@ -71,12 +78,16 @@ internal sealed class ShardLifecycle(OpenShards shards, ServerEngine servers)
         }
         else
         {
-            arrival ??= new ShardArrival(Client, shards.Options);
+            if (arrival?.Era != tenancy.Era)
+                arrival = new ShardArrival(Client, shards.Options, shards.Resident);
             var note = notes.Find(shard.Shard);
             (values, claimed) = await arrival.LoadAsync(shard, note, cancellation).ConfigureAwait(false);
+            values.Lender = MayBorrow(shard, values.Bytes) ? shards.Resident : null;
         }
 
-        var open = new OpenShard(shard, values, claimed.Sequence, shards);
+        // Only entities make the values of one shard depend on those of another.
+        var bound = shards.CreateWorker is null ? Tenancy.BeforeLeases : tenancy;
+        var open = new OpenShard(shard, values, claimed.Sequence, bound, shards);
         open.Worker = shards.CreateWorker?.Invoke(open);
         shards.Add(open, cancellation);
         open.Worker?.Start();
@@ -149,6 +160,18 @@ internal sealed class ShardLifecycle(OpenShards shards, ServerEngine servers)
     {
         foreach (var stale in arrivals.Where(arrival => !arrival.Value.Tick()))
             arrivals.TryRemove(stale);
+    }
+
+    private Task<Tenancy> AwaitTenancyAsync(ShardContext shard, CancellationToken cancellationToken) =>
+        Client.Guard is { } guard
+            ? Client.AwaitAsync(shard, () => new ValueTask<Tenancy>(guard.Require()), cancellationToken)
+            : Task.FromResult(Tenancy.BeforeLeases);
+
+    /// <summary>A new cluster forgets splits, so one of its first shards can hold what parts have borrowed.</summary>
+    private bool MayBorrow(ShardContext shard, long bytes)
+    {
+        var share = shards.Options.ShareOf(shard.Range);
+        return Succession.HasCreated(shard.Shard, shard.Range) || bytes - share > SpaceUse.ReserveOf(share);
     }
 
     private static void Warm(OpenShard shard, IEnumerable<string> keys)

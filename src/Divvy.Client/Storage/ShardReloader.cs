@@ -3,7 +3,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Storage;
 
-/// <summary>Claims and loads a shard again after the database has fenced its owner. Thread-safe.</summary>
+/// <summary>Claims and loads a shard again after the database has fenced its owner, or has begun another era.
+/// Thread-safe.</summary>
 /// <param name="gate">The lock of <see cref="OpenShards"/>.</param>
 /// <param name="lifecycle">Loads the shard.</param>
 /// <param name="client">The database.</param>
@@ -37,7 +38,7 @@ internal sealed partial class ShardReloader(
     /// <summary>Retries until the shard is loaded, has another owner, or the reload is cancelled.</summary>
     public async Task ReloadAsync(OpenShard fenced, CancellationToken stop)
     {
-        while (!await TryReloadAsync(fenced.Shard, stop).ConfigureAwait(false) && !stop.IsCancellationRequested)
+        while (!await TryReloadAsync(fenced, stop).ConfigureAwait(false) && !stop.IsCancellationRequested)
             await Task.Delay(retryDelay, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (gate)
             reloads.Remove(fenced);
@@ -59,14 +60,19 @@ internal sealed partial class ShardReloader(
     }
 
     /// <summary>Returns false if the database does not respond, and the shard has not moved away yet.</summary>
-    private async Task<bool> TryReloadAsync(ShardContext shard, CancellationToken stop)
+    private async Task<bool> TryReloadAsync(OpenShard fenced, CancellationToken stop)
     {
+        var shard = fenced.Shard;
         try
         {
             // The connection may now lead to another copy of the database.
             if (client.Guard is { } guard && !await guard.RenewAsync().ConfigureAwait(false))
                 return false;
+            var fence = await client.AwaitAsync(shard, () => client.Engine.ReadAsync(fenced.Claim, [], stop), stop)
+                .ConfigureAwait(false);
             await lifecycle.LoadAsync(shard, null, stop).ConfigureAwait(false);
+            if (fenced.Era != 0 && fence.Stamp?.Includes(fenced.Acknowledged) == true)
+                return true;
             client.Guard?.NoteLostWrites();
             LogReloaded(logger, shard);
         }

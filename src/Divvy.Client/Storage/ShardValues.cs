@@ -45,7 +45,10 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
     public long Bytes => storedBytes;
 
     /// <summary>How much of its limit the shard has taken.</summary>
-    public int FillPercent => (int)Math.Min(100, 100.0 * storedBytes / Math.Max(1, maxBytes));
+    public int FillPercent => (int)Math.Min(100, 100.0 * storedBytes / Math.Max(1, Limit));
+
+    /// <summary>Lends the shard space beyond its share; null: it cannot borrow.</summary>
+    public ResidentBudget? Lender { get; set; }
 
     /// <summary>Changes whenever unfinished work is stored or deleted (<see cref="Bookkeeping.IsWork"/>).</summary>
     public long WorkVersion { get; private set; }
@@ -54,6 +57,8 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
     public IEnumerable<string> ResidentKeys => resident.Keys;
 
     public WriteBatch? Newest => batches.Count > 0 ? batches[^1] : null;
+
+    private long Limit => Lender is null ? maxBytes : Math.Max(maxBytes, storedBytes + Math.Max(0, Lender.FreeBytes));
 
     /// <summary>Takes a reading of the wall clock and returns it. If the clock was set back, what had expired by the
     /// reading before gets an expiry in the distant past, so that it stays expired until it is deleted.</summary>
@@ -166,11 +171,12 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
                 + $" {ValueMethods.MaxChanges} and {ValueMethods.MaxBytes}.");
         }
 
-        if (space.Exceeds(maxBytes, storedBytes + comingBytes))
+        var usedBytes = storedBytes + comingBytes;
+        if (space.Exceeds(maxBytes, usedBytes) && space.Exceeds(Limit, usedBytes))
         {
             throw new ShardStoreException(
                 ShardStoreFailure.Full,
-                $"Shard {shard} would hold more than {maxBytes} bytes, its share of Divvy:Store:MaxBytes: delete"
+                $"Shard {shard} would hold more than {Limit} bytes, its share of Divvy:Store:MaxBytes: delete"
                 + " values, raise the limit, or set Divvy:Store:Loading to OnDemand.");
         }
 

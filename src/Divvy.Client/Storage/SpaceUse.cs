@@ -44,6 +44,8 @@ internal struct SpaceUse
     /// <summary>What a value counts towards the limits; 0 if there is none.</summary>
     public static int RoomOf(StateKey key, StoredValue? value) => value is null ? 0 : StoredValue.SizeOf(key, value);
 
+    public static long ReserveOf(long limit) => limit / ReserveDivisor;
+
     /// <summary>Counts one change. Null stands for no value.</summary>
     public void Add(StateKey key, StoredValue? before, StoredValue? after)
     {
@@ -72,7 +74,7 @@ internal struct SpaceUse
     /// </summary>
     public readonly bool Exceeds(long limit, long usedBytes)
     {
-        var reserve = Demand == SpaceDemand.UsesReserve ? limit / ReserveDivisor : 0;
+        var reserve = Demand == SpaceDemand.UsesReserve ? ReserveOf(limit) : 0;
         return Growth > 0 && usedBytes + Growth - reserve > limit;
     }
 

@@ -87,10 +87,16 @@ public static class Succession
         return new SuccessionOutcome(steps.MoveToImmutable(), StepRefusal.None);
     }
 
+    /// <summary>Whether a split or a merge has created the shard with this name and range.</summary>
+    internal static bool HasCreated(ShardId shard, HashRange range) =>
+        shard.Value.StartsWith(PrefixOf(range), StringComparison.Ordinal);
+
     /// <summary>The first hash in hex, without the zeros at its end, and the generation.</summary>
-    private static ShardId NameOf(HashRange range, Generation generation)
+    private static ShardId NameOf(HashRange range, Generation generation) => new($"{PrefixOf(range)}{generation}");
+
+    private static string PrefixOf(HashRange range)
     {
         var start = range.Start.ToString("x16", CultureInfo.InvariantCulture).TrimEnd('0');
-        return new ShardId($"{(start.Length == 0 ? "0" : start)}-{generation}");
+        return start.Length == 0 ? "0-" : $"{start}-";
     }
 }

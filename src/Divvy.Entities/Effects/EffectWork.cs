@@ -116,6 +116,8 @@ internal sealed class EffectWork(
                 transaction.Store(key, StoredValue.Due(next.Message.ToByteArray(), context.NowMs + next.DelayMs));
                 break;
             case WorkStep.HandleResult or WorkStep.HandleFailure:
+                if (!context.Transport.OlderInstances.MayLackCauses)
+                    next.Message.Cause = Causes.Of($"{effect.Effect.Id}/{next.Message.Invocation.Method}");
                 transaction.Store(key, StoredValue.Due(next.Message.ToByteArray()));
                 break;
             case WorkStep.Park:

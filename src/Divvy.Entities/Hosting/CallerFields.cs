@@ -21,7 +21,7 @@ internal static class CallerFields
     [
         Once.NameFieldNumber, Once.IdFieldNumber, Once.GenerationFieldNumber, Once.IsLastingFieldNumber,
         Once.ClusterFieldNumber, Once.SequenceFieldNumber, Once.IsResentFieldNumber, Once.RecordFieldNumber,
-        Once.IsOptionalFieldNumber,
+        Once.IsOptionalFieldNumber, Once.CauseFieldNumber,
     ];
 
     /// <summary>The caller can be an entity of another namespace, so it has a chain and a lane.</summary>
@@ -47,7 +47,7 @@ internal static class CallerFields
         EntityRequest.TypeFieldNumber, EntityRequest.IsRetryFieldNumber, EntityRequest.ProtocolFieldNumber,
         EntityRequest.KeepsJournalFieldNumber, EntityRequest.EventsAfterFieldNumber,
         EntityRequest.EventStampFieldNumber, EntityRequest.ListFromFieldNumber, EntityRequest.ListLimitFieldNumber,
-        EntityRequest.ExistsFieldNumber, EntityRequest.AwaitProjectionsFieldNumber)
+        EntityRequest.ExistsFieldNumber, EntityRequest.AwaitProjectionsFieldNumber, EntityRequest.EraFieldNumber)
     {
         [EntityRequest.CallFieldNumber] = call,
         [EntityRequest.DeliveryFieldNumber] = new(Delivery.SentMsFieldNumber, Delivery.KeepMsFieldNumber)

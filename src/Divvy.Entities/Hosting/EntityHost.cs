@@ -54,13 +54,17 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         try
         {
             var caller = new TurnCaller(shard, cancellationToken);
-            if (!request.Journal.IsEmpty && shard.Caller is null)
+            if (shards.Client.Guard?.HasEnded(request.Era) == true)
+            {
+                reply = EntityReply.OfEndedEra();
+            }
+            else if (!request.Journal.IsEmpty && shard.Caller is null)
             {
                 reply = EntityReply.Failed(Outcome.Retry, "Only a host can send a journal, and only to the owner.");
             }
             else if (request.Call is not null && shard.Key is { } key)
             {
-                var turns = EntitiesOf(shards.Require(KeyHash.Of(key))).Turns;
+                var turns = EntitiesOf(Require(KeyHash.Of(key), request)).Turns;
                 turn = turns.NewTurn(request.Type, key, new CallSource(request), caller);
                 reply = await CallAsync(turns, turn, request.Call).ConfigureAwait(false);
             }
@@ -98,11 +102,22 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             : new(new EntityReply { Outcome = Outcome.NeedsSlot });
     }
 
+    /// <summary>Returns the shard of a hash, if it is in the request's era (D7 in docs/design/database.md).</summary>
+    private OpenShard Require(ulong hash, EntityRequest request)
+    {
+        var open = shards.Require(hash);
+        if (request.Era == open.Era || request.Era == 0 || open.Era == 0)
+            return open;
+        throw new ShardStoreException(
+            ShardStoreFailure.Unavailable,
+            $"{open.Shard} and its caller use different database servers, as they do briefly after a failover.");
+    }
+
     private ValueTask<EntityReply> HandleOtherAsync(Shard shard, EntityRequest request, TurnCaller caller)
     {
         if (shard.Key is not { } key)
             return request.HasListFrom ? new(ListAsync(request, caller.Token)) : new(NeedsUpgrade());
-        var open = shards.Require(KeyHash.Of(key));
+        var open = Require(KeyHash.Of(key), request);
         return request switch
         {
             { Delivery: not null } => new(EntitiesOf(open).Receiver.DeliverAsync(key, request, caller)),
@@ -121,6 +136,6 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
     }
 
     private Task<EntityReply> ListAsync(EntityRequest request, CancellationToken cancellationToken) =>
-        EntitiesOf(shards.Require(ShardScans.HashOf(request.ListFrom))).Listing
+        EntitiesOf(Require(ShardScans.HashOf(request.ListFrom), request)).Listing
             .ReadAsync(request.Type, request.ListFrom, request.ListLimit, cancellationToken);
 }

@@ -20,6 +20,7 @@ internal sealed class Journal
     private readonly SortedDictionary<int, JournalStep> steps = [];
     private readonly Dictionary<ByteString, Queue<JournalStep>> unmatched = [];
     private readonly HashSet<string> receiptNames = [];
+    private readonly HashSet<ByteString>? causes;
     private int lastStep = -1;
     private bool needsRestartEntry;
 
@@ -38,6 +39,8 @@ internal sealed class Journal
             UnmatchedEffects += step.MayHaveEffect ? 1 : 0;
             if (step.Intent?.Once is { } once)
                 receiptNames.Add(once.Name);
+            if (step is { Hash.IsEmpty: false, Intent.Once.Cause: { } cause })
+                (causes ??= []).Add(cause);
         }
     }
 
@@ -52,6 +55,17 @@ internal sealed class Journal
 
     /// <summary>Whether a call of an earlier run has a receipt with this name.</summary>
     public bool HasReceipt(string name) => receiptNames.Contains(name);
+
+    /// <summary>Whether a call of an earlier run has passed this cause to its callee.</summary>
+    public bool HasCause(ByteString cause) => causes?.Contains(cause) == true;
+
+    /// <summary>Forgets a call that has failed without an effect, so that it can be made again.</summary>
+    public void Erase(JournalStep step)
+    {
+        Pages.EraseHash(step.Number);
+        if (step.Intent?.Once is { } once)
+            causes?.Remove(once.Cause);
+    }
 
     /// <summary>The next call of an earlier run that has this hash; null: this is a new call.</summary>
     public JournalStep? Match(ByteString hash)

@@ -37,6 +37,14 @@ internal sealed partial class EntityReply : IProtocolMessage
     /// <summary>The failure of a turn or request that has had effects, but cannot be completed.</summary>
     public static EntityReply Unknown(string error) => new(Failed(Outcome.IsUnknown, error)) { MayHaveRun = true };
 
+    /// <summary>Rejects a request that may rest on writes that the database has lost.</summary>
+    public static EntityReply OfEndedEra() => new()
+    {
+        Outcome = Outcome.Unavailable,
+        Error = "The database has restarted or failed over during the request; repeat it.",
+        HasEraEnded = true,
+    };
+
     /// <summary>Reads the reply of a receipt.</summary>
     public static EntityReply Recall(EntityReply stored) => !stored.IsErased ? stored : new(stored)
     {

@@ -63,7 +63,7 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
         var record = change.ReadRecord(transaction);
         if (record is null && !HasRoom)
             return NoRoom();
-        record ??= new(operation.Begin) { EndsMs = change.After(RecordOperation.UnfinishedLife(change.Retention)) };
+        record ??= Create(change);
         // A lease that is too far away was given before the clock was set back.
         var isLeased = record.LeaseMs > change.NowMs && record.LeaseMs < change.After(2 * RecordOperation.Lease);
         var isFree = record.Response is null && !isLeased && record.Attempt != operation.Attempt;
@@ -80,7 +80,20 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
         var valueBytes = Math.Min(context.Store.MaxValueBytes, context.Transport.MaxMessageBytes / 2);
         reply.MaxPartBytes = Math.Clamp(valueBytes - RecordReserve, 1, MaxPartBytes);
         reply.Record = record;
+        reply.Era = shard.Era;
         return reply;
+    }
+
+    private RequestRecord Create(Change change)
+    {
+        var record = change.Operation.Begin.Clone();
+        record.EndsMs = change.After(RecordOperation.UnfinishedLife(change.Retention));
+        // A caller of an earlier version recognizes its own record by the identifier that it has sent.
+        if (record.Creator == 0)
+            return record;
+        var key = $"{context.Transport.Namespace}/{change.Key}";
+        record.Id = Causes.OfKey(key, record.Fingerprint, change.NowMs, change.Retention);
+        return record;
     }
 
     private static EntityReply Update(Change change, ShardTransaction transaction)

@@ -165,7 +165,7 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
         var envelopes = queued.ConvertAll(one => Envelope.Parser.ParseFrom(one.Value.Bytes));
         delivery.Messages.AddRange(envelopes.Select(envelope => envelope.Message));
         var receiver = envelopes[0].Receiver;
-        var request = new EntityRequest { Type = receiver.Type, Delivery = delivery };
+        var request = new EntityRequest { Type = receiver.Type, Delivery = delivery, Era = shard.Era };
         var reply = await context.Transport.SendAsync(receiver.Key, request, default).ConfigureAwait(false);
         var acknowledgement = shard.WriteLaterAsync(own.Key, transaction =>
         {
@@ -177,6 +177,9 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
                 return;
             var failed = envelopes[reply.Delivered];
             failed.Message = FailedAttempts.Add(failed.Message, reply, context.NowMs);
+            // That attempt has derived its identifiers without the cause, so the next one must too.
+            if (reply.Protocol < EntityRequest.SeedsProtocol)
+                failed.Message.Cause = ByteString.Empty;
             var retryMs = (context.Now + FailedAttempts.DelayOf(failed.Message, reply)).ToUnixTimeMilliseconds();
             transaction.Store(queued[reply.Delivered].Key, StoredValue.Due(failed.ToByteArray(), retryMs));
         });

@@ -33,7 +33,7 @@ internal sealed class MarkProbe(EntityContext context, OpenShard shard, StateKey
     public async Task RunAsync(Address receiver)
     {
         var probe = new OutboxProbe { Receiver = receiver, Position = mark.Position, Call = mark.Call };
-        var request = new EntityRequest { Type = mark.Sender.Type, Probe = probe };
+        var request = new EntityRequest { Type = mark.Sender.Type, Probe = probe, Era = shard.Era };
         var reply = await context.Transport.SendAsync(mark.Sender.Key, request, default).ConfigureAwait(false);
         if (!reply.IsDone || reply.IsPending)
         {

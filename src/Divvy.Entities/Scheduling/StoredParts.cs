@@ -31,7 +31,7 @@ internal sealed class StoredParts(EntityContext context, OpenShard shard)
     {
         var part = ArgumentPart.Parser.ParseFrom(stored.Memory.Span);
         part.Data = ByteString.Empty;
-        var request = new EntityRequest { Part = new() { Probe = part } };
+        var request = new EntityRequest { Part = new() { Probe = part }, Era = shard.Era };
         var reply = await context.Transport.SendAsync(part.Receiver.Key, request, default).ConfigureAwait(false);
         var dueMs = context.NowMs + Math.Clamp(context.NowMs - part.StoredMs, FirstProbeMs, LongestProbeMs);
         await shard.TransactAsync(value.Key, Settle, default).ConfigureAwait(false);

@@ -120,7 +120,7 @@ internal sealed class PartitionReader(
 
     private async Task DeliverAsync(RecordRun run, long epoch, CancellationToken cancellation)
     {
-        var delivery = new RecordDelivery(context.Transport, source.Type, $"{key.Key}#{epoch:x16}");
+        var delivery = new RecordDelivery(context.Transport, source.Type, $"{key.Key}#{epoch:x16}") { Era = shard.Era };
         var repeats = 0;
         health.BeginBatch(delivery);
         try

@@ -23,6 +23,11 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         ? new(receipts.Name!, once.Id is "" ? KeySeed.TurnId : once.Id)
         : new(receipts.SlotName, ValueNames.Position(call.Number));
 
+    /// <summary>Several callers can use one key, so the cause of such a call only gives it its seed.</summary>
+    public ByteString Cause => call.Once is null || HasKey ? ByteString.Empty : call.Once.Cause;
+
+    public bool HasUniqueIdentity => Seed != 0 || call.Once is not { IsOptional: false, Id: "" or KeySeed.TurnId };
+
     public long Seed { get; private set; }
 
     public ShardStoreException? SeedFailure { get; private set; }
@@ -71,7 +76,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         if (once.Turn is { } run && CallReceipts.Read(turn, view, run.Name) is { } later && IsBefore(run, later.Once))
             return Obsolete();
         var first = receipts.FindNamed(turn, view, once);
-        Seed = first?.Seed ?? 0;
+        Seed = first?.Seed ?? (HasKey ? KeySeed.Derive(turn.Context, call) : 0);
         SeedFailure = HasKey && first is null
             ? SeedFailure ?? new(ShardStoreFailure.Unavailable, "The idempotency key has just expired.")
             : null;

@@ -1,6 +1,7 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
+using Google.Protobuf;
 
 namespace Divvy.Entities.Turns;
 
@@ -19,6 +20,7 @@ internal sealed class JobSource(EntityJob job, Invocation invocation) : ITurnSou
         var isOnSchedule = schedule.Equals(timer?.Schedule);
         if (isOnSchedule && invocation.Equals(timer!.Message.Invocation))
             return new();
+        var declaration = $"job/{invocation.ToReceiptHash().ToBase64()}/{schedule.ToByteString().ToBase64()}";
         turn.Changes.StartTimer(EntityJob.TimerName, new()
         {
             Message = new() { Invocation = invocation },
@@ -26,6 +28,7 @@ internal sealed class JobSource(EntityJob job, Invocation invocation) : ITurnSou
             ShiftedTicks = isOnSchedule ? timer!.ShiftedTicks : 0,
             Schedule = schedule,
             IsJob = true,
+            Cause = turn.Context.Transport.OlderInstances.MayLackCauses ? ByteString.Empty : Causes.Of(declaration),
         });
         return new();
     }

@@ -6,8 +6,8 @@ using Google.Protobuf;
 
 namespace Divvy.Entities.Turns;
 
-/// <summary>The random part of the identifiers of a call with an idempotency key (E13 in docs/design/entities.md).
-/// </summary>
+/// <summary>The part of the identifiers of a call that tells the uses of its idempotency key apart (E13 and E28 in
+/// docs/design/entities.md).</summary>
 /// <remarks>All runs of the call need the same identifiers, even after a crash of both processes, and a call that uses
 /// the key again after its retention needs other ones. Only a write before the first run can tell the two apart. The
 /// seed is kept in a receipt without a reply, which the call's own receipt replaces.</remarks>
@@ -30,6 +30,16 @@ internal static class KeySeed
         {
             return failure;
         }
+    }
+
+    /// <summary>The seed of a key that has none. If stored work makes the call, that is its cause.</summary>
+    public static long Derive(EntityContext context, Call call)
+    {
+        if (!call.Once.Cause.IsEmpty)
+            return Causes.ToSeed(call.Once.Cause);
+        var content = call.Invocation.ToReceiptHash();
+        var cause = Causes.OfKey(call.Once.Name, content, context.NowMs, context.Options.IdempotencyRetention);
+        return Causes.ToSeed(cause);
     }
 
     private static bool Store(EntityTurn turn, EntityRequest request, ShardTransaction transaction)
@@ -56,6 +66,6 @@ internal static class KeySeed
         var isShared = transport.OlderInstances.MayLackSeeds
             || request is { IsRetry: true, Protocol: < EntityRequest.SeedsProtocol }
             || transaction.Contains(new StoredJournal(turn.Key, identity.JournalName(turn.Type)).PageAt(0));
-        return new() { Once = new(), Seed = isShared ? 0 : transport.Random.NextInt64() };
+        return new() { Once = new(), Seed = isShared ? 0 : Derive(turn.Context, request.Call) };
     }
 }

@@ -1,6 +1,7 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
+using Google.Protobuf;
 
 namespace Divvy.Entities.Turns;
 
@@ -13,6 +14,8 @@ internal sealed class TimerSource(string name) : WorkSource
     public override bool IsUse => false;
 
     public override TurnIdentity Identity => TurnIdentity.OfTimer(name, timer);
+
+    public override ByteString Cause => Causes.OfOccurrence(timer);
 
     /// <summary>A backlog of timers would otherwise take the memory of the entities that are being called.</summary>
     public override bool KeepsEntity => timer?.Schedule is not null;
@@ -86,7 +89,12 @@ internal sealed class TimerSource(string name) : WorkSource
         following.Message.FirstFailedMs = 0;
         // After the clock was set back, due times can repeat, but the identities of occurrences must not.
         if (timer.ShiftedTicks > 0)
+        {
             following.Message.Position = ValueNames.Position(turn.Context.Transport.Random.NextInt64());
+            following.Cause = Cause;
+            following.OriginTicks = TimerPolicy.OriginOf(following);
+        }
+
         turn.Changes.SetTimer(name, following, next);
     }
 }

@@ -1,6 +1,7 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
+using Google.Protobuf;
 
 namespace Divvy.Entities.Turns;
 
@@ -11,6 +12,8 @@ internal abstract class WorkSource : ITurnSource
     public virtual Invocation Invocation => Message.Invocation;
 
     public abstract TurnIdentity Identity { get; }
+
+    public virtual ByteString Cause => Message.Cause;
 
     public virtual bool IsMessage => false;
 
@@ -93,6 +96,7 @@ internal abstract class WorkSource : ITurnSource
         // A timer ends with its incarnation, so it does not store one.
         if (State.Kind == WorkKind.Timer)
             call.Incarnation = turn.Incarnation;
+        call.Cause = turn.CauseOf("failure");
         turn.Changes.CutJournal(Identity, pages: 0);
         turn.Changes.Send(new() { Receiver = SenderOf(turn), Message = call });
     }
@@ -102,7 +106,7 @@ internal abstract class WorkSource : ITurnSource
         var (id, origin) = ParkedAs;
         var parked = new Parked
         {
-            Message = failed,
+            Message = new(failed) { Cause = Cause },
             Origin = origin,
             ParkedMs = turn.Context.NowMs,
             Lane = Identity.Lane,

@@ -96,8 +96,9 @@ internal sealed class DatabaseService(
     {
         var session = new SessionRef(new(request.Instance), new(request.Session));
         var instance = mirror.Current.Get(request.Namespace).Instances.GetValueOrDefault(session.Instance);
+        var residentPercent = Math.Clamp(request.ResidentPercent, 0, 100);
         var status = new DatabaseStatus(
-            request.IsReady, request.GivesUp, TextOf(request.Problem), TextOf(request.Warning));
+            request.IsReady, request.GivesUp, TextOf(request.Problem), TextOf(request.Warning), residentPercent);
         if (instance?.Ref != session || instance.Record.Database == status)
             return;
         await sessions
@@ -117,6 +118,8 @@ internal sealed class DatabaseService(
             OthersAreReady = space.Instances.Values.Any(other =>
                 other.Ref.Instance.Value != request.Instance && other.Record.Database?.IsReady == true
                 && PlanningView.StatusOf(other, space) == InstanceStatus.Active),
+            OthersResidentPercent = space.Instances.Values.Where(other => other.Ref.Instance.Value != request.Instance)
+                .Sum(other => other.Record.Database?.ResidentPercent ?? 0),
         };
         if (response.Record is not null)
             return response;

@@ -5,4 +5,6 @@ namespace Divvy.Coordination.Layout;
 /// <param name="GivesUp">It cannot use the database although other instances can, so it is drained.</param>
 /// <param name="Problem">Why it cannot serve all of its shards; null: it can.</param>
 /// <param name="Warning">What else needs an operator's attention; null: nothing.</param>
-internal sealed record DatabaseStatus(bool IsReady, bool GivesUp, string? Problem = null, string? Warning = null);
+/// <param name="ResidentPercent">How much of <c>MaxBytes</c> its resident values take.</param>
+internal sealed record DatabaseStatus(
+    bool IsReady, bool GivesUp, string? Problem = null, string? Warning = null, int ResidentPercent = 0);

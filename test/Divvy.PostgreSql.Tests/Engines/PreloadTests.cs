@@ -72,7 +72,7 @@ public sealed class PreloadTests : IAsyncLifetime
     [Fact]
     public async Task Load_FarMoreThanFitsInMemory_FailsAndNamesTheSetting()
     {
-        for (var key = 0; key < 5; key++)
+        for (var key = 0; key < 10; key++)
             await store.SetAsync($"{key}", new string('x', 250_000));
 
         await Owners.FailsAsync(owners.OwnAsync(engine, 2, new() { MaxBytes = 1 << 20 }), ShardStoreFailure.Full, "OnDemand");

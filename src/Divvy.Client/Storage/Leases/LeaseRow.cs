@@ -10,6 +10,10 @@ internal sealed record LeaseRow(string Namespace, string Database, long NowMicro
     /// <summary>How long a heartbeat keeps other clusters out.</summary>
     public static readonly TimeSpan Ttl = TimeSpan.FromSeconds(5);
 
+    /// <summary>When the database server that has returned the row was started. It changes with each failover.
+    /// </summary>
+    public long ServerStartMicros { get; init; }
+
     /// <summary>The ID of the cluster that holds the lease; empty: none has held it.</summary>
     public string Cluster { get; init; } = "";
 

@@ -10,4 +10,11 @@ internal sealed record Tenancy(string Cluster, long Epoch, long GenerationFloor 
 {
     /// <summary>For servers of an earlier version. It is valid until a cluster takes the lease.</summary>
     public static readonly Tenancy BeforeLeases = new("", 0);
+
+    /// <inheritdoc cref="LeaseRow.ServerStartMicros"/>
+    public long ServerStartMicros { get; init; }
+
+    /// <summary>Identifies a period in which the database has not gone back (D7 in docs/design/database.md). A new
+    /// server ends it, and so does an operator's acceptance, which sets the event floor. 0: it is not known.</summary>
+    public long Era => ServerStartMicros + EventFloor;
 }

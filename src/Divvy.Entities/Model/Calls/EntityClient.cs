@@ -152,9 +152,10 @@ public sealed class EntityClient
     {
         EntityCallContext.RejectOutsideOfTurn(context, "Listing");
         var type = EntityType.Of<T>().Name;
-        var listing = OutgoingCall.Of(Transport, "", new() { Type = type, ListFrom = from, ListLimit = limit }) with
+        var request = new EntityRequest { Type = type, ListFrom = from, ListLimit = limit };
+        var listing = OutgoingCall.Of(Transport, "", request) with
         {
-            Operation = (_, token) => new(Transport.ListAsync(type, from, limit, token)),
+            Operation = (_, token) => new(Transport.ListAsync(request, token)),
         };
         var page = await listing.SendAsync(cancellation).ConfigureAwait(false);
         return page.IsDone ? page : throw new EntityException($"Listing {type}: {page.Error}", page, mayHaveRun: false);

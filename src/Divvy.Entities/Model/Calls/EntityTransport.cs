@@ -17,6 +17,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     private const int MaxBatch = 64;
 
     private const int MaxBatchBytes = 512 * 1024;
+    private const int MaxErasWithSlots = 32;
 
     private static readonly TimeSpan firstPause = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan longestPause = TimeSpan.FromMilliseconds(250);
@@ -26,6 +27,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     private readonly ShardCaller caller = calls.ForEntities(options.CallTimeout);
     private readonly CallSlots slots = new(calls.Router.Random.NextInt64(), calls.Router.Time);
     private readonly ConcurrentDictionary<(string, string, long, long), Lazy<Task<EntityReply>>> polls = [];
+    private readonly ConcurrentDictionary<long, CallSlots> requestSlots = [];
     private volatile bool isDisposed;
     private long sequence;
     private Task? greeting;
@@ -48,9 +50,6 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     public TimeProvider Dates { get; init; } = calls.Router.Time;
 
     public OlderInstances OlderInstances { get; } = new(calls.Router.Time, options.IdempotencyRetention);
-
-    /// <summary>The slots of the calls of HTTP requests, whose receipts last as long as an idempotency key.</summary>
-    public CallSlots RequestSlots => LazyInitializer.EnsureInitialized(ref field, () => new(Random.NextInt64(), Time));
 
     public IShardCallSerializer Serializer => calls.Options.Serializer;
 
@@ -80,6 +79,17 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         return counted.Count;
     }
 
+    /// <summary>The slots of the calls of HTTP requests, whose receipts last as long as an idempotency key. Each era
+    /// has its own, because a record that has lost its end needs its slots again.</summary>
+    public CallSlots RequestSlotsOf(long era)
+    {
+        if (requestSlots.TryGetValue(era, out var known))
+            return known;
+        if (requestSlots.Count >= MaxErasWithSlots)
+            requestSlots.Clear();
+        return requestSlots.GetOrAdd(era, new CallSlots(Random.NextInt64(), Time));
+    }
+
     /// <summary>A number that is higher than all earlier ones of this process.</summary>
     public long NextSequence() => Interlocked.Increment(ref sequence);
 
@@ -97,7 +107,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<EntityReply> ReadAsync(OutgoingCall call, CancellationToken cancellation)
     {
-        var request = new EntityRequest { Type = call.Type, Call = call.Call };
+        var request = new EntityRequest { Type = call.Type, Call = call.Call, Era = call.Era };
         var reply = await SendAsync(call.Key, request, cancellation).ConfigureAwait(false);
         reply.MayHaveRun = false;
         return reply;
@@ -110,7 +120,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<EntityReply> WriteAsync(OutgoingCall call, bool isResent, CancellationToken cancellation)
     {
-        var request = new EntityRequest { Type = call.Type, Call = call.Call, IsRetry = isResent };
+        var request = new EntityRequest { Type = call.Type, Call = call.Call, IsRetry = isResent, Era = call.Era };
         CallSlots.Taken? slot = null;
         if (call.Call.Page is "")
         {
@@ -191,9 +201,9 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     }
 
     /// <summary>Asks the owner of a cursor's shard for a page of keys.</summary>
-    public async Task<EntityReply> ListAsync(string type, string from, int limit, CancellationToken cancellation)
+    public async Task<EntityReply> ListAsync(EntityRequest request, CancellationToken cancellation)
     {
-        var (start, hash) = (Time.GetTimestamp(), ShardScans.HashOf(from));
+        var (start, hash) = (Time.GetTimestamp(), ShardScans.HashOf(request.ListFrom));
         var reply = EntityReply.Failed(Outcome.Retry, "No server has sent the routing table.");
         for (var tries = 1; Time.GetElapsedTime(start) < options.CallTimeout; tries++)
         {
@@ -201,7 +211,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
             {
                 if (calls.Router.Table.Find(hash)?.Shard is { } shard)
                 {
-                    reply = await SendListAsync(shard, type, from, limit, cancellation).ConfigureAwait(false);
+                    reply = await SendListAsync(shard, request, cancellation).ConfigureAwait(false);
                 }
             }
             catch (ShardCallException failure)
@@ -237,10 +247,8 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         _ => EntityReply.Failed(Outcome.Unavailable, failure.Message),
     };
 
-    private ValueTask<EntityReply> SendListAsync(
-        ShardId shard, string type, string from, int limit, CancellationToken cancellation)
+    private ValueTask<EntityReply> SendListAsync(ShardId shard, EntityRequest request, CancellationToken cancellation)
     {
-        var request = new EntityRequest { Type = type, ListFrom = from, ListLimit = limit };
         request.Protocol = EntityRequest.CurrentProtocol;
         return caller.CallShardAsync<EntityRequest, EntityReply>(shard, request, cancellation);
     }
@@ -251,8 +259,8 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         using var patience = new CancellationTokenSource(greetFor, Time);
         try
         {
-            var reply = await SendListAsync(shard, "", $"{ulong.MaxValue:x16}", 1, patience.Token)
-                .ConfigureAwait(false);
+            var request = new EntityRequest { ListFrom = $"{ulong.MaxValue:x16}", ListLimit = 1 };
+            var reply = await SendListAsync(shard, request, patience.Token).ConfigureAwait(false);
             OlderInstances.ObserveOwner(reply.Protocol);
         }
         catch (Exception silent) when (silent is ShardCallException or OperationCanceledException)

@@ -16,6 +16,10 @@ internal sealed class OlderInstances(TimeProvider time, TimeSpan memory)
     /// </summary>
     public bool MayLackSeeds => IsRecent(Volatile.Read(ref lastSeenWithoutSeeds));
 
+    /// <summary>Whether an owner may ignore a cause, so that two runs of a turn would have different identifiers. The
+    /// same protocol has added seeds and causes.</summary>
+    public bool MayLackCauses => MayLackSeeds;
+
     /// <summary>Notes the protocol that a request states.</summary>
     public void Observe(int protocol)
     {

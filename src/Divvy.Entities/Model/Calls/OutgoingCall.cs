@@ -17,6 +17,12 @@ internal readonly record struct OutgoingCall(
     /// number, which is the same whenever a request that changes something is sent again.</summary>
     public Func<long, CancellationToken, ValueTask<EntityReply>>? Operation { get; init; }
 
+    /// <summary>What <see cref="Operation"/> sends.</summary>
+    public EntityRequest? Request { get; private init; }
+
+    /// <summary>The database's era to which the caller belongs; 0: none.</summary>
+    public long Era { get; private init; }
+
     /// <summary>The entity, as the chain of a call names it.</summary>
     public string Target => $"{Transport.Namespace}/{Type}/{Key}";
 
@@ -28,7 +34,18 @@ internal readonly record struct OutgoingCall(
         return new(transport, request.Type, key, new() { Invocation = invocation }, isReadOnly)
         {
             Operation = (_, cancellation) => transport.SendAsync(key, request, cancellation),
+            Request = request,
         };
+    }
+
+    /// <summary>Binds it to its caller's era, unless it leaves the namespace, which can have another database.
+    /// </summary>
+    public OutgoingCall InEra(EntityTransport home, long era)
+    {
+        if (Transport != home)
+            return this;
+        Request?.Era = era;
+        return this with { Era = era };
     }
 
     /// <summary>Sends it as a part of the turn or the HTTP request that the current code runs for, if there is one.

@@ -228,8 +228,8 @@ public abstract class Entity : IEntityContract
         ArgumentOutOfRangeException.ThrowIfGreaterThan(dueAt, TimerPolicy.Latest);
         if (this is not T)
             throw new InvalidOperationException($"A timer calls its own entity: use Schedule<{GetType().Name}>.");
-        var changes = Turn.Changes;
-        return changes.Begin<T>(message => changes.StartTimer(
+        var turn = Turn;
+        return turn.Changes.Begin<T>(message => turn.StartTimer(
             name, new() { Message = message, DueTicks = dueAt.UtcTicks, Schedule = schedule }));
     }
 }

@@ -96,8 +96,10 @@ internal sealed class EntityContext
     public int RoomIn(ShardTransaction transaction) =>
         ValueMethods.MaxChanges - transaction.Changes.Count - Projections.Count - 1;
 
-    /// <summary>Differs for each owner that a shard has had, also across an import into another cluster.</summary>
-    public ulong OwnershipOf(OpenShard shard) => KeyHash.Of(Cluster() ?? "") + (ulong)shard.Shard.Generation.Value;
+    /// <summary>Differs for each owner that a shard has had, also across an import into another cluster, and for
+    /// each era of its database.</summary>
+    public ulong OwnershipOf(OpenShard shard) =>
+        KeyHash.Of(Cluster() ?? "") + (ulong)shard.Shard.Generation.Value + (ulong)shard.Era;
 
     /// <summary>Counts the memory of entities' objects, and returns the sum.</summary>
     public long AddIdleBytes(long change) => Interlocked.Add(ref idleBytes, change);

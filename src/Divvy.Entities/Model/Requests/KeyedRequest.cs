@@ -25,7 +25,7 @@ internal sealed class KeyedRequest(Func<RequestName> name)
     public static ValueTask<EntityReply> CallAsync(OutgoingCall call, CancellationToken cancellation)
     {
         if (handler.Value is { } attempt)
-            return attempt.CallAsync(call, cancellation);
+            return attempt.CallAsync(attempt.InEra(call), cancellation);
         // Filters run for every repeat, and must read current data. The callee recognizes their other calls.
         if (!call.IsReadOnly && ambient.Value is { hasEnded: false } request)
             call.Call.Once ??= new() { Name = request.NameFilterCall(call) };

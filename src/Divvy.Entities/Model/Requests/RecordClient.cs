@@ -15,9 +15,8 @@ internal sealed class RecordClient(EntityTransport transport, string key)
 
     public long Attempt { get; } = transport.Random.NextInt64(1, long.MaxValue);
 
-    /// <summary>The request's identifier, if this attempt creates the record.</summary>
-    public ByteString ProposedId => field ??= ByteString.CopyFrom(ValueNames.Digest(Encoding.UTF8.GetBytes(
-        $"{key}/{Attempt}/{transport.Random.NextInt64()}")));
+    /// <summary>The database's era in which the attempt has begun; 0: there is none.</summary>
+    public long Era { get; private set; }
 
     /// <summary>The record has missed an update, because its shard has moved to an instance of an older version.
     /// </summary>
@@ -31,9 +30,12 @@ internal sealed class RecordClient(EntityTransport transport, string key)
     /// <exception cref="EntityException">The record could not be stored.</exception>
     public async Task<EntityReply?> BeginAsync(ByteString fingerprint)
     {
-        var record = new RequestRecord { Fingerprint = fingerprint, Id = ProposedId };
+        // An owner of an earlier version derives no identifier, and uses this one.
+        var id = ValueNames.Digest(Encoding.UTF8.GetBytes($"{key}/{Attempt}/{transport.Random.NextInt64()}"));
+        var record = new RequestRecord { Fingerprint = fingerprint, Id = ByteString.CopyFrom(id), Creator = Attempt };
         var reply = await SendAsync(key, new() { Begin = record }).ConfigureAwait(false);
         MaxPartBytes = reply?.MaxPartBytes ?? MaxPartBytes;
+        Era = reply?.Era ?? 0;
         return reply;
     }
 
@@ -106,7 +108,9 @@ internal sealed class RecordClient(EntityTransport transport, string key)
     {
         operation.Attempt = Attempt;
         operation.RetentionMs = (long)transport.Options.IdempotencyRetention.TotalMilliseconds;
-        var reply = await transport.SendAsync(target, new() { Record = operation }, default).ConfigureAwait(false);
+        // A release stores nothing that the attempt has seen, and lets a repeat begin at once.
+        var request = new EntityRequest { Record = operation, Era = operation.Update?.Release == true ? 0 : Era };
+        var reply = await transport.SendAsync(target, request, default).ConfigureAwait(false);
         if (reply.Outcome == Outcome.UnknownMethod || reply.Protocol < EntityRequest.RecordsProtocol)
             return null;
         return reply.IsDone ? reply : throw Failure(reply);

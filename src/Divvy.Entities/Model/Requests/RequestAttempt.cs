@@ -61,7 +61,7 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
     {
         var pages = await record.ReadJournalAsync(begun).ConfigureAwait(false);
         var journal = new Journal(pages, StoredJournal.PageBytes(record.MaxPartBytes));
-        var isRepeat = begun.Record.Id != record.ProposedId;
+        var isRepeat = begun.Record.Creator != record.Attempt;
         return new(home, name, DerivedIds.Of(begun.Record.Id.Span), record, journal) { IsIdUsed = isRepeat };
     }
 
@@ -71,6 +71,9 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
         var id = DerivedIds.Of([.. Encoding.UTF8.GetBytes(name.Record), .. fingerprint]);
         return new(home, name, id, record: null, new([], StoredJournal.PageBytes(int.MaxValue)));
     }
+
+    /// <inheritdoc cref="OutgoingCall.InEra"/>
+    public OutgoingCall InEra(OutgoingCall call) => call.InEra(home, record?.Era ?? 0);
 
     /// <summary>Gives <see cref="Id"/> to the application.</summary>
     public Guid UseId()
@@ -123,18 +126,22 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
         }
     }
 
+    protected override Exception ExceptionOfEndedEra(EntityReply reply) =>
+        new EntityException(reply.Error, reply, reply.MayHaveRun);
+
     protected override Intent Describe(OutgoingCall call)
     {
         var once = call.Call.Once ?? new()
         {
             Name = NextReceiptName(call, name.Former),
             Record = name.Record,
+            Cause = NextCause(call, record is null ? null : Id),
             IsOptional = !NeedsReceipts && !call.Transport.OlderInstances.MayBePresent,
         };
         var intent = new Intent { Once = once };
         if (record is null)
             return intent;
-        var pool = call.Transport.RequestSlots;
+        var pool = call.Transport.RequestSlotsOf(record.Era);
         lock (slots)
             slots.Add((intent, pool, pool.Take(call.Key, call.Call)));
         intent.Page = call.Call.Page;

@@ -18,6 +18,7 @@ internal abstract class JournaledCalls
 
     private readonly Lock gate = new();
     private readonly Dictionary<string, int> counts = [];
+    private readonly Causes causes = new();
     private readonly Journal journal;
     private readonly ReplayProgress progress;
     private Task lastWrite = Task.CompletedTask;
@@ -69,7 +70,8 @@ internal abstract class JournaledCalls
             NoteSent();
         }
 
-        return await sent.ConfigureAwait(false);
+        var reply = await sent.ConfigureAwait(false);
+        return reply.HasEraEnded ? throw (stopped ??= ExceptionOfEndedEra(reply)) : reply;
     }
 
     /// <summary>The code has returned or thrown. Completes when the calls that it has begun are on their way.</summary>
@@ -112,6 +114,9 @@ internal abstract class JournaledCalls
     /// <summary>Waits for what must precede any call.</summary>
     protected virtual Task PrepareAsync() => Task.CompletedTask;
 
+    /// <summary>Creates the exception that stops a run whose database may have gone back.</summary>
+    protected abstract Exception ExceptionOfEndedEra(EntityReply reply);
+
     /// <summary>Describes a new call that can change something. It runs under the lock.</summary>
     protected abstract Intent Describe(OutgoingCall call);
 
@@ -136,6 +141,23 @@ internal abstract class JournaledCalls
         while (journal.HasReceipt(name));
 
         return name;
+    }
+
+    /// <summary>Derives the cause of a new call. Call it from <see cref="Describe"/>.</summary>
+    /// <param name="call">The call.</param>
+    /// <param name="parent">The identifier of the turn or request; null: it has none that is unique.</param>
+    protected ByteString NextCause(OutgoingCall call, Guid? parent)
+    {
+        if (parent is null || call.Transport.OlderInstances.MayLackCauses)
+            return ByteString.Empty;
+        ByteString next;
+        do
+        {
+            next = causes.Next(parent.Value, $"call/{call.Call.Invocation.Method}/{call.Target}");
+        }
+        while (journal.HasCause(next));
+
+        return next;
     }
 
     protected T Inspect<T>(Func<Journal, T> read)
@@ -240,7 +262,7 @@ internal abstract class JournaledCalls
             if (recorded.MayHaveEffect)
                 return SendAsync(call, recorded, isResent: true, cancellation);
             lock (gate)
-                journal.Pages.EraseHash(recorded.Number);
+                journal.Erase(recorded);
         }
 
         if (call.IsReadOnly)

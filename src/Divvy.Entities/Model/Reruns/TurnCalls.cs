@@ -90,12 +90,20 @@ internal sealed class TurnCalls : JournaledCalls
 
     protected override Task PrepareAsync() => turn.PrepareCallAsync();
 
+    protected override Exception ExceptionOfEndedEra(EntityReply reply) => turn.StopAfterEra(reply);
+
     protected override Intent Describe(OutgoingCall call)
     {
         var options = turn.Context.Options;
         if (call.Call.Once is { } byKey)
-            return new() { Once = byKey, RecognizedUntilMs = After(call.Transport.Options.IdempotencyRetention) };
+        {
+            var isOfStoredWork = turn.Source.RerunWindow(options) is null;
+            var keyed = new Once(byKey) { Cause = NextCause(call, isOfStoredWork ? turn.UniqueId : null) };
+            return new() { Once = keyed, RecognizedUntilMs = After(call.Transport.Options.IdempotencyRetention) };
+        }
+
         var once = new Once { Name = NextReceiptName(call, lane ??= ReadLane()), Id = turn.IdInLane };
+        once.Cause = NextCause(call, turn.UniqueId);
         var shortLife = call.Transport.Options.CallTimeout + EntityOptions.ReceiptMargin;
         once.IsLasting = turn.Source.RerunWindow(options) is not { } window || window > shortLife;
         if (!once.IsLasting)
@@ -157,6 +165,9 @@ internal sealed class TurnCalls : JournaledCalls
     {
         if (isInStore || turn.Source.JournalHolder is not { IsRetry: false } request
             || turn.Caller.Shard?.Caller is not { } caller)
+            return false;
+        // A database can lose what a reply has reported, and the caller's copy would not be lost with it (D7).
+        if (turn.Shard.Era != 0 && Inspect(static journal => journal.Steps.Any(step => step.EndedAfter >= 0)))
             return false;
         var isKept = caller.Connection is { } connection
             ? await connection.SendAsync(caller.Number, page.Memory, turn.Caller.Token).ConfigureAwait(false)

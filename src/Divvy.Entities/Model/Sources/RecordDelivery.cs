@@ -22,6 +22,9 @@ internal sealed class RecordDelivery(EntityTransport transport, string type, str
     private int taken;
     private int repeats;
 
+    /// <summary>The database's era in which the checkpoint was read; 0: it is not in that database.</summary>
+    public long Era { get; init; }
+
     /// <summary>The last reason for which a record had to be sent again; null: none had to.</summary>
     public string? Delay { get; private set; }
 
@@ -96,7 +99,7 @@ internal sealed class RecordDelivery(EntityTransport transport, string type, str
             KeepMs = SourceCheckpoint.RememberedMs,
             Messages = { messages },
         };
-        return transport.SendAsync(key, new() { Type = type, Delivery = delivery }, cancellation);
+        return transport.SendAsync(key, new() { Type = type, Delivery = delivery, Era = Era }, cancellation);
     }
 
     /// <summary>The message is too large to be sent, or to be parked.</summary>

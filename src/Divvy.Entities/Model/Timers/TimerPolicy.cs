@@ -17,6 +17,10 @@ internal static class TimerPolicy
     public static DateTimeOffset DueOf(StoredTimer timer) =>
         new(timer.ShiftedTicks > 0 ? timer.ShiftedTicks : timer.DueTicks, TimeSpan.Zero);
 
+    /// <summary>The time from which the occurrences of a new timer are counted. Those of a cron expression have fixed
+    /// times.</summary>
+    public static long OriginOf(StoredTimer timer) => timer.Schedule?.IntervalTicks > 0 ? timer.DueTicks : 0;
+
     /// <summary>The same instant as the clocks of a schedule's time zone show it.</summary>
     public static DateTimeOffset InZone(DateTimeOffset time, string? zone) =>
         !string.IsNullOrEmpty(zone) && TimeZoneInfo.TryFindSystemTimeZoneById(zone, out var found)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
@@ -20,6 +21,8 @@ public sealed class EntityTurn
     private TurnChanges? changes;
     private TurnCollections? collections;
     private volatile Entity? entity;
+    private StrongBox<Guid>? id;
+    private Causes? causes;
     private long incarnation;
     private int createdIds;
     private bool hasMethodEnded;
@@ -130,17 +133,14 @@ public sealed class EntityTurn
     internal ByteString? Result { get; private set; }
 
     /// <summary>The same in every run of the turn.</summary>
-    internal Guid Id => !MayWrite
-        ? throw ReadOnly("has no identifier")
-        : DerivedIds.Of(Encoding.UTF8.GetBytes($"{Key.Length}/{Address}/{Source.Identity.Lane}/{IdInLane}"));
+    internal Guid Id => MayWrite ? RequireStoredSeed(DerivedId) : throw ReadOnly("has no identifier");
+
+    /// <summary>The identifier, even if its seed is not stored. Null: a turn with another cause could have the same,
+    /// because an earlier version has left an idempotency key without a seed.</summary>
+    internal Guid? UniqueId => Source.HasUniqueIdentity || !Cause.IsEmpty ? DerivedId : null;
 
     /// <summary>Differs from that of every other turn of the same lane.</summary>
-    internal string IdInLane => Source switch
-    {
-        { SeedFailure: { } failure } => throw (Stopped = failure),
-        { Seed: 0 } => Source.Identity.Id,
-        _ => $"{Source.Identity.Id}/{Source.Seed:x}",
-    };
+    internal string IdInLane => RequireStoredSeed(SeededId);
 
     /// <summary>Why the turn must fail, even if its method has caught that exception; null: it need not.</summary>
     internal ShardStoreException? Stopped { get; private set; }
@@ -156,6 +156,13 @@ public sealed class EntityTurn
             return changes ?? LazyInitializer.EnsureInitialized(ref changes, NewChanges);
         }
     }
+
+    /// <summary>A run that an earlier version has begun keeps the identifier that it had there.</summary>
+    private ByteString Cause => calls?.IsOfOlderVersion == true ? ByteString.Empty : Source.Cause;
+
+    private Guid DerivedId => (id ??= new(DeriveId())).Value;
+
+    private string SeededId => Source.Seed == 0 ? Source.Identity.Id : $"{Source.Identity.Id}/{Source.Seed:x}";
 
     public T Argument<T>(int index, string name) => Context.Serializer.ReadArgument<T>(Source.Invocation, index, name);
 
@@ -230,8 +237,36 @@ public sealed class EntityTurn
         message.IsOutcome = IsOfFormerIncarnation && receiver.Type == Type && receiver.Key == Key;
         if (message.IsOutcome || message.OnFailure is not null)
             message.Incarnation = Incarnation;
+        message.Cause = CauseOf($"send/{message.Invocation.Method}", receiver);
         Changes.Send(new() { Receiver = receiver, Message = message });
     }
+
+    internal void StartTimer(string name, StoredTimer timer)
+    {
+        timer.Cause = CauseOf($"timer/{timer.Message.Invocation.Method}/{name}");
+        timer.OriginTicks = TimerPolicy.OriginOf(timer);
+        Changes.StartTimer(name, timer);
+    }
+
+    /// <summary>The cause of a later turn that this one stores; empty: it can pass none.</summary>
+    internal ByteString CauseOf(string action, Address? receiver = null) =>
+        Context.Transport.OlderInstances.MayLackCauses || UniqueId is not { } parent
+            ? ByteString.Empty
+            : NextCause(parent, action, receiver);
+
+    /// <summary>The identifier of the turn's next effect with a method (E28).</summary>
+    internal Guid NewEffectId(string method)
+    {
+        var random = Context.Transport.Random;
+        var cause = UniqueId is { } parent
+            ? NextCause(parent, $"effect/{method}", null)
+            : Causes.Of($"{random.NextInt64()}/{random.NextInt64()}");
+        return Causes.IdOf(cause, Address);
+    }
+
+    /// <summary>Returns the exception to throw. The turn runs again once its shard is loaded in the new era.</summary>
+    internal ShardStoreException StopAfterEra(EntityReply reply) =>
+        Stopped = new(ShardStoreFailure.Unavailable, reply.Error);
 
     /// <summary>From here on, this flow of control runs the entity's method.</summary>
     internal void Enter(Entity running)
@@ -274,6 +309,7 @@ public sealed class EntityTurn
         ThrowIfTimedOut();
         if (Volatile.Read(ref hasMethodEnded))
             return await call.SendAfterRunAsync($"{this}", cancellationToken).ConfigureAwait(false);
+        call = call.InEra(Context.Transport, Shard.Era);
         if (call.Operation is null)
         {
             if (!MayWrite && !call.IsReadOnly)
@@ -284,7 +320,8 @@ public sealed class EntityTurn
         if (!MayWrite)
         {
             await PrepareCallAsync().ConfigureAwait(false);
-            return await call.SendAloneAsync(cancellationToken).ConfigureAwait(false);
+            var reply = await call.SendAloneAsync(cancellationToken).ConfigureAwait(false);
+            return reply.HasEraEnded ? throw StopAfterEra(reply) : reply;
         }
 
         var journaled = LazyInitializer.EnsureInitialized(ref calls, () => TurnCalls.Begin(this));
@@ -329,6 +366,21 @@ public sealed class EntityTurn
                 $"The calls {string.Join(" -> ", chain)} -> {call.Target} would wait for each other, or"
                     + $" are more than {MaxChain}. Use Send, or call a method of the same object directly.");
         }
+    }
+
+    private Guid DeriveId() => Cause is { IsEmpty: false } cause
+        ? Causes.IdOf(cause, Address)
+        : DerivedIds.Of(Encoding.UTF8.GetBytes($"{Key.Length}/{Address}/{Source.Identity.Lane}/{SeededId}"));
+
+    /// <summary>Without that, another run could get another identifier.</summary>
+    private T RequireStoredSeed<T>(T identifier) =>
+        Source.SeedFailure is { } failure ? throw (Stopped = failure) : identifier;
+
+    private ByteString NextCause(Guid parent, string action, Address? receiver)
+    {
+        var counted = LazyInitializer.EnsureInitialized(ref causes, static () => new());
+        lock (counted)
+            return counted.Next(parent, action, receiver);
     }
 
     private InvalidOperationException ReadOnly(string rule) => new(IsActivating

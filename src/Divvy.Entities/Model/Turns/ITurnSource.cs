@@ -1,6 +1,7 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
+using Google.Protobuf;
 
 namespace Divvy.Entities;
 
@@ -13,6 +14,12 @@ internal interface ITurnSource
 
     /// <summary>Known after <see cref="Begin"/> has returned null.</summary>
     TurnIdentity Identity { get; }
+
+    /// <summary>What the turn's identifier is derived from (<see cref="Causes"/>); empty: its identity is.</summary>
+    ByteString Cause => ByteString.Empty;
+
+    /// <summary>False: a turn with another cause can have the same identity and seed.</summary>
+    bool HasUniqueIdentity => true;
 
     /// <summary>Tells the turn from an earlier one with the same identity; 0: there can be none.</summary>
     long Seed => 0;

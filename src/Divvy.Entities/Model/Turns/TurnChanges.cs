@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
@@ -70,9 +69,7 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
         return new(turn, message =>
         {
             Finish(message);
-            var random = context.Transport.Random;
-            var source = $"{turn.Address}/{turn.Source.Identity.Id}/{random.NextInt64()}/{random.NextInt64()}";
-            var id = DerivedIds.Of(Encoding.UTF8.GetBytes(source));
+            var id = turn.NewEffectId(message.Invocation.Method);
             message.Effect = new() { Id = $"{id:N}", IsOrdered = isOrdered, Owner = context.OwnershipOf(turn.Shard) };
             message.Incarnation = turn.Incarnation;
             lock (gate)

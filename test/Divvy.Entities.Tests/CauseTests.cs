@@ -1,0 +1,94 @@
+using Divvy.Entities.Tests.Fixtures;
+using Divvy.Records;
+using Divvy.Testing;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Divvy.Entities.Tests;
+
+/// <summary>Work that is repeated after its writes were lost has its former identifiers (E28).</summary>
+public sealed class CauseTests
+{
+    private static readonly TimeSpan minute = TimeSpan.FromMinutes(1);
+
+    [Theory]
+    [InlineData("timer", 2)]
+    [InlineData("timer send send", 2)]
+    [InlineData("timer twice", 4)]
+    [InlineData("timer call", 4)]
+    [InlineData("timer keyed", 2, 7200)]
+    [InlineData("timer timer timer", 2)]
+    [InlineData("timer every", 4)]
+    [InlineData("timer result", 3)]
+    [InlineData("timer failure", 2)]
+    [InlineData("every send", 6)]
+    public async Task Effects_OfATimerThatIsRestoredLater_HaveTheirFormerIdentifiers(string path, int effects, int secondsLater = 20)
+    {
+        await using var lost = await StartAsync();
+        await lost.ClientFor("r").Get<Relay>("r").FollowAsync(path.Split(' '));
+        var backup = (await lost.ValuesAsync("r", ValueNames.Timer, nameof(Relay)))["next"];
+        await lost.AdvanceAsync(minute, times: 3);
+
+        await using var restored = await StartAsync();
+        await restored.AdvanceAsync(TimeSpan.FromSeconds(secondsLater));
+        await restored.WriteAsync("r", ValueNames.Of(nameof(Relay), ValueNames.Timer, "next"), backup);
+        await restored.AdvanceAsync(minute, times: 3);
+
+        IdsOf(lost).Count.ShouldBe(effects);
+        IdsOf(restored).ShouldBe(IdsOf(lost));
+    }
+
+    [Theory]
+    [InlineData("/request")]
+    [InlineData("/call")]
+    public async Task Effects_OfAKeyWhoseRecordIsLost_HaveTheirFormerIdentifiersUntilTheRetentionEnds(string path)
+    {
+        await using var lost = await StartAsync();
+        await using var restored = await StartAsync();
+
+        await PostAsync(lost, "one");
+        await PostAsync(restored, "one");
+
+        IdsOf(restored).ShouldBe(IdsOf(lost));
+        await PostAsync(restored, "another");
+        await restored.AdvanceAsync(TimeSpan.FromHours(2));
+        await PostAsync(restored, "one");
+        IdsOf(restored).Count.ShouldBe(6);
+
+        async Task PostAsync(World world, string key)
+        {
+            (await Web.PostAsync(world.Cluster.Instances[0], $"{path}?key={key}", key)).ShouldStartWith("200");
+            await world.Cluster.WaitForEntitiesAsync();
+        }
+    }
+
+    [Fact]
+    public void OfKey_AfterTheRetention_AlwaysDiffersAndAfterAMinuteSeldom()
+    {
+        var random = new Random(1);
+        var retention = TimeSpan.FromHours(1);
+        var changes = 0;
+        for (var key = 0; key < 10_000; key++)
+        {
+            var nowMs = random.NextInt64(1L << 41);
+            var first = After(TimeSpan.Zero);
+            After(retention - (2 * minute)).ShouldNotBe(first);
+            changes += After(minute) == first ? 0 : 1;
+
+            ByteString After(TimeSpan delay) => Causes.OfKey($"{key}", ByteString.Empty, nowMs + (long)delay.TotalMilliseconds, retention);
+        }
+
+        changes.ShouldBeInRange(150, 250);
+    }
+
+    private static List<Guid> IdsOf(World world) => [.. world.Attempts.Select(attempt => attempt.Id).Distinct().Order()];
+
+    private static Task<World> StartAsync() => Web.StartAsync(
+        app =>
+        {
+            app.MapPost("/request", (EntityClient entities) => entities.Get<Relay>($"{entities.NewId()}").FollowAsync(["send"])).WithIdempotencyKey();
+            app.MapPost("/call", (string key, EntityClient entities) => entities.Get<Relay>("r").WithIdempotencyKey(key).FollowAsync(["send"]));
+        },
+        more: services => services.AddEntity<Relay>());
+}

@@ -18,6 +18,9 @@ internal sealed partial class DatabaseGuard(
 {
     private const string NotChecked = "The instance has not checked its database yet.";
 
+    private const string NotPaused = "The database was accepted with a pause, which the servers have not begun yet. If"
+        + " this lasts, upgrade them, or accept the database without --pause.";
+
     private static readonly TimeSpan renewEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan retryEvery = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan firstSessionEvery = TimeSpan.FromMilliseconds(20);
@@ -190,23 +193,49 @@ internal sealed partial class DatabaseGuard(
 
         var seen = new DatabaseRecord { Database = row.Database, Epoch = row.Epoch };
         var knownBeat = IsRecorded(seen) ? applicant.KnownBeat : 0;
-        if (await RenewRowAsync(row, knownBeat, cancellationToken).ConfigureAwait(false) is not var (beat, hadWrites))
+        var isResumed = row.IsPaused && IsRecorded(seen) && cluster is { Record.HasPaused: true, IsPaused: false };
+        var renewal = new Renewal(name, knownBeat, EndsPause: isResumed);
+        if (await RenewRowAsync(row, renewal, cancellationToken).ConfigureAwait(false) is not var (beat, hadWrites))
             return false;
         seen.Beat = hadWrites ? beat : knownBeat;
-        if (IsRecorded(seen) || await TryAttachAsync(row, seen).ConfigureAwait(false))
+        var isAttached = IsRecorded(seen) || await TryAttachAsync(row, seen).ConfigureAwait(false);
+        if (isAttached && await TryPauseAsync(row, seen).ConfigureAwait(false))
             Hold(row, seen);
         return true;
     }
 
+    /// <summary>Has the cluster pause the namespace if the database asks for that. False: the pause has not reached
+    /// this instance, so a shard that it claimed would run its work.</summary>
+    private async Task<bool> TryPauseAsync(LeaseRow row, DatabaseRecord seen)
+    {
+        if (!row.IsPaused || tenancy?.Epoch == row.Epoch)
+            return true;
+        var report = NewReport();
+        report.Seen = seen.Clone();
+        report.Pauses = true;
+        await SyncAsync(report).ConfigureAwait(false);
+        if (!IsRecorded(seen) || !cluster!.Record.HasPaused)
+        {
+            Reject(NotPaused, needsOperator: false);
+            return false;
+        }
+
+        if (!cluster.IsPaused || host.Pause is not null)
+            return true;
+        // A new session learns of the pause at once.
+        host.RestartSession();
+        return false;
+    }
+
     /// <summary>Returns the beat, and whether it is the first after a write. Null: another epoch has begun.</summary>
     private async Task<(long Beat, bool HadWrites)?> RenewRowAsync(
-        LeaseRow row, long knownBeat, CancellationToken cancellationToken)
+        LeaseRow row, Renewal renewal, CancellationToken cancellationToken)
     {
         var hadWrites = Interlocked.Exchange(ref hasWritten, 0) == 1;
         var hadLoss = Interlocked.Exchange(ref hasLostWrites, 0) == 1;
         try
         {
-            var beat = await table.RenewAsync(row, new(name, knownBeat, hadLoss), cancellationToken)
+            var beat = await table.RenewAsync(row, renewal with { HasLostWrites = hadLoss }, cancellationToken)
                 .ConfigureAwait(false);
             return beat is null ? null : (beat.Value, hadWrites);
         }

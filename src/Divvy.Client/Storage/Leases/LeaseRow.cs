@@ -42,6 +42,9 @@ internal sealed record LeaseRow(string Namespace, string Database, long NowMicro
     /// <summary>The database has lost acknowledged writes, and no operator has accepted that yet.</summary>
     public bool HasLostWrites { get; init; }
 
+    /// <summary>An operator has accepted the database with a pause, and has not resumed the namespace yet.</summary>
+    public bool IsPaused { get; init; }
+
     public TimeSpan Age => TimeSpan.FromMicroseconds(NowMicros - HeartbeatMicros);
 
     public bool IsExpired => Age > Ttl;

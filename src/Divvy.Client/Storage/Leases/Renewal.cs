@@ -5,4 +5,5 @@ namespace Divvy.Client.Storage.Leases;
 /// <param name="KnownBeat">A beat that came after acknowledged writes. A row with a lower one is marked with
 /// <see cref="LeaseRow.HasLostWrites"/>, and continues from this one. Null: the beat does not change.</param>
 /// <param name="HasLostWrites">An owner has noticed a loss.</param>
-internal sealed record Renewal(string Name, long? KnownBeat = null, bool HasLostWrites = false);
+/// <param name="EndsPause">Clears <see cref="LeaseRow.IsPaused"/>.</param>
+internal sealed record Renewal(string Name, long? KnownBeat = null, bool HasLostWrites = false, bool EndsPause = false);

@@ -6,6 +6,9 @@ namespace Divvy.PostgreSql;
 /// <summary>Runs statements, with one transaction for each call.</summary>
 internal static class Commands
 {
+    /// <summary>For statements that read a whole table.</summary>
+    public const int LongTimeoutSeconds = 6 * 3600;
+
     private const int TimeoutSeconds = 10;
 
     public static NpgsqlParameter Of<T>(T value) => new NpgsqlParameter<T> { TypedValue = value };

@@ -13,10 +13,12 @@ internal sealed class LeaseTable(Database database, string schema) : INodeTable
 
     public async Task<LeaseRow> ReadAsync(string space, CancellationToken cancellationToken)
     {
+        // Schema 2 lacks the last column.
         var sql = $"""
             SELECT i.id::text, (extract(epoch FROM clock_timestamp()) * 1000000)::bigint, c.cluster, c.name,
                 c.allowed_name, c.epoch, c.beat, coalesce((extract(epoch FROM c.heartbeat) * 1000000)::bigint, 0),
-                c.generation_floor, c.event_floor, c.awaits_epoch, c.is_accepted, c.has_lost_writes
+                c.generation_floor, c.event_floor, c.awaits_epoch, c.is_accepted, c.has_lost_writes,
+                to_jsonb(c) @> jsonb_build_object('is_paused', true)
             FROM {schema}.identity AS i LEFT JOIN {schema}.clusters AS c ON c.namespace = $1
             """;
         var rows = await QueryAsync(sql, row => RowOf(space, row), cancellationToken, Of(space)).ConfigureAwait(false);
@@ -31,9 +33,11 @@ internal sealed class LeaseTable(Database database, string schema) : INodeTable
 
     public async Task<long?> RenewAsync(LeaseRow held, Renewal renewal, CancellationToken cancellationToken)
     {
+        // An operator may have accepted the database again since the row was read.
+        var endPause = renewal.EndsPause ? ", is_paused = is_paused AND awaits_epoch" : "";
         var sql = $"""
             UPDATE {schema}.clusters SET heartbeat = clock_timestamp(), name = $4, beat = greatest(beat, $5) + $6,
-                has_lost_writes = has_lost_writes OR $7 OR beat < $5
+                has_lost_writes = has_lost_writes OR $7 OR beat < $5{endPause}
             WHERE namespace = $1 AND cluster = $2 AND epoch = $3 RETURNING beat
             """;
         var beats = await QueryAsync(
@@ -109,6 +113,12 @@ internal sealed class LeaseTable(Database database, string schema) : INodeTable
             + " ON CONFLICT (namespace) DO UPDATE SET awaits_epoch = true",
         cancellationToken, Of(space));
 
+    /// <summary>The same in schema 3, and decides whether the work of entities waits for the operator.</summary>
+    public Task AcceptAsync(string space, bool pauses, CancellationToken cancellationToken) => ExecuteAsync(
+        $"INSERT INTO {schema}.clusters (namespace, awaits_epoch, is_paused) VALUES ($1, true, $2)"
+            + " ON CONFLICT (namespace) DO UPDATE SET awaits_epoch = true, is_paused = $2",
+        cancellationToken, Of(space), Of(pauses));
+
     private static LeaseRow RowOf(string space, NpgsqlDataReader row)
     {
         var empty = new LeaseRow(space, row.GetString(0), row.GetInt64(1));
@@ -125,6 +135,7 @@ internal sealed class LeaseTable(Database database, string schema) : INodeTable
             AwaitsEpoch = row.GetBoolean(10),
             IsAccepted = row.GetBoolean(11),
             HasLostWrites = row.GetBoolean(12),
+            IsPaused = row.GetBoolean(13),
         };
     }
 

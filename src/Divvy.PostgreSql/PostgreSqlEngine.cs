@@ -22,6 +22,7 @@ internal sealed class PostgreSqlEngine : IStateEngine, ISelectiveEngine, IMonito
     private readonly Guid writer = Guid.NewGuid();
     private readonly Database database;
     private readonly Statements sql;
+    private readonly KeyMigrationLoop keyMigration;
     private readonly RoundTrips<CommitTrip.Request, bool> commits;
     private readonly RoundTrips<ReadTrip.Request, StatePage> reads;
     private readonly RoundTrips<Func<NpgsqlConnection, Task<long[]>>, long[]> claims;
@@ -31,7 +32,13 @@ internal sealed class PostgreSqlEngine : IStateEngine, ISelectiveEngine, IMonito
     public PostgreSqlEngine(Database database, Statements sql, ILogger logger)
     {
         (this.database, this.sql) = (database, sql);
-        database.Prepare = new SchemaInstaller(sql, logger).RunAsync;
+        var installer = new SchemaInstaller(sql, logger);
+        keyMigration = new(database, sql, TimeProvider.System, logger);
+        database.Prepare = async connection =>
+        {
+            if (await installer.RunAsync(connection).ConfigureAwait(false) < PostgreSqlSchema.Version)
+                await keyMigration.StartAsync(connection).ConfigureAwait(false);
+        };
         commits = new(database, new CommitTrip(sql, writer), Lanes);
         reads = new(database, new ReadTrip(sql), Lanes);
         claims = new(database, new SingleTrip<long[]>(), Lanes);
@@ -122,7 +129,11 @@ internal sealed class PostgreSqlEngine : IStateEngine, ISelectiveEngine, IMonito
             : new(entries, "", null);
     }
 
-    public void Dispose() => database.Dispose();
+    public void Dispose()
+    {
+        keyMigration.Dispose();
+        database.Dispose();
+    }
 
     private async ValueTask<StatePage> ReadPageAsync(
         string statement, ShardClaim claim, string from, CancellationToken cancellationToken)

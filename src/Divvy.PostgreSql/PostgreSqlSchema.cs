@@ -8,7 +8,7 @@ public static class PostgreSqlSchema
     private const int MaxNameBytes = 63;
 
     /// <summary>The version that this package creates and uses.</summary>
-    internal const int Version = 2;
+    internal const int Version = 3;
 
     internal static readonly string[] WrittenTables = ["entries", "fences", "namespaces", "clusters", "nodes"];
 
@@ -21,7 +21,7 @@ public static class PostgreSqlSchema
     public static string GetScript(string schema = "divvy", string? role = null) => ScriptFrom(0, schema, role);
 
     /// <summary>Gets a script that migrates the schema in one transaction. Instances of earlier versions can keep
-    /// running during and after it.</summary>
+    /// running during and after it. It fails, and changes nothing, if it would hold up their writes for long.</summary>
     /// <param name="fromVersion">The highest version in the schema's table <c>migrations</c>.</param>
     /// <param name="schema">The name of the schema, as in <c>Divvy:Store:Schema</c>. It is case-sensitive.</param>
     /// <param name="role">The application's role, which is granted what it needs. Default: no grants.</param>
@@ -49,9 +49,13 @@ public static class PostgreSqlSchema
         using var file = typeof(PostgreSqlSchema).Assembly.GetManifestResourceStream($"schema-{version}.sql")!;
         using var reader = new StreamReader(file);
         // Statements are separated by an empty line, and contain none.
-        return Array.ConvertAll(
+        var statements = Array.ConvertAll(
             reader.ReadToEnd().ReplaceLineEndings("\n").Trim().Split("\n\n"),
             statement => statement.TrimEnd(';').Replace("{schema}", quoted, StringComparison.Ordinal));
+        if (version != 3)
+            return statements;
+        var keys = PrimaryKey.All.Select(key => key.Add(quoted));
+        return [$"DO $$ BEGIN {PrimaryKey.LimitLockWait}; END $$", .. keys, .. statements];
     }
 
     private static string ScriptFrom(int version, string schema, string? role)

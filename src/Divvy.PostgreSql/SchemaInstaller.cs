@@ -1,7 +1,6 @@
 using Divvy.Client.Storage;
 using Microsoft.Extensions.Logging;
 using Npgsql;
-using static Divvy.PostgreSql.Commands;
 
 namespace Divvy.PostgreSql;
 
@@ -16,15 +15,18 @@ internal sealed partial class SchemaInstaller(Statements sql, ILogger logger)
 
     private int isWarned;
 
+    /// <summary>Returns the schema's version. An existing schema is brought to version 2, from which a
+    /// <see cref="KeyMigration"/> continues.</summary>
     /// <exception cref="ShardStoreException">The database cannot be used.</exception>
-    public async Task RunAsync(NpgsqlConnection connection)
+    public async Task<long> RunAsync(NpgsqlConnection connection)
     {
         var encoding = await CheckSettingsAsync(connection).ConfigureAwait(false);
+        long version;
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                await MigrateAsync(connection, encoding).ConfigureAwait(false);
+                version = await MigrateAsync(connection, encoding).ConfigureAwait(false);
                 break;
             }
             catch (PostgresException race) when (attempt < MaxAttempts && IsDuplicate(race))
@@ -45,7 +47,7 @@ internal sealed partial class SchemaInstaller(Statements sql, ILogger logger)
             ]).ConfigureAwait(false);
         }
 
-        await new PrimaryKeyReplacement(sql, logger).RunAsync(connection).ConfigureAwait(false);
+        return version;
     }
 
     private static bool IsDuplicate(PostgresException failure) => failure.SqlState
@@ -72,53 +74,40 @@ internal sealed partial class SchemaInstaller(Statements sql, ILogger logger)
         return encoding;
     }
 
-    private async Task MigrateAsync(NpgsqlConnection connection, string? encoding)
+    private async Task<long> MigrateAsync(NpgsqlConnection connection, string? encoding)
     {
-        // The catalog shows them even to a user without privileges.
-        var found = await connection.QueryAsync(
-            "SELECT c.oid IS NOT NULL FROM pg_catalog.pg_namespace n LEFT JOIN pg_catalog.pg_class c"
-                + " ON c.relnamespace = n.oid AND c.relname = 'migrations' WHERE n.nspname = $1",
-            row => row.GetBoolean(0),
-            Of(sql.Name)).ConfigureAwait(false);
-        var (version, readableBy) = found is [true]
-            ? (await connection.QueryAsync(
-                $"SELECT coalesce(max(version), 0), coalesce(max(readable_by), 0) FROM {sql.Schema}.migrations",
-                row => (row.GetInt64(0), row.GetInt64(1))).ConfigureAwait(false))[0]
-            : (0, 0);
-        if (readableBy > PostgreSqlSchema.Version)
-        {
-            throw new ShardStoreException(
-                ShardStoreFailure.Refused,
-                $"The store's schema has version {version}, which is too new for this Divvy.PostgreSql: upgrade it.");
-        }
+        var found = await new SchemaCheck(sql, connection).RunAsync().ConfigureAwait(false);
+        var version = (int)(found ?? 0);
 
         // Earlier versions have accepted this encoding, and their values must stay readable.
         if (encoding == Unchecked && version == 0)
             throw WrongEncoding(encoding);
         if (encoding == Unchecked)
             LogUncheckedEncoding(logger);
+        if (version >= 2)
+            return version;
 
         // Even with IF NOT EXISTS, creating a schema needs a privilege that using one does not.
-        string[] first = found is [] ? [PostgreSqlSchema.CreateSchema(sql.Schema)] : [];
-        for (var next = version + 1; next <= PostgreSqlSchema.Version; next++, first = [])
+        List<string> statements = found is null ? [PostgreSqlSchema.CreateSchema(sql.Schema)] : [];
+        var target = version == 0 ? PostgreSqlSchema.Version : 2;
+        for (var next = version + 1; next <= target; next++)
+            statements.AddRange(PostgreSqlSchema.Migration(next, sql.Schema));
+        try
         {
-            try
-            {
-                await connection.RunTransactionAsync([.. first, .. PostgreSqlSchema.Migration((int)next, sql.Schema)])
-                    .ConfigureAwait(false);
-            }
-            catch (PostgresException denied)
-                when (next > 1 && denied.SqlState == PostgresErrorCodes.InsufficientPrivilege)
-            {
-                throw new ShardStoreException(
-                    ShardStoreFailure.Refused,
-                    $"The store's schema has version {next - 1}, and the PostgreSQL user cannot migrate it."
-                        + $" `divvy store schema --from {next - 1} --role NAME` prints the SQL for an administrator.",
-                    denied);
-            }
-
-            LogMigrated(logger, sql.Name, next);
+            await connection.RunTransactionAsync(statements).ConfigureAwait(false);
         }
+        catch (PostgresException denied)
+            when (version > 0 && denied.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            throw new ShardStoreException(
+                ShardStoreFailure.Refused,
+                $"The store's schema has version {version}, and the PostgreSQL user cannot migrate it."
+                    + $" `divvy store schema --from {version} --role NAME` prints the SQL for an administrator.",
+                denied);
+        }
+
+        LogMigrated(logger, sql.Name, target);
+        return target;
     }
 
     [LoggerMessage(

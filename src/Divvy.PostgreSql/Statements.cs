@@ -10,7 +10,7 @@ internal sealed class Statements
     public const int PageBytes = 4 << 20;
 
     /// <summary>The condition of the index <c>entries_work</c>.</summary>
-    private const string IsWork = "name ~ '^~divvy/[^/]*/(out/|effect:|parked/|bundle:$)'";
+    public const string IsWork = "name ~ '^~divvy/[^/]*/(out/|effect:|parked/|bundle:$)'";
 
     /// <exception cref="InvalidOperationException">The name is invalid.</exception>
     public Statements(string schema)

@@ -87,21 +87,7 @@ END
 $$;
 
 -- While a snapshot is open, PostgreSQL keeps every version of a row, and a lookup visits them from the oldest to the
--- newest. So the next two functions read the indexes backwards, which deduplication would undo. A unique index also
--- visits all versions before it accepts another one. Rows are unique without it, because a writer holds the lock of its
--- fence. A schema that is in use keeps its primary keys for now, because its running commits need them.
-DO $$
-BEGIN
-    IF EXISTS (SELECT FROM {schema}.namespaces) THEN
-        RETURN;
-    END IF;
-    CREATE INDEX fences_range ON {schema}.fences (namespace, first_hash) WITH (deduplicate_items = off);
-    CREATE INDEX entries_key ON {schema}.entries (namespace, hash, key, name) WITH (deduplicate_items = off);
-    ALTER TABLE {schema}.fences REPLICA IDENTITY FULL, DROP CONSTRAINT fences_pkey;
-    ALTER TABLE {schema}.entries REPLICA IDENTITY FULL, DROP CONSTRAINT entries_pkey;
-END
-$$;
-
+-- newest. So the next two functions read the indexes backwards.
 -- Both turn off "jit". In tables that a snapshot has bloated, estimates can pass its threshold, and PostgreSQL would then
 -- compile their statements again at each call.
 CREATE OR REPLACE FUNCTION {schema}.read_keys(p_namespace text, p_hashes bigint[], p_firsts bigint[])

@@ -32,6 +32,7 @@ internal sealed class DatabaseService(
         try
         {
             await RecordAsync(request, context.CancellationToken).ConfigureAwait(false);
+            await PauseAsync(request, context.CancellationToken).ConfigureAwait(false);
             await ReportAsync(request, context.CancellationToken).ConfigureAwait(false);
             return await DescribeAsync(request, context.CancellationToken).ConfigureAwait(false);
         }
@@ -92,6 +93,30 @@ internal sealed class DatabaseService(
         await mirror.WaitForAsync(new(result.Revision), cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>One transaction pauses the namespace and records that, so a late request cannot undo a resume.
+    /// </summary>
+    private async Task PauseAsync(SyncDatabaseRequest request, CancellationToken cancellationToken)
+    {
+        var state = mirror.Current;
+        var (known, revision) = state.Cluster.Databases.GetValueOrDefault(request.Namespace);
+        if (!request.Pauses || known is not { HasPaused: false } || known.Epoch != request.Seen?.Epoch)
+            return;
+        if (!IsSameDatabase(request, known) || state.Find(request.Namespace) is not { Config: { } config } space)
+            return;
+        var recordKey = layout.DatabasePrefix + space.Name;
+        var configKey = layout.Namespace(space.Name);
+        var txn = EtcdTxn
+            .If(
+                EtcdCompare.ModRevision(recordKey).Equal(revision),
+                EtcdCompare.ModRevision(configKey).Equal(space.ConfigRevision.Value))
+            .Then(
+                EtcdOp.Put(recordKey, new DatabaseRecord(known) { HasPaused = true }.ToByteArray()),
+                EtcdOp.Put(configKey, StoreCodec.Encode(config.WithPause(state.Revision.Value))));
+        var result = await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
+        if (result.Succeeded)
+            await mirror.WaitForAsync(new(result.Revision), cancellationToken).ConfigureAwait(false);
+    }
+
     private async Task ReportAsync(SyncDatabaseRequest request, CancellationToken cancellationToken)
     {
         var session = new SessionRef(new(request.Instance), new(request.Session));
@@ -114,6 +139,7 @@ internal sealed class DatabaseService(
         {
             Cluster = state.Cluster.Id,
             Record = state.Cluster.Databases.GetValueOrDefault(space.Name).Record?.Clone(),
+            IsPaused = space.Config?.AwaitsResume() == true,
             OthersAreReady = space.Instances.Values.Any(other =>
                 other.Ref.Instance.Value != request.Instance && other.Record.Database?.IsReady == true
                 && PlanningView.StatusOf(other, space) == InstanceStatus.Active),

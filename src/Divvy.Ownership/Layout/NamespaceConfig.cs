@@ -71,6 +71,14 @@ public sealed record NamespaceConfig : NamespaceTuning
     internal List<PauseHold> PausesAt(DateTimeOffset now) =>
         [.. Pauses?.Where(hold => !(hold.UntilMs <= now.ToUnixTimeMilliseconds())) ?? []];
 
+    /// <summary>Whether the namespace is paused until an operator resumes it.</summary>
+    internal bool AwaitsResume() => Pauses?.Any(hold => hold.UntilMs is null) == true;
+
+    /// <summary>These settings with the work of entities paused until an operator resumes it.</summary>
+    /// <param name="revision">The store's revision, which identifies a new hold.</param>
+    internal NamespaceConfig WithPause(long revision) =>
+        AwaitsResume() ? this : this with { Pauses = [.. Pauses ?? [], new(revision, Writes: false)] };
+
     /// <summary>What the planner is asked for.</summary>
     public PlannerPolicy ToPolicy()
     {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Divvy.Cli.Values;
 using Divvy.Client.Storage;
 using Divvy.Client.Storage.Leases;
 using Divvy.Commands.Output;
@@ -14,11 +15,13 @@ internal sealed class DatabaseCommand(CommandConsole console)
 {
     private const string Variable = "DIVVY_DATABASE";
 
-    private delegate Task Run(LeaseTable table, CommandCall call, CancellationToken cancel);
+    private static readonly TimeSpan retryEvery = TimeSpan.FromSeconds(5);
+
+    private delegate Task Run(DatabaseAdmin admin, CommandCall call, CancellationToken cancel);
 
     public Command Create() => new("database", "Show and decide which cluster uses a ShardStore's PostgreSQL database.")
     {
-        List(), Allow(), Accept(),
+        List(), Allow(), Accept(), Migrate(),
     };
 
     private static Argument<string> NamespaceArgument() => new("NAMESPACE") { Description = "The namespace." };
@@ -37,12 +40,12 @@ internal sealed class DatabaseCommand(CommandConsole console)
         _ => "in use",
     };
 
-    private Command List() => Verb("list", "List the cluster of each namespace.", [], async (table, call, cancel) =>
+    private Command List() => Verb("list", "List the cluster of each namespace.", [], async (admin, call, cancel) =>
     {
         List<Use> uses = [];
-        foreach (var space in await table.ListAsync(cancel))
+        foreach (var space in await admin.Leases.ListAsync(cancel))
         {
-            var row = await table.ReadAsync(space, cancel);
+            var row = await admin.Leases.ReadAsync(space, cancel);
             var heartbeat = DateTimeOffset.UnixEpoch.AddMicroseconds(row.HeartbeatMicros);
             uses.Add(new(
                 space, StateOf(row), row.Name, row.Cluster, row.Epoch, row.HeartbeatMicros == 0 ? null : heartbeat,
@@ -64,11 +67,11 @@ internal sealed class DatabaseCommand(CommandConsole console)
             "allow",
             "Let a cluster with another name take over a namespace, once the current one has stopped.",
             [space, name],
-            async (table, call, cancel) =>
+            async (admin, call, cancel) =>
             {
-                var row = await ReadUsedAsync(table, NamespaceOf(call, space), cancel);
+                var row = await ReadUsedAsync(admin.Leases, NamespaceOf(call, space), cancel);
                 var allowed = call.Parsed.GetRequiredValue(name).Trim();
-                await table.AllowAsync(row.Namespace, allowed, cancel);
+                await admin.Leases.AllowAsync(row.Namespace, allowed, cancel);
                 call.Say(
                     new { row.Namespace, AllowedName = allowed },
                     row.Cluster is ""
@@ -81,21 +84,64 @@ internal sealed class DatabaseCommand(CommandConsole console)
     {
         var space = NamespaceArgument();
         var isEmpty = TypedOption.Flag("--empty", "Accept a database that no cluster has used for the namespace.");
+        var pause = TypedOption.Flag("--pause", PendingWork.PauseHelp);
         return Verb(
             "accept",
             "Have the cluster continue with this database as it is: after a restore, a loss of writes, or a move.",
-            [space, isEmpty],
-            async (table, call, cancel) =>
+            [space, isEmpty, pause],
+            async (admin, call, cancel) =>
             {
                 var name = NamespaceOf(call, space);
+                var pauses = call.Parsed.GetValue(pause);
+                var version = await admin.CheckAsync();
+                // Schema 1 cannot record an acceptance, and schema 2 cannot record a pause.
+                if (pauses || version == 1)
+                    version = await MigrateAsync(admin, version, cancel);
                 if (!call.Parsed.GetValue(isEmpty))
-                    await ReadUsedAsync(table, name, cancel);
-                await table.AcceptAsync(name, cancel);
+                    await ReadUsedAsync(admin.Leases, name, cancel);
+                var paused = pauses ? await CountWorkAsync(admin, name, cancel) : null;
+                if (version == 2)
+                    await admin.Leases.AcceptAsync(name, cancel);
+                else
+                    await admin.Leases.AcceptAsync(name, pauses, cancel);
                 call.Say(
-                    new { Namespace = name },
+                    new { Namespace = name, Paused = paused },
                     $"Accepted. The instances of {name} that reach this database load their shards again, and all"
                         + " others stop serving.");
+                call.Note(paused?.ToLines() ?? []);
             });
+    }
+
+    private Command Migrate() => Verb(
+        "migrate",
+        "Check the schema, and migrate it while instances keep working. Connect as the owner of its tables.",
+        [],
+        async (admin, call, cancel) =>
+        {
+            var version = await MigrateAsync(admin, await admin.CheckAsync(), cancel);
+            call.Say(new { Version = version }, $"The schema has version {version}.");
+        });
+
+    /// <summary>Returns the new version.</summary>
+    private async Task<long> MigrateAsync(DatabaseAdmin admin, long version, CancellationToken cancel)
+    {
+        if (version == 1)
+            await admin.AddLeasesAsync();
+        while (await admin.TryAddKeysAsync(cancel) is { } reason)
+        {
+            await console.Error.WriteLineAsync($"Retrying the migration, because {reason}.");
+            await Task.Delay(retryEvery, cancel);
+        }
+
+        return Math.Max(version, PostgreSqlSchema.Version);
+    }
+
+    private static async Task<PausedWork> CountWorkAsync(DatabaseAdmin admin, string space, CancellationToken cancel)
+    {
+        var work = new PendingWork(space, DateTimeOffset.UtcNow);
+        await admin.ReadWorkAsync(
+            space, entry => work.Add(entry.Key.Name, entry.Value.GetValueOrDefault().Span, entry.ExpiresMs), cancel);
+        return work.ToView();
     }
 
     private static async Task<LeaseRow> ReadUsedAsync(LeaseTable table, string space, CancellationToken cancel)
@@ -120,11 +166,11 @@ internal sealed class DatabaseCommand(CommandConsole console)
             using var database = Connect(parsed.GetValue(connection) ?? console.Variable(Variable));
             try
             {
-                var table = new LeaseTable(database, PostgreSqlSchema.Quote(parsed.GetValue(schema) ?? ""));
-                await run(table, new(console, parsed, parsed.GetValue(format)), cancel);
+                var admin = new DatabaseAdmin(database, new(parsed.GetValue(schema) ?? ""));
+                await run(admin, new(console, parsed, parsed.GetValue(format)), cancel);
                 return (int)ExitCode.Ok;
             }
-            catch (ArgumentException invalid)
+            catch (InvalidOperationException failure) when (failure.InnerException is ArgumentException invalid)
             {
                 throw new CommandException(ExitCode.Usage, invalid.Message, invalid);
             }

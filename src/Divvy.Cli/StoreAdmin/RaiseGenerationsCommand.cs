@@ -24,11 +24,13 @@ internal static class RaiseGenerationsCommand
             Description = "Also exceed this generation, in case a clock is or was wrong.",
             HelpName = "N",
         };
+        var pauses = TypedOption.Flag(
+            "--pause", "Have the timers, messages and effects of entities wait for 'divvy ns resume'.");
         return verb.Running(
             "raise-generations",
             "End all sessions and raise all generations above any issued before: after the store was lost, or restored"
                 + " with etcd's tools. No shard is served for one session TTL, and at least 12 seconds.",
-            [prefix, above],
+            [prefix, above, pauses],
             async (call, cancel) =>
             {
                 var layout = new StoreLayout(call.Parsed.GetValue(prefix) ?? "");
@@ -36,14 +38,43 @@ internal static class RaiseGenerationsCommand
                     throw new CommandException(ExitCode.Usage, "--prefix must begin with '/'.");
                 if (call.Parsed.GetValue(above) is < 0 or > MaxAbove)
                     throw new CommandException(ExitCode.Usage, $"--above must be from 0 to {MaxAbove}.");
+                var paused = call.Parsed.GetValue(pauses) ? await PauseAsync(call.Client, layout, cancel) : [];
                 var (spaces, sessions) = await RunAsync(call.Client, layout, call.Parsed.GetValue(above), cancel);
                 call.Say(
                     new { Namespaces = spaces, Sessions = sessions },
                     $"Marked the store as restored. Namespaces: {spaces}; sessions ended: {sessions}. The servers raise"
                         + " the generations and accept sessions again after the longest session TTL plus 2 s, and"
                         + " after at least 12 s.");
+                call.Note(paused.Select(space => $"{space} is paused until you run 'divvy ns resume {space}'."
+                    + $" 'divvy entities status -n {space}' shows the work that will run."));
                 return ExitCode.Ok;
             });
+    }
+
+    /// <summary>Pauses every namespace, and returns their names.</summary>
+    private static async Task<List<string>> PauseAsync(StoreClient store, StoreLayout layout, CancellationToken cancel)
+    {
+        var (first, end) = Under(layout.NamespacePrefix);
+        var spaces = await store.AnyAsync(EtcdMethods.Range, new RangeRequest { Key = first, RangeEnd = end }, cancel);
+        List<string> names = [];
+        foreach (var space in spaces.Kvs)
+        {
+            var name = layout.Parse(space.Key.ToStringUtf8()).Namespace;
+            var settings = new RestorePause().Pause(name, space.Value.Span, spaces.Header.Revision);
+            var put = new PutRequest { Key = space.Key, Value = ByteString.CopyFrom(settings) };
+            var isUnchanged = new Compare
+            {
+                Key = space.Key,
+                Target = Compare.Types.CompareTarget.Mod,
+                ModRevision = space.ModRevision,
+            };
+            var txn = new TxnRequest { Compare = { isUnchanged }, Success = { new RequestOp { RequestPut = put } } };
+            if (!(await store.AnyAsync(EtcdMethods.Txn, txn, cancel)).Succeeded)
+                throw new CommandException(ExitCode.Conflict, $"the settings of {name} have just changed: try again");
+            names.Add(name);
+        }
+
+        return names;
     }
 
     private static async Task<(int Namespaces, int Sessions)> RunAsync(

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Divvy.Cli.Values;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Server.Addresses;
@@ -28,11 +29,12 @@ internal static class RecoveryCommand
             "Distinguishes the new cluster from another one with the same snapshot and members.");
         var bump = new RevisionBumpOptions();
         var skip = SkipHashCheck();
+        var pauses = TypedOption.Flag("--pause", $"{PendingWork.PauseHelp} Use it for all members or none.");
         return verb.Offline(
             "restore",
             "Create a new cluster member's data directory from a snapshot of the embedded store or of etcd. Each"
                 + " member restores the same file with the same --peers.",
-            [file, folder, name, peers, token, .. bump.All, skip],
+            [file, folder, name, peers, token, .. bump.All, skip, pauses],
             parsed =>
             {
                 var target = parsed.GetRequiredValue(folder);
@@ -43,15 +45,17 @@ internal static class RecoveryCommand
                     InitialCluster = parsed.GetValue(peers)?.Members ?? [],
                     ClusterToken = parsed.GetRequiredValue(token),
                 };
+                var pause = parsed.GetValue(pauses) ? new RestorePause() : null;
                 using var bar = verb.Progress("Reading");
                 var ids = StoreRecovery.Restore(
                     Existing(parsed.GetRequiredValue(file)), options, bump.Read(parsed), bar.Report,
-                    parsed.GetValue(skip));
-                return new Restored(target, options.Name, StoreCall.Id(ids.ClusterId), StoreCall.Id(ids.MemberId));
+                    parsed.GetValue(skip), pause);
+                return new Restored(
+                    target, options.Name, StoreCall.Id(ids.ClusterId), StoreCall.Id(ids.MemberId), pause?.ToViews());
             },
             done => $"Restored member {done.Name} ({done.MemberId}) of the new cluster {done.ClusterId} into"
                 + $" {done.Folder}. Start a server with the same --name and --peers,"
-                + " or a node with its usual settings.");
+                + $" or a node with its usual settings.{Describe(done.Paused)}");
     }
 
     public static Command Recover(StoreVerb verb)
@@ -61,12 +65,20 @@ internal static class RecoveryCommand
             "--force-new-cluster",
             "Confirm that the other members are permanently lost, with any writes that only they had.");
         var bump = new RevisionBumpOptions();
+        var pauses = TypedOption.Flag("--pause", PendingWork.PauseHelp);
         var command = verb.Offline(
             "recover",
             "Turn one member into a single-member cluster after the majority is permanently lost.",
-            [folder, force, .. bump.All],
-            parsed => StoreRecovery.ForceNewCluster(
-                standard with { DataDirectory = Existing(parsed.GetRequiredValue(folder)) }, bump.Read(parsed)),
+            [folder, force, .. bump.All, pauses],
+            parsed =>
+            {
+                var options = standard with { DataDirectory = Existing(parsed.GetRequiredValue(folder)) };
+                var pause = parsed.GetValue(pauses) ? new RestorePause() : null;
+                var member = StoreRecovery.ForceNewCluster(options, bump.Read(parsed), pause);
+                return new Recovered(
+                    member.ClusterId, member.MemberId, member.Revision, member.UnconfirmedEntries,
+                    member.RemovedMembers, pause?.ToViews());
+            },
             Describe);
         command.Validators.Add(result =>
         {
@@ -93,14 +105,26 @@ internal static class RecoveryCommand
         Required = true,
     };
 
-    private static string Describe(RecoveredMember done)
+    private static string Describe(List<PausedWork>? paused) =>
+        string.Concat((paused ?? []).SelectMany(work => work.ToLines()).Select(line => Environment.NewLine + line));
+
+    private static string Describe(Recovered done)
     {
         var removed = done.RemovedMembers.Count == 0 ? "nobody" : string.Join(", ", done.RemovedMembers);
         return $"Member {StoreCall.Id(done.MemberId)} is now alone in cluster {StoreCall.Id(done.ClusterId)}, at"
             + $" revision {done.Revision}. Removed: {removed}; delete their data; they must never start again."
             + $" Entries kept that were not known to be committed: {done.UnconfirmedEntries}. Start it, then add new"
-            + " members one by one.";
+            + $" members one by one.{Describe(done.Paused)}";
     }
 
-    private sealed record Restored(string Folder, string Name, string ClusterId, string MemberId);
+    private sealed record Restored(
+        string Folder, string Name, string ClusterId, string MemberId, List<PausedWork>? Paused);
+
+    private sealed record Recovered(
+        ulong ClusterId,
+        ulong MemberId,
+        long Revision,
+        int UnconfirmedEntries,
+        IReadOnlyList<string> RemovedMembers,
+        List<PausedWork>? Paused);
 }

@@ -3,7 +3,8 @@ using Divvy.Commands.Output;
 
 namespace Divvy.Cli.Values;
 
-/// <summary>Keeps the writes of a namespace paused during an export. The pause expires if this process dies.</summary>
+/// <summary>Keeps the writes of a namespace paused during an export or an import. The pause expires if this process
+/// dies.</summary>
 internal sealed class ExportPause(PauseClient pauses, long id, TimeProvider time) : IAsyncDisposable
 {
     private const int LastsMs = 60_000;

@@ -49,6 +49,7 @@ internal sealed class ValueExport(AdminCall call, TransferRun run, bool isConsis
 
     private async Task WriteAsync(TextWriter writer, CancellationToken cancel)
     {
+        writer.Write($"{ExportFrame.Begin}\n");
         var before = await run.RetryAsync(() => client.GetVersionAsync(cancel), cancel);
         await using var pause = isConsistent ? await ExportPause.BeginAsync(call, TimeProvider.System, cancel) : null;
         var hasCollections = await WritePagesAsync(writer, pause, cancel);
@@ -70,6 +71,9 @@ internal sealed class ValueExport(AdminCall call, TransferRun run, bool isConsis
             await call.Console.Error.WriteLineAsync(
                 $"Warning: {doubt}, so it might not show one moment. Use --consistent for an exact copy.");
         }
+
+        // Last of all, so that the output of an export that has failed cannot be imported.
+        writer.Write($"{ExportFrame.End(run.Count)}\n");
     }
 
     /// <summary>Returns whether it has written a collection's page, which must be of the same moment as its root.

@@ -10,21 +10,28 @@ namespace Divvy.Cli.Values;
 internal sealed class ValueFileReader(Stream stream, string path)
 {
     private readonly LineReader lines = new(stream);
+    private readonly ExportFrame frame = new();
+
+    /// <inheritdoc cref="ExportFrame.IsConfirmed"/>
+    public bool IsConfirmed => frame.IsConfirmed;
 
     /// <summary>The number of the line that was read last.</summary>
     public long Line => lines.Number;
 
     /// <summary>Null: the file has ended.</summary>
-    /// <exception cref="CommandException">A line is invalid, or the file cannot be read.</exception>
+    /// <exception cref="CommandException">The file is invalid or incomplete, or cannot be read.</exception>
     public ValueView? Read()
     {
         try
         {
             while (lines.TryRead(out var line))
             {
-                if (ValueLineParser.Parse(line) is { } value)
-                    return value;
+                if (frame.TryTake(line) || ValueLineParser.Parse(line) is not { } value)
+                    continue;
+                frame.TakeValue();
+                return value;
             }
+            frame.TakeEndOfFile();
             return null;
         }
         catch (FormatException failure)

@@ -14,20 +14,26 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
     private readonly ValueClient client = new(call);
     private long expired;
 
-    public static async Task RunAsync(AdminCall call, string path, TimeSpan timeout, CancellationToken cancel)
+    public static async Task RunAsync(
+        AdminCall call, string path, TimeSpan timeout, bool pauses, CancellationToken cancel)
     {
-        await using var file = ValueFiles.OpenRead(path, call.Console);
+        await using var input = ValueFiles.OpenRead(path, call.Console);
         await TransferRun.CheckAsync(call, cancel);
-        var name = ValueFiles.NameOf(path);
-        var (total, samples) = file.CanSeek ? Validate(file, name) : (null, []);
+        await using var copy = input.CanSeek ? null : await ValueFiles.CopyAsync(input, path, cancel);
+        var work = pauses ? new PendingWork(call.Namespace, DateTimeOffset.UtcNow) : null;
+        var file = new ImportFile(copy ?? input, ValueFiles.NameOf(path), work);
+        if (pauses)
+            await PauseAsync(call, cancel);
         var run = new TransferRun(call.Console, "Imported", timeout, TimeProvider.System);
         var import = new ValueImport(call, run);
         try
         {
             using (run)
             {
-                await import.CheckAsync(samples, cancel);
-                await import.SendAllAsync(new ValueFileReader(file, name), total, cancel);
+                await import.CheckAsync(file.Samples, cancel);
+                await using var replacement = new CollectionReplacement(call, run, file);
+                await replacement.PrepareAsync(cancel);
+                await import.SendAllAsync(file, replacement, cancel);
             }
         }
         catch (CommandException failure) when (failure.Code == ExitCode.Usage && run.Count > 0)
@@ -37,35 +43,27 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
                 ExitCode.Failed, $"{failure.Message}. {TransferRun.Values(run.Count)} had been imported", failure);
         }
         var skipped = import.expired == 0 ? "" : $", and skipped {TransferRun.Values(import.expired)} that had expired";
-        call.Say(new { Values = run.Count, Expired = import.expired }, $"{run.Summarize()}{skipped}.");
-    }
-
-    /// <summary>Reads the whole file first, so that an invalid line changes nothing. Returns the number of values, and
-    /// those that an owner would reject if it rejected any: the largest one, and a timer or message if there is one.
-    /// </summary>
-    private static (long? Count, List<Sample> Samples) Validate(Stream file, string name)
-    {
-        var (reader, start, count) = (new ValueFileReader(file, name), file.Position, 0L);
-        Sample? largest = null;
-        Sample? latest = null;
-        for (; reader.Read() is { } value; count++)
+        var paused = work?.ToView();
+        call.Say(new { Values = run.Count, Expired = import.expired, Paused = paused }, $"{run.Summarize()}{skipped}.");
+        call.Note(paused?.ToLines() ?? []);
+        if (!file.IsConfirmed)
         {
-            if (HasExpired(value))
-                continue;
-            if (value.Bytes.Length > (largest?.Value.Bytes.Length ?? 0))
-                largest = new(value, reader.Line);
-            // The expiry of a value that is due lies beyond that of all others.
-            if (value.Bytes.Length > 0 && value.ExpiresMs > (latest?.Value.ExpiresMs ?? 0))
-                latest = new(value, reader.Line);
+            await call.Console.Error.WriteLineAsync(
+                "Warning: the file does not say whether it is complete, like the exports of version 0.3.0 and earlier."
+                    + $" Check that its source had {TransferRun.Values(file.Count)}.");
         }
-        file.Position = start;
-        return (count, [.. new[] { largest, latest }.OfType<Sample>().Distinct()]);
     }
 
-    private static bool HasExpired(ValueView value) =>
-        value.ExpiresMs != 0 && value.ExpiresMs <= DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+    private static async Task PauseAsync(AdminCall call, CancellationToken cancel)
+    {
+        var pauses = new PauseClient(call, TimeProvider.System);
+        var pause = await pauses.PauseAsync(new(Writes: true), cancel);
+        // The pause outlasts a failure of the import.
+        call.Note($"Paused the writes and the work of {call.Namespace}.");
+        await pauses.ConfirmAsync(pause, cancel);
+    }
 
-    private async Task CheckAsync(List<Sample> samples, CancellationToken cancel)
+    private async Task CheckAsync(IEnumerable<ImportFile.Sample> samples, CancellationToken cancel)
     {
         foreach (var (value, line) in samples)
         {
@@ -83,14 +81,15 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
         }
     }
 
-    private async Task SendAllAsync(ValueFileReader reader, long? total, CancellationToken cancel)
+    private async Task SendAllAsync(ImportFile file, CollectionReplacement replacement, CancellationToken cancel)
     {
+        var reader = file.Rewind();
         while (ReadBatch(reader) is ({ Count: > 0 } values, var firstLine))
         {
             var line = run.Count == 0 ? (long?)null : firstLine;
             try
             {
-                await run.RetryAsync(() => client.ImportAsync(new(values), line, cancel), cancel);
+                await replacement.RetryAsync(() => client.ImportAsync(new(values), line, cancel), cancel);
             }
             catch (CommandException failure) when (failure.Code != ExitCode.Denied || run.Count > 0)
             {
@@ -101,7 +100,7 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
                         + " Fix the cause and run the import again",
                     failure);
             }
-            run.Advance(values.Count, (double)(run.Count + values.Count + expired) / total);
+            run.Advance(values.Count, (double)(run.Count + values.Count + expired) / file.Count);
         }
     }
 
@@ -110,7 +109,7 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
         var (values, bytes, firstLine) = (new List<ValueView>(), 0, 0L);
         while (values.Count < ValueBatch.MaxValues && bytes < BatchBytes && reader.Read() is { } value)
         {
-            if (HasExpired(value))
+            if (ImportFile.HasExpired(value))
             {
                 expired++;
                 continue;
@@ -122,6 +121,4 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
         }
         return (values, firstLine);
     }
-
-    private sealed record Sample(ValueView Value, long Line);
 }

@@ -18,7 +18,7 @@ internal static class ValueLineParser
         ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz", "yyyy-MM-dd'T'HH:mmzzz", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzz"];
 
     /// <summary>White space, and the Ctrl+Z with which Windows' <c>copy</c> ends a file.</summary>
-    private static ReadOnlySpan<byte> Padding => " \t\u001a"u8;
+    public static ReadOnlySpan<byte> Padding => " \t\u001a"u8;
 
     /// <summary>Null: the line is blank.</summary>
     /// <exception cref="FormatException">The line is invalid; the message says why.</exception>

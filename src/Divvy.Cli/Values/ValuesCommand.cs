@@ -105,9 +105,17 @@ internal static class ValuesCommand
         return command;
     }
 
-    private static Command Import(AdminVerb verb) => Transfer(
-        verb, "import", "Store the values of a JSON Lines file. It replaces values with the same key and name.",
-        """The file to read, with lines such as {"key":"ann","value":1}; - is standard input.""", ValueImport.RunAsync);
+    private static Command Import(AdminVerb verb)
+    {
+        var pause = TypedOption.Flag("--pause", $"{PendingWork.PauseHelp} The application's writes are paused too.");
+        var command = Transfer(
+            verb, "import", "Store the values of a JSON Lines file. It replaces values with the same key and name.",
+            """The file to read, with lines such as {"key":"ann","value":1}; - is standard input.""",
+            (call, path, timeout, cancel) =>
+                ValueImport.RunAsync(call, path, timeout, call.Parsed.GetValue(pause), cancel));
+        command.Options.Insert(0, pause);
+        return command;
+    }
 
     private static Command Transfer(
         AdminVerb verb,

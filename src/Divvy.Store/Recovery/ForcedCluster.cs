@@ -19,7 +19,8 @@ namespace Divvy.Store.Recovery;
 /// </summary>
 internal static class ForcedCluster
 {
-    public static RecoveredMember Make(MemberDisks disks, EmbeddedStoreOptions options, long bumpRevision)
+    public static RecoveredMember Make(
+        MemberDisks disks, EmbeddedStoreOptions options, long bumpRevision, IRestorePause? pause = null)
     {
         var snapshots = disks.Snapshots!;
         snapshots.Sweep();
@@ -34,7 +35,7 @@ internal static class ForcedCluster
             var self = new NodeId(content.Identity.Member);
             var others = state.Members.All.Where(member => member.Id != self).ToList();
             KeepOnly(state, self, options.Name);
-            RestoreFence.Apply(state.Mvcc, bumpRevision);
+            RestoreFence.Apply(state.Mvcc, bumpRevision, pause);
             var capture = new StateCapture(head.ClusterId, state);
             SnapshotWriter.Write(snapshots, capture, static step => step());
             log.AppendSnapshot(state.Applied);

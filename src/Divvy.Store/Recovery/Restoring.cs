@@ -22,7 +22,12 @@ internal static class Restoring
     /// <exception cref="SnapshotDamagedException">The snapshot is not as it was written.</exception>
     /// <exception cref="DiskException">The folder is not empty, or cannot be written.</exception>
     public static StoreIdentity Restore(
-        string path, EmbeddedStoreOptions options, long bumpRevision, Action<double>? progress, bool skipsHashCheck)
+        string path,
+        EmbeddedStoreOptions options,
+        long bumpRevision,
+        Action<double>? progress,
+        bool skipsHashCheck,
+        IRestorePause? pause)
     {
         var folder = options.DataDirectory!;
         if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
@@ -37,17 +42,22 @@ internal static class Restoring
         var mark = Path.Combine(folder, MemberDisks.RestoreMark);
         File.Create(mark).Dispose();
         DiskSync.SyncDirectory(folder);
-        var identity = Restore(head, state, disks, options, bumpRevision);
+        var identity = Restore(head, state, disks, options, bumpRevision, pause);
         File.Delete(mark);
         DiskSync.SyncDirectory(folder);
         return identity;
     }
 
     public static StoreIdentity Restore(
-        SnapshotHead head, StateMachine state, MemberDisks disks, EmbeddedStoreOptions options, long bumpRevision)
+        SnapshotHead head,
+        StateMachine state,
+        MemberDisks disks,
+        EmbeddedStoreOptions options,
+        long bumpRevision,
+        IRestorePause? pause = null)
     {
-        RestoreFence.Apply(state.Mvcc, bumpRevision);
-        var described = Describe(options, head, bumpRevision);
+        RestoreFence.Apply(state.Mvcc, bumpRevision, pause);
+        var described = Describe(options, head, bumpRevision, isPaused: pause is not null);
         var identity = described.Identity;
         state.Members.Load(DurableMember.FoundersOf(described, identity), []);
         // Alarms were about the old members; what is still wrong is found again.
@@ -61,17 +71,19 @@ internal static class Restoring
         return identity;
     }
 
-    private static EmbeddedStoreOptions Describe(EmbeddedStoreOptions options, SnapshotHead head, long bumpRevision)
+    private static EmbeddedStoreOptions Describe(
+        EmbeddedStoreOptions options, SnapshotHead head, long bumpRevision, bool isPaused)
     {
-        // Members with another bump, or restored by a version without the fence, have another state and are rejected.
+        // Members with another bump or pause, or of a version without the fence, have another state and are rejected.
         var bump = bumpRevision > 0 ? $"/{bumpRevision}" : "";
+        var paused = isPaused ? "/paused" : "";
         var members = options.InitialCluster.Count > 0
             ? options.InitialCluster
             : [new InitialMember(options.Name, options.AdvertisePeerUrls)];
         return options with
         {
             InitialCluster = members,
-            ClusterToken = $"{options.ClusterToken}/{head.ClusterId:x}/{head.Snapshot.Last}/fenced{bump}",
+            ClusterToken = $"{options.ClusterToken}/{head.ClusterId:x}/{head.Snapshot.Last}/fenced{bump}{paused}",
         };
     }
 }

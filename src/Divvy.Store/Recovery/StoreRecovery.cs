@@ -66,12 +66,13 @@ public static class StoreRecovery
         EmbeddedStoreOptions options,
         long bumpRevision,
         Action<double>? progress,
-        bool skipsHashCheck = false)
+        bool skipsHashCheck = false,
+        IRestorePause? pause = null)
     {
         Require(options, bumpRevision);
         if (options.InitialCluster.Count > 0 && options.InitialCluster.Count(one => one.Name == options.Name) != 1)
             throw new ArgumentException($"the members must name this one, '{options.Name}', once", nameof(options));
-        var identity = Restoring.Restore(path, options, bumpRevision, progress, skipsHashCheck);
+        var identity = Restoring.Restore(path, options, bumpRevision, progress, skipsHashCheck, pause);
         return (identity.ClusterId, identity.MemberId);
     }
 
@@ -85,13 +86,17 @@ public static class StoreRecovery
 
     /// <summary>The same, with the revision raised by <paramref name="bumpRevision"/> and all history marked as
     /// compacted. 0: neither is done.</summary>
-    public static RecoveredMember ForceNewCluster(EmbeddedStoreOptions options, long bumpRevision)
+    public static RecoveredMember ForceNewCluster(EmbeddedStoreOptions options, long bumpRevision) =>
+        ForceNewCluster(options, bumpRevision, null);
+
+    internal static RecoveredMember ForceNewCluster(
+        EmbeddedStoreOptions options, long bumpRevision, IRestorePause? pause)
     {
         Require(options, bumpRevision);
         if (!EmbeddedStore.HoldsMember(options.DataDirectory!))
             throw new DiskException($"{Path.GetFullPath(options.DataDirectory!)} holds no member of a store");
         using var disks = MemberDisks.Open(options.DataDirectory!);
-        return ForcedCluster.Make(disks, options, bumpRevision);
+        return ForcedCluster.Make(disks, options, bumpRevision, pause);
     }
 
     private static void Require(EmbeddedStoreOptions options, long bumpRevision)

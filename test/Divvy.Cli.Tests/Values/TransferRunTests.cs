@@ -28,7 +28,8 @@ public sealed class TransferRunTests
 
         (await console.RunAsync("values", "export", folder.File("out"), "--server", $"{server.Address}")).ShouldBe(ExitCode.Ok, console.Error);
 
-        (await File.ReadAllTextAsync(folder.File("out"))).ShouldBe("{\"key\":\"a\",\"value\":1}\n{\"key\":\"b\",\"value\":2}\n");
+        (await File.ReadAllTextAsync(folder.File("out"))).ShouldBe(
+            "{\"export\":\"begin\"}\n{\"key\":\"a\",\"value\":1}\n{\"key\":\"b\",\"value\":2}\n{\"export\":\"end\",\"values\":2}\n");
         server.Requests.Skip(3).Distinct().ShouldBe(
             ["GET /api/v1/namespaces/default/values/export?from=8000000000000000", "GET /api/v1/namespaces/default/values/version?"]);
         console.Error.ShouldContain("Retrying: shard 1 has no owner");

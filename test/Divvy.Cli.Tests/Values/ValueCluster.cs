@@ -114,12 +114,15 @@ internal sealed class ValueCluster() : LocalCluster(Space)
         return await RunAsync(["values", "import", Folder.File("in.jsonl"), Timeout], expected);
     }
 
-    /// <summary>The lines of an export.</summary>
+    /// <summary>The lines of an export that are values.</summary>
     public async Task<string[]> ExportAsync()
     {
         var path = Folder.File($"{Guid.NewGuid()}.jsonl");
         await RunAsync(["values", "export", path, Timeout]);
-        return await File.ReadAllLinesAsync(path);
+        var lines = await File.ReadAllLinesAsync(path);
+        lines[0].ShouldBe("""{"export":"begin"}""");
+        lines[^1].ShouldBe($$"""{"export":"end","values":{{lines.Length - 2}}}""");
+        return lines[1..^1];
     }
 
     private static void MapCounter(WebApplication app)

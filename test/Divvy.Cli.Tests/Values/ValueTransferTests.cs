@@ -100,16 +100,18 @@ public sealed class ValueTransferTests
 
         (await cluster.ImportAsync([.. good, "", "oops"], ExitCode.Usage)).ShouldContain("in.jsonl, line 1003: it is not a JSON object");
         (await cluster.ExportAsync()).ShouldBeEmpty();
-        (await cluster.RunAsync("values import -", ExitCode.Failed, string.Join('\n', [.. good, "oops"])))
-            .ShouldMatch("standard input, line 1002: .*1,000 values had been imported");
+        (await cluster.RunAsync("values import -", ExitCode.Usage, string.Join('\n', [.. good, "oops"])))
+            .ShouldMatch("standard input, line 1002: it is not a JSON object");
         string[] tooLarge = [.. good, $$"""{"key":"huge","value":"{{new string('x', 300_000)}}"}"""];
         (await cluster.ImportAsync(tooLarge, ExitCode.Failed)).ShouldMatch("line 1002: .*'huge'.*MaxValueBytes.*Nothing was imported");
         (await cluster.RunAsync("values import -", ExitCode.Failed, string.Join('\n', tooLarge)))
-            .ShouldMatch("lines 1001 to 1002: .*'huge'.*MaxValueBytes");
+            .ShouldMatch("line 1002: .*'huge'.*MaxValueBytes.*Nothing was imported");
+        (await cluster.ExportAsync()).ShouldBeEmpty();
+        await cluster.ImportAsync(good);
         (await cluster.ImportAsync(
         [
             """{"key":"k1","value":2}""", """{"key":"k1","value":3}""", """{"key":"k2","value":4,"expires":"2001-01-01T00:00:00Z"}""",
-        ])).ShouldEndWith("and skipped 1 value that had expired.");
+        ])).Split('\n')[0].ShouldEndWith("and skipped 1 value that had expired.");
         (await cluster.RunAsync("values get k1")).ShouldBe("3");
         (await cluster.RunAsync("values get k2")).ShouldBe("1");
     }

@@ -1,113 +1,141 @@
 using System.Text.RegularExpressions;
 using Divvy.Client.Storage;
-using Divvy.Core.Keys;
 using Divvy.TestKit;
 using Divvy.TestKit.Databases;
 using Npgsql;
 
 namespace Divvy.PostgreSql.Tests;
 
-/// <summary>A schema of version 1 that has the value 7 under the key "a".</summary>
+[Trait("Category", "Slow")]
 public sealed partial class MigrationTests(Postgres postgres) : IClassFixture<Postgres>, IAsyncLifetime
 {
-    private const string PlainIndexes = "entries_due,entries_key,entries_work,fences_range";
-
     private readonly Owners owners = new();
-    private readonly string schema = Owners.NewSchema();
+    private readonly TestSchema schema = new(postgres);
 
-    private int Warnings => owners.EngineLog.Problems.Count(problem => problem.Contains("still has the primary keys"));
+    private int Warnings => owners.EngineLog.Problems.Count(problem => problem.Contains("still has version 2"));
 
-    public Task InitializeAsync()
-    {
-        var script = PostgreSqlSchema.GetScript(schema);
-        var first = script[..script.IndexOf($"INSERT INTO \"{schema}\".migrations VALUES (2,", StringComparison.Ordinal)];
-        return postgres.AskAsync($"""
-            {first} INSERT INTO {schema}.entries VALUES ('game', {RowCodec.Signed(KeyHash.Of("a"))}, 'a', '', '7', NULL, 0);
-            INSERT INTO {schema}.namespaces VALUES ('game', 1); COMMIT;
-            """);
-    }
+    public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync() => await owners.DisposeAsync();
 
     [InstalledFact("initdb")]
     public async Task Migration_ByAnAdministrator_KeepsTheValuesAndIsAllThatARoleNeeds()
     {
-        await postgres.AskAsync($"""
-            CREATE ROLE {schema} LOGIN PASSWORD 'secret'; GRANT USAGE ON SCHEMA {schema} TO {schema};
-            GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {schema} TO {schema};
-            """);
-        var connection = Postgres.ConnectionTo($"127.0.0.1:{postgres.Port}", schema) + ";Password=secret";
+        await schema.CreateAsync(1);
+        var connection = await CreateRoleAsync();
         await Owners.FailsAsync(StartAsync(connection), ShardStoreFailure.Refused, "--from 1");
 
-        await postgres.AskAsync(PostgreSqlSchema.GetMigrationScript(1, schema, schema));
+        await postgres.AskAsync(PostgreSqlSchema.GetMigrationScript(1, schema.Name, schema.Name));
 
-        var engine = owners.Connect(connection, schema);
-        var store = await owners.OwnAsync(engine, 1);
+        var engine = owners.Connect(connection, schema.Name);
+        var store = await owners.OwnAsync(engine, 2);
         (await store.UpdateAsync<int>("a", count => count + 1)).ShouldBe(8);
         (await engine.Leases.RegisterAsync("game", "Shop", "a:1", default)).Addresses.ShouldBe(["a:1"]);
-        Warnings.ShouldBe(1);
-    }
-
-    [InstalledFact("initdb")]
-    public async Task Start_WithSmallTables_ReplacesThePrimaryKeys()
-    {
-        var store = await owners.OwnAsync(owners.Connect(postgres.Connection, schema), 1);
-
-        (await IndexesAsync()).ShouldBe(PlainIndexes);
-        (await store.UpdateAsync<int>("a", count => count + 1)).ShouldBe(8);
         Warnings.ShouldBe(0);
+        await schema.ShouldBeCurrentAsync();
     }
 
     [InstalledFact("initdb")]
-    public async Task Start_DuringABackup_WarnsAndLeavesThePrimaryKeysToTheNextStart()
+    public async Task Start_OfSeveralInstances_AddsKeysThatAnEarlierReleaseCannotDrop()
     {
+        foreach (var version in new[] { 1, 2 })
+        {
+            await schema.DropAsync();
+            await schema.CreateAsync(version);
+            await using var instances = new Owners();
+
+            await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => instances.Connect(postgres.Connection, schema.Name).StartAsync(default).AsTask()));
+
+            await Eventually.HoldsAsync(schema.ShouldBeCurrentAsync);
+            await Should.ThrowAsync<InvalidOperationException>(postgres.AskAsync(schema.DropKeys));
+            (await schema.AskAsync("SELECT max(readable_by) FROM divvy.migrations")).ShouldBe("1");
+            (await schema.AskAsync("SELECT key, value FROM divvy.state ORDER BY 1")).ShouldBe("a|7\nb|1");
+        }
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Start_DuringABackup_ServesAndMigratesAfterIt()
+    {
+        await schema.CreateAsync(2);
         await using (var source = NpgsqlDataSource.Create(postgres.Connection))
         {
             await using var backup = await source.OpenConnectionAsync();
-            await using var begun = new NpgsqlCommand($"BEGIN; LOCK TABLE {schema}.entries IN ACCESS SHARE MODE", backup);
+            await using var begun = new NpgsqlCommand($"BEGIN; LOCK TABLE {schema.Name}.entries IN ACCESS SHARE MODE", backup);
             await begun.ExecuteNonQueryAsync();
-            var store = await owners.OwnAsync(owners.Connect(postgres.Connection, schema), 1);
+            var store = await OwnAsync(postgres.Connection);
             (await store.UpdateAsync<int>("a", count => count + 1)).ShouldBe(8);
-            Warnings.ShouldBe(1);
+            owners.EngineLog.Text.ShouldContain("such as a backup");
         }
 
-        await StartAsync(postgres.Connection);
-
-        (await IndexesAsync()).ShouldBe(PlainIndexes);
+        await Eventually.HoldsAsync(schema.ShouldBeCurrentAsync);
     }
 
     [InstalledFact("initdb")]
-    public Task Start_WithAPublishedTable_WarnsUntilTheStatementsOfTheGuideHaveRun() =>
-        FollowTheGuideAsync($"CREATE PUBLICATION {schema} FOR TABLE {schema}.entries");
+    public async Task Start_WithALargeTableAfterAnInterruptedBuild_MigratesWhileAnotherInstanceWrites()
+    {
+        await schema.CreateAsync(2);
+        await FillAsync(5000);
+        await Should.ThrowAsync<InvalidOperationException>(schema.AskAsync("CREATE UNIQUE INDEX CONCURRENTLY entries_primary ON divvy.entries (namespace)"));
+        var script = postgres.AskAsync(PostgreSqlSchema.GetMigrationScript(2, schema.Name));
+        (await Should.ThrowAsync<InvalidOperationException>(script)).Message.ShouldContain("ERROR:  writes would wait");
+        await using var load = new WriteLoad(await OwnAsync(await CreateRoleAsync()));
+        Warnings.ShouldBe(1);
+        await load.UntilMoreAsync();
+
+        await Task.WhenAll(StartAsync(postgres.Connection), StartAsync(postgres.Connection));
+
+        await Eventually.HoldsAsync(schema.ShouldBeCurrentAsync);
+        await load.UntilMoreAsync();
+        var expected = await load.StopAsync();
+        (await schema.AskAsync(WriteLoad.Query)).ShouldBe(expected);
+    }
 
     [InstalledFact("initdb")]
-    public Task Start_WithALargeTable_WarnsUntilTheStatementsOfTheGuideHaveRun() => FollowTheGuideAsync(
-        $"INSERT INTO {schema}.entries SELECT 'other', i, 'k', '', repeat('1', 1900), NULL, 0 FROM generate_series(1, 17000) AS i");
-
-    [GeneratedRegex("^(CREATE INDEX|ALTER TABLE) .*;", RegexOptions.Multiline)]
-    private static partial Regex Statement();
-
-    private async Task FollowTheGuideAsync(string preparation)
+    public async Task Start_WithAPublishedTable_LeavesTheMigrationToAnAdministrator()
     {
-        await postgres.AskAsync(preparation);
-        var store = await owners.OwnAsync(owners.Connect(postgres.Connection, schema), 1);
+        await schema.CreateAsync(2);
+        await schema.AskAsync($"CREATE PUBLICATION {schema.Name} FOR TABLE divvy.entries");
+        var store = await OwnAsync(postgres.Connection);
         Warnings.ShouldBe(1);
+
+        using var database = PostgreSqlEngineFactory.Connect(postgres.Connection);
+        (await new DatabaseAdmin(database, new(schema.Name)).TryAddKeysAsync(default)).ShouldBeNull();
+
+        await schema.ShouldBeCurrentAsync();
+        (await store.UpdateAsync<int>("a", count => count + 1)).ShouldBe(8);
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Start_WithALargeTableOfSchema1_LacksOnlyTheIndexOfTheGuide()
+    {
+        await schema.CreateAsync(1);
+        await FillAsync(17000);
+        await StartAsync(postgres.Connection);
 
         var guide = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs/guides/postgresql.md"));
-        foreach (var statement in Statement().Matches(guide).Select(match => match.Value))
-        {
-            await postgres.AskAsync(statement.Replace("divvy.", $"{schema}."));
-            await store.UpdateAsync<int>("a", count => count + 1);
-        }
+        await schema.AskAsync(Statement().Match(guide).Value);
 
-        await StartAsync(postgres.Connection);
-        (await IndexesAsync()).ShouldBe(PlainIndexes);
-        (await postgres.AskAsync($"SELECT value FROM {schema}.find('game', 'a')")).ShouldBe("12");
-        Warnings.ShouldBe(1);
+        await Eventually.HoldsAsync(schema.ShouldBeCurrentAsync);
     }
 
-    private Task StartAsync(string connection) => owners.Connect(connection, schema).StartAsync(default).AsTask();
+    [GeneratedRegex("^CREATE INDEX .*;", RegexOptions.Multiline)]
+    private static partial Regex Statement();
 
-    private Task<string> IndexesAsync() => postgres.AskAsync(
-        $"SELECT string_agg(indexname, ',' ORDER BY indexname) FROM pg_indexes WHERE schemaname = '{schema}' AND tablename IN ('entries', 'fences')");
+    private Task<string> FillAsync(int rows) =>
+        schema.AskAsync($"INSERT INTO divvy.entries SELECT 'other', i, 'k', '', repeat('1', 1900), NULL, 0 FROM generate_series(1, {rows}) AS i");
+
+    /// <summary>Returns the connection of a role that can use the tables, but not change them.</summary>
+    private async Task<string> CreateRoleAsync()
+    {
+        var name = schema.Name;
+        await postgres.AskAsync($"""
+            CREATE ROLE {name} LOGIN PASSWORD 'secret'; GRANT USAGE ON SCHEMA {name} TO {name};
+            GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {name} TO {name};
+            """);
+        return Postgres.ConnectionTo($"127.0.0.1:{postgres.Port}", name) + ";Password=secret";
+    }
+
+    private Task<ShardStore> OwnAsync(string connection) => owners.OwnAsync(owners.Connect(connection, schema.Name), 2);
+
+    private Task StartAsync(string connection) => owners.Connect(connection, schema.Name).StartAsync(default).AsTask();
 }

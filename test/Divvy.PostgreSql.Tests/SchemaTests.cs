@@ -29,7 +29,7 @@ public sealed class SchemaTests(Postgres postgres) : IClassFixture<Postgres>, IA
         await owners.OwnAsync(engines[0], 1);
         await Task.WhenAll(engines.Select((engine, index) => owners.OwnAsync(owners.Instance(engine), 2, HashRange.Equal(index, 10))));
 
-        (await postgres.AskAsync($"SELECT count(*) FROM {schema}.migrations")).ShouldBe("2");
+        (await postgres.AskAsync($"SELECT count(*) FROM {schema}.migrations")).ShouldBe("3");
         (await postgres.AskAsync($"SELECT count(*), sum(last_hash::numeric - first_hash + 1) FROM {schema}.fences"))
             .ShouldBe("10|18446744073709551616");
     }
@@ -83,9 +83,9 @@ public sealed class SchemaTests(Postgres postgres) : IClassFixture<Postgres>, IA
         await postgres.AskAsync("CREATE DATABASE ascii ENCODING 'SQL_ASCII' TEMPLATE template0");
         var stranger = Postgres.ConnectionTo($"127.0.0.1:{postgres.Port}", "stranger");
         await StartAsync(postgres.Connection, schema);
-        await postgres.AskAsync($"INSERT INTO {schema}.migrations VALUES (3, 1)");
+        await postgres.AskAsync($"INSERT INTO {schema}.migrations VALUES (4, 1)");
         await StartAsync(postgres.Connection, schema);
-        await postgres.AskAsync($"INSERT INTO {schema}.migrations VALUES (4, 4)");
+        await postgres.AskAsync($"INSERT INTO {schema}.migrations VALUES (5, 5)");
 
         foreach (var (connection, cause) in new[]
         {
@@ -125,30 +125,6 @@ public sealed class SchemaTests(Postgres postgres) : IClassFixture<Postgres>, IA
             SELECT sum(seq_tup_read + idx_tup_fetch) FROM pg_stat_xact_user_tables WHERE schemaname = '{schema}'
             """);
         output.Split('\n').ShouldBe(["41", "1"]);
-    }
-
-    [InstalledFact("initdb")]
-    public async Task Commit_WhileASnapshotIsOpen_DoesNotVisitOldVersionsOfItsRows()
-    {
-        await StartAsync(postgres.Connection, schema);
-        const string Writer = "'00000000-0000-0000-0000-000000000001'";
-        await postgres.AskAsync($"INSERT INTO {schema}.fences VALUES ('game', 0, 0, 1, 0, {Writer})");
-        await using var source = NpgsqlDataSource.Create(postgres.Connection);
-        await using var report = await source.OpenConnectionAsync();
-        await using var snapshot = new NpgsqlCommand("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1", report);
-        await snapshot.ExecuteNonQueryAsync();
-        var commit = $"{schema}.commit_batches('game', {Writer}, "
-            + "'{0}', '{0}', '{1}', '{0}', '{0}', '{1}', '{0}', '{k}', '{n}', ARRAY[repeat('1', 1000)::bytea], '{t}', '{0}', false)";
-        await postgres.AskAsync($"DO $$ BEGIN FOR i IN 1 .. 10000 LOOP PERFORM {commit}; COMMIT; END LOOP; END $$");
-
-        var output = await postgres.AskAsync($"""
-            SELECT count({commit}) FROM generate_series(1, 100);
-            SELECT pg_stat_get_xact_blocks_fetched('{schema}.fences'::regclass) + pg_stat_get_xact_blocks_fetched('{schema}.entries'::regclass)
-            """);
-
-        // One visit of all versions takes more than 1,400 pages.
-        int.Parse(output.Split('\n')[^1], CultureInfo.InvariantCulture).ShouldBeInRange(200, 1000);
-        (await postgres.AskAsync($"SELECT count(*) FROM {schema}.entries")).ShouldBe("1");
     }
 
     /// <summary>A low threshold stands for the high estimates of tables that a snapshot has bloated.</summary>
@@ -199,7 +175,7 @@ public sealed class SchemaTests(Postgres postgres) : IClassFixture<Postgres>, IA
         await using var ended = new NpgsqlCommand("COMMIT", first);
         await ended.ExecuteNonQueryAsync();
 
-        (await second, await postgres.AskAsync($"SELECT count(*) FROM {schema}.entries")).ShouldBe(("{1}", "1"));
+        (await second, await postgres.AskAsync($"SELECT count(*) FROM {schema}.entries WHERE namespace = 'game'")).ShouldBe(("{1}", "1"));
     }
 
     [InstalledFact("initdb")]

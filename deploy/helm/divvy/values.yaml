@@ -60,3 +60,21 @@ servers:
   # The Divvy namespace that the servers create.
   namespace: game
   quotaBytes: 1073741824
+
+# See docs/operate/backup.md.
+backup:
+  # In cron's format and UTC, such as "0 3 * * *". Default: no backups.
+  schedule: ""
+  # Required: an existing PersistentVolumeClaim for this release's backups.
+  claim: ""
+  keep: 14
+  # Where the values are: store or postgresql. Default: postgresql for nodes without volumes, and otherwise store.
+  engine: ""
+  # For the store, that of deploy/Dockerfile, which servers use by default. For PostgreSQL, one with pg_dump.
+  image: ""
+  # A Secret with environment variables: DIVVY_TOKEN, or PGHOST and the like. Default: the release's name with -backup.
+  secret: ""
+  # Verifying a snapshot loads it into memory.
+  resources:
+    requests: {cpu: 100m, memory: 1Gi}
+    limits: {memory: 4Gi}

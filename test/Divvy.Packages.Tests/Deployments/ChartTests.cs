@@ -79,6 +79,22 @@ public sealed class ChartTests
         variables["Divvy__Store__ConnectionString"].ValueFrom.SecretKeyRef.Name.ShouldBe("game-database");
     }
 
+    /// <summary>ScheduledBackupTests runs its script.</summary>
+    [InstalledFact("helm")]
+    public async Task Backup_IsACronJobThatReachesTheMembersAndIsNotOneOfThem()
+    {
+        var rendered = await RenderAsync("game", "image=a,mode=servers,backup.schedule=@daily,backup.claim=kept,storage.className=encrypted");
+
+        var pod = rendered.OfType<V1CronJob>().Single().Spec.JobTemplate.Spec.Template;
+        pod.Metadata.Labels["app"].ShouldBe("game-backup");
+        pod.Spec.Containers.Single().Image.ShouldBe("a");
+        pod.Spec.Volumes[0].ConfigMap.Name.ShouldBe(rendered.OfType<V1ConfigMap>().Single().Name());
+        var admitted = rendered.OfType<V1NetworkPolicy>().Single().Spec.Ingress
+            .Single(rule => rule.FromProperty[0].PodSelector?.MatchLabels.SequenceEqual(pod.Metadata.Labels) == true);
+        admitted.Ports.Single().Port.Value.ShouldBe("2379");
+        rendered.OfType<V1StatefulSet>().Single().Spec.VolumeClaimTemplates.Single().Spec.StorageClassName.ShouldBe("encrypted");
+    }
+
     [InstalledFact("helm")]
     public async Task Values_ThatCannotWork_NameTheCause()
     {
@@ -86,6 +102,7 @@ public sealed class ChartTests
         {
             ("replicas=3", "set image"), ("image=a,replicas=2", "bootstrapExpect"), ("image=a,shards=501", "at most 500"),
             ("image=a,replica=5", "'replica'"), ("image=a,mode=server", "'nodes', 'servers'"),
+            ("image=a,backup.schedule=@daily", "set backup.image"), ("image=a,backup.schedule=@daily,backup.image=b", "set backup.claim"),
         })
             (await Should.ThrowAsync<InvalidOperationException>(RenderAsync("game", values))).Message.ShouldContain(cause);
     }

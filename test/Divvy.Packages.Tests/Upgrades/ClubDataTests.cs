@@ -82,7 +82,7 @@ public sealed class ClubDataTests(ClubProgram program) : IAsyncLifetime
         }
 
         notes.Order().ShouldBe(Enumerable.Range(1, notes.Count));
-        (await database.AskAsync("SELECT max(version), (SELECT epoch FROM divvy.clusters) FROM divvy.migrations")).ShouldBe("2|1");
+        (await database.AskAsync("SELECT max(version), (SELECT epoch FROM divvy.clusters) FROM divvy.migrations")).ShouldBe("3|1");
         await CheckAllAsync(club, nodes);
 
         string[] ArgumentsOf(int node) =>

@@ -19,6 +19,19 @@ public sealed class Postgres : IAsyncLifetime, IAsyncDisposable
 
     public Dictionary<string, string?> Variables { get; } = [];
 
+    /// <summary>The data directory. Paths that begin with it and a dot are deleted with it.</summary>
+    public string Folder => folder;
+
+    /// <summary>The environment in which a script finds PostgreSQL's programs, and they find this server.</summary>
+    public Dictionary<string, string?> ClientVariables() => new()
+    {
+        ["PATH"] = $"{Path.GetDirectoryName(InstalledFactAttribute.Find("initdb"))}:{Environment.GetEnvironmentVariable("PATH")}",
+        ["PGHOST"] = "127.0.0.1",
+        ["PGPORT"] = $"{Port}",
+        ["PGUSER"] = "postgres",
+        ["PGDATABASE"] = "postgres",
+    };
+
     public static string ConnectionTo(string hosts, string user = "postgres") =>
         $"Host={hosts};Username={user};Database=postgres;GSS Encryption Mode=Disable";
 
@@ -97,8 +110,10 @@ public sealed class Postgres : IAsyncLifetime, IAsyncDisposable
     public async Task DisposeAsync()
     {
         await StopAsync(isCrash: true);
-        if (Directory.Exists(folder))
-            Directory.Delete(folder, recursive: true);
+        if (!Directory.Exists(folder))
+            return;
+        foreach (var own in Directory.GetDirectories(Path.GetDirectoryName(folder)!, $"{Path.GetFileName(folder)}*"))
+            Directory.Delete(own, recursive: true);
     }
 
     async ValueTask IAsyncDisposable.DisposeAsync() => await DisposeAsync();

@@ -7,6 +7,10 @@
 {{- if and (eq .Values.mode "nodes") (or .Values.nodes.secret (not (include "divvy.diskless" .))) }}true{{ end -}}
 {{- end -}}
 
+{{- define "divvy.backupEngine" -}}
+{{- .Values.backup.engine | default (ternary "store" "postgresql" (empty (include "divvy.diskless" .))) -}}
+{{- end -}}
+
 {{- define "divvy.nodes" -}}
 {{- $diskless := include "divvy.diskless" . -}}
 ports:

@@ -12,6 +12,11 @@ spec:
     - ports: [{port: 2379}, {port: {{ ternary 7400 2380 $nodes }}}]
       from:
         - podSelector: {matchLabels: {app: {{ $name }}}}
+    {{- if (.Values.backup).schedule }}
+    - ports: [{port: 2379}]
+      from:
+        - podSelector: {matchLabels: {app: {{ $name }}-backup}}
+    {{- end }}
     {{- if $nodes }}
     - ports: [{port: 8080}]
       from:

@@ -8,7 +8,6 @@ usage: bench/entities/run.py build [FEED [RELEASED_FEED]]     packs this checkou
        bench/entities/run.py due KIND [SHARDS [SECONDS [SIZE...]]]
                                                               the time for each item of a backlog of effects, timers or messages
        bench/entities/run.py database [ROUNDS [SECONDS]]      durable writes to the PostgreSQL in CONNECTION, beside the release
-       bench/entities/run.py snapshot [SECONDS]               the same while a snapshot is open; needs psql and a URL in CONNECTION
        bench/entities/run.py backlog [SENDERS [MS]]           one slow receiver, whose owner is stopped halfway
        bench/entities/run.py keyed [RATE [SECONDS [NODES]]]   requests with new idempotency keys to one entity
        bench/entities/run.py crash [ORDERS]                   two tenants repeat their orders while a node is killed
@@ -275,23 +274,6 @@ def database(rounds=31, seconds=1):
     compare_all([("writes", 1000)], rounds, seconds, 3, in_database)
 
 
-def snapshot(seconds=300):
-    with cluster("current", 3, in_database("current")) as nodes:
-        def write(seconds):
-            return rate(nodes, "writes", 1000, seconds)
-
-        write(45)
-        before = write(15)
-        with subprocess.Popen(["psql", "-Xq", os.environ["CONNECTION"]], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True) as session:
-            print("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1;", file=session.stdin, flush=True)
-            write(seconds)
-            during = write(15)
-        write(10)
-        after = write(15)
-        print(f"{before:.0f} writes per second before, {during:.0f} after {seconds} s of the snapshot, {after:.0f} afterwards:"
-              f" {during / max(before, after):.2f} x the higher rate")
-
-
 def backlog(senders=10_000, ms=20):
     with cluster() as nodes:
         pid = nodes[0].ask("/owner/mail")
@@ -354,7 +336,7 @@ def crash(orders=600):
         sys.exit(0 if paid == charged else "the charges differ from the responses")
 
 
-commands = {command.__name__: command for command in (build, turns, work, due, database, snapshot, backlog, keyed, crash)}
+commands = {command.__name__: command for command in (build, turns, work, due, database, backlog, keyed, crash)}
 if len(sys.argv) < 2 or sys.argv[1] not in commands:
     sys.exit(__doc__)
 commands[sys.argv[1]](*(int(word) if word.isdigit() else word for word in sys.argv[2:]))

@@ -38,10 +38,12 @@ def generate(path, count):
 
 
 def digest(path):
-    """The number of lines, and a checksum that ignores their order."""
+    """The number of values, and a checksum that ignores their order."""
     count = total = 0
     with open(path, "rb") as file:
         for line in file:
+            if line.startswith(b'{"export"'):
+                continue
             count, total = count + 1, total + int.from_bytes(hashlib.sha256(line).digest(), "big")
     return count, total
 

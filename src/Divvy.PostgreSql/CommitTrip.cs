@@ -22,6 +22,8 @@ internal sealed class CommitTrip(Statements sql, Guid writer) : IRoundTrip<Commi
             // A statement can update a fence only once.
             if (one.Claim.Namespace != next.Claim.Namespace || one.Claim.Range.Start == next.Claim.Range.Start)
                 return false;
+            if (one.Claim.Tenancy.ServerStartMicros != next.Claim.Tenancy.ServerStartMicros)
+                return false;
             bytes += one.Bytes;
         }
 
@@ -52,7 +54,8 @@ internal sealed class CommitTrip(Statements sql, Guid writer) : IRoundTrip<Commi
             Column(one => one.Claim.Generation.Value), Column(one => one.Batch.Previous),
             Column(one => one.Batch.Sequence),
             Of(batches), Of(hashes), Of(keys), Of(names), Of(values), Of(isJson), Of(expiries),
-            Of(Array.Exists(values, value => value is null))).ConfigureAwait(false);
+            Of(Array.Exists(values, value => value is null)),
+            Of(group[0].Claim.Tenancy.ServerStartMicros)).ConfigureAwait(false);
         var results = new bool[group.Count];
         foreach (var number in accepted)
             results[number - 1] = true;

@@ -13,12 +13,12 @@ internal sealed class LeaseTable(Database database, string schema) : INodeTable
 
     public async Task<LeaseRow> ReadAsync(string space, CancellationToken cancellationToken)
     {
-        // Schema 2 lacks the last column.
+        // Schema 2 lacks the column "is_paused".
         var sql = $"""
             SELECT i.id::text, (extract(epoch FROM clock_timestamp()) * 1000000)::bigint, c.cluster, c.name,
                 c.allowed_name, c.epoch, c.beat, coalesce((extract(epoch FROM c.heartbeat) * 1000000)::bigint, 0),
                 c.generation_floor, c.event_floor, c.awaits_epoch, c.is_accepted, c.has_lost_writes,
-                to_jsonb(c) @> jsonb_build_object('is_paused', true)
+                to_jsonb(c) @> jsonb_build_object('is_paused', true), {Statements.ServerStart}
             FROM {schema}.identity AS i LEFT JOIN {schema}.clusters AS c ON c.namespace = $1
             """;
         var rows = await QueryAsync(sql, row => RowOf(space, row), cancellationToken, Of(space)).ConfigureAwait(false);
@@ -121,7 +121,7 @@ internal sealed class LeaseTable(Database database, string schema) : INodeTable
 
     private static LeaseRow RowOf(string space, NpgsqlDataReader row)
     {
-        var empty = new LeaseRow(space, row.GetString(0), row.GetInt64(1));
+        var empty = new LeaseRow(space, row.GetString(0), row.GetInt64(1)) { ServerStartMicros = row.GetInt64(14) };
         return row.IsDBNull(2) ? empty : empty with
         {
             Cluster = row.GetString(2),

@@ -9,6 +9,9 @@ internal sealed class Statements
     public const int PageRows = 1000;
     public const int PageBytes = 4 << 20;
 
+    /// <summary>When the server's process was started, in microseconds of Unix time.</summary>
+    public const string ServerStart = "(extract(epoch FROM pg_catalog.pg_postmaster_start_time()) * 1000000)::bigint";
+
     /// <summary>The condition of the index <c>entries_work</c>.</summary>
     public const string IsWork = "name ~ '^~divvy/[^/]*/(out/|effect:|parked/|bundle:$)'";
 
@@ -26,7 +29,9 @@ internal sealed class Statements
         }
 
         Claim = $"SELECT {Schema}.claim_in_epoch($1, $2, $3, $4, $5, $6, $7, $8)";
-        Commit = $"SELECT {Schema}.commit_batches($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)";
+        // On a server with another start, a batch must follow itself, so only its repeat succeeds (D7).
+        Commit = $"SELECT {Schema}.commit_batches($1, $2, $3, $4, $5,"
+            + $" CASE WHEN $16 IN (0, {ServerStart}) THEN $6 ELSE $7 END, $7, $8, $9, $10, $11, $12, $13, $14, $15)";
         Read = $"SELECT * FROM {Schema}.read_values($1, $2, $3, $4, $5, $6, $7, $8)";
         ReadPage = $"SELECT * FROM {Schema}.read_page($1, $2, $3, $4, $5)";
         List = $"SELECT hash, key, name, NULL::text, NULL::bytea, 0::bigint FROM {Schema}.entries"

@@ -47,6 +47,9 @@ internal sealed partial class RerunRules(Evidence evidence)
         {
             if (earlier.Observations.FirstOrDefault(one => one.Path == seen.Path) is not { Failure: null } first)
                 continue;
+            // An owner can replay a lost call until it has noticed the failover. CallRules checks that it stores nothing then.
+            if (first.Op.IsCall() && evidence.Find(first.Result) is { IsCommitted: false } callee && history.MayBeLost(callee))
+                return;
             // A call that has failed is made again as a new one.
             if (seen.Op == Op.NewId && later.Role != Role.Call && seen.Result != first.Result)
                 evidence.Report("identifiers", "NewId differs in a later run", later, $"after #{earlier.Id}");

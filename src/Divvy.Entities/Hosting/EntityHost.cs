@@ -106,6 +106,12 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
     private OpenShard Require(ulong hash, EntityRequest request)
     {
         var open = shards.Require(hash);
+        if (shards.Client.Guard?.HasEnded(open.Era) == true)
+        {
+            shards.Fence(open, null);
+            throw new ShardStoreException(ShardStoreFailure.Unavailable, $"{open.Shard} is being loaded again.");
+        }
+
         if (request.Era == open.Era || request.Era == 0 || open.Era == 0)
             return open;
         throw new ShardStoreException(

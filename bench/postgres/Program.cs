@@ -6,20 +6,24 @@
 //   dotnet run -c Release --project bench/postgres -- bank-embedded [ROUNDS] the same on the server's store
 //   dotnet run -c Release --project bench/postgres -- nodes [ROUNDS]         nodes with only a connection string are replaced
 //   dotnet run -c Release --project bench/postgres -- silent [SECONDS]       their primary goes silent, and its standby is promoted
+//   dotnet run -c Release --project bench/postgres -- back [ROUNDS]          lossy failovers, restores and changes of the engine
 // DIVVY names the divvy command (./divvy). The exit code is 1 if a check fails.
 using Divvy.PostgresBench;
+using Divvy.PostgresBench.GoingBack;
 
 return args switch
 {
     ["instance", .. var rest] => await Instance.RunAsync(rest),
     ["node", .. var rest] => await DisklessNode.RunAsync(rest),
+    ["billing", .. var rest] => await BillingNode.RunAsync(rest),
+    ["back", ..] => await GoingBackRun.RunAsync(Number(1, 30)),
     ["nodes", ..] => await DisklessRun.RunAsync(Number(1, 50)),
     ["silent", ..] => await SilentPrimaryRun.RunAsync(Number(1, 5)),
     ["faults", ..] => await FaultRun.RunAsync(Number(1, 100)),
     ["scale", ..] => await ScaleRun.RunAsync(Number(1, 10_000_000), Number(2, 600)),
     ["bank" or "bank-embedded", ..] => await BankRun.RunAsync(Number(1, 100), hasDatabase: args[0] == "bank"),
     ["recovery"] => await RecoveryRun.RunAsync(),
-    _ => throw new ArgumentException("Name a run: faults, scale, recovery, nodes, silent, bank or bank-embedded."),
+    _ => throw new ArgumentException("Name a run: faults, scale, recovery, nodes, silent, back, bank or bank-embedded."),
 };
 
 int Number(int at, int otherwise) => args.Length > at ? int.Parse(args[at]) : otherwise;

@@ -24,6 +24,9 @@ internal sealed class BacklogEntry<TId>(TId id)
     /// <summary>How often in a row it has failed alone.</summary>
     public int Failures { get; set; }
 
+    /// <summary>The kind of its last failure alone.</summary>
+    public string FailureKind { get; set; } = "";
+
     /// <summary>When it is tried again; null: it does not wait for that.</summary>
     public long? RetryAtMs { get; set; }
 

@@ -7,8 +7,9 @@ namespace Divvy.Entities.Projections;
 /// docs/design/entities.md). It is written with the first of a run of changes, and not with each.</summary>
 /// <remarks>It also reserves a block of versions for the owner that has written it. That owner numbers its batches, and
 /// gives a state the version of the batch that has read it. The next mark begins above the block, so versions rise
-/// across owners and deletions whatever their clocks say. Blocks follow the clock, so they also rise after a mark has
-/// expired, and after a restore or an import.</remarks>
+/// across owners and deletions whatever their clocks say. It also begins above the version of the last claim
+/// (<see cref="ClaimPolicy"/>), so they rise after a mark has expired or was lost. Blocks follow the clock too, which
+/// is all that version 0.3.0 has for that.</remarks>
 /// <param name="FirstVersion">The first version of its block.</param>
 /// <param name="Writer">A random number of the owner, which is new whenever a shard is opened.</param>
 /// <param name="FirstBatch">The number of the owner's batch that has the first version.</param>
@@ -23,33 +24,34 @@ internal readonly record struct ChangeMark(long FirstVersion, long Writer, long 
     private const long KeptMs = 24 * 60 * 60 * 1000;
 
     /// <summary>The version of a batch; null: the writer must write a new mark first.</summary>
-    public static long? VersionOf(StoredValue? stored, long writer, long batch)
+    /// <param name="stored">The entity's mark.</param>
+    /// <param name="writer">The owner.</param>
+    /// <param name="batch">The number of the batch.</param>
+    /// <param name="floor">A version that the target may have without this mark.</param>
+    public static long? VersionOf(StoredValue? stored, long writer, long batch, long floor)
     {
-        if (!IsDue(stored) || Read(stored) is not { } mark || mark.Writer != writer)
+        if (!IsDue(stored) || Read(stored) is not { } mark || mark.Writer != writer || mark.FirstVersion <= floor)
             return null;
         var offset = batch - mark.FirstBatch;
         return offset is >= 0 and < BlockSize ? mark.FirstVersion + offset : null;
     }
 
-    /// <summary>Adds a mark to a transaction, unless the writer's own is there and has versions left.</summary>
-    public static void Ensure(ShardTransaction transaction, StateKey key, long writer, long batch, DateTimeOffset now)
+    /// <summary>The mark that replaces a stored one. Its versions are above <paramref name="claimed"/>.</summary>
+    public static StoredValue After(StoredValue? stored, long writer, long batch, long claimed, DateTimeOffset now)
     {
-        var stored = transaction.Find(key);
-        if (VersionOf(stored, writer, batch) is not null)
-            return;
-        var first = Math.Max(now.UtcTicks, (Read(stored)?.FirstVersion + BlockSize).GetValueOrDefault());
+        var first = Math.Max(now.UtcTicks, Math.Max(EndOf(stored), claimed + 1));
         var mark = new ChangeMark(first, writer, batch);
-        transaction.Store(key, StoredValue.Due(mark.ToBytes(), now.ToUnixTimeMilliseconds()));
+        return StoredValue.Due(mark.ToBytes(), now.ToUnixTimeMilliseconds());
     }
+
+    /// <summary>The first version above a mark's block; 0: there is no mark.</summary>
+    public static long EndOf(StoredValue? stored) => (Read(stored)?.FirstVersion + BlockSize).GetValueOrDefault();
 
     /// <summary>Makes a mark no longer due.</summary>
     public static void Clear(ShardTransaction transaction, StateKey key, long nowMs)
     {
-        if (transaction.Find(key) is not { } stored || !IsDue(stored))
-            return;
-        var firstTicks = (Read(stored)?.FirstVersion).GetValueOrDefault();
-        var firstMs = (firstTicks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerMillisecond;
-        transaction.Store(key, stored with { ExpiresMs = Math.Max(nowMs, firstMs) + KeptMs });
+        if (transaction.Find(key) is { } stored && IsDue(stored))
+            transaction.Store(key, stored with { ExpiresMs = nowMs + KeptMs });
     }
 
     public static bool IsDue(StoredValue? stored) => stored?.DueMs is not null;

@@ -23,7 +23,13 @@ internal static class FillRanges
         ranges = Replace(ranges, new(shard) { IsFilled = false });
         foreach (var range in filled)
             ranges = Replace(ranges, new(shard) { First = range.First, Last = range.Last, IsFilled = true });
-        return new() { Build = record.Build, Cluster = report.Cluster, Ranges = { Merge(ranges) } };
+        return new()
+        {
+            Build = record.Build,
+            Cluster = report.Cluster,
+            Ranges = { Merge(ranges) },
+            NeedsClaim = record.NeedsClaim,
+        };
     }
 
     /// <summary>The first part of a shard that its owner has to copy; null: there is none.</summary>

@@ -5,8 +5,8 @@ using Google.Protobuf;
 
 namespace Divvy.Entities.Projections;
 
-/// <summary>Keeps the <see cref="FillRecord"/>s, at the owner of their key. Each operation is one transaction.
-/// </summary>
+/// <summary>Keeps the <see cref="FillRecord"/>s and <see cref="TargetClaim"/>s, at the owner of their key. Each
+/// operation is one transaction.</summary>
 internal static class FillRecords
 {
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
@@ -19,7 +19,7 @@ internal static class FillRecords
         var key = new StateKey(FillRecord.Key, FillRecord.NameOf(operation.Projection));
         var stored = ValueNames.IsName(operation.Projection) ? transaction.Find(key) : null;
         var isKnown = stored is not null || context.Projections.Any(one => one.Name == operation.Projection);
-        if (!isKnown && operation.Report is null)
+        if (!isKnown && operation is { Report: null, Claim: null })
             return EntityReply.Failed(Outcome.UnknownMethod, "The namespace has no projection with this name.");
         if (operation.Rebuild)
         {
@@ -28,8 +28,10 @@ internal static class FillRecords
         }
 
         var record = stored is null
-            ? new FillRecord { Build = context.Transport.Random.NextInt64() }
+            ? new FillRecord { Build = context.Transport.Random.NextInt64(), NeedsClaim = true }
             : FillRecord.Parser.ParseFrom(stored.Memory.Span);
+        if (operation.Claim is not null)
+            return Claim(transaction, operation, record);
         if (operation.Report is not { } report)
             return new() { Fill = record };
         var next = FillRanges.Apply(record, report);
@@ -39,5 +41,17 @@ internal static class FillRecords
         if (FillRanges.FindUnfilled(next, report.Shard) is { } unfilled)
             reply.Ranges.Add(unfilled);
         return new() { Fill = reply };
+    }
+
+    private static EntityReply Claim(ShardTransaction transaction, FillOperation operation, FillRecord record)
+    {
+        var key = new StateKey(FillRecord.Key, TargetClaim.NameOf(operation.Projection));
+        var claim = transaction.Find(key) is { } stored ? TargetClaim.Parser.ParseFrom(stored.Memory.Span) : new();
+        var (next, rebuilds) = ClaimPolicy.Decide(claim, record, operation.Claim);
+        if (!next.Equals(claim))
+            transaction.Store(key, new(next.ToByteArray(), 0));
+        if (rebuilds)
+            transaction.Remove(new StateKey(FillRecord.Key, FillRecord.NameOf(operation.Projection)));
+        return new() { TargetClaim = next };
     }
 }

@@ -4,19 +4,36 @@ namespace Divvy.Entities.Projections;
 
 /// <summary>Reads the states of one shard for one projection, and writes their <see cref="ChangeMark"/>s. Thread-safe.
 /// </summary>
-internal sealed class MarkedShard(EntityContext context, OpenShard shard, HostedProjection projection)
+internal sealed class MarkedShard(
+    EntityContext context, OpenShard shard, HostedProjection projection, TargetGuard guard)
 {
     /// <summary>Half of a batch of the store, so that turns are not crowded out of its queue.</summary>
     private const int KeysAtOnce = 50;
+
+    private long floor = -1;
 
     /// <inheritdoc cref="ChangeMark.Writer"/>
     public long Writer { get; } = context.Transport.Random.NextInt64();
 
     public OpenShard Shard => shard;
 
-    /// <summary>Adds the mark to a transaction that changes the state.</summary>
-    public void Mark(ShardTransaction transaction, string key, long batch) =>
-        ChangeMark.Ensure(transaction, MarkOf(key), Writer, batch, context.Now);
+    /// <summary>The highest version that a former owner or a fill may have sent. Changes get higher ones.</summary>
+    public long Floor => Volatile.Read(ref floor);
+
+    /// <summary>False: no claim has been made since the shard was opened.</summary>
+    public bool HasFloor => Floor >= 0;
+
+    /// <summary>Call it after a claim, while no batch is being read.</summary>
+    public void RaiseFloor() => Volatile.Write(ref floor, guard.Version);
+
+    /// <summary>Adds the mark to a transaction that changes the state, unless this owner's mark is still valid.
+    /// </summary>
+    public void Mark(ShardTransaction transaction, string key, long batch)
+    {
+        var stored = transaction.Find(MarkOf(key));
+        if (ChangeMark.VersionOf(stored, Writer, batch, Floor) is null)
+            transaction.Store(MarkOf(key), ChangeMark.After(stored, Writer, batch, guard.Version, context.Now));
+    }
 
     /// <summary>Reads stored states with their versions. It first writes the marks that this owner lacks.</summary>
     /// <param name="keys">The entities.</param>
@@ -74,7 +91,7 @@ internal sealed class MarkedShard(EntityContext context, OpenShard shard, Hosted
         foreach (var key in keys)
         {
             var state = view.Stored(new(key, projection.Type));
-            if (ChangeMark.VersionOf(view.Stored(MarkOf(key)), Writer, batch) is { } version)
+            if (ChangeMark.VersionOf(view.Stored(MarkOf(key)), Writer, batch, Floor) is { } version)
                 states.Add(new(key, version, state, state is null));
             else
                 unmarked.Add(key);

@@ -2,9 +2,8 @@ namespace Divvy.Entities.Projections;
 
 /// <summary>Decides which changed entities a projection gets next (E18 in docs/design/entities.md). Reads no clock,
 /// sends nothing, not thread-safe.</summary>
-/// <remarks>An exception does not say whether the target is down or one entity is at fault. So batches halve after a
-/// failure, and double after a success. An entity that fails alone is set aside, and retried alone. If several do so in
-/// a row, the target is taken to be down, and everything waits.</remarks>
+/// <remarks>New changes never share a batch with <see cref="FailedEntries{TId}"/>, and wait for at most one batch of
+/// those.</remarks>
 /// <typeparam name="TId">Identifies an entity.</typeparam>
 internal sealed class ProjectionBacklog<TId>
     where TId : notnull
@@ -18,22 +17,16 @@ internal sealed class ProjectionBacklog<TId>
     /// </summary>
     public const long QuietMs = 5000;
 
-    private const int FailuresOfOutage = 3;
-    private const long FirstRetryMs = 1000;
-    private const long LongestRetryMs = 30_000;
-    private const long FirstPauseMs = 125;
-    private const long LongestPauseMs = 4000;
+    private const long PostponeMs = 1000;
 
     private readonly Dictionary<TId, BacklogEntry<TId>> entries = [];
-    private readonly LinkedList<BacklogEntry<TId>> ready = [];
-    private readonly PriorityQueue<BacklogEntry<TId>, long> failing = new();
+    private readonly Queue<BacklogEntry<TId>> ready = [];
+    private readonly FailedEntries<TId> failed = new(MaxBatch);
     private readonly Queue<(BacklogEntry<TId> Entry, long Changes, long AtMs)> applied = [];
-    private int limit = MaxBatch;
 
     /// <summary>The entries that have failed alone. They take no room from the others.</summary>
     private int failingCount;
 
-    private int failuresInARow;
     private long pausedUntilMs;
     private bool hasJustRetried;
 
@@ -56,11 +49,12 @@ internal sealed class ProjectionBacklog<TId>
     }
 
     /// <summary>Whether waiting for more changes would not make the next batch larger.</summary>
-    public bool IsBatchFull(long nowMs) => ready.Count >= limit || (!hasJustRetried && PeekRetry(nowMs) is not null);
+    public bool IsBatchFull(long nowMs) => ready.Count >= MaxBatch || failed.HasWork(nowMs);
 
-    public bool IsPaused(long nowMs) => nowMs < pausedUntilMs;
+    /// <summary>Whether some entries wait because the target or the store seems to be down.</summary>
+    public bool IsPaused(long nowMs) => nowMs < pausedUntilMs || failed.IsPaused(nowMs);
 
-    public bool HasWork(long nowMs) => !IsPaused(nowMs) && (ready.Count > 0 || PeekRetry(nowMs) is not null);
+    public bool HasWork(long nowMs) => nowMs >= pausedUntilMs && (ready.Count > 0 || failed.HasWork(nowMs));
 
     /// <summary>Notes a change. Returns null if there is no room.</summary>
     /// <param name="id">The entity.</param>
@@ -79,14 +73,10 @@ internal sealed class ProjectionBacklog<TId>
         if (entry.IsApplied)
         {
             entry.ChangedAtMs = nowMs;
-            ready.AddLast(entry);
-        }
-        else if (entry.RetryAtMs > nowMs + FirstRetryMs)
-        {
-            // The new state may be one that the target accepts.
-            RetryAt(entry, nowMs + FirstRetryMs);
+            ready.Enqueue(entry);
         }
 
+        failed.NoteChange(entry, nowMs);
         entry.Changes++;
         entry.IsOnlyFound = false;
         return entry;
@@ -96,24 +86,17 @@ internal sealed class ProjectionBacklog<TId>
     public List<BacklogEntry<TId>> Take(long nowMs)
     {
         List<BacklogEntry<TId>> batch = [];
-        if (IsPaused(nowMs))
-            return batch;
-        // Retries and new changes take turns, so that neither holds up the other.
-        hasJustRetried = (!hasJustRetried || ready.Count == 0) && PeekRetry(nowMs) is not null;
-        if (hasJustRetried)
-            batch.Add(failing.Dequeue());
-        while (!hasJustRetried && batch.Count < limit && ready.First is { } next)
+        while (batch.Count == 0 && HasWork(nowMs))
         {
-            ready.RemoveFirst();
-            if (!next.Value.IsRemoved)
-                batch.Add(next.Value);
+            // Retries and new changes take turns, so that neither holds up the other.
+            hasJustRetried = (!hasJustRetried || ready.Count == 0) && failed.HasWork(nowMs);
+            batch = hasJustRetried ? failed.Take(nowMs) : TakeReady();
         }
 
         foreach (var entry in batch)
         {
             entry.Taken = entry.Changes;
             entry.TakenAtMs = nowMs;
-            entry.RetryAtMs = null;
         }
 
         return batch;
@@ -121,10 +104,6 @@ internal sealed class ProjectionBacklog<TId>
 
     public void Succeeded(List<BacklogEntry<TId>> batch, long nowMs)
     {
-        if (failuresInARow >= FailuresOfOutage)
-            RetryAll();
-        failuresInARow = 0;
-        limit = Math.Min(MaxBatch, 2 * limit);
         foreach (var entry in batch)
         {
             entry.Applied = entry.Taken;
@@ -133,38 +112,30 @@ internal sealed class ProjectionBacklog<TId>
             if (entry.IsApplied)
                 applied.Enqueue((entry, entry.Changes, nowMs));
             else
-                ready.AddLast(entry);
+                ready.Enqueue(entry);
         }
+
+        failed.NoteSuccess();
     }
 
-    public void Failed(List<BacklogEntry<TId>> batch, long nowMs)
+    /// <inheritdoc cref="FailedEntries{TId}.Add"/>
+    public void Failed(List<BacklogEntry<TId>> batch, long nowMs, string kind = "", bool isTargetUp = false)
     {
-        if (batch is not [var alone])
-        {
-            limit = Math.Max(1, batch.Count / 2);
-            for (var index = batch.Count - 1; index >= 0; index--)
-                ready.AddFirst(batch[index]);
-            return;
-        }
-
-        if (alone.IsRemoved)
-            return;
-        // An entity that has failed before says nothing new about the target.
-        if (alone.Failures == 0)
-            NoteFirstFailure(nowMs);
-        alone.Failures++;
-        RetryAt(alone, nowMs + ExponentialBackoff.Delay(alone.Failures, FirstRetryMs, LongestRetryMs));
+        if (batch is [{ Failures: 0, IsRemoved: false }])
+            failingCount++;
+        failed.Add(batch, nowMs, kind, isTargetUp);
     }
 
-    /// <summary>The states of these entries could not be read, so they have not reached the target.</summary>
+    /// <summary>These entries have not reached the target, because a read or the claim has failed.</summary>
     /// <param name="unread">The entries.</param>
-    /// <param name="isWholeBatch">Nothing else could be read either.</param>
+    /// <param name="isWholeBatch">Nothing else has reached it either.</param>
     /// <param name="nowMs">Now.</param>
     public void Postpone(List<BacklogEntry<TId>> unread, bool isWholeBatch, long nowMs)
     {
-        unread.ForEach(entry => ready.AddLast(entry));
+        foreach (var entry in unread.Where(entry => entry.RetryAtMs is null))
+            ready.Enqueue(entry);
         if (isWholeBatch)
-            pausedUntilMs = nowMs + FirstRetryMs;
+            pausedUntilMs = nowMs + PostponeMs;
     }
 
     /// <summary>The entries whose marks can be cleared. They stay until <see cref="RemoveIfApplied"/>, so that a change
@@ -195,7 +166,7 @@ internal sealed class ProjectionBacklog<TId>
     public void Resume()
     {
         pausedUntilMs = 0;
-        RetryAll();
+        failed.Resume();
     }
 
     private void Remove(BacklogEntry<TId> entry)
@@ -205,45 +176,22 @@ internal sealed class ProjectionBacklog<TId>
         entries.Remove(entry.Id);
     }
 
-    private void RetryAt(BacklogEntry<TId> entry, long atMs)
-    {
-        entry.RetryAtMs = atMs;
-        failing.Enqueue(entry, atMs);
-    }
-
-    private void NoteFirstFailure(long nowMs)
-    {
-        failingCount++;
-        failuresInARow++;
-        if (failuresInARow >= FailuresOfOutage)
-            pausedUntilMs = nowMs + ExponentialBackoff.Delay(failuresInARow, FirstPauseMs, LongestPauseMs);
-    }
-
     private void ForgetFailures(BacklogEntry<TId> entry)
     {
         failingCount -= entry.Failures > 0 ? 1 : 0;
         entry.Failures = 0;
+        entry.RetryAtMs = null;
     }
 
-    /// <summary>The entries that have failed alone go into ordinary batches again.</summary>
-    private void RetryAll()
+    private List<BacklogEntry<TId>> TakeReady()
     {
-        while (PeekRetry(long.MaxValue) is { } entry)
+        List<BacklogEntry<TId>> batch = [];
+        while (batch.Count < MaxBatch && ready.TryDequeue(out var next))
         {
-            entry.RetryAtMs = null;
-            ready.AddLast(entry);
-        }
-    }
-
-    private BacklogEntry<TId>? PeekRetry(long nowMs)
-    {
-        while (failing.TryPeek(out var entry, out var atMs))
-        {
-            if (!entry.IsRemoved && entry.RetryAtMs == atMs)
-                return atMs <= nowMs ? entry : null;
-            failing.Dequeue();
+            if (!next.IsRemoved)
+                batch.Add(next);
         }
 
-        return null;
+        return batch;
     }
 }

@@ -1,8 +1,11 @@
+using System.Data.Common;
 using System.Diagnostics.Metrics;
 using Divvy.Client;
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
+using Divvy.Entities.Protocol;
 using Divvy.Entities.Turns;
+using Divvy.Records;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -30,29 +33,62 @@ internal sealed partial class ProjectionTarget(EntityContext context, HostedProj
     /// <summary>The cause of the last failure; null: there was none.</summary>
     public string? LastError { get; private set; }
 
-    /// <summary>False: it has failed.</summary>
-    public async Task<bool> ApplyAsync(List<EntityChange<StoredValue?>> states)
+    /// <summary>Returns the kind of the failure, which is equal for failures with a like cause; null: there was none.
+    /// </summary>
+    public async Task<string?> ApplyAsync(List<EntityChange<StoredValue?>> states)
     {
         var failure = await RunAsync((target, token) => projection.ApplyAsync(target, states, context.Store, token))
             .ConfigureAwait(false);
         // A larger batch is split until one entity is left, and the message then names it.
         if (failure is not null && states is [var alone] && failureLog.IsDue(context.NowMs))
             LogFailed(context.Log, failure, projection.Name, $"{projection.Type}/{alone.Key}", failure.Message);
-        return failure is null;
+        var cause = failure?.GetBaseException();
+        return (cause as DbException)?.SqlState ?? cause?.GetType().Name;
+    }
+
+    /// <summary>Returns the target's part of a request; null: it has failed.</summary>
+    /// <param name="assumesRows">A target that records no owner need not be searched for rows.</param>
+    public async Task<ClaimRequest?> ReadOwnerAsync(bool assumesRows)
+    {
+        var request = new ClaimRequest();
+        var isRead = await TryAsync("the check of its owner", async (target, token) =>
+        {
+            if (target is not IProjectionOwnership ownership)
+            {
+                request.HasRows = assumesRows || await HasKeysAsync(target, token).ConfigureAwait(false);
+                return;
+            }
+
+            var (owner, version) = await ownership.ReadOwnerAsync(token).ConfigureAwait(false);
+            request.RecordsOwner = true;
+            request.Owner = owner ?? "";
+            request.TargetVersion = version;
+            request.HasRows = version > 0;
+        }).ConfigureAwait(false);
+        return isRead ? request : null;
+    }
+
+    /// <summary>False: it has failed, or the owner is no longer the expected one.</summary>
+    public async Task<bool> TryWriteOwnerAsync(string expected, TargetClaim claim)
+    {
+        var isWritten = false;
+        await TryAsync("the record of its owner", async (target, token) =>
+            isWritten = await ((IProjectionOwnership)target)
+                .TryWriteOwnerAsync(expected is "" ? null : expected, claim.Owner, claim.Version, token)
+                .ConfigureAwait(false)).ConfigureAwait(false);
+        return isWritten;
     }
 
     /// <summary>Null: it has failed.</summary>
     public async Task<List<string>?> ListKeysAsync(ulong firstHash, ulong lastHash)
     {
         List<string>? keys = null;
-        var failure = await RunAsync(async (target, token) =>
+        var isListed = await TryAsync("the list of its keys", async (target, token) =>
         {
             var listed = await projection.ListKeysAsync(target, firstHash, lastHash, token).ConfigureAwait(false);
             keys = [.. listed.Where(key => KeyHash.Of(key) >= firstHash && KeyHash.Of(key) <= lastHash)];
         }).ConfigureAwait(false);
-        if (failure is not null && failureLog.IsDue(context.NowMs))
-            LogFailed(context.Log, failure, projection.Name, "the list of its keys", failure.Message);
-        return failure is null ? keys : null;
+        return isListed ? keys : null;
     }
 
     /// <summary>An entity's state could not be read or marked.</summary>
@@ -65,10 +101,32 @@ internal sealed partial class ProjectionTarget(EntityContext context, HostedProj
 
     public void RecordLag(long lagMs) => lag.Record(lagMs / 1000.0, tags);
 
-    private void Count(Exception failure)
+    public void CountFailure(string cause)
     {
-        LastError = $"{failure.GetType()}: {failure.Message}";
+        LastError = cause;
         failures.Add(1, tags);
+    }
+
+    private void Count(Exception failure) => CountFailure($"{failure.GetType()}: {failure.Message}");
+
+    /// <summary>Lists ever larger ranges, so that a large target does not return all its keys.</summary>
+    private async Task<bool> HasKeysAsync(object target, CancellationToken cancellationToken)
+    {
+        foreach (var last in new[] { ulong.MaxValue >> 16, ulong.MaxValue >> 8, ulong.MaxValue })
+        {
+            if (await projection.ListKeysAsync(target, 0, last, cancellationToken).ConfigureAwait(false) is [_, ..])
+                return true;
+        }
+
+        return false;
+    }
+
+    private async Task<bool> TryAsync(string subject, Func<object, CancellationToken, Task> call)
+    {
+        var failure = await RunAsync(call).ConfigureAwait(false);
+        if (failure is not null && failureLog.IsDue(context.NowMs))
+            LogFailed(context.Log, failure, projection.Name, subject, failure.Message);
+        return failure is null;
     }
 
     private async Task<Exception?> RunAsync(Func<object, CancellationToken, Task> call)

@@ -30,6 +30,15 @@ internal sealed class Projector(EntityContext context, HostedProjection projecti
 
     public ProjectionTarget Target { get; } = new(context, projection);
 
+    public TargetGuard Guard =>
+        LazyInitializer.EnsureInitialized(ref field, () => new(context, projection.Name, Target));
+
+    /// <summary>Batches of changes and of fills take turns at the target and its guard.</summary>
+    public SerialQueue Writes { get; } = new();
+
+    /// <summary>One shard at a time copies a page.</summary>
+    public SerialQueue Fills { get; } = new();
+
     /// <summary>The number of the batch that is being read, or was read last.</summary>
     public long BatchNumber => Volatile.Read(ref batchNumber);
 
@@ -64,7 +73,14 @@ internal sealed class Projector(EntityContext context, HostedProjection projecti
         lock (gate)
         {
             var (count, oldestMs) = backlog.Measure();
-            return new() { Name = projection.Name, Class = projection.Type, Backlog = count, OldestMs = oldestMs };
+            return new()
+            {
+                Name = projection.Name,
+                Class = projection.Type,
+                Backlog = count,
+                OldestMs = oldestMs,
+                Rejection = Guard.Rejection ?? "",
+            };
         }
     }
 
@@ -197,30 +213,49 @@ internal sealed class Projector(EntityContext context, HostedProjection projecti
                     return;
             }
 
-            await SendBatchAsync(batch).ConfigureAwait(false);
+            var outcome = await Writes.RunAsync(() => SendBatchAsync(batch)).ConfigureAwait(false);
+            NoteOutcome(batch, outcome.Sent, outcome.Failure);
         }
     }
 
-    private async Task SendBatchAsync(List<BacklogEntry<MarkedKey>> batch)
+    /// <summary>Returns the entries that have reached the target, and the kind of its failure if it has failed.
+    /// </summary>
+    private async Task<(List<BacklogEntry<MarkedKey>> Sent, string? Failure)> SendBatchAsync(
+        List<BacklogEntry<MarkedKey>> batch)
     {
         var number = Interlocked.Increment(ref batchNumber);
-        var shards = batch.GroupBy(entry => entry.Id.Shard);
+        var shards = batch.GroupBy(entry => entry.Id.Shard).ToList();
+        var opened = shards.FindAll(one => !one.Key.HasFloor);
+        if (opened.Count > 0 && !await Guard.ClaimAsync(0).ConfigureAwait(false))
+            return ([], null);
+        opened.ForEach(one => one.Key.RaiseFloor());
         var reads = await Task.WhenAll(shards.Select(one => ReadAsync(one, number))).ConfigureAwait(false);
-        var failed = reads.SelectMany(read => read.Unread).ToHashSet();
-        var unread = batch.FindAll(entry => failed.Contains(entry.Id));
-        var sent = batch.FindAll(entry => !failed.Contains(entry.Id));
+        var unread = reads.SelectMany(read => read.Unread).ToHashSet();
+        var sent = batch.FindAll(entry => !unread.Contains(entry.Id));
         List<EntityChange<StoredValue?>> changes = [.. reads.SelectMany(read => read.States)];
-        var isApplied = changes.Count == 0 || await Target.ApplyAsync(changes).ConfigureAwait(false);
+        if (changes.Count == 0)
+            return (sent, null);
+        if (!await Guard.ClaimAsync(changes.Max(change => change.Version)).ConfigureAwait(false))
+            return ([], null);
+        return (sent, await Target.ApplyAsync(changes).ConfigureAwait(false));
+    }
+
+    private void NoteOutcome(List<BacklogEntry<MarkedKey>> batch, List<BacklogEntry<MarkedKey>> sent, string? failure)
+    {
         var nowMs = context.NowMs;
         lock (gate)
         {
-            backlog.Postpone(unread, isWholeBatch: sent.Count == 0, nowMs);
-            if (isApplied)
-                sent.ForEach(entry => Target.RecordLag(nowMs - entry.ChangedAtMs));
-            if (!isApplied)
-                backlog.Failed(sent, nowMs);
+            backlog.Postpone([.. batch.Except(sent)], isWholeBatch: sent.Count == 0, nowMs);
+            if (failure is not null)
+            {
+                backlog.Failed(sent, nowMs, failure, Guard.HasReachedTarget);
+            }
             else if (sent.Count > 0)
+            {
+                sent.ForEach(entry => Target.RecordLag(nowMs - entry.ChangedAtMs));
                 backlog.Succeeded(sent, nowMs);
+            }
+
             EndRound();
         }
     }

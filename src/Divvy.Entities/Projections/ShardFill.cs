@@ -16,8 +16,10 @@ internal sealed partial class ShardFill(EntityContext context, MarkedShard marks
 
     private readonly Lock gate = new();
     private readonly LogThrottle failureLog = new();
+    private readonly PageCopier copier = new(context, marks, projector);
     private long dueMs;
     private long started;
+    private int failures;
     private bool isRunning;
 
     /// <summary>It waits for the projector, which may wait for its target.</summary>
@@ -70,7 +72,9 @@ internal sealed partial class ShardFill(EntityContext context, MarkedShard marks
         lock (gate)
         {
             isRunning = false;
-            dueMs = context.NowMs + (isFilled ? ReportEveryMs : RetryMs);
+            failures = isFilled ? 0 : failures + 1;
+            var waitMs = isFilled ? ReportEveryMs : ExponentialBackoff.Delay(failures, RetryMs, ReportEveryMs);
+            dueMs = context.NowMs + waitMs;
         }
     }
 
@@ -84,8 +88,19 @@ internal sealed partial class ShardFill(EntityContext context, MarkedShard marks
             Shard = new() { First = range.Start, Last = range.Last, Generation = generation, Writer = marks.Writer },
             Cluster = context.Cluster() ?? "",
         };
+        long? claimedBuild = null;
         while (await ReportAsync(report).ConfigureAwait(false) is { } record)
         {
+            var beginsFill = record.Ranges.Count > 0 && claimedBuild != record.Build;
+            if (beginsFill || !marks.HasFloor || projector.Guard.Rejection is not null)
+            {
+                if (!await projector.Fills.RunAsync(copier.ClaimAsync).ConfigureAwait(false))
+                    return false;
+                claimedBuild = record.Build;
+                // The claim may have begun a rebuild.
+                continue;
+            }
+
             if (record.Ranges is not [var unfilled])
                 return true;
             if (await CopyPageAsync(unfilled).ConfigureAwait(false) is not { } copied)
@@ -108,36 +123,20 @@ internal sealed partial class ShardFill(EntityContext context, MarkedShard marks
     /// <summary>Returns the part of the range that it has copied; null: the target has failed.</summary>
     private async Task<FillRange?> CopyPageAsync(FillRange unfilled)
     {
-        HashSet<string> keys = [];
-        var cursor = $"{unfilled.First:x16}";
-        // The values of one key can fill several pages.
-        do
-        {
-            var page = await Shard.ScanAsync(cursor, default).ConfigureAwait(false);
-            keys.UnionWith(page.Entries.Where(IsState).Select(entry => entry.Key.Key));
-            cursor = page.Next;
-        }
-        while (cursor is not "" && ShardScans.HashOf(cursor) <= unfilled.First);
-
-        var last = cursor is "" ? unfilled.Last : Math.Min(unfilled.Last, ShardScans.HashOf(cursor) - 1);
-        // What only the target has is sent as deleted.
-        if (await projector.Target.ListKeysAsync(unfilled.First, last).ConfigureAwait(false) is not { } listed)
+        if (await projector.Fills.RunAsync(() => copier.CopyAsync(unfilled)).ConfigureAwait(false) is not { } page)
             return null;
-        keys.UnionWith(listed);
         isWaiting = true;
         try
         {
-            await projector.SendAsync(marks, keys, skipsFailures: true, default).ConfigureAwait(false);
+            await projector.SendAsync(marks, page.Marked, skipsFailures: true, default).ConfigureAwait(false);
         }
         finally
         {
             isWaiting = false;
         }
 
-        return new() { First = unfilled.First, Last = last };
+        return page.Range;
     }
-
-    private bool IsState(StateEntry entry) => entry.Key.Name == projector.Projection.Type;
 
     [LoggerMessage(
         Level = LogLevel.Warning, Message = "Filling the projection {Projection} from {Shard} is delayed. {Cause}")]

@@ -110,7 +110,7 @@ internal sealed class ShardProjections
 
     private Link LinkTo(Projector projector)
     {
-        var marks = new MarkedShard(context, shard, projector.Projection);
+        var marks = new MarkedShard(context, shard, projector.Projection, projector.Guard);
         return new(projector, marks, new(context, marks, projector));
     }
 

@@ -1,7 +1,7 @@
 namespace Divvy.Entities;
 
 /// <summary>Copies the states of an entity class into a table, a search index or a cache. Each batch gets an object in
-/// a scope of its own.</summary>
+/// a scope of its own. If the target outlives the process, implement <see cref="IProjectionOwnership"/> too.</summary>
 /// <typeparam name="TState">The state of the class.</typeparam>
 public interface IProjection<TState>
 {

@@ -1,0 +1,115 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+using Divvy.Records;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Divvy.Entities.Projections;
+
+/// <summary>Gets the permission for each write to a projection's target. It reads the target's owner, has
+/// <see cref="ClaimPolicy"/> decide where the claim is stored, and records the result in the target. Make one claim at
+/// a time; the properties are thread-safe.</summary>
+internal sealed partial class TargetGuard(EntityContext context, string projection, ProjectionTarget target)
+{
+    /// <summary>Instances that start together race to record the first owner.</summary>
+    private const int Attempts = 2;
+
+    private readonly LogThrottle rejectionLog = new();
+    private readonly LogThrottle delayLog = new();
+    private long version;
+    private bool hasWarned;
+
+    /// <summary>At least as high as every version that any instance had sent before the last claim.</summary>
+    public long Version => Volatile.Read(ref version);
+
+    /// <summary>False: the last claim was not stored, because an instance of version 0.3.0 keeps the records.</summary>
+    public bool IsRecorded { get; private set; }
+
+    /// <summary>Whether the last claim has shown that the target is up.</summary>
+    public bool HasReachedTarget { get; private set; }
+
+    /// <summary>Why this cluster must not write to the target; null: no reason is known.</summary>
+    public string? Rejection { get; private set; }
+
+    /// <summary>False: nothing may be sent now. The cause is logged.</summary>
+    /// <param name="neededVersion">The highest version that will be sent.</param>
+    public async Task<bool> ClaimAsync(long neededVersion)
+    {
+        for (var attempt = 0; attempt < Attempts; attempt++)
+        {
+            if (await target.ReadOwnerAsync(assumesRows: Version > 0).ConfigureAwait(false) is not { } request)
+                return false;
+            HasReachedTarget = request.RecordsOwner;
+            var reply = await AskAsync(request, neededVersion).ConfigureAwait(false);
+            if (!IsGranted(reply))
+                return false;
+            IsRecorded = reply.TargetClaim is not null;
+            if (reply.TargetClaim is not { } claim)
+                return true;
+            Volatile.Write(ref version, claim.Version);
+            WarnIfUnprotected(request);
+            if (!request.RecordsOwner || await target.TryWriteOwnerAsync(request.Owner, claim).ConfigureAwait(false))
+                return true;
+        }
+
+        return false;
+    }
+
+    private async Task<EntityReply> AskAsync(ClaimRequest request, long neededVersion)
+    {
+        var setup = context.Services.GetKeyedService<StoreSetup>(context.Transport.Namespace);
+        request.Cluster = context.Cluster() ?? "";
+        request.ClusterName = setup?.ClusterName ?? "";
+        request.KnownVersion = Version;
+        request.NeededVersion = neededVersion;
+        var operation = new EntityRequest { Fill = new() { Projection = projection, Claim = request } };
+        try
+        {
+            return await context.Transport.SendAsync(FillRecord.Key, operation, default).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            return EntityReply.Failed(Outcome.Unavailable, failure.Message);
+        }
+    }
+
+    private bool IsGranted(EntityReply reply)
+    {
+        if (!reply.IsDone)
+        {
+            target.CountFailure(reply.Cause);
+            if (context.HasSession() && delayLog.IsDue(context.NowMs))
+                LogDelayed(context.Log, projection, reply.Cause);
+            return false;
+        }
+
+        Rejection = reply.TargetClaim?.Rejection?.Reason;
+        if (Rejection is null)
+            return true;
+        var advice = $"{Rejection}: {TargetClaim.RemedyFor(projection, context.Transport.Namespace)}";
+        target.CountFailure($"It writes nothing, because {advice}.");
+        if (rejectionLog.IsDue(context.NowMs))
+            LogRejected(context.Log, projection, advice);
+        return false;
+    }
+
+    private void WarnIfUnprotected(ClaimRequest request)
+    {
+        if (request.RecordsOwner || hasWarned)
+            return;
+        hasWarned = true;
+        LogUnprotected(context.Log, projection);
+    }
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "The projection {Projection} writes nothing, because {Advice}.")]
+    private static partial void LogRejected(ILogger logger, string projection, string advice);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The projection {Projection} is delayed. {Cause}")]
+    private static partial void LogDelayed(ILogger logger, string projection, string cause);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The target of the projection {Projection} records no owner, so another cluster could overwrite it."
+            + " Implement IProjectionOwnership in its class.")]
+    private static partial void LogUnprotected(ILogger logger, string projection);
+}

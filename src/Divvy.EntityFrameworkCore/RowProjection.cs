@@ -1,105 +1,103 @@
-using System.Security.Cryptography;
-using System.Text;
 using Divvy.Entities;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace Divvy.EntityFrameworkCore;
 
 /// <summary>Writes a batch of changes and their versions with one <c>SaveChanges</c>.</summary>
 /// <remarks>The versions are read before the rows, and are concurrency tokens. So if another instance writes one of the
 /// entities meanwhile, the whole batch fails and is retried.</remarks>
-internal sealed class RowProjection<TState, TRow> : IProjection<TState>
+internal sealed class RowProjection<TState, TRow>(
+    DbContext context, VersionSet versions, RowSet<TRow> rows, Action<TRow, TState> update)
+    : IProjection<TState>, IProjectionOwnership
     where TRow : class
 {
-    private const int GuidBytes = 16;
-
-    private readonly string name;
-    private readonly DbContext context;
-    private readonly RowSet<TRow> rows;
-    private readonly Action<TRow, TState> update;
-
-    /// <exception cref="InvalidOperationException">The model lacks the table of versions.</exception>
-    public RowProjection(string name, DbContext context, RowSet<TRow> rows, Action<TRow, TState> update)
-    {
-        this.name = name;
-        this.context = context;
-        this.rows = rows;
-        this.update = update;
-        if (context.Model.FindEntityType(typeof(ProjectionVersion)) is null)
-        {
-            throw new InvalidOperationException(
-                $"Call modelBuilder.AddProjectionVersions() in OnModelCreating of {context.GetType().Name}, and add a"
-                    + " migration.");
-        }
-    }
-
-    private IQueryable<ProjectionVersion> Versions
-    {
-        get
-        {
-            var projection = name;
-            return context.Set<ProjectionVersion>().IgnoreQueryFilters().Where(one => one.Projection == projection);
-        }
-    }
+    private readonly RowMapper<TState, TRow> mapper = new(context, versions, rows, update);
 
     public async Task ApplyAsync(IReadOnlyList<EntityChange<TState>> changes, CancellationToken cancellationToken)
     {
-        var newer = await RaiseVersionsAsync(changes, cancellationToken).ConfigureAwait(false);
-        var ids = newer.ConvertAll(change => rows.IdOf(change.Key));
-        var existing = await rows.LoadAsync(ids, cancellationToken).ConfigureAwait(false);
-        foreach (var (change, id) in newer.Zip(ids))
-            Apply(change, id, existing.GetValueOrDefault(id));
-        // The application may have turned the automatic detection off.
-        context.ChangeTracker.DetectChanges();
-        await context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
+        var updated = await mapper.MapAsync(changes, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is DbUpdateException or InvalidOperationException)
+        {
+            var left = updated.Select(ToExchange).Where(one => one.Placeholders.Count > 0).ToList();
+            if (left.Count < 2)
+                throw;
+            var strategy = context.Database.CreateExecutionStrategy();
+            while (left.Count > 1)
+                left = await strategy.ExecuteAsync(left, ExchangeAsync, cancellationToken).ConfigureAwait(false);
+            await mapper.MapAsync(changes, cancellationToken).ConfigureAwait(false);
+            await context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
+        }
     }
 
     public async Task<IReadOnlyList<string>> ListKeysAsync(
         long firstHash, long lastHash, CancellationToken cancellationToken) =>
-        await Versions.Where(one => one.Hash >= firstHash && one.Hash <= lastHash && one.Key != null)
-            .Select(one => one.Key!).ToListAsync(cancellationToken).ConfigureAwait(false);
+        await versions.ListKeysAsync(firstHash, lastHash, cancellationToken).ConfigureAwait(false);
 
-    private static Guid DigestOf(string key) => new(SHA256.HashData(Encoding.UTF8.GetBytes(key)).AsSpan(0, GuidBytes));
+    public Task<(string? Owner, long Version)> ReadOwnerAsync(CancellationToken cancellationToken) =>
+        versions.ReadOwnerAsync(cancellationToken);
 
-    /// <summary>Returns the changes that are newer than what the table has.</summary>
-    private async Task<List<EntityChange<TState>>> RaiseVersionsAsync(
-        IReadOnlyList<EntityChange<TState>> changes, CancellationToken cancellationToken)
+    public Task<bool> TryWriteOwnerAsync(
+        string? expected, string owner, long version, CancellationToken cancellationToken) =>
+        versions.TryWriteOwnerAsync(expected, owner, version, cancellationToken);
+
+    private Exchange ToExchange((EntityChange<TState> Change, TRow Row) updated, int number) => new(
+        updated.Change, rows.IdOf(updated.Change.Key), UniqueValues.PlaceholdersOf(context.Entry(updated.Row), number));
+
+    /// <summary>Writes the rows that pass unique values to each other, by way of placeholders that no other transaction
+    /// sees. If one is still rejected, it writes nothing, and returns the others for another attempt.</summary>
+    private async Task<List<Exchange>> ExchangeAsync(List<Exchange> all, CancellationToken cancellationToken)
     {
-        var hashes = changes.Select(change => change.Hash).ToList();
-        var stored = await Versions.AsTracking().Where(one => hashes.Contains(one.Hash))
-            .ToDictionaryAsync(one => one.Digest, cancellationToken).ConfigureAwait(false);
-        List<EntityChange<TState>> newer = [];
-        foreach (var change in changes)
+        var transaction = await context.Database.BeginTransactionAsync(cancellationToken).ConfigureAwait(false);
+        await using (transaction.ConfigureAwait(false))
         {
-            var digest = DigestOf(change.Key);
-            if (!stored.TryGetValue(digest, out var version))
+            await ReleaseAsync(all, cancellationToken).ConfigureAwait(false);
+            List<Exchange> written = [];
+            foreach (var one in all)
             {
-                version = new() { Projection = name, Hash = change.Hash, Digest = digest };
-                context.Add(version);
+                if (await TryWriteAsync(one, cancellationToken).ConfigureAwait(false))
+                    written.Add(one);
             }
 
-            if (version.Version >= change.Version)
-                continue;
-            version.Version = change.Version;
-            version.Key = change.IsDeleted ? null : change.Key;
-            newer.Add(change);
+            if (written.Count < all.Count)
+                return written;
+            await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
+            return [];
         }
-
-        return newer;
     }
 
-    private void Apply(EntityChange<TState> change, object id, TRow? existing)
+    private async Task ReleaseAsync(List<Exchange> all, CancellationToken cancellationToken)
     {
-        if (change.IsDeleted)
+        context.ChangeTracker.Clear();
+        var existing = await rows.LoadAsync(all.ConvertAll(one => one.Id), cancellationToken).ConfigureAwait(false);
+        foreach (var one in all.Where(one => existing.ContainsKey(one.Id)))
         {
-            if (existing is not null)
-                context.Remove(existing);
-            return;
+            foreach (var (property, placeholder) in one.Placeholders)
+                context.Entry(existing[one.Id]).Property(property).CurrentValue = placeholder;
         }
 
-        var row = existing ?? rows.Create(id);
-        update(row, change.State);
-        if (existing is null)
-            context.Add(row);
+        await context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>False: the row still has its placeholders. In a transaction, each save has its own savepoint.</summary>
+    private async Task<bool> TryWriteAsync(Exchange one, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var updated = await mapper.MapAsync([one.Change], cancellationToken).ConfigureAwait(false);
+            await context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
+            return updated.Count > 0;
+        }
+        catch (DbUpdateException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>A change that gives up unique values of the row with this primary key.</summary>
+    private sealed record Exchange(EntityChange<TState> Change, object Id, Dictionary<IProperty, object?> Placeholders);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Divvy.Projections;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 
@@ -12,19 +13,23 @@ internal sealed class RowSet<TRow>
 
     private readonly DbContext context;
     private readonly IQueryable<TRow> rows;
+    private readonly IEntityType type;
     private readonly IProperty key;
 
-    /// <exception cref="InvalidOperationException">The table has no suitable primary key.</exception>
+    /// <exception cref="InvalidOperationException">No row could be written to the table.</exception>
     public RowSet(DbContext context, IQueryable<TRow> rows)
     {
         this.context = context;
+        type = context.Model.FindEntityType(typeof(TRow))
+            ?? throw new InvalidOperationException($"The model of {context.GetType().Name} lacks {typeof(TRow).Name}.");
         // A filter, such as one for the current tenant, would hide rows that exist.
-        this.rows = rows.IgnoreQueryFilters().AsTracking();
-        var type = context.Model.FindEntityType(typeof(TRow));
-        key = type?.FindPrimaryKey()?.Properties is [var only] && keyTypes.Contains(only.ClrType)
+        this.rows = ChildRows.Include(rows, type).IgnoreQueryFilters().AsTracking();
+        key = type.FindPrimaryKey()?.Properties is [var only] && keyTypes.Contains(only.ClrType)
             ? only
             : throw new InvalidOperationException(
                 $"{typeof(TRow).Name} needs a primary key of one string, Guid, int or long to be a projection.");
+        RejectGeneratedKey();
+        RejectUnusableConstructor();
     }
 
     /// <summary>The primary key of an entity's row.</summary>
@@ -35,7 +40,7 @@ internal sealed class RowSet<TRow>
             ? Guid.Parse(entityKey)
             : Convert.ChangeType(entityKey, key.ClrType, CultureInfo.InvariantCulture);
         if (id is int or long && Convert.ToString(id, CultureInfo.InvariantCulture) != entityKey)
-            throw new FormatException($"The key '{entityKey}' would share its row with the key '{id}'.");
+            throw KeySpellings.SharedRow(entityKey, $"{id}");
         // Entity Framework would take it for unset, and generate another one.
         if (key.ValueGenerated != ValueGenerated.Never && id.Equals(key.Sentinel))
             throw new FormatException($"The key '{entityKey}' needs ValueGeneratedNever() on {key.Name}.");
@@ -60,9 +65,43 @@ internal sealed class RowSet<TRow>
     /// <summary>Creates a row that has its primary key, and is not tracked yet.</summary>
     public TRow Create(object id)
     {
-        var row = (TRow)Activator.CreateInstance(typeof(TRow), nonPublic: true)!;
+        var row = (TRow)RowFactory.Create(context, type, id);
         context.Entry(row).Property(key).CurrentValue = id;
         return row;
+    }
+
+    /// <summary>The identity columns of SQL Server, and some of PostgreSQL, accept no value from outside.</summary>
+    private void RejectGeneratedKey()
+    {
+        var isIdentity = context.Database.ProviderName switch
+        {
+            "Microsoft.EntityFrameworkCore.SqlServer" => StrategyOf("SqlServer") is "IdentityColumn",
+            "Npgsql.EntityFrameworkCore.PostgreSQL" => StrategyOf("Npgsql") is "IdentityAlwaysColumn",
+            _ => false,
+        };
+        if (isIdentity)
+        {
+            throw new InvalidOperationException(
+                $"The database generates {typeof(TRow).Name}.{key.Name}, so it cannot get an entity's key. Call"
+                    + " ValueGeneratedNever() on it, and add a migration.");
+        }
+    }
+
+    private string? StrategyOf(string provider) => key[$"{provider}:ValueGenerationStrategy"]?.ToString();
+
+    private void RejectUnusableConstructor()
+    {
+        try
+        {
+            Create(IdOf(key.ClrType == typeof(Guid) ? Guid.AllBitsSet.ToString() : "1"));
+        }
+        catch (Exception failure)
+        {
+            throw new InvalidOperationException(
+                $"A projection cannot create an empty {typeof(TRow).Name}: give it a constructor without parameters,"
+                    + $" which can be private. {failure.Message}",
+                failure);
+        }
     }
 
     private IQueryable<TRow> WithIds<TId>(IEnumerable<object> ids)

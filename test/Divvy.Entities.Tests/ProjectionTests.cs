@@ -150,6 +150,58 @@ public sealed class ProjectionTests
         (await Should.ThrowAsync<EntityException>(world.ClientFor("k").RebuildProjectionAsync("a/b"))).Reason.ShouldContain("no projection");
     }
 
+    [Theory]
+    [InlineData(ValueLoading.Resident)]
+    [InlineData(ValueLoading.OnDemand)]
+    public async Task Fill_StoresAValueOnlyForARejectedEntity(ValueLoading loading)
+    {
+        isDeployed = false;
+        await using var world = await StartAsync(1, loading);
+        await Task.WhenAll(keys.Select(key => world.Clerk(key).NoteAsync("a")));
+        table.Before = changes => changes.Any(change => change.Key == "k20") ? throw new FormatException() : Task.CompletedTask;
+        isDeployed = true;
+
+        await world.Cluster.AddInstanceAsync();
+        await world.Cluster.Instances[0].DrainAsync();
+        await world.SettleAsync();
+
+        table.Rows.Length.ShouldBe(keys.Length - 1);
+        var marks = (await world.ExportAsync()).Where(one => ValueNames.Parse(one.Key.Name)?.Kind == ValueNames.Change);
+        marks.Select(one => one.Key.Key).ShouldBe(["k20"]);
+        table.Before = null;
+        await world.SettleAsync();
+        table.Rows.Length.ShouldBe(keys.Length);
+    }
+
+    [Fact]
+    public async Task Target_ThatRecordsNoOwner_ButListsKeys_RejectsAnEmptyCopy()
+    {
+        await using var owner = await StartAsync(1);
+        await owner.Clerk("k").NoteAsync("a");
+        await owner.Cluster.WaitForEntitiesAsync();
+        await using var copy = await StartAsync(1);
+
+        await copy.Clerk("other").NoteAsync("b");
+        await copy.SettleAsync();
+
+        table.Rows.ShouldBe(["k=a"]);
+        owner.Log.Text.ShouldContain("Implement IProjectionOwnership");
+    }
+
+    [Fact]
+    public async Task ManyRejectedEntities_HoldUpNoLaterChange()
+    {
+        await using var world = await StartAsync(1);
+        table.Before = changes => changes.Any(change => change.Key != "sound") ? throw new FormatException() : Task.CompletedTask;
+        await Task.WhenAll(Enumerable.Range(0, 500).Select(number => world.Clerk($"{number}").NoteAsync("a")));
+        await world.Cluster.WaitForEntitiesAsync();
+
+        await world.Clerk("sound").NoteAsync("a");
+        await world.Cluster.WaitForEntitiesAsync();
+
+        table.Rows.ShouldBe(["sound=a"]);
+    }
+
     [Fact]
     public async Task State_ThatAnOperatorRepairs_IsProjected()
     {

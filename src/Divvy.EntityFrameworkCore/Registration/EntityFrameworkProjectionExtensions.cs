@@ -12,8 +12,9 @@ public static class EntityFrameworkProjectionExtensions
     /// <c>ToEntityFramework((ShopContext db) =&gt; db.Orders, (row, order) =&gt; row.Total = order.Total)</c>. The
     /// context's model needs <c>AddProjectionVersions</c>.</summary>
     /// <param name="builder">The projection.</param>
-    /// <param name="rows">Selects the table, with an <c>Include</c> for each navigation that you set. Its primary key
-    /// gets the entity's key, and must be one <c>string</c>, <c>Guid</c>, <c>int</c> or <c>long</c>.</param>
+    /// <param name="rows">Selects the table. A plain <c>DbSet</c> is loaded with all its child rows, and any other
+    /// query with those that it includes. The primary key gets the entity's key, and must be one <c>string</c>,
+    /// <c>Guid</c>, <c>int</c> or <c>long</c>.</param>
     /// <param name="update">Copies a state into its row, which is new or has the values of an earlier state.</param>
     public static IServiceCollection ToEntityFramework<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TState,
@@ -31,7 +32,8 @@ public static class EntityFrameworkProjectionExtensions
         return builder.To(services =>
         {
             var context = services.GetRequiredService<TContext>();
-            return new RowProjection<TState, TRow>(builder.FullName, context, new(context, rows(context)), update);
+            var versions = new VersionSet(builder.FullName, context);
+            return new RowProjection<TState, TRow>(context, versions, new(context, rows(context)), update);
         });
     }
 }

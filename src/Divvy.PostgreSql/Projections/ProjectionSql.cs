@@ -1,89 +1,115 @@
+using Npgsql;
+
 namespace Divvy.PostgreSql.Projections;
 
-/// <summary>The SQL that writes a projection into one table. Immutable.</summary>
-/// <remarks>A write is two statements in one round trip and one transaction. The first raises the versions, and waits
-/// for other writers of the same entities. The second has a new snapshot, so it sees their rows, and writes those
-/// whose version is still the highest. A deleted entity leaves its version and the digest of its key.</remarks>
+/// <summary>Makes the statements that write a projection into one table. Immutable.</summary>
+/// <remarks>A write is one round trip and one transaction. Its first statement raises the versions, and waits for other
+/// writers of the same entities. The others have new snapshots, so they see those writers' rows, and write the rows
+/// whose version is still the highest.</remarks>
 internal sealed class ProjectionSql
 {
-    public const string VersionsExist = $"SELECT to_regclass('{Versions}') IS NOT NULL";
+    /// <summary>Half of what the protocol allows for a statement, because a nested list takes several.</summary>
+    private const int MaxParameters = 32_000;
 
-    /// <summary>Without the lock, one of two instances that start together would fail.</summary>
-    public const string CreateVersions = $"""
-        DO $$ BEGIN
-            PERFORM pg_advisory_xact_lock(hashtext('{Versions}'));
-            CREATE TABLE IF NOT EXISTS {Versions} (
-                projection text, hash bigint, digest bytea, version bigint NOT NULL, key text,
-                PRIMARY KEY (projection, hash, digest)) WITH (fillfactor = 80);
-        END $$
-        """;
+    private readonly string projection;
+    private readonly RowShape shape;
 
-    /// <summary>The table's full name, and the name of each column as it is stored and as it is quoted.</summary>
-    public const string Columns = """
-        SELECT format('%I.%I', n.nspname, c.relname), a.attname::text, quote_ident(a.attname)
-        FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace
-        JOIN pg_attribute AS a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
-        WHERE c.oid = $1::regclass
-        """;
+    /// <summary>The columns besides the key, each with the index of its property.</summary>
+    private readonly List<(int Index, TableColumn Column)> mapped;
 
-    public const string ListKeys =
-        $"SELECT key FROM {Versions} WHERE projection = $1 AND hash BETWEEN $2 AND $3 AND key IS NOT NULL";
-
-    /// <summary>All writers lock the versions in the same order.</summary>
-    public const string RaiseVersions = $"""
-        INSERT INTO {Versions} AS v
-        SELECT $1, c.hash, {Digest}, c.version, CASE WHEN NOT c.is_deleted THEN c.key END
-        FROM unnest($2, $3, $4, $5) AS c (key, hash, version, is_deleted) ORDER BY 2, 3
-        ON CONFLICT (projection, hash, digest) DO UPDATE SET version = excluded.version, key = excluded.key
-        WHERE v.version < excluded.version
-        """;
-
-    private const string Versions = "divvy_projection_versions";
-    private const string Digest = "sha256(convert_to(c.key, 'UTF8'))";
-
-    /// <param name="table">The table's full name, quoted.</param>
-    /// <param name="columns">The names of its columns, with their quoted forms.</param>
-    /// <param name="keyColumn">The column of the key.</param>
-    /// <param name="properties">The properties of a row.</param>
     /// <exception cref="InvalidOperationException">A column is missing.</exception>
-    public ProjectionSql(string table, Dictionary<string, string> columns, string keyColumn, List<string> properties)
+    public ProjectionSql(string projection, List<TableColumn> columns, string keyColumn, RowShape shape)
     {
-        var key = Find(keyColumn);
+        this.projection = projection;
+        this.shape = shape;
+        Key = Find(columns, keyColumn);
         // A row may repeat the key, which is taken from the entity.
-        var mapped = properties.Select(property => (Property: property, Column: Find(property)))
-            .Where(one => one.Column != key).ToList();
-        Renames = [.. mapped.Select(one => (one.Property, one.Column))];
-        KeyColumn = key;
-        List<string> names = [columns[key], .. mapped.Select(one => columns[one.Column])];
-        var updates = string.Join(", ", names.Skip(1).Select(name => $"{name} = excluded.{name}"));
-        WriteRows = $"""
-            WITH current AS (
-                SELECT c.is_deleted, r AS fields
-                FROM unnest($2, $3, $4, $5, $6) AS c (key, hash, version, is_deleted, json),
-                    LATERAL jsonb_populate_record(NULL::{table}, c.json::jsonb) AS r
-                WHERE c.version = (
-                    SELECT version FROM {Versions} WHERE projection = $1 AND hash = c.hash AND digest = {Digest})),
-            deleted AS (
-                DELETE FROM {table} WHERE {names[0]} = ANY (ARRAY(
-                    SELECT (fields).{names[0]} FROM current WHERE is_deleted)))
-            INSERT INTO {table} ({string.Join(", ", names)})
-            SELECT {string.Join(", ", names.Select(name => $"(fields).{name}"))} FROM current WHERE NOT is_deleted
-            ON CONFLICT ({names[0]}) DO {(updates is "" ? "NOTHING" : $"UPDATE SET {updates}")}
-            """;
-
-        string Find(string name) => columns.ContainsKey(name)
-            ? name
-            : columns.Keys.FirstOrDefault(column => Plain(column) == Plain(name))
-                ?? throw new InvalidOperationException(
-                    $"The table {table} has no column for {name}. It has {string.Join(", ", columns.Keys)}.");
+        mapped = [.. shape.Names.Select(name => Find(columns, name)).Index().Where(one => one.Item != Key)];
     }
 
-    public string KeyColumn { get; }
+    public TableColumn Key { get; }
 
-    /// <summary>The column of each property.</summary>
-    public IReadOnlyList<(string Property, string Column)> Renames { get; }
+    /// <summary>Lists each key that would take over or delete an existing row, with that row's key.</summary>
+    public string FindTakenRows => $"""
+        SELECT c.key, t.{Key.Quoted}::text FROM {VersionSql.Changes} JOIN {Key.Table} AS t ON {IsRowOfChange}
+        WHERE c.is_deleted OR NOT {VersionSql.HasRow}
+        """;
 
-    public string WriteRows { get; }
+    private string IsRowOfChange => $"t.{Key.Quoted} = c.key::{Key.Type}";
+
+    public static NpgsqlParameter<T> Parameter<T>(T value) => new() { TypedValue = value };
+
+    /// <summary>The parameters of <see cref="VersionSql.Changes"/>.</summary>
+    public NpgsqlParameter[] ParametersOf(ProjectedRow[] rows) =>
+    [
+        Parameter(projection),
+        Parameter(Array.ConvertAll(rows, row => row.Key)),
+        Parameter(Array.ConvertAll(rows, row => row.Hash)),
+        Parameter(Array.ConvertAll(rows, row => row.Version)),
+        Parameter(Array.ConvertAll(rows, row => row.Values is null)),
+    ];
+
+    public NpgsqlBatchCommand RaiseVersions(ProjectedRow[] rows) => CommandOf(rows, _ => VersionSql.Raise);
+
+    /// <summary>Deletes rows first, which frees their unique values.</summary>
+    public IEnumerable<NpgsqlBatchCommand> WriteRows(ProjectedRow[] rows)
+    {
+        if (Array.FindAll(rows, row => row.Values is null) is [_, ..] deleted)
+        {
+            yield return CommandOf(deleted, _ => $"""
+                DELETE FROM {Key.Table} WHERE {Key.Quoted} = ANY (ARRAY(
+                    SELECT c.key::{Key.Type} FROM {VersionSql.Changes} WHERE {VersionSql.IsCurrent}))
+                """);
+        }
+
+        foreach (var some in rows.Where(row => row.Values is not null).Chunk(MaxParameters / (mapped.Count + 1)))
+            yield return CommandOf(some, values => Upsert(some, values));
+    }
+
+    /// <summary>Replaces each unique value that a row is about to give up with a placeholder.</summary>
+    public IEnumerable<NpgsqlBatchCommand> ReleaseUniqueValues(ProjectedRow row) =>
+        from one in mapped
+        let column = one.Column
+        where column is { IsUnique: true, Placeholder: not null }
+        select CommandOf([row], values => $"""
+            UPDATE {Key.Table} AS t SET {column.Quoted} = {column.Placeholder}
+            WHERE t.{Key.Quoted} = (SELECT c.key::{Key.Type} FROM {VersionSql.Changes} WHERE {VersionSql.IsCurrent})
+                AND t.{column.Quoted} IS DISTINCT FROM {values.Add(row.Values![one.Index], column)}
+            """);
+
+    private static TableColumn Find(List<TableColumn> columns, string name) =>
+        columns.Find(column => column.Name == name)
+            ?? columns.Find(column => Plain(column.Name) == Plain(name))
+            ?? throw new InvalidOperationException(
+                $"The table {columns.FirstOrDefault()?.Table} has no column for {name}. It has"
+                    + $" {string.Join(", ", columns.Select(column => column.Name))}.");
 
     private static string Plain(string name) => name.Replace("_", "", StringComparison.Ordinal).ToUpperInvariant();
+
+    private NpgsqlBatchCommand CommandOf(ProjectedRow[] rows, Func<ColumnValues, string> write)
+    {
+        var command = new NpgsqlBatchCommand();
+        command.Parameters.AddRange(ParametersOf(rows));
+        command.CommandText = write(new(shape, command.Parameters));
+        return command;
+    }
+
+    private string Upsert(ProjectedRow[] rows, ColumnValues values)
+    {
+        var tuples = rows.Select((row, index) =>
+        {
+            var cells = mapped.Select(one => $", {values.Add(row.Values![one.Index], one.Column)}");
+            return $"({index + 1}{string.Concat(cells)})";
+        });
+        var names = mapped.ConvertAll(one => one.Column.Quoted);
+        var fields = string.Concat(mapped.Select(one => $", v{one.Index}"));
+        var updates = string.Join(", ", names.Select(name => $"{name} = excluded.{name}"));
+        // The subquery is evaluated once and hashed, whatever the planner expects of it.
+        return $"""
+            INSERT INTO {Key.Table} ({string.Join(", ", names.Prepend(Key.Quoted))})
+            SELECT ($2)[n]::{Key.Type}{fields} FROM (VALUES {string.Join(", ", tuples)}) AS v (n{fields})
+            WHERE n NOT IN (SELECT c.n FROM {VersionSql.Changes} WHERE NOT {VersionSql.IsCurrent})
+            ON CONFLICT ({Key.Quoted}) DO {(updates is "" ? "NOTHING" : $"UPDATE SET {updates}")}
+            """;
+    }
 }

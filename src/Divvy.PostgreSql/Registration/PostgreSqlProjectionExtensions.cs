@@ -1,6 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text.Json;
-using System.Text.Json.Serialization;
 using Divvy.Entities;
 using Divvy.PostgreSql;
 using Divvy.PostgreSql.Projections;
@@ -35,13 +33,8 @@ public static class PostgreSqlProjectionExtensions
         ArgumentException.ThrowIfNullOrWhiteSpace(table);
         ArgumentNullException.ThrowIfNull(map);
         ArgumentException.ThrowIfNullOrWhiteSpace(keyColumn);
-        var json = new JsonSerializerOptions(JsonSerializerOptions.Default)
-        {
-            NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
-            Converters = { new JsonStringEnumConverter(), new ByteaConverter() },
-        };
-        List<string> properties = [.. json.GetTypeInfo(typeof(TRow)).Properties.Select(property => property.Name)];
-        if (properties.Count == 0)
+        var shape = new RowShape(typeof(TRow));
+        if (shape.Names.Count == 0)
             throw new ArgumentException("A row needs properties, as in new { order.Total }.", nameof(map));
 
         // The container disposes the connections.
@@ -52,10 +45,10 @@ public static class PostgreSqlProjectionExtensions
                 ?? throw new InvalidOperationException(
                     $"The projection {builder.FullName} has no database: pass a connection, or register an"
                         + " NpgsqlDataSource.");
-            return new ProjectedTable(source, builder.FullName, table, keyColumn, properties);
+            return new ProjectedTable(source, builder.FullName, table, keyColumn, shape);
         });
         return builder.To(services => new TableProjection<TState>(
             services.GetRequiredKeyedService<ProjectedTable>(serviceKey),
-            (key, state) => JsonSerializer.Serialize(map(key, state), json)));
+            (key, state) => shape.ValuesOf(map(key, state))));
     }
 }

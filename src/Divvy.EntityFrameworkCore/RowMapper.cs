@@ -1,0 +1,70 @@
+using Divvy.Entities;
+using Divvy.Projections;
+using Microsoft.EntityFrameworkCore;
+
+namespace Divvy.EntityFrameworkCore;
+
+/// <summary>Turns changes of entities into tracked changes of a context.</summary>
+internal sealed class RowMapper<TState, TRow>(
+    DbContext context, VersionSet versions, RowSet<TRow> rows, Action<TRow, TState> update)
+    where TRow : class
+{
+    /// <summary>Replaces what the context tracks. Returns the existing rows that have got a new state.</summary>
+    public async Task<List<(EntityChange<TState> Change, TRow Row)>> MapAsync(
+        IReadOnlyList<EntityChange<TState>> changes, CancellationToken cancellationToken)
+    {
+        context.ChangeTracker.Clear();
+        var newer = await versions.RaiseAsync(changes, cancellationToken).ConfigureAwait(false);
+        var ids = newer.ConvertAll(one => rows.IdOf(one.Change.Key));
+        var existing = await rows.LoadAsync(ids, cancellationToken).ConfigureAwait(false);
+        // The database has returned a row with another key, so its collation takes the two for equal.
+        if (newer is [{ Change.IsDeleted: false } alone] && existing.Keys.Except(ids).FirstOrDefault() is { } other)
+            throw KeySpellings.SharedRow(alone.Change.Key, $"{other}");
+        var rivals = newer.Zip(ids)
+            .Where(one => one.Second is Guid && existing.ContainsKey(one.Second))
+            .Where(one => one.First.Change.IsDeleted || !one.First.HadRow)
+            .ToDictionary(one => one.First.Change.Key, one => RivalsOf(one.First, one.Second));
+        var live = await versions.FindKeysAsync(rivals.Values.SelectMany(keys => keys), cancellationToken)
+            .ConfigureAwait(false);
+        List<(EntityChange<TState>, TRow)> updated = [];
+        foreach (var (one, id) in newer.Zip(ids))
+        {
+            var row = existing.GetValueOrDefault(id);
+            if (rivals.GetValueOrDefault(one.Change.Key)?.Find(live.Contains) is not { } rival)
+                Apply(one, id, row);
+            else if (!one.Change.IsDeleted)
+                throw KeySpellings.SharedRow(one.Change.Key, rival);
+            if (row is not null && !one.Change.IsDeleted)
+                updated.Add((one.Change, row));
+        }
+
+        // The application may have turned the automatic detection off.
+        context.ChangeTracker.DetectChanges();
+        return updated;
+    }
+
+    private static List<string> RivalsOf(NewerChange<TState> one, object id) =>
+        [.. KeySpellings.RivalsOf(one.Change.Key, $"{id}")];
+
+    private void Apply(NewerChange<TState> one, object id, TRow? existing)
+    {
+        if (one.Change.IsDeleted)
+        {
+            if (existing is not null)
+                context.Remove(existing);
+            return;
+        }
+
+        if (existing is null)
+        {
+            var row = rows.Create(id);
+            update(row, one.Change.State);
+            context.Add(row);
+            return;
+        }
+
+        if (one.WasDeleted)
+            SoftDeletion.Undo(context.Entry(existing), context.Entry(rows.Create(id)));
+        ChildRows.Update(context.Entry(existing), () => update(existing, one.Change.State));
+    }
+}

@@ -1,0 +1,122 @@
+using System.Collections;
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Npgsql;
+
+namespace Divvy.PostgreSql.Projections;
+
+/// <summary>Makes the parameters of one statement from the values of rows.</summary>
+/// <remarks>A value is sent in the type that it has in common with its column. Without one, its text is sent, which
+/// PostgreSQL parses or rejects. So an enum fits an enum column, and 1.5 is not rounded into an integer.</remarks>
+internal sealed class ColumnValues(RowShape shape, NpgsqlParameterCollection parameters)
+{
+    /// <summary>Adds a value, and returns its expression in SQL.</summary>
+    public string Add(object? value, TableColumn column)
+    {
+        if (value is null)
+            return $"NULL::{column.Type}";
+        if (column.IsComposite || (column.IsArray && value is JsonElement or JsonNode))
+            return AddStructure(value, column);
+        if (column.IsArray && value is IEnumerable items and not string)
+            return AddArray(items, column);
+        var (converted, type) = Convert(value, column.IsArray ? "text" : column.Element);
+        return $"{AddParameter(converted, type)}::{column.Type}";
+    }
+
+    private static decimal ToDecimal(object number) => System.Convert.ToDecimal(number, CultureInfo.InvariantCulture);
+
+    private static DateTime WithoutZone(DateTime time) => DateTime.SpecifyKind(time, DateTimeKind.Unspecified);
+
+    private static bool IsDocument(string text)
+    {
+        if (text.AsSpan().TrimStart() is not ['{' or '[', ..])
+            return false;
+        try
+        {
+            using var document = JsonDocument.Parse(text);
+            return true;
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>The value of a parameter, and its type.</summary>
+    private (object? Value, string Type) Convert(object value, string column) => (value, column) switch
+    {
+        (JsonElement { ValueKind: JsonValueKind.Null }, _) => (null, "text"),
+        (string text, "json" or "jsonb") when IsDocument(text) => (text, column),
+        (_, "json" or "jsonb") => (shape.ToJson(value).GetRawText(), column),
+        (string, _) => (value, "text"),
+        (bool, "bool") or (Guid, "uuid") or (byte[], "bytea") or (decimal, "numeric") => (value, column),
+        (short, "int2") or (int, "int4") or (long, "int8") => (value, column),
+        (sbyte or byte or short or ushort or int or uint or long or ulong or Enum,
+            "int2" or "int4" or "int8" or "numeric") => (ToDecimal(value), "numeric"),
+        (float, "float4") or (double, "float8") => (value, column),
+        (DateOnly, "date") or (TimeOnly, "time") or (TimeSpan, "interval" or "time") => (value, column),
+        (ReadOnlyMemory<byte> bytes, "bytea") => (bytes.ToArray(), column),
+        (DateTimeOffset time, "timestamptz") => (time.UtcDateTime, column),
+        (DateTimeOffset time, "timestamp") => (WithoutZone(time.UtcDateTime), column),
+        (DateTime { Kind: not DateTimeKind.Unspecified } time, "timestamptz") => (time.ToUniversalTime(), column),
+        (DateTime time, "timestamp" or "timestamptz") => (WithoutZone(time), "timestamp"),
+        _ => (TextOf(value), "text"),
+    };
+
+    private string? TextOf(object value)
+    {
+        var json = shape.ToJson(value);
+        return json.ValueKind is JsonValueKind.String or JsonValueKind.Null ? json.GetString() : json.GetRawText();
+    }
+
+    private string AddArray(IEnumerable list, TableColumn column)
+    {
+        var items = list.Cast<object?>().ToList();
+        var isNested = column.Element is not ("json" or "jsonb")
+            && items.Exists(item => item is IEnumerable and not (string or byte[] or IDictionary));
+        if (isNested)
+            return $"ARRAY[{string.Join(", ", items.Select(item => Add(item, column)))}]";
+        var converted = items.ConvertAll(item => item is null ? default : Convert(item, column.Element));
+        var types = converted.Where(one => one.Value is not null).Select(one => one.Type).Distinct().ToList();
+        if (types.Count > 1)
+        {
+            var element = column with { IsArray = false, Type = column.Type[..^"[]".Length] };
+            return $"ARRAY[{string.Join(", ", items.Select(item => Add(item, element)))}]";
+        }
+
+        var array = ToTypedArray(converted.ConvertAll(one => one.Value));
+        return $"{AddParameter(array, $"{types.FirstOrDefault("text")}[]")}::{column.Type}";
+    }
+
+    private static Array ToTypedArray(List<object?> values) => values.Find(value => value is not null) switch
+    {
+        bool => values.Cast<bool?>().ToArray(),
+        short => values.Cast<short?>().ToArray(),
+        int => values.Cast<int?>().ToArray(),
+        long => values.Cast<long?>().ToArray(),
+        float => values.Cast<float?>().ToArray(),
+        double => values.Cast<double?>().ToArray(),
+        decimal => values.Cast<decimal?>().ToArray(),
+        Guid => values.Cast<Guid?>().ToArray(),
+        DateOnly => values.Cast<DateOnly?>().ToArray(),
+        TimeOnly => values.Cast<TimeOnly?>().ToArray(),
+        TimeSpan => values.Cast<TimeSpan?>().ToArray(),
+        DateTime => values.Cast<DateTime?>().ToArray(),
+        byte[] => values.Cast<byte[]>().ToArray(),
+        _ => values.Cast<string>().ToArray(),
+    };
+
+    /// <summary>PostgreSQL matches the members of a JSON object to the fields of a composite type.</summary>
+    private string AddStructure(object value, TableColumn column)
+    {
+        var json = AddParameter(shape.ToComposite(value), "jsonb");
+        return $"(SELECT v FROM jsonb_to_record(jsonb_build_object('v', {json})) AS r (v {column.Type}))";
+    }
+
+    private string AddParameter(object? value, string type)
+    {
+        parameters.Add(new NpgsqlParameter { Value = value ?? DBNull.Value, DataTypeName = type });
+        return $"${parameters.Count}";
+    }
+}

@@ -1,0 +1,211 @@
+using Divvy.Entities.Tests.Fixtures;
+using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Divvy.Entities.Tests;
+
+/// <summary><c>ToEntityFramework</c> with the models that applications have.</summary>
+[Trait("Category", "Slow")]
+public sealed class ProjectedModelTests : IDisposable
+{
+    private readonly SqliteConnection connection = new("Data Source=:memory:");
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task ChildRows_ThatTheMappingSets_ReplaceTheStoredOnes_AndOthersStay(bool isRequired)
+    {
+        await using var target = await StartAsync<Parent>(
+            model => model.Entity<Parent>().HasMany(row => row.Lines).WithOne().IsRequired(isRequired),
+            (row, notes) => row.Lines = [.. notes.Select(note => new Line { Text = note })]);
+        await target.ApplyAsync("a=x,y");
+        await AskAsync("INSERT INTO Remark (ParentId) VALUES ('a')");
+
+        await target.ApplyAsync("a=z");
+        (await AskAsync("SELECT group_concat(Text) FROM Line")).ShouldBe("z");
+        await target.ApplyAsync("a=");
+
+        (await AskAsync("SELECT count(*) FROM Line")).ShouldBe("0");
+        (await AskAsync("SELECT ParentId FROM Remark")).ShouldBe("a");
+    }
+
+    [Fact]
+    public async Task ChildRows_ThatAShapedQueryLacks_AreRejected()
+    {
+        await using var target = await StartAsync<Parent>(_ => { }, (row, _) => row.Lines = [new()], shape: rows => rows.IgnoreAutoIncludes());
+        await target.ApplyAsync("a=");
+
+        (await Should.ThrowAsync<InvalidOperationException>(target.ApplyAsync("a="))).Message.ShouldContain("Include(row => row.Lines)");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Model_WithProxies_Works(bool tracksChanges)
+    {
+        await using var target = await StartAsync<Proxied>(
+            _ => { }, (row, notes) => row.Text = notes[0], db => db.UseSqlite(connection).UseLazyLoadingProxies().UseChangeTrackingProxies(tracksChanges));
+
+        await target.ApplyAsync("a=x");
+        await target.ApplyAsync("a=y");
+
+        (await AskAsync("SELECT Text FROM Proxied")).ShouldBe("y");
+    }
+
+    [Fact]
+    public async Task PositionalRecord_GetsARow_ThatASecondSpellingOfItsKeyLeavesAlone()
+    {
+        var lower = $"{Guid.AllBitsSet}";
+        await using var target = await StartAsync<Positional>(_ => { }, (row, notes) => row.Text = notes[0]);
+        await target.ApplyAsync($"{lower.ToUpperInvariant()}=first");
+
+        await Should.ThrowAsync<FormatException>(target.ApplyAsync($"{lower}=second"));
+        await target.ApplyAsync(lower);
+
+        (await AskAsync("SELECT Text FROM Positional")).ShouldBe("first");
+    }
+
+    [Fact]
+    public async Task Keys_ThatTheCollationTakesForEqual_NameTheRemedy()
+    {
+        await using var target = await StartAsync<Proxied>(model => model.Entity<Proxied>().Property(row => row.Id).UseCollation("NOCASE"), (_, _) => { });
+        await target.ApplyAsync("ann=");
+
+        (await Should.ThrowAsync<FormatException>(target.ApplyAsync("Ann="))).Message.ShouldContain("binary collation");
+        await target.ApplyAsync("Ann");
+
+        (await AskAsync("SELECT Id FROM Proxied")).ShouldBe("ann");
+    }
+
+    [Fact]
+    public async Task SoftDeletedRow_OfAnEntityThatIsCreatedAgain_IsVisible_WithItsOwnColumns()
+    {
+        var tenant = "acme";
+        await using var target = await StartAsync<Flagged>(
+            model => model.Entity<Flagged>().HasQueryFilter(row => row.RemovedAt == null && row.IsActive && row.Tenant == tenant), (_, _) => { });
+        await target.ApplyAsync("a=");
+        await AskAsync("UPDATE Flagged SET Tenant = 'acme'");
+        await target.ApplyAsync("a");
+        (await AskAsync("SELECT IsDeleted FROM Flagged")).ShouldBe("1");
+
+        await target.ApplyAsync("a=");
+
+        (await AskAsync("SELECT Tenant FROM Flagged WHERE RemovedAt IS NULL AND IsActive AND NOT IsDeleted")).ShouldBe("acme");
+    }
+
+    [Fact]
+    public async Task IdentityKey_ThatAcceptsNoValue_IsRejectedAtTheStart()
+    {
+        Should.Throw<InvalidOperationException>(() => Create<Line>(_ => { }, (_, _) => { }, db => db.UseSqlServer()))
+            .Message.ShouldContain("ValueGeneratedNever()");
+        Should.Throw<InvalidOperationException>(() => Create<Line>(model => model.UseIdentityAlwaysColumns(), (_, _) => { }, db => db.UseNpgsql()))
+            .Message.ShouldContain("ValueGeneratedNever()");
+
+        await Create<Line>(model => model.Entity<Line>().Property(row => row.Id).ValueGeneratedNever(), (_, _) => { }, db => db.UseSqlServer()).DisposeAsync();
+        await Create<Line>(_ => { }, (_, _) => { }, db => db.UseNpgsql()).DisposeAsync();
+    }
+
+    [Fact]
+    public void Constructor_ThatNeedsValues_IsRejectedAtTheStart() =>
+        Should.Throw<InvalidOperationException>(() => Create<Demanding>(_ => { }, (_, _) => { }, db => db.UseSqlite(connection)))
+            .Message.ShouldContain("constructor without parameters");
+
+    public void Dispose() => connection.Dispose();
+
+    private static DirectTarget Create<TRow>(
+        Action<ModelBuilder> model, Action<TRow, List<string>> update, Action<DbContextOptionsBuilder> use, Func<DbSet<TRow>, IQueryable<TRow>>? shape = null)
+        where TRow : class => new(projection => projection
+            .ToEntityFramework((Context db) => shape?.Invoke(db.Set<TRow>()) ?? db.Set<TRow>(), update)
+            .AddSingleton(model + (builder => builder.Entity<TRow>()))
+            .AddDbContext<Context>(db => use(db.ReplaceService<IModelCacheKeyFactory, ModelKeys>())));
+
+    private async Task<DirectTarget> StartAsync<TRow>(
+        Action<ModelBuilder> model, Action<TRow, List<string>> update, Action<DbContextOptionsBuilder>? use = null, Func<DbSet<TRow>, IQueryable<TRow>>? shape = null)
+        where TRow : class
+    {
+        await connection.OpenAsync();
+        var target = Create(model, update, use ?? (db => db.UseSqlite(connection)), shape);
+        await target.Services.GetRequiredService<Context>().Database.EnsureCreatedAsync();
+        return target;
+    }
+
+    private async Task<string> AskAsync(string sql)
+    {
+        await using var command = new SqliteCommand(sql, connection);
+        return $"{await command.ExecuteScalarAsync()}";
+    }
+
+    public sealed class Parent
+    {
+        public required string Id { get; init; }
+
+        public List<Line> Lines { get; set; } = [];
+
+        public List<Remark> Remarks { get; set; } = [];
+    }
+
+    public sealed class Line
+    {
+        public int Id { get; set; }
+
+        public string? Text { get; set; }
+    }
+
+    public sealed record Remark(int Id);
+
+    public class Proxied
+    {
+        public virtual string Id { get; set; } = "";
+
+        public virtual string? Text { get; set; }
+    }
+
+    public sealed record Positional(Guid Id, int Number)
+    {
+        public string? Text { get; set; }
+    }
+
+    public sealed record Demanding(string Id, string Text)
+    {
+        public string Text { get; set; } = Text ?? throw new ArgumentNullException(nameof(Text));
+    }
+
+    public sealed class Flagged
+    {
+        public required string Id { get; init; }
+
+        public string? Tenant { get; set; }
+
+        public bool IsActive { get; set; } = true;
+
+        public bool IsDeleted { get; set; }
+
+        public DateTime? RemovedAt { get; set; }
+    }
+
+    public sealed class Context(DbContextOptions<Context> options, Action<ModelBuilder> build) : DbContext(options)
+    {
+        public Action<ModelBuilder> Build => build;
+
+        public override Task<int> SaveChangesAsync(CancellationToken cancellationToken = default)
+        {
+            foreach (var entry in ChangeTracker.Entries<Flagged>().Where(one => one.State == EntityState.Deleted).ToList())
+            {
+                entry.State = EntityState.Modified;
+                entry.CurrentValues.SetValues(new { IsActive = false, IsDeleted = true, RemovedAt = DateTime.UnixEpoch });
+            }
+
+            return base.SaveChangesAsync(cancellationToken);
+        }
+
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => build(modelBuilder.AddProjectionVersions());
+    }
+
+    /// <summary>Each test has its own model for the one class of contexts.</summary>
+    public sealed class ModelKeys : IModelCacheKeyFactory
+    {
+        public object Create(DbContext context, bool designTime) => (((Context)context).Build, designTime);
+    }
+}

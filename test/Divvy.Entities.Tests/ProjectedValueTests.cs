@@ -1,0 +1,191 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Divvy.Entities.Tests.Fixtures;
+using Divvy.TestKit;
+using Divvy.TestKit.Databases;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+
+namespace Divvy.Entities.Tests;
+
+/// <summary>How <c>ToPostgreSql</c> stores values and keys, on a real PostgreSQL.</summary>
+[Trait("Category", "Slow")]
+public sealed class ProjectedValueTests(Postgres postgres) : IClassFixture<Postgres>
+{
+    private const int Samples = 100;
+
+    private static readonly string[] pieces = ["a", "'", "\"", "\\", "{", "}", ",", " ", "NULL", "é", "😀", "\n", "$1"];
+
+    private readonly Random random = new(1);
+
+    [InstalledFact("initdb")]
+    public async Task RandomNumbers_InEachFittingColumn_ComeBackEqual()
+    {
+        await CheckAsync(() => (byte)random.Next(), value => (decimal)value, "smallint", "integer", "bigint", "numeric");
+        await CheckAsync(() => (sbyte)random.Next(), value => (decimal)value, "smallint", "integer", "bigint", "numeric");
+        await CheckAsync(() => (short)random.Next(), value => (decimal)value, "smallint", "integer", "bigint", "numeric");
+        await CheckAsync(() => (ushort)random.Next(), value => (decimal)value, "integer", "bigint", "numeric");
+        await CheckAsync(() => (int)Bits(), value => (decimal)value, "integer", "bigint", "numeric");
+        await CheckAsync(() => (int)Bits(), value => (double)value, "double precision");
+        await CheckAsync(() => (uint)Bits(), value => (decimal)value, "bigint", "numeric");
+        await CheckAsync(Bits, value => (decimal)value, "bigint", "numeric");
+        await CheckAsync(() => (ulong)Bits(), value => (decimal)value, "numeric");
+        await CheckAsync(() => Bits() / 1_000_000m, value => value, "numeric", "numeric(30, 6)");
+        await CheckAsync(() => OneOf(BitConverter.Int32BitsToSingle((int)Bits()), float.NaN), value => value, "real");
+        await CheckAsync(() => OneOf(BitConverter.Int64BitsToDouble(Bits()), double.NegativeInfinity), value => value, "double precision");
+        await CheckAsync(() => random.Next() / 8.0, value => (decimal)value, "numeric");
+        await CheckAsync(() => (DayOfWeek)random.Next(7), value => (int)value, "smallint", "integer");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task RandomTimes_InEachFittingColumn_ComeBackEqual()
+    {
+        await CheckAsync(() => TimeSpan.FromMicroseconds(Bits() >> random.Next(8, 50)), value => value, "interval");
+        await CheckAsync(() => Time().TimeOfDay, value => value, "time");
+        await CheckAsync(() => TimeOnly.FromDateTime(Time()), value => value, "time");
+        await CheckAsync(() => DateOnly.FromDateTime(Time()), value => value, "date");
+        await CheckAsync(Time, value => value, "timestamp");
+        await CheckAsync(Time, DateOnly.FromDateTime, "date");
+        await CheckAsync(() => DateTime.SpecifyKind(Time(), DateTimeKind.Utc), value => value, "timestamp", "timestamptz");
+        await CheckAsync(() => DateTime.SpecifyKind(Time(), DateTimeKind.Local), value => value.ToUniversalTime(), "timestamptz");
+        await CheckAsync(() => new DateTimeOffset(Time(), TimeSpan.FromMinutes(random.Next(-840, 840))), value => value.UtcDateTime, "timestamp", "timestamptz");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task OtherRandomValues_InEachFittingColumn_ComeBackEqual()
+    {
+        await CheckAsync(() => OneOf(true, false), value => value, "boolean");
+        await CheckAsync(() => OneOf<int?>(1, null), value => value, "integer");
+        await CheckAsync(() => OneOf<string?>(Text(), null), value => value, "text", "varchar(40)");
+        await CheckAsync(() => (char)random.Next(33, 1000), value => $"{value}", "text", "char(1)");
+        await CheckAsync(() => new Guid(Bytes(16)), value => value, "uuid");
+        await CheckAsync(() => new Guid(Bytes(16)), value => $"{value}", "text", "char(36)");
+        await CheckAsync(() => Bytes(random.Next(20)), value => value, "bytea");
+        await CheckAsync(() => (DayOfWeek)random.Next(7), value => $"{value}", "text");
+        await CheckAsync(() => new { Text = Text() }, value => JsonSerializer.Serialize(value), "json", "text");
+        await CheckAsync(() => $"{{\"a\": {Bits()}}}", value => value, "json", "jsonb");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task StructuresAndAttributes_AreFollowed()
+    {
+        await postgres.AskAsync("""
+            CREATE TYPE stay AS ("Length" interval); CREATE TYPE day AS ENUM ('Monday'); CREATE DOMAIN span AS interval NOT NULL;
+            CREATE TABLE shapes (id text PRIMARY KEY, stay stay, grid int[], days day[], other span, number text, plain jsonb)
+            """);
+        await using var target = TargetOf("shapes", _ => new Shapes());
+
+        await target.ApplyAsync("a=");
+
+        (await postgres.AskAsync("SELECT stay, grid, days, extract(epoch FROM other)::int, number, plain FROM shapes"))
+            .ShouldBe("(-36:00:00)|{{1,2},{3,4}}|{Monday}|129600|1|\"12\"");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Value_ThatDoesNotFit_IsRejected_AndNeverCutOrRounded()
+    {
+        await postgres.AskAsync("CREATE DOMAIN code AS varchar(2)");
+        (string Type, object Value)[] misfits =
+            [("varchar(2)", "abc"), ("char(2)", "abc"), ("code", "abc"), ("int", 1.5m), ("int", long.MaxValue), ("time", TimeSpan.FromHours(36))];
+        foreach (var (type, value) in misfits)
+        {
+            await postgres.AskAsync($"DROP TABLE IF EXISTS misfits; CREATE TABLE misfits (id text PRIMARY KEY, value {type})");
+            await using var target = TargetOf("misfits", _ => new { value });
+
+            (await Should.ThrowAsync<PostgresException>(target.ApplyAsync("a="), type)).SqlState.ShouldStartWith("22");
+        }
+    }
+
+    [InstalledFact("initdb")]
+    public async Task SecondSpelling_OfAKey_NeitherOverwritesNorDeletesTheRow()
+    {
+        var guid = Guid.AllBitsSet;
+        (string Type, string First, string Second)[] pairs = [("bigint", "007", "7"), ("int", "7", "+7"), ("uuid", $"{guid:N}".ToUpperInvariant(), $"{guid}")];
+        foreach (var (type, first, second) in pairs)
+        {
+            await postgres.AskAsync($"DROP TABLE IF EXISTS spelled; CREATE TABLE spelled (id {type} PRIMARY KEY, note text)");
+            await using var target = TargetOf("spelled", notes => new { Note = notes[0] });
+            await target.ApplyAsync($"{first}=first");
+
+            (await Should.ThrowAsync<FormatException>(target.ApplyAsync($"{second}=second"))).Message.ShouldContain($"with the key '{first}'");
+            await target.ApplyAsync(second);
+            (await postgres.AskAsync("SELECT note FROM spelled")).ShouldBe("first");
+
+            await target.ApplyAsync(first);
+            (await postgres.AskAsync("SELECT count(*) FROM spelled")).ShouldBe("0");
+        }
+    }
+
+    [InstalledFact("initdb")]
+    public async Task TableOfVersions_WithDefaultPrivilegesForVisitors_IsHiddenFromThem()
+    {
+        await postgres.AskAsync("""
+            DROP TABLE IF EXISTS divvy_projection_versions; CREATE ROLE anon; ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO anon;
+            CREATE TABLE served (id text PRIMARY KEY, count int)
+            """);
+        await using var target = TargetOf("served", notes => new { notes.Count });
+
+        await target.ApplyAsync("a=");
+
+        (await postgres.AskAsync("SELECT has_table_privilege('anon', 'divvy_projection_versions', 'SELECT')")).ShouldBe("f");
+    }
+
+    /// <summary>Writes random values alone and in lists, and reads them with Npgsql.</summary>
+    private async Task CheckAsync<T, TRead>(Func<T> draw, Func<T, TRead> expected, params string[] types)
+    {
+        await using var source = NpgsqlDataSource.Create(postgres.Connection);
+        foreach (var type in types)
+        {
+            await using var create = source.CreateCommand($"DROP TABLE IF EXISTS cells; CREATE TABLE cells (id int PRIMARY KEY, one {type}, many {type}[])");
+            await create.ExecuteNonQueryAsync();
+            var rows = Enumerable.Range(0, Samples).Select(id => new { One = draw(), Many = Enumerable.Range(0, id % 4).Select(_ => draw()).ToList() }).ToList();
+            await using var target = TargetOf("cells", notes => rows[int.Parse(notes[0])]);
+            await target.ApplyAsync(Enumerable.Range(0, Samples).Select(id => $"{id}={id}"));
+
+            await using var query = source.CreateCommand("SELECT one, many FROM cells ORDER BY id");
+            await using var reader = await query.ExecuteReaderAsync();
+            foreach (var row in rows)
+            {
+                (await reader.ReadAsync()).ShouldBeTrue();
+                var one = await reader.IsDBNullAsync(0) ? default : await reader.GetFieldValueAsync<TRead>(0);
+                one.ShouldBe(expected(row.One), $"{typeof(T)} in {type}");
+                (await reader.GetFieldValueAsync<TRead[]>(1)).ShouldBe(row.Many.Select(expected).ToArray(), $"{typeof(T)} in {type}[]");
+            }
+        }
+    }
+
+    private DirectTarget TargetOf<TRow>(string table, Func<List<string>, TRow> map)
+        where TRow : notnull =>
+        new(projection => projection.ToPostgreSql(table, (_, notes) => map(notes), $"{postgres.Connection};Timezone=Asia/Tokyo"));
+
+    private long Bits() => random.NextInt64(long.MinValue, long.MaxValue);
+
+    private T OneOf<T>(params T[] values) => values[random.Next(values.Length)];
+
+    private byte[] Bytes(int count) => [.. Enumerable.Range(0, count).Select(_ => (byte)random.Next())];
+
+    private string Text() => string.Concat(random.GetItems(pieces, random.Next(6)));
+
+    /// <summary>PostgreSQL keeps microseconds.</summary>
+    private DateTime Time() => new(random.NextInt64(TimeSpan.TicksPerDay, DateTime.MaxValue.Ticks - TimeSpan.TicksPerDay) / 10 * 10);
+
+    private sealed class Shapes
+    {
+        public object Stay { get; } = new { Length = TimeSpan.FromHours(-36) };
+
+        public int[][] Grid { get; } = [[1, 2], [3, 4]];
+
+        public HashSet<DayOfWeek> Days { get; } = [DayOfWeek.Monday];
+
+        [JsonPropertyName("other")]
+        public TimeSpan Renamed { get; } = TimeSpan.FromHours(36);
+
+        [JsonConverter(typeof(JsonNumberEnumConverter<DayOfWeek>))]
+        public DayOfWeek Number { get; } = DayOfWeek.Monday;
+
+        public string Plain { get; } = "12";
+
+        [JsonIgnore]
+        public int Ignored { get; }
+    }
+}

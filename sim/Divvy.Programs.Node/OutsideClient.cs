@@ -24,6 +24,14 @@ internal sealed class OutsideClient(Uri address) : IOutside
 
     public async Task<IReadOnlyList<Row>> ReadRowsAsync() => (await http.GetFromJsonAsync<Row[]>("rows"))!;
 
+    public async Task<TableOwner> ReadOwnerAsync(string projection) => (await http.GetFromJsonAsync<TableOwner>($"owners/{projection}"))!;
+
+    public async Task<bool> TryWriteOwnerAsync(string projection, string? expected, TableOwner owner)
+    {
+        using var response = await PostAsync($"owners/{projection}?expected={Uri.EscapeDataString(expected ?? "")}", owner);
+        return await response.Content.ReadFromJsonAsync<bool>();
+    }
+
     public async Task<LogPage> ReadLogAsync(int from) => (await http.GetFromJsonAsync<LogPage>($"log?from={from}"))!;
 
     private async Task<HttpResponseMessage> PostAsync<T>(string path, T body)

@@ -27,6 +27,9 @@ internal static class OutsideServer
         app.MapPost("/end", (RunEnd end) => outside.EndAsync(end));
         app.MapPost("/rows", (Row[] rows) => outside.WriteRowsAsync(rows));
         app.MapGet("/rows", () => outside.ReadRowsAsync());
+        app.MapGet("/owners/{projection}", (string projection) => outside.ReadOwnerAsync(projection));
+        app.MapPost("/owners/{projection}", (string projection, string? expected, TableOwner owner) =>
+            outside.TryWriteOwnerAsync(projection, expected, owner));
         app.MapGet("/log", (int from) => outside.ReadLogAsync(from));
         await app.StartAsync();
         return app;

@@ -60,12 +60,12 @@ internal sealed class ResidueRules(Evidence evidence)
 
     private int CountAllowed(string key, string kind)
     {
-        // One for each projection, and one for each partition.
-        if (kind is "fill" or "source")
+        // A record and a claim for each projection.
+        if (kind is "fill")
+            return 4;
+        // One for each partition.
+        if (kind is "source")
             return 2;
-        // A shard that moves is copied to the table again.
-        if (kind is "change" && evidence.History.Happened(evidence.History.Ended, TimeSpan.MaxValue, Op.Move))
-            return 1;
         if (Expiring.Has(key) || evidence.Entities.GetValueOrDefault(key) is not { Snapshots: [.., var last] } entity || last.Run.Has(Op.Delete))
             return 0;
         return kind switch

@@ -14,6 +14,12 @@ public interface IOutside
     /// <summary>Returns the rows that are not deleted.</summary>
     Task<IReadOnlyList<Row>> ReadRowsAsync();
 
+    /// <summary>Returns the owner that a projection has recorded.</summary>
+    Task<TableOwner> ReadOwnerAsync(string projection);
+
+    /// <summary>Records an owner, unless the projection has another one than expected.</summary>
+    Task<bool> TryWriteOwnerAsync(string projection, string? expected, TableOwner owner);
+
     /// <summary>Returns the records of the log from an index on.</summary>
     Task<LogPage> ReadLogAsync(int from);
 }

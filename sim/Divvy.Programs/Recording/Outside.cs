@@ -8,6 +8,7 @@ public sealed class Outside(TimeProvider time) : IOutside
     private readonly Dictionary<long, Run> runs = [];
     private readonly Dictionary<string, int> runsOfCauses = [];
     private readonly Dictionary<string, Row> table = [];
+    private readonly Dictionary<string, TableOwner> owners = [];
     private readonly List<(TimeSpan At, Row Row)> writes = [];
     private readonly List<LogRecord> log = [];
     private long lastRun;
@@ -62,6 +63,23 @@ public sealed class Outside(TimeProvider time) : IOutside
             }
 
             return Task.CompletedTask;
+        }
+    }
+
+    public Task<TableOwner> ReadOwnerAsync(string projection)
+    {
+        lock (gate)
+            return Task.FromResult(owners.GetValueOrDefault(projection) ?? new(null, 0));
+    }
+
+    public Task<bool> TryWriteOwnerAsync(string projection, string? expected, TableOwner owner)
+    {
+        lock (gate)
+        {
+            if (owners.TryGetValue(projection, out var known) && known.Name != expected)
+                return Task.FromResult(false);
+            owners[projection] = owner with { Version = Math.Max(owner.Version, known?.Version ?? 0) };
+            return Task.FromResult(true);
         }
     }
 

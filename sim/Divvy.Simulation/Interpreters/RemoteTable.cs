@@ -7,7 +7,7 @@ namespace Divvy.Simulation.Interpreters;
 
 /// <summary>One process's connection to the projected table. A write takes time, and a few take so long that they
 /// arrive after those of the next owner, or fail although they have arrived.</summary>
-internal sealed class RemoteTable(Table table, SimProcess process, NodeRun run) : IProjection<InterpreterState>
+internal sealed class RemoteTable(Table table, SimProcess process, NodeRun run) : IProjection<InterpreterState>, IProjectionOwnership
 {
     private const double TroubleChance = 0.01;
 
@@ -21,4 +21,9 @@ internal sealed class RemoteTable(Table table, SimProcess process, NodeRun run) 
 
     public Task<IReadOnlyList<string>> ListKeysAsync(long firstHash, long lastHash, CancellationToken cancellationToken) =>
         table.ListKeysAsync(firstHash, lastHash, cancellationToken);
+
+    public Task<(string? Owner, long Version)> ReadOwnerAsync(CancellationToken cancellationToken) => table.ReadOwnerAsync(cancellationToken);
+
+    public Task<bool> TryWriteOwnerAsync(string? expected, string owner, long version, CancellationToken cancellationToken) =>
+        table.TryWriteOwnerAsync(expected, owner, version, cancellationToken);
 }

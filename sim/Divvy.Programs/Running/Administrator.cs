@@ -53,8 +53,6 @@ internal sealed class Administrator(ICluster cluster, Outside outside, History h
         await cluster.HealAsync();
         // An attempt to pause that has failed can still have arrived.
         await RepeatAsync(cluster.ResumeAsync);
-        if (history.WentBack(TimeSpan.Zero, outside.Now))
-            await PerformAsync(new(Op.Rebuild));
     }
 
     public Task<IReadOnlyList<ExportedValue>> ExportAsync() => ReadAsync(cluster.ExportAsync);

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Divvy.EntityFrameworkCore;
 
 /// <summary>The highest version of one entity that a table has received. It keeps a former owner's late write out.

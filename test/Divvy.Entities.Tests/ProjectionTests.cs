@@ -189,6 +189,24 @@ public sealed class ProjectionTests
     }
 
     [Fact]
+    public async Task Row_OfALostEntity_ThatArrivesAfterTheRebuild_IsDeleted()
+    {
+        await using var world = await StartAsync(1);
+        await world.Cluster.WaitForEntitiesAsync();
+        var backup = await world.ExportAsync();
+        await world.Clerk("k").NoteAsync("a");
+        await world.Cluster.WaitForEntitiesAsync();
+        await world.ImportAsync(backup.Where(one => one.Key.Key == FillRecord.Key));
+        await world.Clerk("k").NoteAsync("b");
+        await world.AdvanceAsync(TimeSpan.FromSeconds(10), times: 2);
+
+        await table.ApplyAsync([table.Received.First() with { Key = "lost" }], default);
+        await world.SettleAsync();
+
+        table.Rows.ShouldBe(["k=ab"]);
+    }
+
+    [Fact]
     public async Task ManyRejectedEntities_HoldUpNoLaterChange()
     {
         await using var world = await StartAsync(1);

@@ -17,18 +17,25 @@ namespace Divvy.Entities.Projections;
 /// </remarks>
 internal static class ClaimPolicy
 {
+    /// <summary>Longer than a batch may take. One that is in flight can add the row of a lost entity after a rebuild
+    /// has passed it, so the rebuild begins again after this time.</summary>
+    private const long LateWriteMs = 35_000;
+
     /// <summary>Returns the claim to store, and whether all entities must be copied again.</summary>
     /// <param name="claim">The stored claim, or an empty one.</param>
     /// <param name="fill">The projection's record. Its build becomes the identifier, so that a backup from before the
     /// first claim has it too.</param>
     /// <param name="request">What an instance has read in the target.</param>
-    public static (TargetClaim Claim, bool Rebuilds) Decide(TargetClaim claim, FillRecord fill, ClaimRequest request)
+    /// <param name="nowMs">Now.</param>
+    public static (TargetClaim Claim, bool Rebuilds) Decide(
+        TargetClaim claim, FillRecord fill, ClaimRequest request, long nowMs)
     {
         var data = claim.HasData ? claim.Data : fill.Build;
         var isAdopted = claim.HasReplaces && claim.Replaces == request.Owner;
         if (!isAdopted && FindObjection(claim, data, fill, request) is { } reason)
             return (new(claim) { Rejection = new() { Owner = request.Owner, Reason = reason } }, false);
         var highest = Math.Max(claim.Version, Math.Max(request.TargetVersion, request.KnownVersion));
+        var rebuilds = isAdopted || HasGoneBack(claim, request);
         var next = new TargetClaim
         {
             // A copy with a target of its own must not pass for the original later.
@@ -37,13 +44,18 @@ internal static class ClaimPolicy
             ClusterName = request.ClusterName,
             Version = Math.Max(highest, request.NeededVersion) + 1,
             SeenOwner = KeyHash.Of(request.Owner),
+            RebuildAtMs = rebuilds ? nowMs + LateWriteMs : claim.RebuildAtMs,
         };
         var changesOwner = request.RecordsOwner && request.Owner != next.Owner;
         // The permission lasts until the target has the new owner.
         if (isAdopted && changesOwner)
             next.Replaces = claim.Replaces;
-        return (next, isAdopted || HasGoneBack(claim, request));
+        return (next, rebuilds);
     }
+
+    /// <summary>Whether the second rebuild is due. A much longer wait means that the clock was set back.</summary>
+    public static bool IsRebuildDue(TargetClaim claim, long nowMs) =>
+        claim.RebuildAtMs != 0 && claim.RebuildAtMs - nowMs is <= 0 or > 2 * LateWriteMs;
 
     private static bool HasGoneBack(TargetClaim claim, ClaimRequest request) =>
         request.KnownVersion > claim.Version || (request.Owner is not "" && request.TargetVersion > claim.Version);

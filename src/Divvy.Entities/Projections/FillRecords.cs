@@ -27,11 +27,12 @@ internal static class FillRecords
             return new() { Fill = new() };
         }
 
-        var record = stored is null
+        var beginsAgain = operation.Report is not null && TakeDueRebuild(transaction, operation, context.NowMs);
+        var record = stored is null || beginsAgain
             ? new FillRecord { Build = context.Transport.Random.NextInt64(), NeedsClaim = true }
             : FillRecord.Parser.ParseFrom(stored.Memory.Span);
         if (operation.Claim is not null)
-            return Claim(transaction, operation, record);
+            return Claim(transaction, operation, record, context.NowMs);
         if (operation.Report is not { } report)
             return new() { Fill = record };
         var next = FillRanges.Apply(record, report);
@@ -43,13 +44,29 @@ internal static class FillRecords
         return new() { Fill = reply };
     }
 
-    private static EntityReply Claim(ShardTransaction transaction, FillOperation operation, FillRecord record)
+    private static bool TakeDueRebuild(ShardTransaction transaction, FillOperation operation, long nowMs)
     {
-        var key = new StateKey(FillRecord.Key, TargetClaim.NameOf(operation.Projection));
-        var claim = transaction.Find(key) is { } stored ? TargetClaim.Parser.ParseFrom(stored.Memory.Span) : new();
-        var (next, rebuilds) = ClaimPolicy.Decide(claim, record, operation.Claim);
+        var claim = ReadClaim(transaction, operation);
+        if (!ClaimPolicy.IsRebuildDue(claim, nowMs))
+            return false;
+        claim.RebuildAtMs = 0;
+        transaction.Store(ClaimKeyOf(operation), new(claim.ToByteArray(), 0));
+        return true;
+    }
+
+    private static StateKey ClaimKeyOf(FillOperation operation) =>
+        new(FillRecord.Key, TargetClaim.NameOf(operation.Projection));
+
+    private static TargetClaim ReadClaim(ShardTransaction transaction, FillOperation operation) =>
+        transaction.Find(ClaimKeyOf(operation)) is { } value ? TargetClaim.Parser.ParseFrom(value.Memory.Span) : new();
+
+    private static EntityReply Claim(
+        ShardTransaction transaction, FillOperation operation, FillRecord record, long nowMs)
+    {
+        var claim = ReadClaim(transaction, operation);
+        var (next, rebuilds) = ClaimPolicy.Decide(claim, record, operation.Claim, nowMs);
         if (!next.Equals(claim))
-            transaction.Store(key, new(next.ToByteArray(), 0));
+            transaction.Store(ClaimKeyOf(operation), new(next.ToByteArray(), 0));
         if (rebuilds)
             transaction.Remove(new StateKey(FillRecord.Key, FillRecord.NameOf(operation.Projection)));
         return new() { TargetClaim = next };

@@ -29,7 +29,7 @@ internal sealed class PageCopier(EntityContext context, MarkedShard marks, Proje
     public Task<bool> ClaimAsync() => projector.Writes.RunAsync(async () =>
     {
         // The clock puts it above the versions that no claim covers, such as those of version 0.3.0.
-        if (!marks.Shard.IsOpen || !await projector.Guard.ClaimAsync(context.Now.UtcTicks).ConfigureAwait(false))
+        if (!await AskGuardAsync(context.Now.UtcTicks).ConfigureAwait(false))
             return false;
         marks.RaiseFloor();
         version = projector.Guard.IsRecorded ? marks.Floor : null;
@@ -67,6 +67,9 @@ internal sealed class PageCopier(EntityContext context, MarkedShard marks, Proje
         return page;
     }
 
+    private async Task<bool> AskGuardAsync(long neededVersion) =>
+        marks.Shard.IsOpen && await projector.Guard.ClaimAsync(neededVersion, marks.Shard.Era).ConfigureAwait(false);
+
     private async Task<FillPage?> ReadAsync(FillRange range)
     {
         var wasPaused = IsPaused;
@@ -83,7 +86,7 @@ internal sealed class PageCopier(EntityContext context, MarkedShard marks, Proje
     /// <summary>Halves a batch that fails. Returns the keys that the target rejects; null: try again later.</summary>
     private async Task<List<string>?> SendAsync(List<EntityChange<StoredValue?>> batch)
     {
-        if (!await projector.Writes.RunAsync(() => projector.Guard.ClaimAsync(0)).ConfigureAwait(false))
+        if (!await projector.Writes.RunAsync(() => AskGuardAsync(0)).ConfigureAwait(false))
             return null;
         List<string> rejected = [];
         Stack<List<EntityChange<StoredValue?>>> parts = new([batch]);

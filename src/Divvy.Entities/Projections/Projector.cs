@@ -226,7 +226,7 @@ internal sealed class Projector(EntityContext context, HostedProjection projecti
         var number = Interlocked.Increment(ref batchNumber);
         var shards = batch.GroupBy(entry => entry.Id.Shard).ToList();
         var opened = shards.FindAll(one => !one.Key.HasFloor);
-        if (opened.Count > 0 && !await Guard.ClaimAsync(0).ConfigureAwait(false))
+        if (opened.Count > 0 && !await Guard.ClaimAsync(0, era: 0).ConfigureAwait(false))
             return ([], null);
         opened.ForEach(one => one.Key.RaiseFloor());
         var reads = await Task.WhenAll(shards.Select(one => ReadAsync(one, number))).ConfigureAwait(false);
@@ -235,8 +235,12 @@ internal sealed class Projector(EntityContext context, HostedProjection projecti
         List<EntityChange<StoredValue?>> changes = [.. reads.SelectMany(read => read.States)];
         if (changes.Count == 0)
             return (sent, null);
-        if (!await Guard.ClaimAsync(changes.Max(change => change.Version)).ConfigureAwait(false))
-            return ([], null);
+        foreach (var era in sent.Select(entry => entry.Id.Shard.Shard.Era).Distinct())
+        {
+            if (!await Guard.ClaimAsync(changes.Max(change => change.Version), era).ConfigureAwait(false))
+                return ([], null);
+        }
+
         return (sent, await Target.ApplyAsync(changes).ConfigureAwait(false));
     }
 

@@ -33,14 +33,16 @@ internal sealed partial class TargetGuard(EntityContext context, string projecti
 
     /// <summary>False: nothing may be sent now. The cause is logged.</summary>
     /// <param name="neededVersion">The highest version that will be sent.</param>
-    public async Task<bool> ClaimAsync(long neededVersion)
+    /// <param name="era">The era of the shard whose states will be sent. A failover may have lost those of an earlier
+    /// era, and a claim that is stored afterwards would hide that.</param>
+    public async Task<bool> ClaimAsync(long neededVersion, long era)
     {
         for (var attempt = 0; attempt < Attempts; attempt++)
         {
             if (await target.ReadOwnerAsync(assumesRows: Version > 0).ConfigureAwait(false) is not { } request)
                 return false;
             HasReachedTarget = request.RecordsOwner;
-            var reply = await AskAsync(request, neededVersion).ConfigureAwait(false);
+            var reply = await AskAsync(request, neededVersion, era).ConfigureAwait(false);
             if (!IsGranted(reply))
                 return false;
             IsRecorded = reply.TargetClaim is not null;
@@ -55,14 +57,14 @@ internal sealed partial class TargetGuard(EntityContext context, string projecti
         return false;
     }
 
-    private async Task<EntityReply> AskAsync(ClaimRequest request, long neededVersion)
+    private async Task<EntityReply> AskAsync(ClaimRequest request, long neededVersion, long era)
     {
         var setup = context.Services.GetKeyedService<StoreSetup>(context.Transport.Namespace);
         request.Cluster = context.Cluster() ?? "";
         request.ClusterName = setup?.ClusterName ?? "";
         request.KnownVersion = Version;
         request.NeededVersion = neededVersion;
-        var operation = new EntityRequest { Fill = new() { Projection = projection, Claim = request } };
+        var operation = new EntityRequest { Fill = new() { Projection = projection, Claim = request }, Era = era };
         try
         {
             return await context.Transport.SendAsync(FillRecord.Key, operation, default).ConfigureAwait(false);

@@ -1,4 +1,3 @@
-using Divvy.PostgreSql.Connections;
 using Divvy.Projections;
 using Npgsql;
 using static Divvy.PostgreSql.Projections.ProjectionSql;

@@ -81,6 +81,8 @@ public sealed class NamingTests
             let modifiers = type.Modifiers.Select(modifier => modifier.Text).ToList()
             where !(type is RecordDeclarationSyntax record && record.ClassOrStructKeyword.Text == "struct")
             where !modifiers.Intersect(["sealed", "abstract", "static", "partial"]).Any()
+            // The proxies of Entity Framework derive from it at run time.
+            where type.Identifier.Text != "ProjectionVersion"
             where !inherited.Contains(type.Identifier.Text)
             select $"{file.Path}: {type.Identifier.Text} is open to inheritance";
         wrong.ShouldBeEmpty();

@@ -1,6 +1,7 @@
 using Divvy.Cli.Admin;
 using Divvy.Commands.Output;
 using Divvy.Coordination.Admin;
+using Divvy.Records;
 
 namespace Divvy.Cli.Values;
 
@@ -12,6 +13,7 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
     private const int BatchBytes = 1 << 20;
 
     private readonly ValueClient client = new(call);
+    private readonly Queue<ValueView> projectionRecords = [];
     private long expired;
 
     public static async Task RunAsync(AdminCall call, string path, TimeSpan timeout, CancellationToken cancel)
@@ -108,7 +110,7 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
     private (List<ValueView> Values, long FirstLine) ReadBatch(ValueFileReader reader)
     {
         var (values, bytes, firstLine) = (new List<ValueView>(), 0, 0L);
-        while (values.Count < ValueBatch.MaxValues && bytes < BatchBytes && reader.Read() is { } value)
+        while (values.Count < ValueBatch.MaxValues && bytes < BatchBytes && ReadNext(reader) is { } value)
         {
             if (HasExpired(value))
             {
@@ -121,6 +123,19 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
             bytes += value.Bytes.Length + 3 * (value.Key.Length + value.Name.Length);
         }
         return (values, firstLine);
+    }
+
+    /// <summary>The records of projections come last. With them the cluster takes over the targets, and deletes the
+    /// rows of entities that it lacks.</summary>
+    private ValueView? ReadNext(ValueFileReader reader)
+    {
+        while (reader.Read() is { } value)
+        {
+            if (value.Key != FillRecord.Key)
+                return value;
+            projectionRecords.Enqueue(value);
+        }
+        return projectionRecords.TryDequeue(out var record) ? record : null;
     }
 
     private sealed record Sample(ValueView Value, long Line);

@@ -141,6 +141,8 @@ public abstract class ProjectionOwnerTests(Postgres postgres) : IClassFixture<Po
     {
         await CreateTablesAsync();
         var world = await StartAsync();
+        // The other clusters begin at the same virtual time, and must not lose only because they are behind.
+        world.Clock.SetBack(TimeSpan.FromDays(1));
         await NoteAsync(world, "a", "b");
         await postgres.AskAsync("INSERT INTO remarks SELECT id FROM rows");
         return world;

@@ -31,7 +31,7 @@ internal static class EntitiesCommand
             WorkCommands.RetryAll(verb), WorkCommands.DropAll(verb),
             Timer(verb, "fire", "Fire a timer now.", "It fires now. A recurring timer then continues from now."),
             Timer(verb, "cancel", "Delete a timer.", "Cancelled."),
-            ProjectionCommands.List(verb), ProjectionCommands.Rebuild(verb),
+            ProjectionCommands.List(verb), ProjectionCommands.Rebuild(verb), ProjectionCommands.Adopt(verb),
             SourceCommands.Rewind(verb), SourceCommands.Skip(verb), SourceCommands.Replay(verb),
         };
 

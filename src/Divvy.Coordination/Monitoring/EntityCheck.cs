@@ -35,6 +35,14 @@ internal static class EntityCheck
                 $"see 'divvy entities status -n {space}'; the instances log what to do");
         }
 
+        foreach (var projection in view.Projections.Where(one => one.Rejection is not null))
+        {
+            yield return new(
+                $"projection {projection.Name}",
+                $"the projection {projection.Name} in {space} writes nothing, because {projection.Rejection}",
+                TargetClaim.RemedyFor(projection.Name, space));
+        }
+
         foreach (var method in view.Methods.Where(IsFailing))
             yield return OfFailing(space, method, view);
         foreach (var problem in FindLate(space, view, now))
@@ -58,7 +66,8 @@ internal static class EntityCheck
             yield return new(noun, $"the namespace {space} has {Count(total.Count, noun)}, up to {age} old", advice);
         }
 
-        foreach (var projection in view.Projections.Where(one => now - one.Oldest >= LateAfter))
+        var behind = view.Projections.Where(one => one.Rejection is null && now - one.Oldest >= LateAfter);
+        foreach (var projection in behind)
         {
             yield return new(
                 $"projection {projection.Name}",

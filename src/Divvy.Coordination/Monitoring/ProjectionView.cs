@@ -5,4 +5,6 @@ namespace Divvy.Coordination.Monitoring;
 /// <param name="Class">The class of its entities.</param>
 /// <param name="Backlog">The entities whose last change it lacks. Each instance counts up to 50,000.</param>
 /// <param name="Oldest">When their owner noticed the oldest such change. Null: there is none.</param>
-internal sealed record ProjectionView(string Name, string Class, long Backlog, DateTimeOffset? Oldest);
+/// <param name="Rejection">Why this cluster must not write to the target. Null: it may.</param>
+internal sealed record ProjectionView(
+    string Name, string Class, long Backlog, DateTimeOffset? Oldest, string? Rejection = null);

@@ -37,6 +37,11 @@ public sealed class EntityCheckTests
     public void Projection_IsAProblem_AfterAMinute(int seconds, string expected) =>
         Find(Healthy with { Projections = [new("orders", "Order", 1, Now.AddSeconds(-seconds))] }).ShouldBe(expected);
 
+    [Fact]
+    public void Projection_ThatIsRejected_IsAProblem_WithoutABacklog() =>
+        Find(Healthy with { Projections = [new("orders", "Order", 0, null, "it is so")] })
+            .ShouldBe("the projection orders in shop writes nothing, because it is so");
+
     [Theory]
     [InlineData(null, 0, "")]
     [InlineData("unavailable", 59, "")]

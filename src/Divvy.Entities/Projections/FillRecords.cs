@@ -5,8 +5,8 @@ using Google.Protobuf;
 
 namespace Divvy.Entities.Projections;
 
-/// <summary>Keeps the <see cref="FillRecord"/>s, at the owner of their key. Each operation is one transaction.
-/// </summary>
+/// <summary>Keeps the <see cref="FillRecord"/>s and <see cref="TargetClaim"/>s, at the owner of their key. Each
+/// operation is one transaction.</summary>
 internal static class FillRecords
 {
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
@@ -19,7 +19,7 @@ internal static class FillRecords
         var key = new StateKey(FillRecord.Key, FillRecord.NameOf(operation.Projection));
         var stored = ValueNames.IsName(operation.Projection) ? transaction.Find(key) : null;
         var isKnown = stored is not null || context.Projections.Any(one => one.Name == operation.Projection);
-        if (!isKnown && operation.Report is null)
+        if (!isKnown && operation is { Report: null, Claim: null })
             return EntityReply.Failed(Outcome.UnknownMethod, "The namespace has no projection with this name.");
         if (operation.Rebuild)
         {
@@ -27,9 +27,12 @@ internal static class FillRecords
             return new() { Fill = new() };
         }
 
-        var record = stored is null
-            ? new FillRecord { Build = context.Transport.Random.NextInt64() }
+        var beginsAgain = operation.Report is not null && TakeDueRebuild(transaction, operation, context.NowMs);
+        var record = stored is null || beginsAgain
+            ? new FillRecord { Build = context.Transport.Random.NextInt64(), NeedsClaim = true }
             : FillRecord.Parser.ParseFrom(stored.Memory.Span);
+        if (operation.Claim is not null)
+            return Claim(transaction, operation, record, context.NowMs);
         if (operation.Report is not { } report)
             return new() { Fill = record };
         var next = FillRanges.Apply(record, report);
@@ -39,5 +42,33 @@ internal static class FillRecords
         if (FillRanges.FindUnfilled(next, report.Shard) is { } unfilled)
             reply.Ranges.Add(unfilled);
         return new() { Fill = reply };
+    }
+
+    private static bool TakeDueRebuild(ShardTransaction transaction, FillOperation operation, long nowMs)
+    {
+        var claim = ReadClaim(transaction, operation);
+        if (!ClaimPolicy.IsRebuildDue(claim, nowMs))
+            return false;
+        claim.RebuildAtMs = 0;
+        transaction.Store(ClaimKeyOf(operation), new(claim.ToByteArray(), 0));
+        return true;
+    }
+
+    private static StateKey ClaimKeyOf(FillOperation operation) =>
+        new(FillRecord.Key, TargetClaim.NameOf(operation.Projection));
+
+    private static TargetClaim ReadClaim(ShardTransaction transaction, FillOperation operation) =>
+        transaction.Find(ClaimKeyOf(operation)) is { } value ? TargetClaim.Parser.ParseFrom(value.Memory.Span) : new();
+
+    private static EntityReply Claim(
+        ShardTransaction transaction, FillOperation operation, FillRecord record, long nowMs)
+    {
+        var claim = ReadClaim(transaction, operation);
+        var (next, rebuilds) = ClaimPolicy.Decide(claim, record, operation.Claim, nowMs);
+        if (!next.Equals(claim))
+            transaction.Store(ClaimKeyOf(operation), new(next.ToByteArray(), 0));
+        if (rebuilds)
+            transaction.Remove(new StateKey(FillRecord.Key, FillRecord.NameOf(operation.Projection)));
+        return new() { TargetClaim = next };
     }
 }

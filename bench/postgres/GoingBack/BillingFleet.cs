@@ -67,11 +67,12 @@ internal sealed class BillingFleet(string table, string charges) : DisposableGro
     private void StartNext()
     {
         var index = running.Count;
+        var address = $"127.0.0.1:{ports[index].Node}";
         var peers = string.Join(',', ports.Select(one => $"127.0.0.1:{one.Node}"));
         string[] arguments =
         [
             "billing", $"--urls={Urls[index]}", $"--Table={table}", $"--Charges={charges}", $"--Divvy:Store:ConnectionString={Connection}",
-            $"--Divvy:Node:Name=n{index}", $"--Divvy:Node:Port={ports[index].Node}", $"--Divvy:Node:Peers={peers}",
+            $"--Divvy:Node:Name=n{index}", $"--Divvy:Node:Address={address}", $"--Divvy:Node:Listen={address}", $"--Divvy:Node:Peers={peers}",
             $"--Divvy:Node:Admin=127.0.0.1:{ports[index].Admin}", $"--Divvy:Node:DataDirectory={folder}/{index}",
         ];
         running.Add(Own(ChildProcess.Start(Environment.ProcessPath!, arguments, workingDirectory: AppContext.BaseDirectory)));

@@ -43,7 +43,7 @@ internal sealed class GoingBackRun(BillingFleet fleet, Losses losses, Postgres t
 
     private async Task PrepareAsync()
     {
-        await table.AskAsync("CREATE TABLE wallets (key text PRIMARY KEY, balance bigint NOT NULL, note text)");
+        await table.AskAsync("CREATE TABLE wallets (id text PRIMARY KEY, balance bigint NOT NULL, note text)");
         await losses.StartAsync();
         for (var key = 0; key < BillingNode.Wallets; key++)
             (await http.PostAsync($"{fleet.Urls[0]}/open/{key}?amount={FirstBalance}", null)).EnsureSuccessStatusCode();
@@ -115,7 +115,7 @@ internal sealed class GoingBackRun(BillingFleet fleet, Losses losses, Postgres t
         var difference = balances.Sum() - (BillingNode.Wallets * FirstBalance);
         if (difference != 0)
             return $"the same sum, but it differs by {difference}";
-        var rows = await table.AskAsync("SELECT string_agg(balance || ' ' || note, ',' ORDER BY key::int) FROM wallets");
+        var rows = await table.AskAsync("SELECT string_agg(balance || ' ' || note, ',' ORDER BY id::int) FROM wallets");
         var states = string.Join(',', balances.Select(balance => $"{balance} kept"));
         return rows == states ? null : $"the rows {states}, but the table has {rows}";
     }

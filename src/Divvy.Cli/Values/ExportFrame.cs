@@ -75,12 +75,13 @@ internal sealed class ExportFrame
             return null;
         try
         {
-            using var json = JsonDocument.Parse(text.ToArray());
+            using var json = JsonDocument.Parse(text.ToArray(), new() { AllowTrailingCommas = true });
             var fields = json.RootElement;
             if (fields.TryGetProperty("key", out _) || !fields.TryGetProperty("export", out var mark))
                 return null;
             fields.TryGetProperty("values", out var count);
-            var hasCount = long.TryParse(count.ToString(), CultureInfo.InvariantCulture, out var number);
+            var hasCount = long.TryParse(
+                count.ToString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var number);
             return (mark.ToString(), hasCount ? number : null);
         }
         catch (Exception invalid) when (invalid is JsonException or InvalidOperationException)

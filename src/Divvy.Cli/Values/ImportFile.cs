@@ -1,3 +1,4 @@
+using Divvy.Commands.Output;
 using Divvy.Coordination.Admin;
 
 namespace Divvy.Cli.Values;
@@ -18,7 +19,7 @@ internal sealed class ImportFile
     /// <param name="stream">The content. It can seek.</param>
     /// <param name="name">What errors call the file.</param>
     /// <param name="work">Gets every value.</param>
-    /// <exception cref="Commands.Output.CommandException">The file is invalid or incomplete.</exception>
+    /// <exception cref="CommandException">The file is invalid or incomplete.</exception>
     public ImportFile(Stream stream, string name, PendingWork? work)
     {
         this.stream = stream;
@@ -33,6 +34,8 @@ internal sealed class ImportFile
         }
 
         IsConfirmed = reader.IsConfirmed;
+        if (Count == 0 && !IsConfirmed)
+            throw new CommandException(ExitCode.Usage, $"{name} is empty, as after an export or a copy that failed");
     }
 
     public long Count { get; }

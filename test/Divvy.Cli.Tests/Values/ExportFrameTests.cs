@@ -14,7 +14,7 @@ public sealed class ExportFrameTests
     [Fact]
     public void Export_CutAtAnyByte_IsRejected()
     {
-        for (var length = 1; length < Whole.Length - 1; length++)
+        for (var length = 0; length < Whole.Length - 1; length++)
             Should.Throw<CommandException>(() => Read(Whole[..length])).Code.ShouldBe(ExitCode.Usage);
     }
 
@@ -37,10 +37,11 @@ public sealed class ExportFrameTests
     {
         string[] texts =
         [
-            Whole, Whole.TrimEnd(), $"\uFEFF{Whole.Replace("\n", " \r\n\r\n")}\u001a", Whole.Replace(End, " { \"values\": 2, \"export\": \"end\" }"),
+            Whole, Whole.TrimEnd(), $"\uFEFF{Whole.Replace("\n", " \r\n\r\n")}\u001a", Whole.Replace(End, " { \"values\": 2.0, \"export\": \"end\", }"),
         ];
         foreach (var file in texts.SelectMany(text => new[] { Read(text), Read(text, Encoding.Unicode) }))
             (file.IsConfirmed, file.Count).ShouldBe((true, 2));
+        Read(Begin + ExportFrame.End(0)).IsConfirmed.ShouldBeTrue();
         Read(One).IsConfirmed.ShouldBeFalse();
     }
 

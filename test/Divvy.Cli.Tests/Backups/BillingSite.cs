@@ -1,7 +1,6 @@
 using Divvy.Entities;
 using Divvy.Node;
 using Divvy.TestKit;
-using Divvy.TestKit.Clusters;
 using Divvy.TestKit.Databases;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;

@@ -14,6 +14,8 @@ builder.AddShardNode("shop").Services.AddEntity<Counter>().AddEntity<Cart>().Add
 builder.Services.AddEntity<Worker>();
 #if !VERSION_0_2
 builder.Services.AddEffect<Jobs>();
+if (builder.Configuration["table"] is { } table)
+    builder.Services.AddProjection<Counter>(table).ToPostgreSql(table, (_, count) => new { count }, builder.Configuration["CONNECTION"]);
 #endif
 var app = builder.Build();
 var entities = app.Services.GetRequiredService<EntityClient>();
@@ -33,6 +35,11 @@ app.MapPost("/turns", (string kind, int keys, int seconds) => TurnLoad.RunAsync(
 app.MapPost("/backlog", (int senders, int ms) => Parallel.ForAsync(
     0, senders, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (sender, token) => await entities.Get<Order>($"{sender}").ConfirmAsync(ms, token)));
 app.MapPost("/fill", (string kind, int count) => TurnLoad.FillAsync(entities, kind, count));
+app.MapPost("/counters", (int count) => Parallel.ForAsync(
+    0, count, new ParallelOptions { MaxDegreeOfParallelism = 512 }, async (key, token) => await entities.Get<Counter>($"key-{key}").AddAsync(token)));
+#if !VERSION_0_2
+app.MapGet("/projections/{name}", (string name) => entities.GetProjectionStatusAsync(name));
+#endif
 app.MapGet("/finished", () => Worker.Finished);
 app.MapPost("/seconds", Worker.TakeSeconds);
 app.MapGet("/mails", () => Mailer.Runs);

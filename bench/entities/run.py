@@ -9,6 +9,7 @@ usage: bench/entities/run.py build [FEED [RELEASED_FEED]]     packs this checkou
                                                               the time for each item of a backlog of effects, timers or messages
        bench/entities/run.py database [ROUNDS [SECONDS]]      durable writes to the PostgreSQL in CONNECTION, beside the release
        bench/entities/run.py snapshot [SECONDS]               the same while a snapshot is open; needs psql and a URL in CONNECTION
+       bench/entities/run.py fill [ENTITIES [SECONDS]]        stored bytes and writes while a new projection fills; needs the same
        bench/entities/run.py backlog [SENDERS [MS]]           one slow receiver, whose owner is stopped halfway
        bench/entities/run.py keyed [RATE [SECONDS [NODES]]]   requests with new idempotency keys to one entity
        bench/entities/run.py crash [ORDERS]                   two tenants repeat their orders while a node is killed
@@ -24,6 +25,9 @@ due starts one node with SHARDS shards (default: 20) for each SIZE (default: 100
 pauses the namespace, stores the items, resumes, and measures from the first one that runs.
 After SECONDS (default: 240), it stops and reports on the items that have run.
 With CONNECTION set, the values are in that PostgreSQL database.
+
+fill stores ENTITIES counters (default: 1000000) on one node, and restarts it with a projection of them. It writes to 1,000
+of them during the fill, for at most SECONDS (default: 60), and compares that with the rates without the projection and after the fill.
 
 Further settings come from the environment, such as Divvy__Entities__MaxIdempotencyBytes. Run nothing else meanwhile.
 """
@@ -292,6 +296,48 @@ def snapshot(seconds=300):
               f" {during / max(before, after):.2f} x the higher rate")
 
 
+def sql(statement):
+    return subprocess.check_output(["psql", "-XAtqc", statement, os.environ["CONNECTION"]], text=True).strip()
+
+
+def fill(count=1_000_000, seconds=60):
+    arguments = in_database("current")
+    schema = arguments[1].split("=")[1]
+    table = f"{schema}.counters"
+
+    def write(seconds):
+        return rate(nodes, "writes", 1000, seconds)
+
+    def stored_bytes(condition):
+        return int(sql(f"SELECT coalesce(sum(pg_column_size(e)), 0) FROM {schema}.entries AS e WHERE {condition}"))
+
+    def status():
+        return nodes[0].ask(f"/projections/{table}")
+
+    with cluster("current", 1, arguments) as nodes:
+        nodes[0].ask(f"/counters?count={count}", "POST")
+        write(10)
+        without = write(10)
+    with cluster("current", 1, [*arguments, f"--table={table}"]) as nodes:
+        # The fill waits for its table, so the node is warm when it begins.
+        write(20)
+        sql(f"CREATE TABLE {table} (id text PRIMARY KEY, count bigint)")
+        until("the fill to begin", lambda: status()["progress"] > 0)
+        began, rates = time.monotonic(), [write(2)]
+        while not status()["isFilled"] and time.monotonic() - began < seconds:
+            rates.append(write(2))
+        progress = status()["progress"]
+        until("the fill to end", lambda: status()["isFilled"], 900)
+        elapsed = time.monotonic() - began
+        # The marks of the 1,000 counters that are being written count too.
+        growth = stored_bytes("name ~ '/(change|fill):'") / stored_bytes("name = 'Counter'")
+        during, after = statistics.mean(rates), write(15)
+    rows = int(sql(f"SELECT count(*) FROM {table}"))
+    print(f"{rows} rows in {elapsed:.0f} s, {progress:.0%} of them under load; {growth:.2%} more stored bytes")
+    print(f"{during:.0f} writes per second: {during / after:.2f} x the rate after the fill, {during / without:.2f} x that without a projection")
+    sys.exit(0 if rows == max(count, 1000) else "rows are missing")
+
+
 def backlog(senders=10_000, ms=20):
     with cluster() as nodes:
         pid = nodes[0].ask("/owner/mail")
@@ -354,7 +400,7 @@ def crash(orders=600):
         sys.exit(0 if paid == charged else "the charges differ from the responses")
 
 
-commands = {command.__name__: command for command in (build, turns, work, due, database, snapshot, backlog, keyed, crash)}
+commands = {command.__name__: command for command in (build, turns, work, due, database, snapshot, fill, backlog, keyed, crash)}
 if len(sys.argv) < 2 or sys.argv[1] not in commands:
     sys.exit(__doc__)
 commands[sys.argv[1]](*(int(word) if word.isdigit() else word for word in sys.argv[2:]))

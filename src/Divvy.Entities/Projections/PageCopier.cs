@@ -58,7 +58,7 @@ internal sealed class PageCopier(EntityContext context, MarkedShard marks, Proje
             page.Marked.UnionWith(rejected);
         }
 
-        if (changes.Count >= LargePage)
+        if (changes.Count >= LargePage && !context.Methods.IsIdle)
         {
             var rest = RestFactor * context.Transport.Time.GetElapsedTime(began);
             await Task.Delay(rest < longestRest ? rest : longestRest, context.Transport.Time).ConfigureAwait(false);

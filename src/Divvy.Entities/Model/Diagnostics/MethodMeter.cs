@@ -15,16 +15,23 @@ internal sealed class MethodMeter
 
     public Counter Of(string type, string method) => counters.GetOrAdd((type, method), static _ => new());
 
+    /// <summary>Whether the last <see cref="Take"/> has returned nothing.</summary>
+    public bool IsIdle { get; private set; }
+
     /// <summary>Ends a second, and returns the methods that have run lately or are running.</summary>
-    public IEnumerable<MethodReport> Take() => counters
-        .Select(one => new MethodReport
+    public IEnumerable<MethodReport> Take()
+    {
+        var all = counters.Select(one => new MethodReport
         {
             Class = one.Key.Class,
             Method = one.Key.Method,
             Calls = one.Value.Calls.Take(),
             Running = one.Value.Running,
-        })
-        .Where(report => report.Calls.Latencies.Count > 0 || report.Running > 0);
+        });
+        var active = all.Where(report => report.Calls.Latencies.Count > 0 || report.Running > 0).ToList();
+        IsIdle = active.Count == 0;
+        return active;
+    }
 
     internal sealed class Counter
     {

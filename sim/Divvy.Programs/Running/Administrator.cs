@@ -13,6 +13,9 @@ internal sealed class Administrator(ICluster cluster, Outside outside, History h
 
     private static readonly TimeSpan patience = TimeSpan.FromMinutes(2);
 
+    /// <summary>How long a new cluster runs without values before the operator pauses it.</summary>
+    private static readonly TimeSpan runsEmptyFor = TimeSpan.FromSeconds(5);
+
     private readonly SemaphoreSlim procedure = new(1);
 
     public async Task PerformAsync(Instruction one)
@@ -70,6 +73,7 @@ internal sealed class Administrator(ICluster cluster, Outside outside, History h
     {
         var values = await ExportAsync();
         ((ISimulatedCluster)cluster).Replace();
+        await Task.Delay(runsEmptyFor, outside.Time);
         await RepeatAsync(() => cluster.PauseAsync(writes: true));
         await ImportAsync(values);
     }

@@ -23,6 +23,9 @@ internal readonly record struct OutgoingCall(
     /// <summary>The database's era to which the caller belongs; 0: none.</summary>
     public long Era { get; private init; }
 
+    /// <summary>Its number among its run's calls of the same method of the same entity.</summary>
+    public int Ordinal { get; init; }
+
     /// <summary>The entity, as the chain of a call names it.</summary>
     public string Target => $"{Transport.Namespace}/{Type}/{Key}";
 

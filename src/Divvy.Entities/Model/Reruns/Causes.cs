@@ -50,10 +50,14 @@ internal sealed class Causes
     /// <param name="action">The kind, with the method.</param>
     /// <param name="receiver">It is counted apart too, but is no part of the cause, so that a bundle compresses well.
     /// </param>
-    public ByteString Next(Guid parent, string action, Address? receiver = null)
+    public ByteString Next(Guid parent, string action, Address? receiver = null) =>
+        Of(parent, $"{Count(action, receiver)}/{action}");
+
+    /// <summary>Counts one more action of a kind, and returns its number.</summary>
+    public int Count(string action, Address? receiver = null)
     {
         ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(counts, (action, receiver), out _);
         count++;
-        return Of(parent, $"{count}/{action}");
+        return count;
     }
 }

@@ -57,7 +57,7 @@ internal abstract class JournaledCalls
     public async ValueTask<EntityReply> CallAsync(OutgoingCall call, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        if (!TryAccept())
+        if (!TryAccept(ref call))
             return await call.SendAfterRunAsync(Subject, cancellation).ConfigureAwait(false);
         Task<EntityReply> sent;
         try
@@ -150,13 +150,10 @@ internal abstract class JournaledCalls
     {
         if (parent is null || call.Transport.OlderInstances.MayLackCauses)
             return ByteString.Empty;
-        ByteString next;
-        do
-        {
-            next = causes.Next(parent.Value, $"call/{call.Call.Invocation.Method}/{call.Target}");
-        }
-        while (journal.HasCause(next));
-
+        var next = Causes.Of(parent.Value, $"{call.Ordinal}/{KindOf(call)}");
+        // An earlier run has made its calls in another order.
+        while (journal.HasCause(next))
+            next = Causes.Of(next.ToBase64());
         return next;
     }
 
@@ -223,13 +220,18 @@ internal abstract class JournaledCalls
             ExceptionDispatchInfo.Throw(reason);
     }
 
-    private bool TryAccept()
+    private static string KindOf(OutgoingCall call) => $"call/{call.Call.Invocation.Method}/{call.Target}";
+
+    /// <summary>It numbers the call before any wait, after which concurrent calls continue in any order.</summary>
+    private bool TryAccept(ref OutgoingCall call)
     {
         lock (gate)
         {
             if (hasCodeEnded || hasEnded)
                 return false;
             unsent++;
+            if (!call.IsReadOnly)
+                call = call with { Ordinal = causes.Count(KindOf(call)) };
             return true;
         }
     }

@@ -52,6 +52,19 @@ public abstract class ProjectionOwnerTests(Postgres postgres) : IClassFixture<Po
     }
 
     [InstalledFact("initdb")]
+    public async Task Copy_ThatStaysPaused_LeavesTheTableToItsOwner()
+    {
+        await using var owner = await StartOwnerAsync();
+        await using var rehearsal = await StartAsync(isPaused: true);
+
+        await rehearsal.ImportAsync(await owner.ExportAsync());
+        await NoteAsync(rehearsal, "a");
+        await NoteAsync(owner, "b");
+
+        (await RowsAsync()).ShouldBe("a=1 own, b=2 own");
+    }
+
+    [InstalledFact("initdb")]
     public async Task Import_UnderAnotherClusterName_IsRejected()
     {
         await using var owner = await StartOwnerAsync();
@@ -148,11 +161,12 @@ public abstract class ProjectionOwnerTests(Postgres postgres) : IClassFixture<Po
         return world;
     }
 
-    private async Task<World> StartAsync(string name = "Shop/Production")
+    private async Task<World> StartAsync(string name = "Shop/Production", bool isPaused = false)
     {
         var world = await World.StartAsync(1, options => options.TurnTimeout = TimeSpan.FromSeconds(3), more: services =>
         {
             services.AddShardStore(World.Space, store => store.ClusterName = name);
+            services.AddEntityClient(World.Space, entities => entities.IsPaused = isPaused);
             Register(services);
         });
         await world.SettleAsync();

@@ -53,6 +53,12 @@ internal static class ClaimPolicy
         return (next, rebuilds);
     }
 
+    /// <summary>Whether a decision lets a cluster write to the rows of another one, or take them back in time.
+    /// </summary>
+    public static bool TakesOver(TargetClaim claim, TargetClaim next, ClaimRequest request) =>
+        next.Rejection is null && request.HasRows && claim.HasData
+        && (claim.Cluster != request.Cluster || HasGoneBack(claim, request));
+
     /// <summary>Whether the second rebuild is due. A much longer wait means that the clock was set back.</summary>
     public static bool IsRebuildDue(TargetClaim claim, long nowMs) =>
         claim.RebuildAtMs != 0 && claim.RebuildAtMs - nowMs is <= 0 or > 2 * LateWriteMs;

@@ -12,9 +12,11 @@ internal static class FillRecords
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
     public static Task<EntityReply> HandleAsync(
         EntityContext context, OpenShard shard, FillOperation operation, CancellationToken cancellationToken) =>
-        shard.TransactAsync(FillRecord.Key, transaction => Apply(context, transaction, operation), cancellationToken);
+        shard.TransactAsync(
+            FillRecord.Key, transaction => Apply(context, transaction, operation, shard.IsPaused), cancellationToken);
 
-    private static EntityReply Apply(EntityContext context, ShardTransaction transaction, FillOperation operation)
+    private static EntityReply Apply(
+        EntityContext context, ShardTransaction transaction, FillOperation operation, bool isPaused)
     {
         var key = new StateKey(FillRecord.Key, FillRecord.NameOf(operation.Projection));
         var stored = ValueNames.IsName(operation.Projection) ? transaction.Find(key) : null;
@@ -32,7 +34,7 @@ internal static class FillRecords
             ? new FillRecord { Build = context.Transport.Random.NextInt64(), NeedsClaim = true }
             : FillRecord.Parser.ParseFrom(stored.Memory.Span);
         if (operation.Claim is not null)
-            return Claim(transaction, operation, record, context.NowMs);
+            return Claim(transaction, operation, record, context.NowMs, isPaused || context.Options.IsPaused);
         if (operation.Report is not { } report)
             return new() { Fill = record };
         var next = FillRanges.Apply(record, report);
@@ -61,10 +63,13 @@ internal static class FillRecords
         transaction.Find(ClaimKeyOf(operation)) is { } value ? TargetClaim.Parser.ParseFrom(value.Memory.Span) : new();
 
     private static EntityReply Claim(
-        ShardTransaction transaction, FillOperation operation, FillRecord record, long nowMs)
+        ShardTransaction transaction, FillOperation operation, FillRecord record, long nowMs, bool isPaused)
     {
         var claim = ReadClaim(transaction, operation);
         var (next, rebuilds) = ClaimPolicy.Decide(claim, record, operation.Claim, nowMs);
+        // A backup that is being inspected must not take the target from the cluster that it was copied from.
+        if (isPaused && ClaimPolicy.TakesOver(claim, next, operation.Claim))
+            return EntityReply.Failed(Outcome.Unavailable, "It takes over its target when the work is resumed.");
         if (!next.Equals(claim))
             transaction.Store(ClaimKeyOf(operation), new(next.ToByteArray(), 0));
         if (rebuilds)

@@ -1,5 +1,4 @@
 using Divvy.Entities.Tests.Fixtures;
-using Divvy.Testing;
 using Divvy.TestKit;
 using Divvy.TestKit.Databases;
 using Microsoft.AspNetCore.Builder;

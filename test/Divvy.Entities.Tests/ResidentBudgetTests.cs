@@ -2,7 +2,6 @@ using Divvy.Client.Storage;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.TestKit;
 using Divvy.TestKit.Databases;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Entities.Tests;
 

@@ -27,10 +27,6 @@ internal sealed partial class Evidence(History history)
 
     public IEnumerable<(Run Run, Observation Seen)> Observations => History.Runs.SelectMany(run => run.Observations.Select(seen => (run, seen)));
 
-    /// <summary>For the details of a finding: how many entities have had a state that the table rejects.</summary>
-    public string BesideRejected =>
-        field ??= $", beside {Entities.Values.Count(entity => entity.Snapshots.Exists(one => one.Value < 0))} rejected entities";
-
     public Run? Find(long id) => runs.GetValueOrDefault(id);
 
     /// <summary>The run that a call or a read has returned.</summary>

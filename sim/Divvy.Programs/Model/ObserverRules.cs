@@ -94,11 +94,9 @@ internal sealed class ObserverRules(Evidence evidence)
         var head = writes.LastOrDefault().Row?.Head ?? 0;
         if (view.Value < 0 || (head == 0 && Expiring.Has(key)))
             return;
-        var details = $"{key} has #{view.Head}, and its row #{head}{evidence.BesideRejected}";
+        var details = $"{key} has #{view.Head}, and its row #{head}";
         if (head != view.Head)
         {
-            if (evidence.Find(head) is { IsCommitted: false } lost && history.MayBeLost(lost) && history.ClockError > TimeSpan.Zero)
-                details = $"{key} has #{view.Head}, and its row #{head}, which was lost while clocks differed";
             evidence.Findings.Add(new("projections", "a row lacks the last state", key, details) { IsPending = true });
             return;
         }

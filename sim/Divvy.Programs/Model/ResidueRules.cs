@@ -39,7 +39,7 @@ internal sealed class ResidueRules(Evidence evidence)
             var (key, kind) = same.Key;
             if (own.Count <= CountAllowed(key, kind))
                 continue;
-            var details = $"{key} has {string.Join(' ', own.Select(value => value.Name))}{(kind is "change" ? evidence.BesideRejected : "")}";
+            var details = $"{key} has {string.Join(' ', own.Select(value => value.Name))}";
             findings.Add(new("residue", $"values of the kind '{kind}' are left", key, details));
         }
 

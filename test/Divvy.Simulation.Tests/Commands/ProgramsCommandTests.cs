@@ -41,7 +41,10 @@ public sealed class ProgramsCommandTests : IDisposable
     [Trait("Category", "Essential")]
     public async Task Replay_EachOpenFault_StillShows()
     {
-        var (exitCode, output) = await SimulatorProcess.RunAsync(patience, ["replay", .. OpenFault.All.Select(fault => fault.Name)]);
+        // The command needs a script, also while no fault is open.
+        var example = Path.Combine(Checkout.Root, "sim", "scripts", "example.txt");
+
+        var (exitCode, output) = await SimulatorProcess.RunAsync(patience, ["replay", example, .. OpenFault.All.Select(fault => fault.Name)]);
 
         exitCode.ShouldBe(0, output);
         OpenFault.All.Select(fault => fault.Name).Where(name => !output.Contains($"{name}: open fault {name}: "))

@@ -75,7 +75,7 @@ public sealed class CauseTests
             After(retention - (2 * minute)).ShouldNotBe(first);
             changes += After(minute) == first ? 0 : 1;
 
-            ByteString After(TimeSpan delay) => Causes.OfKey($"{key}", ByteString.Empty, nowMs + (long)delay.TotalMilliseconds, retention);
+            ByteString After(TimeSpan delay) => Causes.OfKey($"{key}", nowMs + (long)delay.TotalMilliseconds, retention);
         }
 
         changes.ShouldBeInRange(150, 250);

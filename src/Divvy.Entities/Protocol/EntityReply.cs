@@ -41,7 +41,7 @@ internal sealed partial class EntityReply : IProtocolMessage
     public static EntityReply OfEndedEra() => new()
     {
         Outcome = Outcome.Unavailable,
-        Error = "The database has restarted or failed over during the request; repeat it.",
+        Error = "The database has restarted or failed over during the request.",
         HasEraEnded = true,
     };
 

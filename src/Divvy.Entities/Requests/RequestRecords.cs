@@ -91,8 +91,8 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
         // A caller of an earlier version recognizes its own record by the identifier that it has sent.
         if (record.Creator == 0)
             return record;
-        var key = $"{context.Transport.Namespace}/{change.Key}";
-        record.Id = Causes.OfKey(key, record.Fingerprint, change.NowMs, change.Retention);
+        var key = $"{context.Transport.Namespace}/{change.Key}/{record.Fingerprint.ToBase64()}";
+        record.Id = Causes.OfKey(key, change.NowMs, change.Retention);
         return record;
     }
 

@@ -26,6 +26,8 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     /// <summary>Several callers can use one key, so the cause of such a call only gives it its seed.</summary>
     public ByteString Cause => call.Once is null || HasKey ? ByteString.Empty : call.Once.Cause;
 
+    public ByteString Content => HasKey && call.Once.Cause.IsEmpty ? Hash : ByteString.Empty;
+
     public bool HasUniqueIdentity => Seed != 0 || call.Once is not { IsOptional: false, Id: "" or KeySeed.TurnId };
 
     public long Seed { get; private set; }

@@ -37,9 +37,7 @@ internal static class KeySeed
     {
         if (!call.Once.Cause.IsEmpty)
             return Causes.ToSeed(call.Once.Cause);
-        var content = call.Invocation.ToReceiptHash();
-        var cause = Causes.OfKey(call.Once.Name, content, context.NowMs, context.Options.IdempotencyRetention);
-        return Causes.ToSeed(cause);
+        return Causes.ToSeed(Causes.OfKey(call.Once.Name, context.NowMs, context.Options.IdempotencyRetention));
     }
 
     private static bool Store(EntityTurn turn, EntityRequest request, ShardTransaction transaction)

@@ -34,10 +34,10 @@ internal sealed class Causes
     /// <remarks>Nothing stored tells a repeat whose record was lost from a new use after the retention. So the cause
     /// includes the current period of time. A period is shorter than the retention, with a margin for clocks, so a
     /// new use never falls into the same one.</remarks>
-    public static ByteString OfKey(string key, ByteString content, long nowMs, TimeSpan retention)
+    public static ByteString OfKey(string key, long nowMs, TimeSpan retention)
     {
         var periodMs = Math.Max(1, (long)retention.TotalMilliseconds / 8 * 7);
-        return Of($"{periodMs}/{nowMs / periodMs}/{content.ToBase64()}/{key}");
+        return Of($"{periodMs}/{nowMs / periodMs}/{key}");
     }
 
     /// <summary>A number from a cause, which is never 0.</summary>

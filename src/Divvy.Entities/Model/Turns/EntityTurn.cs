@@ -135,9 +135,14 @@ public sealed class EntityTurn
     /// <summary>The same in every run of the turn.</summary>
     internal Guid Id => MayWrite ? RequireStoredSeed(DerivedId) : throw ReadOnly("has no identifier");
 
-    /// <summary>The identifier, even if its seed is not stored. Null: a turn with another cause could have the same,
-    /// because an earlier version has left an idempotency key without a seed.</summary>
-    internal Guid? UniqueId => Source.HasUniqueIdentity || !Cause.IsEmpty ? DerivedId : null;
+    /// <summary>The parent of the causes that it passes on, which needs no stored seed. Null: a turn with another
+    /// cause could have the same, because an earlier version has left an idempotency key without a seed.</summary>
+    internal Guid? UniqueId => Source switch
+    {
+        { HasUniqueIdentity: false } when Cause.IsEmpty => null,
+        { Content.IsEmpty: true } => DerivedId,
+        _ => Causes.IdOf(Source.Content, $"{DerivedId:N}"),
+    };
 
     /// <summary>Differs from that of every other turn of the same lane.</summary>
     internal string IdInLane => RequireStoredSeed(SeededId);

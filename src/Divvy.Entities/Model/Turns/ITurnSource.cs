@@ -18,6 +18,9 @@ internal interface ITurnSource
     /// <summary>What the turn's identifier is derived from (<see cref="Causes"/>); empty: its identity is.</summary>
     ByteString Cause => ByteString.Empty;
 
+    /// <summary>Tells apart the calls that use one key with different arguments; empty: there can be none.</summary>
+    ByteString Content => ByteString.Empty;
+
     /// <summary>False: a turn with another cause can have the same identity and seed.</summary>
     bool HasUniqueIdentity => true;
 

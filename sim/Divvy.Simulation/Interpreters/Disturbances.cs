@@ -123,7 +123,9 @@ internal sealed class Disturbances(InterpreterNodes nodes)
         nodes.Database = replica;
         run.World.Schedule(acceptAfter, () =>
         {
-            if (nodes.Database.Row.Beat < beat || !run.Running.Any(node => node.HasSession))
+            // A failover can also lose an epoch, or the acceptance of the failover before it.
+            var isReported = run.Running.Any(node => node.Shards.Client.Problem?.Contains("is older than", StringComparison.Ordinal) == true);
+            if (isReported || nodes.Database.Row.Beat < beat || !run.Running.Any(node => node.HasSession))
                 nodes.Database.Accept();
         });
     }

@@ -4,7 +4,7 @@ namespace Divvy.Simulation.Mutants;
 /// written, so that a build compiles what a mutant touches and little else.</summary>
 internal sealed class MutantWorkspace
 {
-    private static readonly string[] folders = ["src", "sim", "eng"];
+    private static readonly string[] folders = ["src", "sim", "eng", "deploy"];
     private static readonly string[] skipped = ["bin", "obj", "mutants"];
 
     private readonly string root;

@@ -26,10 +26,15 @@ internal sealed class SimulatorBuild(string dotnet)
         var libraries = new List<string>();
         foreach (var project in mutant.Edits.Select(edit => string.Join('/', edit.Path.Split('/')[..2])).Distinct())
         {
-            string[] arguments = [project, "--no-dependencies", "--no-restore", "-p:RunAnalyzers=false"];
+            var library = Path.GetFileName(project) + ".dll";
+            // Only a unit test can catch the mutant of a project that the simulator does not use.
+            var isUsed = File.Exists(Path.Combine(OutputOf(place, Simulator), library));
+            string[] alone = isUsed ? ["--no-dependencies", "--no-restore"] : [];
+            string[] arguments = [project, .. alone, "-p:RunAnalyzers=false"];
             if (await RunAsync(place, arguments, cancellationToken).ConfigureAwait(false) is { } errors)
                 return (libraries, errors);
-            libraries.Add(Path.Combine(OutputOf(place, project), Path.GetFileName(project) + ".dll"));
+            if (isUsed)
+                libraries.Add(Path.Combine(OutputOf(place, project), library));
         }
 
         return (libraries, null);

@@ -12,7 +12,7 @@ internal sealed class PageCopier(EntityContext context, MarkedShard marks, Proje
     private const int MaxFruitlessCalls = 64;
 
     /// <summary>A fill rests so many times as long as it works, to leave the processors to calls.</summary>
-    private const int RestFactor = 3;
+    private const int RestFactor = 9;
 
     /// <summary>A smaller page needs no rest.</summary>
     private const int LargePage = 200;

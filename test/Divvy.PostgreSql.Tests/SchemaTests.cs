@@ -42,12 +42,12 @@ public sealed class SchemaTests(Postgres postgres) : IClassFixture<Postgres>, IA
         var sql = new Statements(schema);
         var calls = "EXECUTE load('game', '{0}', '{1,2}', '{4}', '{k}', '{5}', '{k}', '{n}');"
             + $" EXECUTE store('game', {Writer}, '{{0}}', '{{0}}', '{{1}}', '{{0}}', '{{0}}',"
-            + " '{1}', '{3}', '{k}', '{n}', '{NULL}', '{f}', '{0}', true);";
+            + " '{1}', '{3}', '{k}', '{n}', '{NULL}', '{f}', '{0}', true, 0);";
 
         var output = await postgres.AskAsync($"""
             INSERT INTO {schema}.fences VALUES ('game', 0, 0, 1, 0, {Writer});
             {Fill(1, 20)} ANALYZE {schema}.entries, {schema}.fences;
-            PREPARE load AS {sql.Read}; PREPARE store AS {sql.Commit};
+            PREPARE load AS {sql.Read}; PREPARE store (text, uuid, bigint[], bigint[], bigint[], bigint[], bigint[]) AS {sql.Commit};
             {string.Concat(Enumerable.Repeat(calls, 10))}
             {Fill(21, 20_000)} {calls}
             SELECT sum(seq_tup_read + idx_tup_fetch) FROM pg_stat_xact_user_tables WHERE schemaname = '{schema}'

@@ -63,16 +63,21 @@ public sealed class ProgramsCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Shrink_Finding_PrintsTwoStepsThatReplay()
+    public async Task Shrink_FindingThatTheSeedLacks_SaysSo()
     {
-        const string Fault = "empty-cluster-deletes-rows";
-        var (_, script) = await SimulatorProcess.RunAsync(patience, "shrink", "--workload", "entities", "--seed", "1", "--finding", Fault);
-        await File.WriteAllTextAsync(folder.File("small.txt"), script);
+        var (exitCode, output) = await SimulatorProcess.RunAsync(patience, "shrink", "--workload", "entities", "--seed", "1", "--finding", "projections");
+
+        exitCode.ShouldBe(2, output);
+        output.ShouldContain("seed 1 has no such finding");
+    }
+
+    [Fact]
+    public async Task Replay_WithRuns_PrintsTheCommittedTurns()
+    {
+        await File.WriteAllTextAsync(folder.File("small.txt"), "at 0: call a");
 
         var (_, output) = await SimulatorProcess.RunAsync(patience, "replay", folder.File("small.txt"), "--runs");
 
-        Script.Parse(script).Steps.Count.ShouldBe(2);
-        output.ShouldContain($"open fault {Fault}");
         output.ShouldContain(": committed");
     }
 

@@ -21,7 +21,7 @@ public sealed class MutantWorkspaceTests : IDisposable
 
     public MutantWorkspaceTests()
     {
-        foreach (var name in new[] { "src/P/bin", "sim", "eng" })
+        foreach (var name in new[] { "src/P/bin", "sim", "eng", "deploy" })
             Directory.CreateDirectory(Path.Combine(Root, name));
         Write("src/P/A.cs", "one\n");
         Write("src/P/B.cs", "b\n");

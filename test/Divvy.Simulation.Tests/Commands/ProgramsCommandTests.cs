@@ -1,5 +1,4 @@
 using Divvy.Programs.Findings;
-using Divvy.Programs.Language;
 using Divvy.TestKit;
 
 namespace Divvy.Simulation.Tests.Commands;

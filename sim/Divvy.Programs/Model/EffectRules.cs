@@ -21,7 +21,7 @@ internal sealed partial class EffectRules(Evidence evidence)
         var effects = evidence.Work.Values.Where(work => work.Op.IsEffect()).ToList();
         effects.ForEach(Check);
         var charges = history.Runs.FindAll(run => run.Role == Role.Effect);
-        foreach (var same in charges.GroupBy(run => run.Start.EffectId).Where(same => same.DistinctBy(run => DueTime().Replace(run.Cause, "")).Count() > 1))
+        foreach (var same in charges.GroupBy(run => run.Start.EffectId).Where(HaveSeveralCauses))
             evidence.Report("effects", "two causes share an identifier", same.Last(), $"and {same.First()}");
         foreach (var same in charges.GroupBy(run => run.Cause))
             CheckRepeats([.. same]);
@@ -39,6 +39,13 @@ internal sealed partial class EffectRules(Evidence evidence)
     /// <summary>The due time in the path of an occurrence. It differs if the timer was set again after going back.</summary>
     [GeneratedRegex(@"(?<=@)\d{13}-")]
     private static partial Regex DueTime();
+
+    /// <summary>Only a loss lets one occurrence have two due times, and at most one of those turns is stored.</summary>
+    private bool HaveSeveralCauses(IEnumerable<Run> charges)
+    {
+        var stored = charges.Where(run => evidence.Find(run.Job.Parent) is { IsCommitted: true });
+        return stored.DistinctBy(run => run.Cause).Count() > 1 || charges.DistinctBy(run => DueTime().Replace(run.Cause, "")).Count() > 1;
+    }
 
     private void Check(Work effect)
     {

@@ -50,6 +50,8 @@ public sealed partial class MigrationTests(Postgres postgres) : IClassFixture<Po
             await Should.ThrowAsync<InvalidOperationException>(postgres.AskAsync(schema.DropKeys));
             (await schema.AskAsync("SELECT max(readable_by) FROM divvy.migrations")).ShouldBe("1");
             (await schema.AskAsync("SELECT key, value FROM divvy.state ORDER BY 1")).ShouldBe("a|7\nb|1");
+            var store = await instances.OwnAsync(instances.Connect(postgres.Connection, schema.Name), 2);
+            (await store.UpdateAsync<int>("a", count => count + 1)).ShouldBe(8);
         }
     }
 

@@ -123,7 +123,8 @@ internal sealed class ShardArrival(EngineClient client, ShardStoreOptions option
                 budget.AddLoading(into.Bytes - countedBytes);
                 countedBytes = into.Bytes;
                 ThrowIfTooLarge(shard, into);
-                (first, from) = (null, page.Next);
+                first = null;
+                from = page.Next;
             }
             while (from.Length > 0);
             return true;

@@ -203,7 +203,8 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     /// <summary>Asks the owner of a cursor's shard for a page of keys.</summary>
     public async Task<EntityReply> ListAsync(EntityRequest request, CancellationToken cancellation)
     {
-        var (start, hash) = (Time.GetTimestamp(), ShardScans.HashOf(request.ListFrom));
+        var start = Time.GetTimestamp();
+        var hash = ShardScans.HashOf(request.ListFrom);
         var reply = EntityReply.Failed(Outcome.Retry, "No server has sent the routing table.");
         for (var tries = 1; Time.GetElapsedTime(start) < options.CallTimeout; tries++)
         {

@@ -27,6 +27,9 @@ public sealed class JsonCallSerializer : IShardCallSerializer
     private JsonCallSerializer(JsonSerializerOptions options, bool isExtended) =>
         (this.options, IsChecked) = (options, isExtended && options.TypeInfoResolver is StateResolver);
 
+    /// <summary>Null: it is unchecked, so its contracts do not show all that it writes.</summary>
+    internal JsonSerializerOptions? CheckedOptions => IsChecked ? options : null;
+
     private bool IsChecked { get; }
 
     /// <summary>Plain System.Text.Json, which silently omits whatever its contracts do not cover.</summary>
@@ -64,11 +67,19 @@ public sealed class JsonCallSerializer : IShardCallSerializer
     public T Read<T>(ReadOnlySpan<byte> input) =>
         JsonSerializer.Deserialize(input, (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)))!;
 
+    internal object? Read(ReadOnlySpan<byte> input, Type type) =>
+        JsonSerializer.Deserialize(input, options.GetTypeInfo(type));
+
+    internal byte[] ToJson(object? value, Type type) => JsonSerializer.SerializeToUtf8Bytes(value, WriterOf(type));
+
     /// <inheritdoc cref="SchemaCheck.FindMismatch"/>
-    internal string? FindMismatch<T>(ReadOnlySpan<byte> json, out bool hasUnknownMembers)
+    internal string? FindMismatch(
+        Type type, ReadOnlySpan<byte> json, Func<Type, string, bool> explains, out bool hasUnknownMembers)
     {
         hasUnknownMembers = false;
-        return IsChecked ? SchemaCheck.FindMismatch(json, options.GetTypeInfo(typeof(T)), out hasUnknownMembers) : null;
+        return IsChecked
+            ? SchemaCheck.FindMismatch(json, options.GetTypeInfo(type), explains, out hasUnknownMembers)
+            : null;
     }
 
     /// <summary>Finds a member, at any depth, that <typeparamref name="T"/> would silently ignore although it is set.

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.CompilerServices;
 using Divvy.Client.Calls;
 using Divvy.Client.Calls.Json;
+using Divvy.Client.Shapes;
 
 namespace Divvy.Client.Storage;
 
@@ -21,11 +22,11 @@ internal static class KeptMembers
     public static T? Read<T>(object holder, StateKey key, StoredValue stored, ShardStoreOptions options)
     {
         Forget(holder);
-        var value = ValueReader.Read<T>(key, stored, options, out var hasUnknownMembers);
-        if (hasUnknownMembers)
+        var value = ValueReader.Read<T>(key, stored, options, out var withUnknown);
+        if (!withUnknown.IsEmpty)
         {
             isUsed = true;
-            merges.AddOrUpdate(holder, new MemberMerge(stored.Memory.Span));
+            merges.AddOrUpdate(holder, new MemberMerge(withUnknown));
         }
 
         return value;
@@ -38,13 +39,13 @@ internal static class KeptMembers
     {
         if (!isUsed || !merges.TryGetValue(holder, out var merge))
         {
-            options.Serializer.Write(output, value);
+            options.Codec.Write(output, value);
             return;
         }
 
         var written = ((JsonCallSerializer)options.Serializer).Describe(value);
-        var merged = Apply(merge, written, isUpdate: false);
-        output.Write(merged);
+        var merged = Apply(merge, written, isUpdate: false, options);
+        output.Write(options.Codec.Translate(merged, typeof(T), Translation.Write));
         if (MemberMerge.Following(written, merged) is { } next)
             merges.AddOrUpdate(holder, next);
         else
@@ -68,11 +69,11 @@ internal static class KeptMembers
     }
 
     /// <summary>Runs a merge, and reports its failure as one of the store.</summary>
-    public static byte[] Apply(MemberMerge merge, WrittenPart written, bool isUpdate)
+    public static byte[] Apply(MemberMerge merge, WrittenPart written, bool isUpdate, ShardStoreOptions options)
     {
         try
         {
-            return merge.Apply(written, isUpdate);
+            return merge.Apply(written, isUpdate, options.Codec.HasHistory);
         }
         catch (InvalidDataException ambiguity)
         {

@@ -40,6 +40,7 @@ internal sealed class OpenShards : IShardServices, IDisposable
     {
         RequestKey.Track();
         Options = options;
+        Shapes = new NamespaceShapes(options);
         Time = time;
         this.servers = new ServerEngine(servers);
         this.logger = logger ?? NullLogger.Instance;
@@ -59,6 +60,8 @@ internal sealed class OpenShards : IShardServices, IDisposable
     }
 
     public ShardStoreOptions Options { get; }
+
+    public NamespaceShapes Shapes { get; }
 
     public TimeProvider Time { get; }
 

@@ -1,5 +1,8 @@
 using Divvy.Client.Calls;
+using Divvy.Client.Calls.Json;
+using Divvy.Client.Shapes;
 using Divvy.Core.Keys;
+using Divvy.Records.Shapes;
 using Divvy.Rpc;
 
 namespace Divvy.Client.Storage;
@@ -54,16 +57,68 @@ public sealed class ShardStoreOptions
     /// <summary>How many small keys of a shard are kept as objects.</summary>
     internal int PlainKeys { get; init; } = ResidentValues.PlainKeys;
 
-    /// <summary>Each is an <see cref="IValueMigration{T}"/>.</summary>
-    internal List<object> Migrations { get; } = [];
+    internal List<Migration> Migrations { get; } = [];
 
-    /// <summary>Converts stored values that do not fit <typeparamref name="TNew"/> but fit
-    /// <typeparamref name="TOld"/>. Migrations are tried in the order they were added, on every read until the value
-    /// is written again, so they must be quick and have no side effects.</summary>
+    internal SortedSet<string> Dropped { get; } = new(StringComparer.Ordinal);
+
+    internal SortedSet<string> Accepted { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The <see cref="Serializer"/> for the form in which the namespace stores its values.</summary>
+    internal ShapeCodec Codec
+    {
+        get => field ?? LazyInitializer.EnsureInitialized(
+            ref field, () => new(new(Serializer, Migrations), ShapeBinding.None));
+        set => Volatile.Write(ref field, value);
+    }
+
+    /// <summary>Converts what was stored as <typeparamref name="TOld"/> wherever <typeparamref name="TNew"/> is read,
+    /// at any depth. It runs on every read until the value is written again, so it must be quick and have no side
+    /// effects. Versions that do not know the new type must have stopped, and cannot start again.</summary>
     public ShardStoreOptions AddMigration<TOld, TNew>(Func<TOld, TNew> convert)
     {
         ArgumentNullException.ThrowIfNull(convert);
-        Migrations.Add(new ValueMigration<TOld, TNew>(convert));
+        Migrations.Add(Migration.Of(convert, revert: null));
+        return this;
+    }
+
+    /// <summary>Adds a migration, but keeps storing <typeparamref name="TOld"/>, so that older versions can run beside
+    /// this one and after it. Remove <paramref name="revert"/> in a later deployment.</summary>
+    /// <param name="convert">Runs on every read.</param>
+    /// <param name="revert">Runs on every write. The write fails if its value would not be read back as it was.</param>
+    /// <exception cref="ArgumentException"><typeparamref name="TNew"/> is a scalar of .NET, or one of the types has
+    /// such a migration already.</exception>
+    public ShardStoreOptions AddMigration<TOld, TNew>(Func<TOld, TNew> convert, Func<TNew, TOld> revert)
+    {
+        ArgumentNullException.ThrowIfNull(convert);
+        ArgumentNullException.ThrowIfNull(revert);
+        var added = Migration.Of(convert, revert);
+        if (TypeLayout.IsScalar(added.To) && !added.To.IsEnum)
+            throw new ArgumentException($"It would change every {added.To.Name}. Migrate the type that holds it.");
+        var reverting = Migrations.FindAll(one => one.Revert is not null);
+        if (reverting.Find(one => one.To == added.To || one.To == added.From || one.From == added.To) is { } other)
+            throw new ArgumentException($"{other.To.Name} is still stored as {other.From.Name}. Finish that first.");
+        Migrations.Add(added);
+        return this;
+    }
+
+    /// <summary>Declares that something which earlier versions have stored was removed on purpose. It deletes no
+    /// values. The declaration can be deleted once it has been deployed.</summary>
+    /// <param name="name">A class, an exception or the type of a value, such as <c>Account</c>, or a method or
+    /// collection, such as <c>Account.Deposit</c>.</param>
+    public ShardStoreOptions Drop(string name)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        Dropped.Add(name.Trim());
+        return this;
+    }
+
+    /// <summary>Declares that a change which Divvy has rejected affects no value, for example because all were
+    /// rewritten. A value that it does affect is misread, or cannot be read.</summary>
+    /// <param name="id">The identifier from the message. It stands for that one change.</param>
+    public ShardStoreOptions AcceptChange(string id)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(id);
+        Accepted.Add(id.Trim());
         return this;
     }
 
@@ -83,6 +138,11 @@ public sealed class ShardStoreOptions
             ClusterName,
             ClusterName is null || (ClusterName.Length <= 128 && !ClusterName.Any(char.IsControl)),
             "at most 128 printable characters");
+        errors.Check(
+            Serializer,
+            Serializer is JsonCallSerializer { CheckedOptions: not null }
+                || Migrations.TrueForAll(migration => migration.Revert is null),
+            "a checked JsonCallSerializer if a migration has two functions");
         errors.Check(Loading, Enum.IsDefined(Loading), "Resident or OnDemand");
         errors.Check(
             WriteTimeout,

@@ -3,6 +3,7 @@ using System.Text.Unicode;
 using Divvy.Client.Calls;
 using Divvy.Client.Calls.Json;
 using Divvy.Client.Hosting;
+using Divvy.Client.Shapes;
 using Divvy.Core.Keys;
 using Divvy.Records;
 
@@ -43,8 +44,8 @@ public sealed class ShardTransaction
     /// <summary>Gets the value, or the type's default if there is none.</summary>
     public T? Get<T>(StateKey key)
     {
-        var value = ValueReader.Read<T>(key, Find(key), options, out var hasUnknownMembers);
-        if (hasUnknownMembers)
+        var value = ValueReader.Read<T>(key, Find(key), options, out var withUnknown);
+        if (!withUnknown.IsEmpty)
             (readWithUnknownMembers ??= []).Add(key.Resolve());
         return value;
     }
@@ -60,11 +61,13 @@ public sealed class ShardTransaction
         if (expiresIn <= TimeSpan.Zero)
             throw new ArgumentOutOfRangeException(nameof(expiresIn), expiresIn, "The expiration must be positive.");
         var merged = MergeUnknownMembers(key, value);
-        var bytes = merged is null ? Serialize(value) : merged;
+        var own = merged is null ? Serialize(value) : merged;
+        var type = typeof(T) == typeof(object) && value is not null ? value.GetType() : typeof(T);
+        var bytes = options.Codec.Translate(own, type, Translation.Write);
         CheckSize(key, bytes.Length, options);
         var expires = expiresIn is { } life ? nowMs + (long)Math.Ceiling(life.TotalMilliseconds) : 0;
         var stored = StoredValue.CopyOf(bytes, expires);
-        stored.Fits = merged is null ? typeof(T) : null;
+        stored.Fits = merged is null && bytes == own ? typeof(T) : null;
         Changes[key] = stored;
     }
 
@@ -106,14 +109,15 @@ public sealed class ShardTransaction
             former = values.ReadAhead(key);
         else if (former is null)
             return null;
+        ReadOnlySpan<byte> withUnknown = default;
         var replacesUnknownMembers = former is not null && former.Fits != typeof(T) && former.IsLive(nowMs)
-            && ValueReader.TryRead<T>(former, serializer, out _, out var hasUnknownMembers, out _) && hasUnknownMembers;
+            && ValueReader.TryRead<T>(former, options.Codec, out _, out withUnknown, out _) && !withUnknown.IsEmpty;
         // The value can also contain objects that were read from another key.
         if (!replacesUnknownMembers && readWithUnknownMembers is null && !ObjectOrigins.WasRead(value))
             return null;
-        var merge = new MemberMerge(replacesUnknownMembers ? former!.Memory.Span : default);
+        var merge = new MemberMerge(withUnknown);
         var isUpdate = readWithUnknownMembers?.Contains(key) == true;
-        return KeptMembers.Apply(merge, serializer.Describe(value), isUpdate);
+        return KeptMembers.Apply(merge, serializer.Describe(value), isUpdate, options);
     }
 
     /// <summary>A name can come from a request, which must not forge an entity's message or delete its timer.</summary>

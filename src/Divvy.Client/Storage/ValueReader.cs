@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Divvy.Client.Calls;
 using Divvy.Client.Calls.Json;
+using Divvy.Client.Shapes;
 
 namespace Divvy.Client.Storage;
 
@@ -11,26 +12,27 @@ internal static class ValueReader
     public static T? Read<T>(StateKey key, StoredValue? stored, ShardStoreOptions options) =>
         Read<T>(key, stored, options, out _);
 
-    /// <summary>Also reports whether the value has members that the type lacks, and that a write must keep.</summary>
+    /// <summary>Also returns the value's JSON in the form of this build if it has members that the type lacks, and that
+    /// a write must keep. Otherwise that is empty.</summary>
     /// <exception cref="ShardStoreException">The value does not fit the type.</exception>
-    public static T? Read<T>(StateKey key, StoredValue? stored, ShardStoreOptions options, out bool hasUnknownMembers)
+    public static T? Read<T>(
+        StateKey key, StoredValue? stored, ShardStoreOptions options, out ReadOnlySpan<byte> withUnknown)
     {
-        hasUnknownMembers = false;
+        withUnknown = default;
         if (stored is null)
             return default;
-        if (TryRead<T>(stored, options.Serializer, out var value, out hasUnknownMembers, out var cause))
+        if (TryRead<T>(stored, options.Codec, out var value, out withUnknown, out var cause))
         {
-            if (hasUnknownMembers)
-                ((JsonCallSerializer)options.Serializer).NoteRead<T>(value!, stored.Memory.Span);
+            if (!withUnknown.IsEmpty)
+                ((JsonCallSerializer)options.Serializer).NoteRead<T>(value!, withUnknown);
             return value;
         }
-
-        foreach (var migration in options.Migrations.OfType<IValueMigration<T>>())
+        // Only an attempt shows whether a converter or another serializer can read a value.
+        foreach (var migration in options.Migrations.Where(one => one.To == typeof(T)))
         {
-            if (migration.TryMigrate(stored, options.Serializer, out value))
-                return value;
+            if (TryReadSource(stored, options.Codec, migration, out var old))
+                return (T?)migration.Convert(old);
         }
-
         var name = TypeNames.Of(typeof(T));
         throw new ShardStoreException(
             ShardStoreFailure.Unreadable,
@@ -42,30 +44,48 @@ internal static class ValueReader
 
     public static bool TryRead<T>(
         StoredValue stored,
-        IShardCallSerializer serializer,
+        ShapeCodec codec,
         out T? value,
-        out bool hasUnknownMembers,
+        out ReadOnlySpan<byte> withUnknown,
         [NotNullWhen(false)] out Exception? cause)
     {
         value = default;
-        hasUnknownMembers = false;
+        withUnknown = default;
         cause = null;
         try
         {
-            value = serializer.Read<T>(stored.Memory.Span);
-            if (stored.Fits == typeof(T))
+            var bytes = stored.Memory.Span;
+            var fits = stored.Fits == typeof(T);
+            var own = fits ? bytes : codec.Translate(bytes, typeof(T), Translation.Read);
+            value = codec.Plain.Read<T>(own);
+            if (fits)
                 return true;
-            if (serializer is JsonCallSerializer json
-                && json.FindMismatch<T>(stored.Memory.Span, out hasUnknownMembers) is { } mismatch)
+            if (codec.FindMismatch(typeof(T), own, out var hasUnknownMembers) is { } mismatch)
                 cause = new InvalidDataException(mismatch);
-            else if (!hasUnknownMembers)
+            else if (hasUnknownMembers)
+                withUnknown = own;
+            else if (own == bytes)
                 stored.Fits = typeof(T);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             cause = failure;
         }
-
         return cause is null;
+    }
+
+    private static bool TryReadSource(StoredValue stored, ShapeCodec codec, Migration migration, out object? old)
+    {
+        try
+        {
+            var own = codec.Translate(stored.Memory.Span, migration.From, Translation.Read);
+            old = migration.Read(codec.Plain, own);
+            return codec.FindMismatch(migration.From, own, out _) is null;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            old = null;
+            return false;
+        }
     }
 }

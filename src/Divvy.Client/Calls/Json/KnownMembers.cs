@@ -26,13 +26,7 @@ internal sealed class KnownMembers
         properties = new(options.PropertyNameCaseInsensitive ? StringComparer.OrdinalIgnoreCase : null);
         foreach (var property in info.Properties)
             properties.TryAdd(property.Name, property);
-        var attributes = info.Type.GetCustomAttributes(inherit: true).OfType<IRemovedMembers>();
-        foreach (var name in attributes.SelectMany(attribute => attribute.Names))
-        {
-            removed.Add(name);
-            removed.Add(options.PropertyNamingPolicy?.ConvertName(name.TrimStart('_')) ?? name.TrimStart('_'));
-        }
-
+        removed.UnionWith(RemovedFrom(info.Type, options.PropertyNamingPolicy));
         Data = [.. info.Properties.Where(one => one.Get is not null && ObjectContract.IsRead(one))];
         hasExtensionData = info.Properties.Any(property => property.IsExtensionData);
         var omitsDefaults = options.DefaultIgnoreCondition != JsonIgnoreCondition.Never;
@@ -52,6 +46,14 @@ internal sealed class KnownMembers
     public bool IsChangedByCopying { get; }
 
     public static KnownMembers Of(JsonTypeInfo info) => cache.GetValue(info, static info => new(info));
+
+    /// <summary>The names in a type's <c>[RemovedMembers]</c>, as they are given and as they are in JSON.</summary>
+    public static IEnumerable<string> RemovedFrom(Type type, JsonNamingPolicy? naming)
+    {
+        var given = type.GetCustomAttributes(inherit: true).OfType<IRemovedMembers>().SelectMany(one => one.Names);
+        var written = given.Select(name => naming?.ConvertName(name.TrimStart('_')) ?? name.TrimStart('_'));
+        return given.Union(written, StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal);
+    }
 
     public JsonPropertyInfo? Find(string name) => properties.GetValueOrDefault(name);
 

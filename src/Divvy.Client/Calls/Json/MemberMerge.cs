@@ -46,13 +46,14 @@ internal sealed class MemberMerge
     /// <summary>Returns the JSON to store.</summary>
     /// <param name="written">The changed value.</param>
     /// <param name="isUpdate">The value is known to be computed from the stored one.</param>
+    /// <param name="hasHistory">The recorded shapes show that no member was renamed.</param>
     /// <exception cref="InvalidDataException">It is unclear which element some members belong to.</exception>
-    public byte[] Apply(WrittenPart written, bool isUpdate)
+    public byte[] Apply(WrittenPart written, bool isUpdate, bool hasHistory = false)
     {
         var output = new ArrayBufferWriter<byte>();
         using var writer = new Utf8JsonWriter(output);
         var former = RootLike(written);
-        var matcher = new PartMatcher(written, former, origins);
+        var matcher = new PartMatcher(written, former, origins) { HasHistory = hasHistory };
         Write(writer, matcher, written, matcher.Match(written, former, isUpdate));
         writer.Flush();
         return output.WrittenSpan.ToArray();
@@ -91,8 +92,8 @@ internal sealed class MemberMerge
 
     private static void WriteObject(Utf8JsonWriter writer, PartMatcher matcher, WrittenPart part, StoredPart? former)
     {
-        // In an object that also lacks a member, an unknown one is the empty remainder of a renamed member.
-        var keepsMembers = former?.Shape.Members?.IsComplete(former.Json) == true;
+        // Without a record, an unknown member beside a missing one is the empty remainder of a renamed member.
+        var keepsMembers = former?.Shape.Members is { } known && (matcher.HasHistory || known.IsComplete(former.Json));
         List<JsonProperty> members = keepsMembers ? [.. former!.Json.EnumerateObject()] : [];
         var formerParts = former?.PartsByName() ?? [];
         // A newer version's type discriminator must stay the first member.

@@ -46,6 +46,9 @@ internal sealed class PartMatcher
         }
     }
 
+    /// <summary>Whether the namespace has recorded the shapes of other versions.</summary>
+    public bool HasHistory { get; init; }
+
     /// <summary>What the whole value, a member or a dictionary's entry continues; null if it is new.</summary>
     /// <param name="part">The part.</param>
     /// <param name="former">What was stored in its place.</param>

@@ -109,6 +109,7 @@ public readonly struct EntityInvocation
         invocation.Context = entity.Context ?? InheritedContext();
         if (!isReadOnly && entity.IdempotencyKey is { } key)
             call.Once = new() { Name = ValueNames.Digest($"{ScopeOf(entity.Context)}key/{key}") };
-        return new(entity.Transport, EntityType.Of<T>().Name, entity.Key, call, isReadOnly);
+        var type = EntityType.Of<T>();
+        return new(entity.Transport, type.Name, entity.Key, call, isReadOnly) { Class = type };
     }
 }

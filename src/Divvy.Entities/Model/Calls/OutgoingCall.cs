@@ -17,6 +17,10 @@ internal readonly record struct OutgoingCall(
     /// number, which is the same whenever a request that changes something is sent again.</summary>
     public Func<long, CancellationToken, ValueTask<EntityReply>>? Operation { get; init; }
 
+    /// <summary>The caller's class or contract, whose types have written the arguments; null: it runs no method.
+    /// </summary>
+    public EntityType? Class { get; init; }
+
     /// <summary>What <see cref="Operation"/> sends.</summary>
     public EntityRequest? Request { get; private init; }
 

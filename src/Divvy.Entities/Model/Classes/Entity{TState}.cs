@@ -70,9 +70,9 @@ public abstract class Entity<
 
     // A computed property can depend on the time, so a copy that is serialized in between must differ too.
     internal override bool HasChanged(byte[]? loaded, ShardStoreOptions options) =>
-        options.Serializer.ToBytes(state) is var current && !current.Span.SequenceEqual(loaded)
-        && options.Serializer.ToBytes(options.Serializer.Read<TState>(loaded)) != current
-        && options.Serializer.ToBytes(state) == current;
+        options.Codec.ToBytes(state) is var current && !current.Span.SequenceEqual(loaded)
+        && options.Codec.ToBytes(options.Codec.Read<TState>(loaded)) != current
+        && options.Codec.ToBytes(state) == current;
 
     internal override Entity NewStateHolder() => new StateHolder(createState);
 

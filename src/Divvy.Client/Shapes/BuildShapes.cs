@@ -1,0 +1,100 @@
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Divvy.Client.Calls;
+using Divvy.Client.Calls.Json;
+using Divvy.Records.Shapes;
+
+namespace Divvy.Client.Shapes;
+
+/// <summary>The shapes that this build stores in one namespace, or sends to it. Thread-safe.</summary>
+internal sealed class BuildShapes
+{
+    /// <param name="places">Where it stores which types.</param>
+    /// <param name="values">The catalog of states, items and other values of the store.</param>
+    /// <param name="calls">The serializer of arguments, results, events and exceptions.</param>
+    public BuildShapes(IEnumerable<StoredPlace> places, TypeCatalog values, IShardCallSerializer calls)
+    {
+        Values = values;
+        var isSame = values.Options is { } options && options == (calls as JsonCallSerializer)?.CheckedOptions;
+        Calls = isSame ? values : new(calls, values.Migrations, "call:");
+        var described = places.DistinctBy(place => (place.Kind, place.Owner, place.Name)).Select(Describe);
+        Set.Places.AddRange(described.OrderBy(place => place.Id, StringComparer.Ordinal));
+        var types = Set.Places.GroupBy(place => CatalogOf(place.Kind), place => place.Type)
+            .SelectMany(roots => roots.Key.Shapes.Reach(roots));
+        Set.Types_.AddRange(types.OrderBy(type => type.Name, StringComparer.Ordinal));
+    }
+
+    public ShapeSet Set { get; } = new();
+
+    public TypeCatalog Values { get; }
+
+    public TypeCatalog Calls { get; }
+
+    /// <summary>The JSON of a member in an object that was created with default arguments, as a call has it. Null: no
+    /// such object can be created.</summary>
+    public string? FindDefault(TypeShape shape, MemberShape member)
+    {
+        if (Calls.TypeOf(shape) is not { } type)
+            return null;
+        try
+        {
+            var contract = Calls.Options!.GetTypeInfo(type);
+            var json = JsonSerializer.SerializeToElement(contract.CreateObject?.Invoke() ?? Create(contract), contract);
+            return json.TryGetProperty(member.Name, out var value) ? value.GetRawText() : null;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // An older version then accepts the member only if it is empty.
+            return null;
+        }
+    }
+
+    private static object Create(JsonTypeInfo contract)
+    {
+        var constructor = (ConstructorInfo)contract.ConstructorAttributeProvider!;
+        var defaults = constructor.GetParameters().Select(one => one.HasDefaultValue ? one.DefaultValue : null);
+        return constructor.Invoke([.. defaults]);
+    }
+
+    private TypeCatalog CatalogOf(PlaceKind kind) =>
+        kind is PlaceKind.State or PlaceKind.Key or PlaceKind.Items or PlaceKind.Value ? Values : Calls;
+
+    private Place Describe(StoredPlace declared)
+    {
+        var place = new Place
+        {
+            Kind = declared.Kind,
+            Owner = declared.Owner,
+            Name = declared.Name,
+            IsTransient = declared.IsTransient,
+            Format = declared.Format,
+        };
+        var catalog = CatalogOf(place.Kind);
+        if (declared.Members is not null)
+            place.Type = catalog.Add(DescribeMembers(declared, place));
+        else if (declared is { Kind: PlaceKind.Key, Type: { } key })
+            place.Type = catalog.Add(new(ScalarShapes.Of(key)) { Name = $"key:{key}" });
+        else if (declared.Type is { } type)
+            place.Type = catalog.Describe(type);
+        return place;
+    }
+
+    private TypeShape DescribeMembers(StoredPlace declared, Place place)
+    {
+        var members = declared.Members!.Select(member => new MemberShape
+        {
+            Name = member.Name,
+            Type = member.Type is { } type ? Calls.Describe(type) : Calls.Add(new() { Name = "FinalFailure" }),
+            IsRequired = member.IsRequired,
+        });
+        return new()
+        {
+            Name = $"{place.Kind}:{place.Path}",
+            Kind = place.Kind == PlaceKind.Exception ? TypeKind.Object : TypeKind.Parameters,
+            Members = { members },
+            Removed = { declared.Type is { } exception ? KnownMembers.RemovedFrom(exception, naming: null) : [] },
+            IsCaseSensitive = true,
+        };
+    }
+}

@@ -1,0 +1,24 @@
+using Divvy.Client.Calls;
+
+namespace Divvy.Client.Shapes;
+
+/// <summary>What the application has given to <c>ShardStoreOptions.AddMigration</c>.</summary>
+/// <param name="From">The source type.</param>
+/// <param name="To">The type that replaces it.</param>
+/// <param name="Read">Deserializes a value of the source type.</param>
+/// <param name="Convert">Makes a new value of an old one.</param>
+/// <param name="Revert">Makes an old value of a new one; null: values are stored as the new type.</param>
+internal sealed record Migration(
+    Type From,
+    Type To,
+    Func<IShardCallSerializer, ReadOnlySpan<byte>, object?> Read,
+    Func<object?, object?> Convert,
+    Func<object?, object?>? Revert)
+{
+    public static Migration Of<TOld, TNew>(Func<TOld, TNew> convert, Func<TNew, TOld>? revert) => new(
+        typeof(TOld),
+        typeof(TNew),
+        static (serializer, bytes) => serializer.Read<TOld>(bytes),
+        old => convert((TOld)old!),
+        revert is null ? null : value => revert((TNew)value!));
+}

@@ -1,0 +1,7 @@
+namespace Divvy.Client.Shapes;
+
+/// <summary>A parameter of a method, or a member of a declared exception.</summary>
+/// <param name="Name">Its name in the code.</param>
+/// <param name="Type">Null: Divvy serializes it itself.</param>
+/// <param name="IsRequired">It is a parameter without a default value.</param>
+internal sealed record StoredMember(string Name, Type? Type, bool IsRequired);

@@ -1,0 +1,179 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Divvy.Client.Calls;
+using Divvy.Client.Calls.Json;
+using Divvy.Records.Shapes;
+
+namespace Divvy.Client.Shapes;
+
+/// <summary>Describes .NET types as one serializer writes them. Thread-safe.</summary>
+internal sealed class TypeCatalog
+{
+    /// <summary>A generic type with a longer name expands without end.</summary>
+    private const int MaxNameLength = 2000;
+
+    private readonly Lock gate = new();
+    private readonly string prefix;
+    private readonly Dictionary<Type, string> names = [];
+    private readonly ConcurrentDictionary<string, Type> types = [];
+    private readonly ConcurrentDictionary<string, TypeShape> shapes = [];
+
+    /// <param name="serializer">Only the types of a checked <see cref="JsonCallSerializer"/> can be seen into.</param>
+    /// <param name="migrations">The application's migrations.</param>
+    /// <param name="prefix">Keeps its names apart from those of another serializer's catalog.</param>
+    public TypeCatalog(IShardCallSerializer serializer, IReadOnlyList<Migration> migrations, string prefix = "")
+    {
+        this.prefix = prefix;
+        Serializer = serializer;
+        Migrations = migrations;
+        Shapes = new(new Dictionary<string, Place>(), shapes);
+    }
+
+    public IShardCallSerializer Serializer { get; }
+
+    /// <summary>Null: all types are opaque.</summary>
+    public JsonSerializerOptions? Options => (Serializer as JsonCallSerializer)?.CheckedOptions;
+
+    public IReadOnlyList<Migration> Migrations { get; }
+
+    /// <summary>The types that were described so far.</summary>
+    public ShapeIndex Shapes { get; }
+
+    /// <summary>Null: the shape is not that of a type of this catalog.</summary>
+    public Type? TypeOf(TypeShape shape) => types.GetValueOrDefault(shape.Name);
+
+    /// <summary>Describes a type and all that it refers to, and returns the name of its shape.</summary>
+    public string Describe(Type type)
+    {
+        lock (gate)
+        {
+            if (names.TryGetValue(type, out var known))
+                return known;
+            var name = prefix + type;
+            while (!types.TryAdd(name, type))
+                name += "'";
+            names[type] = name;
+            var shape = name.Length <= MaxNameLength && FindContract(type) is { } contract ? Create(contract) : new();
+            shape.Name = name;
+            if (shape.Kind != TypeKind.Opaque)
+                AddMigrations(shape, type);
+            return Add(shape);
+        }
+    }
+
+    /// <summary>Adds a shape that is not that of a .NET type, and returns its name.</summary>
+    public string Add(TypeShape shape)
+    {
+        shapes[shape.Name] = shape;
+        return shape.Name;
+    }
+
+    private JsonTypeInfo? FindContract(Type type)
+    {
+        try
+        {
+            return Options?.GetTypeInfo(type);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // No value of the type can be written, which the first attempt reports.
+            return null;
+        }
+    }
+
+    private void AddMigrations(TypeShape shape, Type type)
+    {
+        foreach (var migration in Migrations.Where(one => one.To == type && one.From != type))
+        {
+            shape.Formers.Add(Describe(migration.From));
+            if (migration.Revert is not null)
+                shape.WrittenAs = shape.Formers[^1];
+        }
+    }
+
+    private TypeShape Create(JsonTypeInfo contract)
+    {
+        var type = contract.Type;
+        if (Nullable.GetUnderlyingType(type) is { } value)
+            return ScalarShapes.IsBuiltIn(contract.Converter) ? Nullably(Describe(value)) : new();
+        if (contract.Kind == JsonTypeInfoKind.Object)
+            return CreateObject(contract);
+        if ((contract.ElementType ?? ReadOnlyContracts.ElementTypeOf(contract)) is not { } element)
+            return ScalarShapes.Of(contract);
+        if (contract.PolymorphismOptions is not null)
+            return new();
+        var shape = new TypeShape { Kind = TypeKind.List, Element = Describe(element), Form = ListFormOf(type) };
+        if (contract.KeyType is { } key)
+        {
+            shape.Kind = TypeKind.Dictionary;
+            shape.Key = Describe(key);
+        }
+        return shape;
+    }
+
+    private static TypeShape Nullably(string value) =>
+        new() { Name = $"{value}?", Kind = TypeKind.Nullable, Element = value };
+
+    private static string ListFormOf(Type type)
+    {
+        if (!TypeLayout.IsFramework(type) && type.BaseType is { } parent)
+            return ListFormOf(parent);
+        if (type.Name.EndsWith("Set`1", StringComparison.Ordinal))
+            return TypeShape.Set;
+        return type.Name.EndsWith("Stack`1", StringComparison.Ordinal) ? TypeShape.Stack : "";
+    }
+
+    private TypeShape CreateObject(JsonTypeInfo contract)
+    {
+        var members = contract.Properties.Where(property => property is { Get: not null, IsExtensionData: false })
+            .Select(property => CreateMember(property, contract));
+        var derived = from one in contract.PolymorphismOptions?.DerivedTypes ?? []
+                      where one.TypeDiscriminator is not null
+                      select new MemberShape { Name = $"{one.TypeDiscriminator}", Type = Describe(one.DerivedType) };
+        return new()
+        {
+            Kind = TypeKind.Object,
+            Form = contract.Type.IsAbstract ? TypeShape.Abstract : "",
+            Members = { members.OrderBy(member => member.Name, StringComparer.Ordinal) },
+            Discriminator = contract.PolymorphismOptions?.TypeDiscriminatorPropertyName ?? "",
+            Derived = { derived.OrderBy(one => one.Name, StringComparer.Ordinal) },
+            Removed = { KnownMembers.RemovedFrom(contract.Type, contract.Options.PropertyNamingPolicy) },
+            IsCaseSensitive = !contract.Options.PropertyNameCaseInsensitive,
+            IsNeverNull = contract.Type.IsValueType,
+        };
+    }
+
+    private MemberShape CreateMember(JsonPropertyInfo property, JsonTypeInfo owner)
+    {
+        var isRead = ObjectContract.IsRead(property);
+        var hasCondition = property.ShouldSerialize is not null
+            || owner.Options.DefaultIgnoreCondition != JsonIgnoreCondition.Never;
+        var isQuoted = (property.NumberHandling ?? owner.NumberHandling)?.HasFlag(JsonNumberHandling.WriteAsString);
+        var type = property.CustomConverter is null && isQuoted != true
+            ? Describe(property.PropertyType)
+            : DescribeConverted(property.PropertyType, property.CustomConverter);
+        return new()
+        {
+            Name = property.Name,
+            Type = type,
+            IsComputed = !isRead,
+            IsRequired = property.IsRequired,
+            IsOmissible = isRead && hasCondition,
+        };
+    }
+
+    /// <summary>Describes a member that has a converter, or else whose numbers are written as text.</summary>
+    private string DescribeConverted(Type type, JsonConverter? converter)
+    {
+        var value = Nullable.GetUnderlyingType(type) ?? type;
+        if (converter is null && !ScalarShapes.IsNumber(value))
+            return Describe(type);
+        var isNamed = value.IsEnum && ScalarShapes.WritesNames(converter!);
+        var shape = isNamed ? ScalarShapes.OfEnum(value, TypeKind.Names) : new();
+        shape.Name = isNamed ? $"{prefix}{value} by name" : $"{prefix}{value} with a converter";
+        Add(shape);
+        return value == type ? shape.Name : Add(Nullably(shape.Name));
+    }
+}

@@ -1,0 +1,85 @@
+using System.Globalization;
+using Divvy.Records.Shapes;
+
+namespace Divvy.Client.Shapes;
+
+/// <summary>What must be translated in one type itself, apart from the types that it refers to. Immutable.</summary>
+internal sealed class TypePlan
+{
+    private readonly TypeShape type;
+
+    /// <summary>The members of an enum that only other versions have.</summary>
+    private readonly List<MemberShape> foreign = [];
+
+    /// <summary>The members of a caller's enum that have no recorded number.</summary>
+    private readonly List<MemberShape> unrecorded = [];
+
+    private readonly EnumNumbers? numbers;
+
+    public TypePlan(TypeShape type, ShapeBinding binding)
+    {
+        this.type = type;
+        History = binding.HistoryOf(type.Name);
+        Restrictions = binding.RestrictionsOf(type.Name);
+        if (type.IsNumbered && binding != ShapeBinding.None)
+        {
+            var numbered = binding.Numbered(type);
+            foreign.AddRange(History?.Foreign ?? []);
+            if (binding.IsOfCaller && History is not null)
+                unrecorded.AddRange(numbered.Members.Where(member => !IsRecorded(member)));
+            if (foreign.Count + unrecorded.Count > 0 || numbered.Members.Any(member => member.HasStoredNumber))
+                numbers = new(numbered);
+        }
+        if (type.Kind == TypeKind.Object && History is not null)
+        {
+            var gone = History.Foreign.Select(member => member.Name).Concat(History.All.SelectMany(one => one.Removed));
+            Obsolete.UnionWith(gone.Where(name => type.Find(name) is null && History.IsObsolete(name)));
+            Needs |= History.Foreign.Any() ? Translation.ReadArgument : Translation.None;
+        }
+        if (numbers is not null || type.Formers.Count > 0 || Obsolete.Count > 0)
+            Needs |= Translation.Read | Translation.ReadArgument;
+        if (numbers is not null || type.WrittenAs is not "" || Restrictions.Count > 0)
+            Needs |= Translation.Write;
+    }
+
+    public Translation Needs { get; }
+
+    /// <inheritdoc cref="ShapeBinding.HistoryOf"/>
+    public TypeHistory? History { get; }
+
+    /// <summary>The members that are dropped from every value that is read.</summary>
+    public HashSet<string> Obsolete { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <inheritdoc cref="ShapeBinding.RestrictionsOf"/>
+    public List<(TypeShape Type, ShapeIndex Shapes)> Restrictions { get; }
+
+    /// <summary>Translates the value of an enum.</summary>
+    /// <exception cref="NotSupportedException">A caller sends a member that no instance has recorded.</exception>
+    public long TranslateNumber(long number, Translation direction)
+    {
+        if (numbers is null || direction != Translation.Write)
+            return numbers?.ToOwn(number) ?? number;
+        foreach (var member in unrecorded)
+        {
+            if (type.Kind == TypeKind.Flags ? (number & member.Number) != 0 : number == member.Number)
+                throw new NotSupportedException($"No instance knows {type.Text}.{member.Name}. Deploy them first.");
+        }
+        return numbers.ToStored(number);
+    }
+
+    /// <summary>Translates the key of a dictionary. An enum is written there by its name, or else by its number.
+    /// </summary>
+    public string TranslateKey(string key, Translation direction)
+    {
+        if (numbers is null)
+            return key;
+        var culture = CultureInfo.InvariantCulture;
+        var named = direction == Translation.Write ? null : foreign.Find(member => member.Name == key);
+        if (!long.TryParse(key, culture, out var number) && named is null)
+            return key;
+        return TranslateNumber(named?.Stored ?? number, direction).ToString(culture);
+    }
+
+    private bool IsRecorded(MemberShape member) =>
+        History!.All.SelectMany(recorded => recorded.Members).Any(one => one.Stored == member.Stored);
+}

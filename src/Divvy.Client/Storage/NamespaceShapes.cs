@@ -1,0 +1,80 @@
+using Divvy.Client.Calls;
+using Divvy.Client.Shapes;
+using Divvy.Records.Shapes;
+
+namespace Divvy.Client.Storage;
+
+/// <summary>The shapes of this instance's build, and the serializers that follow from its namespace's record.
+/// Thread-safe.</summary>
+internal sealed class NamespaceShapes
+{
+    private readonly ShardStoreOptions options;
+    private readonly List<Func<IEnumerable<StoredPlace>>> declarations = [];
+    private readonly Lazy<BuildShapes> build;
+    private volatile Admission? admission;
+
+    public NamespaceShapes(ShardStoreOptions options)
+    {
+        this.options = options;
+        build = new(Describe);
+        CallSerializer = options.Serializer;
+    }
+
+    /// <summary>The application's serializer of calls to entities. Set it before the host starts.</summary>
+    public IShardCallSerializer CallSerializer { get; set; }
+
+    /// <summary>Reads the record again, because another instance has a later one.</summary>
+    public Func<CancellationToken, Task> RefreshAsync { get; set; } = static _ => Task.CompletedTask;
+
+    /// <summary>What the build stores. Its first use describes all types.</summary>
+    public ShapeSet Build => build.Value.Set;
+
+    /// <summary>The last record that has admitted this instance; null: none has, or it was rejected since.</summary>
+    public ShapeRecord? Record => admission is { IsRevoked: false } current ? current.Record : null;
+
+    /// <summary>The serializer of arguments, results, events and exceptions in their stored form.</summary>
+    public ShapeCodec Calls =>
+        admission?.Calls ?? (field ??= new(new(CallSerializer, options.Migrations), ShapeBinding.None));
+
+    /// <summary>Adds places. Call it before the first use of <see cref="Build"/>.</summary>
+    public void Declare(Func<IEnumerable<StoredPlace>> places)
+    {
+        if (build.IsValueCreated)
+            throw new InvalidOperationException("The shapes of the build have been described already.");
+        declarations.Add(places);
+    }
+
+    public ShapeApplicant ApplicantOf(long session, string instance) =>
+        new(Build, session, instance) { FindDefault = build.Value.FindDefault };
+
+    /// <summary>Reads and writes all values by a stored record that admits this build. One call at a time.</summary>
+    public void Use(ShapeRecord record)
+    {
+        if (admission is { } known && known.Record.Versions.Equals(record.Versions))
+        {
+            admission = new(record, known.Calls);
+            return;
+        }
+        var binding = ShapeBinding.Of(Build, record, isAdmitted: true);
+        options.Codec = new(build.Value.Values, binding);
+        admission = new(record, new(build.Value.Calls, binding));
+    }
+
+    /// <summary>The instance is rejected, so its calls are checked like those of a client.</summary>
+    public void Revoke()
+    {
+        if (admission is { } known)
+            admission = known with { IsRevoked = true };
+    }
+
+    private BuildShapes Describe()
+    {
+        var places = declarations.SelectMany(declaration => declaration());
+        var shapes = new BuildShapes(places, new(options.Serializer, options.Migrations), CallSerializer);
+        shapes.Set.Dropped.AddRange(options.Dropped);
+        shapes.Set.Accepted.AddRange(options.Accepted);
+        return shapes;
+    }
+
+    private sealed record Admission(ShapeRecord Record, ShapeCodec Calls, bool IsRevoked = false);
+}

@@ -1,0 +1,134 @@
+namespace Divvy.Records.Shapes;
+
+/// <summary>Says what has changed, and which code fixes it.</summary>
+internal static class ChangeTexts
+{
+    private const int IdLength = 8;
+
+    /// <summary>A newer version lacks a place.</summary>
+    public static ShapeChange Missing(Place place, bool lacksClass)
+    {
+        var (what, path, keep) = place.Kind switch
+        {
+            PlaceKind.Exception => ("declared exception", place.Owner, "restore its name and namespace"),
+            PlaceKind.Value => (
+                "type", place.Owner, $"add [assembly: StoredValue(typeof(NewName), Name = \"{place.Owner}\")]"),
+            _ when lacksClass => ("class", place.Owner, $"add [EntityName(\"{place.Owner}\")] to it"),
+            PlaceKind.Items => ("collection", place.Path, $"name it \"{place.Name}\" again"),
+            _ => ("method", place.Path, $"add [EntityName(\"{place.Name}\")] to it"),
+        };
+        var remedy = $"If it was renamed, {keep}. If it was removed on purpose, declare store.Drop(\"{path}\").";
+        return new($"missing {place.Id}", place, $"The {what} {path} is gone.", remedy);
+    }
+
+    /// <summary>A newer version would misread what an older one writes.</summary>
+    /// <param name="place">Where the values are.</param>
+    /// <param name="difference">Its writer is the older version.</param>
+    /// <param name="gained">A member that may be the new name of a lost one; null: there is none.</param>
+    public static ShapeChange Forward(Place place, Difference difference, Difference? gained)
+    {
+        var cause = CauseOf(difference, difference.Written, difference.Read);
+        if (difference.Kind is DifferenceKind.LostMember or DifferenceKind.GainedMember)
+        {
+            cause += gained is null
+                ? ", and no migration converts the stored values any more"
+                : $", and {gained.Subject} has the new member '{gained.Member}'";
+        }
+        var id = IdOf(place, difference, "forward");
+        var remedy = $"{RemedyOf(difference, gained)} If no value is affected, declare store.AcceptChange(\"{id}\").";
+        return new(id, place, Sentence(cause), remedy);
+    }
+
+    /// <summary>An older version would misread what a newer one writes.</summary>
+    /// <param name="place">Where the values are.</param>
+    /// <param name="difference">Its writer is the newer version.</param>
+    /// <param name="isRollback">The build that is rejected is the older one.</param>
+    public static ShapeChange Backward(Place place, Difference difference, bool isRollback)
+    {
+        var (kind, subject, newer, older, member) = difference;
+        var cause = kind switch
+        {
+            DifferenceKind.GainedMember or DifferenceKind.GainedRequired => $"{subject} no longer has '{member}'",
+            DifferenceKind.LostMember => $"{subject}.{member} is no longer computed",
+            DifferenceKind.LostDerived => $"{subject} has the new derived type '{member}'",
+            DifferenceKind.LostName => $"{subject} has the new member {member}",
+            _ => CauseOf(difference, older, newer),
+        };
+        var id = IdOf(place, difference, "backward");
+        var accept = $"If no value is affected, declare store.AcceptChange(\"{id}\") in the newer version.";
+        if (isRollback)
+        {
+            var stored = $"A newer version has stored values that this one cannot read: {cause}.";
+            return new(id, place, stored, "Deploy that version again, or restore a backup from before it.");
+        }
+        var type = difference.Owner?.Text ?? newer.Text;
+        var keep = difference.Owner is null && newer.Kind != TypeKind.Object
+            ? "Add a method or class with the new type beside the former one"
+            : $"Keep writing the former shape with store.AddMigration<{type}V1, {type}>(convert, revert)";
+        var running = $"Instances of an older version are running, and could not read what this one writes: {cause}.";
+        return new(id, place, running, $"{keep}, or stop those instances. {accept}") { IsOfRollout = true };
+    }
+
+    private static string CauseOf(Difference difference, TypeShape older, TypeShape newer)
+    {
+        var (kind, subject, written, read, member) = difference;
+        return kind switch
+        {
+            DifferenceKind.SkipsMigration => $"the JSON of {written.Text} looks like that of {read.Text}, so its"
+                + " migration would never run",
+            DifferenceKind.LostMember or DifferenceKind.LostNumber or DifferenceKind.LostName =>
+                $"{subject} has lost its member '{member}'",
+            DifferenceKind.GainedMember => $"{subject} has the new member '{member}'",
+            DifferenceKind.GainedRequired when read.Kind == TypeKind.Parameters =>
+                $"the new parameter '{member}' has no default value",
+            DifferenceKind.GainedRequired => $"{subject} has the new required member '{member}'",
+            DifferenceKind.LostDerived => $"{subject} has lost its derived type '{member}'",
+            DifferenceKind.LostParameter => $"the parameter '{member}' is gone",
+            DifferenceKind.MovedParameter => $"the parameter '{member}' has moved",
+            DifferenceKind.OtherNumber => $"{subject}.{member} would be stored as another number",
+            DifferenceKind.OtherZero => $"{subject}.{member} is not written when it is 0, and 0 has another meaning",
+            _ when older.Text == newer.Text => $"{subject} is written in another form",
+            _ => $"{subject} has changed from {older.Text} to {newer.Text}",
+        };
+    }
+
+    private static string RemedyOf(Difference difference, Difference? gained)
+    {
+        var (kind, _, written, read, member) = difference;
+        var migrate = difference.Owner is { } owner
+            ? $"copy the former type as {owner.Text}V1 and declare"
+                + $" store.AddMigration<{owner.Text}V1, {owner.Text}>(convert, revert)"
+            : "keep the former type, and add a class, method or collection with the new one";
+        if (difference.Owner is null && read.Kind == TypeKind.Object && written.Kind != TypeKind.Object)
+            migrate = $"declare store.AddMigration<{written.Text}, {read.Text}>(convert, revert)";
+        var remove = $"If it was removed on purpose, add [RemovedMembers(\"{member}\")] to {read.Text}.";
+        return kind switch
+        {
+            DifferenceKind.SkipsMigration => "Give the member that has changed another name.",
+            DifferenceKind.LostMember or DifferenceKind.GainedMember when gained is null => "Restore the migration.",
+            DifferenceKind.LostMember when difference.Owner is null => $"Restore its name. {remove}",
+            DifferenceKind.LostMember =>
+                $"If it was renamed, add [JsonPropertyName(\"{member}\")] to it, or {migrate}. {remove}",
+            DifferenceKind.LostNumber =>
+                $"If it was renamed, add [JsonStringEnumMemberName(\"{member}\")] to it. {remove}",
+            DifferenceKind.LostName => $"If it was renamed, add [JsonStringEnumMemberName(\"{member}\")] to it.",
+            DifferenceKind.LostDerived => $"Add [JsonDerivedType(typeof(...), \"{member}\")] to {read.Text}.",
+            DifferenceKind.GainedRequired => "Make it optional, with a default value.",
+            DifferenceKind.LostParameter => "Keep it, with a default value.",
+            DifferenceKind.MovedParameter => "Arguments are matched by their position, so add new parameters last.",
+            DifferenceKind.OtherNumber => "Keep the former enum, or rename the member that has it and add a migration.",
+            DifferenceKind.OtherZero => "Keep the enum's first member first.",
+            _ => Sentence(migrate),
+        };
+    }
+
+    private static string IdOf(Place place, Difference difference, string direction)
+    {
+        var (kind, subject, written, read, member) = difference;
+        var site = difference.Owner is null ? place.Id : "";
+        var identity = $"{direction}/{site}/{kind}/{subject}/{member}/{written.Text}/{read.Text}";
+        return ValueNames.Digest(identity)[..IdLength];
+    }
+
+    private static string Sentence(string text) => $"{char.ToUpperInvariant(text[0])}{text[1..]}.";
+}

@@ -1,0 +1,33 @@
+namespace Divvy.Records.Shapes;
+
+/// <summary>What a <see cref="Difference"/> is about. "Lost" means that only the writer has it, and "gained" that only
+/// the reader has it.</summary>
+internal enum DifferenceKind
+{
+    OtherType,
+
+    /// <summary>The reader's type holds only some of the values.</summary>
+    Narrower,
+
+    /// <summary>The value is of a migration's source type, but would be read without the migration.</summary>
+    SkipsMigration,
+
+    LostMember,
+    GainedMember,
+    GainedRequired,
+    LostDerived,
+    LostParameter,
+    MovedParameter,
+
+    /// <summary>A member of an enum that is stored as a number.</summary>
+    LostNumber,
+
+    /// <summary>A member of an enum that is stored by its name.</summary>
+    LostName,
+
+    /// <summary>A member of an enum has another stored number.</summary>
+    OtherNumber,
+
+    /// <summary>A member is left out when it is 0, and 0 is another member of its enum.</summary>
+    OtherZero,
+}

@@ -1,0 +1,22 @@
+namespace Divvy.Records.Shapes;
+
+internal sealed partial class Place
+{
+    public string Id => $"{(int)Kind}/{Owner}/{Name}";
+
+    /// <summary>What <c>ShardStoreOptions.Drop</c> calls it.</summary>
+    public string Path => Name is "" ? Owner : $"{Owner}.{Name}";
+
+    /// <summary>What messages call it.</summary>
+    public string Text => Kind switch
+    {
+        PlaceKind.State => $"the state of {Owner}",
+        PlaceKind.Key => $"the keys of {Owner}",
+        PlaceKind.Items => $"the items of {Path}",
+        PlaceKind.Events => $"the events of {Owner}",
+        PlaceKind.Arguments or PlaceKind.Effect => $"the arguments of {Path}",
+        PlaceKind.Result => $"the result of {Path}",
+        PlaceKind.Exception => $"the exception {Owner}",
+        _ => $"the ShardStore values of the type {Owner}",
+    };
+}

@@ -1,0 +1,157 @@
+namespace Divvy.Records.Shapes;
+
+/// <summary>Decides whether a build may serve a namespace, and what is recorded if it may (E29 in
+/// docs/design/shapes.md).</summary>
+/// <remarks><para>A build must read what every recorded version has stored, and every running version must read what
+/// the build writes. A build that is already recorded keeps its position, so a restart or a rollback is not taken for
+/// the removal of what later versions have added.</para>
+/// <para>The caller reads the record, lists the sessions, and then writes the verdict's record unless the stored one
+/// has changed. Each admission adds its session, so of two instances that start together, one sees the other.</para>
+/// </remarks>
+internal sealed class ShapeAdmission
+{
+    private readonly ShapeRecord record;
+    private readonly ShapeApplicant applicant;
+    private readonly ShapeRecord next;
+    private readonly HashSet<int> running;
+    private readonly int own;
+    private List<ShapeIndex> versions = [];
+
+    private ShapeAdmission(ShapeRecord record, ShapeApplicant applicant, int own)
+    {
+        this.record = record;
+        this.applicant = applicant;
+        this.own = own;
+        next = record.Clone();
+        next.Sessions.Clear();
+        next.Sessions.AddRange(record.Sessions.Where(
+            one => one.Session == applicant.Session || applicant.LiveSessions.Contains(one.Session)));
+        running = [.. next.Running];
+        if (applicant.HasOlderInstances)
+            running.Add(0);
+    }
+
+    private bool IsNew => own == record.Versions.Count;
+
+    /// <summary>For a session that is admitted already, it only notes which others have ended.</summary>
+    /// <exception cref="InvalidOperationException">An enum has no number left for a new member.</exception>
+    public static ShapeVerdict Decide(ShapeRecord record, ShapeApplicant applicant)
+    {
+        var fingerprint = ShapeRecord.FingerprintOf(applicant.Build);
+        return new ShapeAdmission(record, applicant, PositionOf(record, fingerprint)).Run(fingerprint);
+    }
+
+    /// <summary>The index of a build's version, or the number of versions if it is not recorded.</summary>
+    public static int PositionOf(ShapeRecord record, string fingerprint) =>
+        record.Versions.TakeWhile(version => version.Fingerprint != fingerprint).Count();
+
+    private ShapeVerdict Run(string fingerprint)
+    {
+        if (!next.Sessions.Any(one => one.Session == applicant.Session && one.Version == own))
+        {
+            if (IsNew)
+                Append(fingerprint);
+            if (next.Versions.Count > 1 && FindChanges() is [_, ..] changes)
+                return new(changes, record);
+            next.Sessions.Add(
+                new AdmittedSession { Session = applicant.Session, Instance = applicant.Instance, Version = own });
+        }
+        var restrictions = next.Versions[own].RestrictedTo;
+        foreach (var ended in restrictions.Except(running).ToList())
+            restrictions.Remove(ended);
+        if (!next.Versions.Equals(record.Versions) || !next.Running.SequenceEqual(record.Running))
+            next.Revision++;
+        return new([], next.Equals(record) ? record : next);
+    }
+
+    private void Append(string fingerprint)
+    {
+        if (own == 0)
+        {
+            next.Append(fingerprint, applicant.Build, last: null);
+            return;
+        }
+        var earlier = record.Unfold();
+        var set = applicant.Build.Clone();
+        var build = ShapeIndex.Of(applicant.Build);
+        var histories = TypeHistory.Of(build, earlier, own);
+        for (var index = 0; index < set.Types_.Count; index++)
+        {
+            var type = set.Types_[index];
+            var history = histories.GetValueOrDefault(type.Name);
+            if (type.IsNumbered)
+                set.Types_[index] = EnumNumbers.Assign(type, history ?? TypeHistory.ByName(type, earlier));
+            else if (type.Kind == TypeKind.Object && history is not null)
+                NoteDefaults(type, history);
+        }
+        next.Append(fingerprint, set, earlier[^1]);
+        if (set.Types_.All(type => type.Formers.Count == 0))
+            return;
+        foreach (var (version, shapes) in next.Versions.Zip(earlier))
+        {
+            var migrated = ChangePolicy.FindMigratedMembers(shapes, build).Except(version.MigratedMembers);
+            version.MigratedMembers.AddRange([.. migrated]);
+        }
+    }
+
+    private void NoteDefaults(TypeShape type, TypeHistory history)
+    {
+        foreach (var member in type.Data.Where(member => history.Explains(member.Name)))
+            member.DefaultJson = applicant.FindDefault?.Invoke(type, member) ?? "";
+    }
+
+    private List<ShapeChange> FindChanges()
+    {
+        versions = next.Unfold();
+        List<ShapeChange> changes = [];
+        foreach (var other in Enumerable.Range(0, versions.Count).Reverse().Where(index => index != own))
+        {
+            var accepted = next.Versions.Skip(Math.Min(other, own) + 1).SelectMany(one => one.Changes.Accepted);
+            var found = CompareWith(other).Where(change => !accepted.Contains(change.Id));
+            changes.AddRange(found.Where(change => !change.Place.IsTransient || running.Contains(other))
+                .Select(change => change with { IsOfRollout = change.IsOfRollout || change.Place.IsTransient }));
+            if (IsNew && IsPredecessor(other))
+                changes.AddRange(ChangePolicy.Missing(versions[other], applicant.Build, WasStored));
+        }
+        // What a rollout needs depends on how the lasting changes are fixed.
+        if (changes.Exists(change => !change.IsOfRollout))
+            changes.RemoveAll(change => change.IsOfRollout);
+        return [.. changes.DistinctBy(change => (change.Id, change.Place.Id))];
+    }
+
+    private List<ShapeChange> CompareWith(int other)
+    {
+        var older = Math.Min(other, own);
+        var newer = Math.Max(other, own);
+        List<ShapeChange> changes = [];
+        if (IsNew || running.Contains(other))
+        {
+            var comparison = ShapeComparison.Of(versions[older], versions[newer]);
+            var forward = ChangePolicy.Forward(comparison, next.Versions[older], place => Follows(older, newer, place));
+            // What is stored was checked when the newer version was recorded.
+            changes.AddRange(forward.Where(change => IsNew || change.Place.IsTransient));
+        }
+        if (own == older || running.Contains(other))
+        {
+            var comparison = ShapeComparison.Of(versions[newer], versions[older]);
+            var restrictions = next.Versions[newer].RestrictedTo;
+            if (IsNew && comparison.Differences.Any(difference => difference.IsOfRange))
+                restrictions.Add(older);
+            changes.AddRange(
+                ChangePolicy.Backward(comparison, next.Versions[older], restrictions.Contains(older), own == older));
+        }
+        return changes;
+    }
+
+    /// <summary>After a rollback, the version that has run last is not the one that was recorded last.</summary>
+    private bool IsPredecessor(int version) => version == own - 1 || record.Running.Contains(version);
+
+    private bool Follows(int older, int newer, Place place)
+    {
+        var between = versions.Take(newer).Skip(older + 1);
+        return (IsNew && IsPredecessor(older)) || !between.Any(version => version.Places.ContainsKey(place.Id));
+    }
+
+    private bool WasStored(Place place) =>
+        versions.Exists(version => version.Places.GetValueOrDefault(place.Id) is { IsTransient: false });
+}

@@ -1,0 +1,66 @@
+namespace Divvy.Records.Shapes;
+
+/// <summary>What a record says about the types of one build. Immutable.</summary>
+internal sealed class ShapeBinding
+{
+    private readonly List<ShapeIndex> versions = [];
+    private readonly Dictionary<string, TypeHistory> histories = [];
+    private readonly Dictionary<string, TypeShape> enums = [];
+    private readonly Dictionary<string, string> conflicts = [];
+    private readonly List<(string Type, TypeShape Older, ShapeIndex Shapes)> restrictions = [];
+
+    private ShapeBinding()
+    {
+    }
+
+    private ShapeBinding(ShapeSet build, ShapeRecord record, bool isAdmitted)
+    {
+        versions = record.Unfold();
+        IsOfCaller = !isAdmitted;
+        var own = isAdmitted ? ShapeAdmission.PositionOf(record, ShapeRecord.FingerprintOf(build)) : versions.Count;
+        var shapes = ShapeIndex.Of(build);
+        histories = TypeHistory.Of(shapes, versions, own);
+        foreach (var type in build.Types_.Where(type => type.IsNumbered))
+            enums[type.Name] = isAdmitted ? versions[own][type.Name] : Numbered(type);
+        if (!isAdmitted)
+        {
+            var numbered = build.Types_.ToDictionary(one => one.Name, one => enums.GetValueOrDefault(one.Name, one));
+            conflicts = CallerCheck.FindConflicts(shapes with { Types = numbered }, record, versions);
+            return;
+        }
+        restrictions.AddRange(
+            from older in record.Versions[own].RestrictedTo
+            from pair in ShapeComparison.Of(versions[own], versions[older]).Pairs
+            where pair.Differences.Exists(difference => difference.IsOfRange)
+            select (pair.Written.Name, pair.Read, versions[older]));
+    }
+
+    /// <summary>For a build that has no record, or is its only version.</summary>
+    public static ShapeBinding None { get; } = new();
+
+    /// <summary>The build is not recorded, so it must not send a member of an enum that has no recorded number.
+    /// </summary>
+    public bool IsOfCaller { get; }
+
+    /// <param name="build">The build.</param>
+    /// <param name="record">The record.</param>
+    /// <param name="isAdmitted">The record admits the build. Otherwise, the process only calls the instances.</param>
+    public static ShapeBinding Of(ShapeSet build, ShapeRecord record, bool isAdmitted) =>
+        record.Versions.Count <= (isAdmitted ? 1 : 0) ? None : new(build, record, isAdmitted);
+
+    /// <summary>Null: no other version has stored the type.</summary>
+    public TypeHistory? HistoryOf(string type) => histories.GetValueOrDefault(type);
+
+    /// <summary>An enum with its stored numbers.</summary>
+    public TypeShape Numbered(TypeShape type) => enums.GetValueOrDefault(type.Name)
+        ?? EnumNumbers.Assign(type, HistoryOf(type.Name) ?? TypeHistory.ByName(type, versions));
+
+    /// <summary>The types of running versions that hold only some values of a type.</summary>
+    public List<(TypeShape Type, ShapeIndex Shapes)> RestrictionsOf(string type) =>
+        [.. restrictions.Where(one => one.Type == type).Select(one => (one.Older, one.Shapes))];
+
+    /// <summary>Why a caller must not use a place; null: it may.</summary>
+    public string? FindConflict(PlaceKind kind, string owner, string name) => conflicts.Count == 0
+        ? null
+        : conflicts.GetValueOrDefault(new Place { Kind = kind, Owner = owner, Name = name }.Id);
+}

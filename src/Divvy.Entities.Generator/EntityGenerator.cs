@@ -21,6 +21,7 @@ public sealed class EntityGenerator : IIncrementalGenerator
             if (result.Source is not null)
                 output.AddSource(result.File, result.Source);
         });
+        StorageDeclarations.Register(context);
     }
 
     private static bool MayBeEntity(SyntaxNode node) =>

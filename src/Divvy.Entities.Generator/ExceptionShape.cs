@@ -71,7 +71,8 @@ internal sealed class ExceptionShape
         var assignments = string.Join(", ", Assigned.Select(one => $"@{one.Name} = {Read(one)}"));
         return $"{EntitySource.Library}.DeclaredException.Of<{name}>("
             + $"static (thrown, members) => {{ {string.Concat(writes)}}},"
-            + $" static members => new {name}({arguments}) {{ {assignments} }})";
+            + $" static members => new {name}({arguments}) {{ {assignments} }},"
+            + $" {TypeSource.Members(Restored.Select(one => (one.Name, one.Type, IsRequired: false)))})";
     }
 
     private static bool IsMessage(IParameterSymbol parameter) =>

@@ -12,6 +12,8 @@ internal sealed class TraitDeclaration
     {
         ReadKeyType(entity);
         ReadIdleTime(entity);
+        if (entity.Events is { } events)
+            traits.Add($"EventType = {TypeSource.Of(events)}");
         if (entity.Activations.Any())
             traits.Add("HasActivation = true");
     }

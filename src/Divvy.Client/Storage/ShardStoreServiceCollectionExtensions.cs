@@ -83,6 +83,9 @@ public static class ShardStoreServiceCollectionExtensions
         var clock = TestEnvironment.IsTest(provider) && provider.GetService<TimeProvider>() is { } test
             ? new ExpiryClock(test)
             : TimeProvider.System;
-        return new OpenShards(servers, options, clock, provider.GetService<ILogger<ShardStore>>()?.Escaped(), engine);
+        var logger = provider.GetService<ILogger<ShardStore>>()?.Escaped();
+        var shards = new OpenShards(servers, options, clock, logger, engine);
+        shards.Shapes.Declare(() => ValuePlaces.Of(provider, space));
+        return shards;
     }
 }

@@ -46,6 +46,7 @@ public static class EntityServiceCollectionExtensions
 
         if (hosted.Count == 0)
             AddHost(services, space);
+        services.AddKeyedSingleton(space, new StoringAssemblies.HostedClass(typeof(T)));
         var create = ActivatorUtilities.CreateFactory<T>([]);
         var parameters = typeof(T).GetConstructors().SelectMany(constructor => constructor.GetParameters());
         var added = new HostedType(type, typeof(T), scope => create(scope, null), IsPerTurn: false);

@@ -1,4 +1,5 @@
 using System.Reflection;
+using Divvy.Client.Shapes;
 
 namespace Divvy.Entities;
 
@@ -26,6 +27,18 @@ public sealed class EntityMethod(string name, bool isReadOnly, Func<Entity, Enti
     public Func<EntityTurn, object?[]>? ReadArguments { get; init; }
 
     public FailurePolicy Failures { get; init; } = FailurePolicy.None;
+
+    /// <summary>The parameters whose values a caller sends; null: an older generator has not stated them.</summary>
+    public IReadOnlyList<DeclaredMember>? Parameters { get; init; }
+
+    /// <summary>What a caller receives; null: nothing, or an older generator has not stated it.</summary>
+    public Type? ResultType { get; init; }
+
+    /// <inheritdoc cref="Parameters"/>
+    internal IReadOnlyList<StoredMember>? StoredParameters => field ??= DeclaredMember.ToStored(Parameters);
+
+    /// <inheritdoc cref="ResultType"/>
+    internal Type? StoredResult => ResultType;
 
     internal string Name { get; } = name;
 

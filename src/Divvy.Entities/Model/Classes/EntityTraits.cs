@@ -7,6 +7,9 @@ public sealed class EntityTraits
     /// <summary>The type of its <see cref="EntityKeyAttribute{TKey}"/>; null: any text is a key.</summary>
     public Type? KeyType { get; init; }
 
+    /// <summary>Null: it publishes no events, or an older generator has not stated their type.</summary>
+    public Type? EventType { get; init; }
+
     /// <summary>The time of its <see cref="ExpiresAfterAttribute"/>; 0: it has none.</summary>
     public long IdleMs { get; init; }
 

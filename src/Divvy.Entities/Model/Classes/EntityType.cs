@@ -9,10 +9,13 @@ namespace Divvy.Entities;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EntityType
 {
-    private EntityType(string name, EntityTraits traits, EntityMethod[] methods)
+    private EntityType(Type type, string name, EntityTraits traits, EntityMethod[] methods)
     {
         Name = name;
         Traits = traits;
+        var arguments = BasesOf(type).FirstOrDefault(IsOfLibrary)?.GenericTypeArguments ?? [];
+        StateType = arguments.FirstOrDefault();
+        EventType = traits.EventType ?? arguments.ElementAtOrDefault(1);
         Methods = methods.ToFrozenDictionary(method => method.Name);
     }
 
@@ -20,13 +23,19 @@ public sealed class EntityType
 
     internal string Name { get; }
 
+    /// <summary>Null: it has no state, or is a contract.</summary>
+    internal Type? StateType { get; }
+
+    /// <summary>Null: it publishes no events.</summary>
+    internal Type? EventType { get; }
+
     internal FrozenDictionary<string, EntityMethod> Methods { get; }
 
     public static void Describe<T>(string name, params EntityMethod[] methods)
         where T : class, IEntityContract => Describe<T>(name, new EntityTraits(), methods);
 
     public static void Describe<T>(string name, EntityTraits traits, params EntityMethod[] methods)
-        where T : class, IEntityContract => Known<T>.Type = new(name, traits, methods);
+        where T : class, IEntityContract => Known<T>.Type = new(typeof(T), name, traits, methods);
 
     internal static EntityType Of<T>()
         where T : class, IEntityContract
@@ -42,6 +51,15 @@ public sealed class EntityType
 
     internal static Address AddressOf<T>(string key)
         where T : class, IEntityContract => new() { Type = Of<T>().Name, Key = Of<T>().CheckKey(key) };
+
+    /// <summary>A class and all that it derives from.</summary>
+    internal static IEnumerable<Type> BasesOf(Type type)
+    {
+        for (var current = type; current is not null; current = current.BaseType)
+            yield return current;
+    }
+
+    internal static bool IsOfLibrary(Type type) => type.Assembly == typeof(Entity).Assembly;
 
     /// <summary>Returns the key as the class spells it.</summary>
     /// <exception cref="ArgumentException">It cannot be a key of the class.</exception>

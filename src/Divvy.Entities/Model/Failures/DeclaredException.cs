@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Divvy.Client.Calls;
+using Divvy.Client.Shapes;
 using Divvy.Entities.Protocol;
 
 namespace Divvy.Entities;
@@ -26,10 +27,20 @@ public sealed class DeclaredException
 
     internal string Name => Type.ToString();
 
+    /// <summary>Null: an older generator has not stated them.</summary>
+    internal IReadOnlyList<StoredMember>? Members { get; private init; }
+
     public static DeclaredException Of<T>(Action<T, ExceptionMembers> write, Func<ExceptionMembers, T> read)
+        where T : Exception => Of(write, read, members: null);
+
+    public static DeclaredException Of<T>(
+        Action<T, ExceptionMembers> write, Func<ExceptionMembers, T> read, IReadOnlyList<DeclaredMember>? members)
         where T : Exception
     {
-        var declared = new DeclaredException(typeof(T), (thrown, members) => write((T)thrown, members), read);
+        var declared = new DeclaredException(typeof(T), (thrown, values) => write((T)thrown, values), read)
+        {
+            Members = DeclaredMember.ToStored(members),
+        };
         known[declared.Name] = declared;
         return declared;
     }
@@ -54,7 +65,7 @@ public sealed class DeclaredException
         return data.CalculateSize() <= maxBytes ? data : null;
     }
 
-    /// <summary>Null: another version has written other members.</summary>
+    /// <summary>Null: another version has written a member as another type.</summary>
     internal Exception? Read(DeclaredData data, string message, IShardCallSerializer serializer)
     {
         try

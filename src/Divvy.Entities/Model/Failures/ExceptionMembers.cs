@@ -21,5 +21,7 @@ public sealed class ExceptionMembers
 
     public void Set<T>(string name, T value) => data.Members[name] = serializer.ToBytes(value);
 
-    public T Get<T>(string name) => serializer.Read<T>(data.Members[name].Span);
+    /// <summary>A member that the writer's version lacks has its default value.</summary>
+    public T Get<T>(string name) =>
+        data.Members.TryGetValue(name, out var bytes) ? serializer.Read<T>(bytes.Span) : default!;
 }

@@ -14,6 +14,8 @@ public sealed class FailurePolicy(RetrySchedule? retries, Type[] final, Declared
 {
     internal static FailurePolicy None { get; } = new(null, [], []);
 
+    internal IReadOnlyList<DeclaredException> Declared => declared;
+
     /// <summary>Adds to the reply of a failed method whether its exception is final, and its data if it is declared.
     /// </summary>
     internal void Classify(Exception thrown, EntityReply reply, IShardCallSerializer serializer, int maxDataBytes)

@@ -10,6 +10,8 @@ namespace Divvy.Client.Shapes;
 /// <summary>The shapes that this build stores in one namespace, or sends to it. Thread-safe.</summary>
 internal sealed class BuildShapes
 {
+    private readonly Dictionary<(PlaceKind, string, string), StoredPlace> declarations = [];
+
     /// <param name="places">Where it stores which types.</param>
     /// <param name="values">The catalog of states, items and other values of the store.</param>
     /// <param name="calls">The serializer of arguments, results, events and exceptions.</param>
@@ -18,7 +20,9 @@ internal sealed class BuildShapes
         Values = values;
         var isSame = values.Options is { } options && options == (calls as JsonCallSerializer)?.CheckedOptions;
         Calls = isSame ? values : new(calls, values.Migrations, "call:");
-        var described = places.DistinctBy(place => (place.Kind, place.Owner, place.Name)).Select(Describe);
+        foreach (var place in places)
+            declarations.TryAdd((place.Kind, place.Owner, place.Name), place);
+        var described = declarations.Values.Select(Describe);
         Set.Places.AddRange(described.OrderBy(place => place.Id, StringComparer.Ordinal));
         var types = Set.Places.GroupBy(place => CatalogOf(place.Kind), place => place.Type)
             .SelectMany(roots => roots.Key.Shapes.Reach(roots));
@@ -30,6 +34,11 @@ internal sealed class BuildShapes
     public TypeCatalog Values { get; }
 
     public TypeCatalog Calls { get; }
+
+    /// <summary>Whether the build has a place with the same .NET types.</summary>
+    public bool Declares(StoredPlace place) =>
+        declarations.TryGetValue((place.Kind, place.Owner, place.Name), out var own) && own.Type == place.Type
+        && (own.Members ?? []).Select(one => one.Type).SequenceEqual((place.Members ?? []).Select(one => one.Type));
 
     /// <summary>The JSON of a member in an object that was created with default arguments, as a call has it. Null: no
     /// such object can be created.</summary>

@@ -34,9 +34,10 @@ internal sealed class TypePlan
         {
             var gone = History.Foreign.Select(member => member.Name).Concat(History.All.SelectMany(one => one.Removed));
             Obsolete.UnionWith(gone.Where(name => type.Find(name) is null && History.IsObsolete(name)));
+            Unmigrated.UnionWith(binding.UnmigratedOf(type));
             Needs |= History.Foreign.Any() ? Translation.ReadArgument : Translation.None;
         }
-        if (numbers is not null || type.Formers.Count > 0 || Obsolete.Count > 0)
+        if (numbers is not null || type.Formers.Count > 0 || Obsolete.Count + Unmigrated.Count > 0)
             Needs |= Translation.Read | Translation.ReadArgument;
         if (numbers is not null || type.WrittenAs is not "" || Restrictions.Count > 0)
             Needs |= Translation.Write;
@@ -49,6 +50,9 @@ internal sealed class TypePlan
 
     /// <summary>The members that are dropped from every value that is read.</summary>
     public HashSet<string> Obsolete { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <inheritdoc cref="ShapeBinding.UnmigratedOf"/>
+    public HashSet<string> Unmigrated { get; } = [];
 
     /// <inheritdoc cref="ShapeBinding.RestrictionsOf"/>
     public List<(TypeShape Type, ShapeIndex Shapes)> Restrictions { get; }

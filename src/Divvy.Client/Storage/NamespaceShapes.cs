@@ -44,6 +44,17 @@ internal sealed class NamespaceShapes
         declarations.Add(places);
     }
 
+    /// <inheritdoc cref="BuildShapes.Declares"/>
+    public bool Declares(StoredPlace place) => build.Value.Declares(place);
+
+    /// <summary>Reads the record again if another instance has stated a later revision. If that fails, the known one
+    /// stays in use, which can reject a newer version's value but does not misread it.</summary>
+    public async ValueTask CatchUpAsync(int revision, CancellationToken cancellationToken)
+    {
+        if (revision > Record?.Revision)
+            await RefreshAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     public ShapeApplicant ApplicantOf(long session, string instance) =>
         new(Build, session, instance) { FindDefault = build.Value.FindDefault };
 

@@ -30,6 +30,6 @@ public static class EntityEvents
         where T : class, IEntityContract
     {
         EntityCallContext.RejectOutsideOfTurn(entity.Context, "Subscribing to events");
-        return new(entity.Transport, EntityType.Of<T>().Name, entity.Key);
+        return new(entity.Transport, EntityType.Of<T>().Name, entity.Key) { Class = EntityType.Of<T>() };
     }
 }

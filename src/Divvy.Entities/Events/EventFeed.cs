@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
+using Divvy.Client.Shapes;
 using Divvy.Entities.Protocol;
+using Divvy.Records.Shapes;
 using Google.Protobuf;
 
 namespace Divvy.Entities.Events;
@@ -8,6 +10,9 @@ namespace Divvy.Entities.Events;
 /// entity, so it outlasts moves and crashes.</summary>
 internal sealed record EventFeed(EntityTransport Transport, string Type, string Key)
 {
+    /// <summary>The subscriber's class or contract, into whose form the events are translated.</summary>
+    public EntityType? Class { get; init; }
+
     /// <summary>Yields a page for each poll, which can be empty. The first comes at once if it starts now.</summary>
     /// <param name="after">Null: from now on.</param>
     /// <param name="cancellationToken">Ends it.</param>
@@ -24,7 +29,7 @@ internal sealed record EventFeed(EntityTransport Transport, string Type, string 
                 var message = LogText.Escape($"The events of {Type}/{Key}: {reply.Error}");
                 throw new EntityException(message, reply, mayHaveRun: false);
             }
-            if (!reply.IsDone)
+            if (!reply.IsDone || await TranslateAsync(reply, cancellationToken).ConfigureAwait(false) is not { } events)
             {
                 await Transport.PauseAsync(++failures, cancellationToken).ConfigureAwait(false);
                 continue;
@@ -32,12 +37,31 @@ internal sealed record EventFeed(EntityTransport Transport, string Type, string 
 
             var before = reply.Sequence - reply.Events.Count;
             var expected = after == 0 ? reply.EventOrigin : after ?? before;
-            yield return new(before, before != expected || reply.IsEventReplaced, reply.Events);
+            yield return new(before, before != expected || reply.IsEventReplaced, events);
             after = reply.Sequence;
             stamp = reply.EventStamp;
             failures = 0;
             await Task.Delay(TimeSpan.FromMilliseconds(reply.PauseMs), Transport.Time, cancellationToken)
                 .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Null: the owner has not responded with the record of shapes.</summary>
+    private async ValueTask<IReadOnlyList<ByteString>?> TranslateAsync(EntityReply reply, CancellationToken token)
+    {
+        if (reply.Events.Count == 0 || Class?.EventType is not { } type || !CallShapes.IsShaped(type))
+            return reply.Events;
+        try
+        {
+            var codec = await Transport.Shapes.FindAsync(Class, Key, reply.Shapes, token).ConfigureAwait(false);
+            Transport.Shapes.Check(codec, PlaceKind.Events, Class, "");
+            return codec.Needs(type, Translation.Read)
+                ? [.. reply.Events.Select(value => codec.Translate(value, type, Translation.Read))]
+                : reply.Events;
+        }
+        catch (EntityException failure) when (!failure.Reply.IsFault)
+        {
+            return null;
         }
     }
 

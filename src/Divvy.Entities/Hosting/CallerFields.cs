@@ -47,7 +47,8 @@ internal static class CallerFields
         EntityRequest.TypeFieldNumber, EntityRequest.IsRetryFieldNumber, EntityRequest.ProtocolFieldNumber,
         EntityRequest.KeepsJournalFieldNumber, EntityRequest.EventsAfterFieldNumber,
         EntityRequest.EventStampFieldNumber, EntityRequest.ListFromFieldNumber, EntityRequest.ListLimitFieldNumber,
-        EntityRequest.ExistsFieldNumber, EntityRequest.AwaitProjectionsFieldNumber, EntityRequest.EraFieldNumber)
+        EntityRequest.ExistsFieldNumber, EntityRequest.AwaitProjectionsFieldNumber, EntityRequest.EraFieldNumber,
+        EntityRequest.ShapesFieldNumber)
     {
         [EntityRequest.CallFieldNumber] = call,
         [EntityRequest.DeliveryFieldNumber] = new(Delivery.SentMsFieldNumber, Delivery.KeepMsFieldNumber)

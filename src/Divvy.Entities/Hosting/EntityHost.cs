@@ -11,6 +11,7 @@ using Divvy.Entities.Protocol;
 using Divvy.Entities.Scheduling;
 using Divvy.Entities.Sources;
 using Divvy.Entities.Turns;
+using Google.Protobuf;
 
 namespace Divvy.Entities.Hosting;
 
@@ -27,6 +28,9 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         this.context = context;
         this.shards = shards;
         polls = new(context);
+        shards.Shapes.CallSerializer = context.Transport.Serializer;
+        shards.Shapes.Declare(() => EntityPlaces.OfHost(context));
+        context.Transport.Shapes.Hosted = shards.Shapes;
         var limiters = context.Effects.ToDictionary(
             one => one.Key, one => new EffectLimiter(one.Value.Options.MaxConcurrency, context.Transport.CountOwners));
         List<Projector> projectors = [.. context.Projections.Select(projection => new Projector(context, projection))];
@@ -53,6 +57,8 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         EntityReply reply;
         try
         {
+            if (request.Shapes != 0)
+                await shards.Shapes.CatchUpAsync(request.Shapes, cancellationToken).ConfigureAwait(false);
             var caller = new TurnCaller(shard, cancellationToken);
             if (shards.Client.Guard?.HasEnded(request.Era) == true)
             {
@@ -79,6 +85,8 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             reply.MayHaveRun = turn?.Calls?.HasEffects == true;
         }
 
+        if (request.Call is not null || request.HasEventsAfter)
+            reply.Shapes = shards.Shapes.Record?.Revision ?? 0;
         reply.Protocol = EntityRequest.CurrentProtocol;
         return reply;
     }
@@ -130,6 +138,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             { HasFire: true } => EntitiesOf(open).Receiver.FireAsync(key, request.Fire, caller),
             { Record: { } operation } => new(EntitiesOf(open).Records.HandleAsync(key, operation, caller.Token)),
             { Probe: not null } => open.UseAsync(key, (key, request), Probes.Answer, caller.Token),
+            { Exists: true, Type: EntityRequest.ShapesType } => new(DescribeShapes()),
             { Exists: true } => open.UseAsync(key, new StateKey(key, request.Type), Exists, caller.Token),
             { HasEventsAfter: true } => new(polls.ReadAsync(open, shard, request, caller.Token)),
             { AwaitProjections: true } => new(EntitiesOf(open).Projections.WaitAsync(request.Type, key, caller)),
@@ -140,6 +149,8 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             _ => new(NeedsUpgrade()),
         };
     }
+
+    private EntityReply DescribeShapes() => new() { Result = ByteString.CopyFrom(shards.Shapes.Record?.Pack() ?? []) };
 
     private Task<EntityReply> ListAsync(EntityRequest request, CancellationToken cancellationToken) =>
         EntitiesOf(Require(ShardScans.HashOf(request.ListFrom), request)).Listing

@@ -112,6 +112,7 @@ public static class EntityServiceCollectionExtensions
                 AmbientTransactions = new(LoggerOf(provider)),
                 Log = LoggerOf(provider),
                 Dates = provider.GetService<TimeProvider>() ?? TimeProvider.System,
+                Migrations = StoreOptionsOf(provider, space).Migrations,
             });
         services.AddKeyedSingleton(
             space, (provider, _) => new EntityClient(provider.GetRequiredKeyedService<EntityTransport>(space)));
@@ -151,6 +152,11 @@ public static class EntityServiceCollectionExtensions
             ? throw new OptionsValidationException(space, typeof(EntityOptions), errors)
             : options;
     }
+
+    /// <summary>A client has no store, but can have migrations.</summary>
+    private static ShardStoreOptions StoreOptionsOf(IServiceProvider provider, string space) =>
+        provider.GetKeyedService<StoreSetup>(space)?.Options
+        ?? provider.GetRequiredService<IOptionsMonitor<ShardStoreOptions>>().Get(space);
 
     private static void AddHost(IServiceCollection services, string space)
     {

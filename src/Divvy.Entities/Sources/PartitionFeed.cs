@@ -7,13 +7,13 @@ namespace Divvy.Entities.Sources;
 /// the order of the offsets, and that the newest delivered record is unchanged. Thread-safe.</summary>
 /// <remarks>A client library may swallow what its callback throws. So a failure closes the feed, which then takes no
 /// later record.</remarks>
-/// <param name="transport">Serializes the records.</param>
+/// <param name="context">Has the serializer of the records.</param>
 /// <param name="next">Records before this offset are only checked.</param>
 /// <param name="newest">The newest record that may have been delivered; null: there is none to check.</param>
 /// <param name="isCompacted">Whether that record may be gone.</param>
 /// <param name="maxBytes">Returns the size at which the source has to wait.</param>
 internal sealed class PartitionFeed(
-    EntityTransport transport, long next, RecordStamp? newest, bool isCompacted, Func<long> maxBytes)
+    EntityContext context, long next, RecordStamp? newest, bool isCompacted, Func<long> maxBytes)
     : IRecordSink<HostedSource.MakeMessage>, IDisposable
 {
     private readonly Lock gate = new();
@@ -132,7 +132,7 @@ internal sealed class PartitionFeed(
     {
         try
         {
-            return record(transport, new(offset));
+            return record(context.Serializer, new(offset));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

@@ -145,7 +145,7 @@ internal sealed class PartitionReader(
         // go back over skipped records, which may be what the source cannot read.
         if (newest?.Offset < checkpoint.Next - 1)
             newest = null;
-        var feed = new PartitionFeed(context.Transport, checkpoint.Next, newest, info.IsCompacted, maxBytes);
+        var feed = new PartitionFeed(context, checkpoint.Next, newest, info.IsCompacted, maxBytes);
         feed.Start(source, partition, Math.Min(checkpoint.Next, newest?.Offset ?? long.MaxValue));
         return feed;
     }
@@ -154,7 +154,7 @@ internal sealed class PartitionReader(
     private async Task<bool> VerifyAsync(
         SourceCheckpoint checkpoint, RecordStamp newest, PartitionInfo info, CancellationToken cancellation)
     {
-        using var probe = new PartitionFeed(context.Transport, long.MaxValue, newest, info.IsCompacted, maxBytes);
+        using var probe = new PartitionFeed(context, long.MaxValue, newest, info.IsCompacted, maxBytes);
         // The end can be too low, so a log counts as shorter only if it returns its last records and then no more.
         probe.Start(source, partition, Math.Max(info.First, Math.Min(newest.Offset, info.End - 1)));
         await WaitAsync(probe.Checked, 2 * Options.CheckInterval, cancellation).ConfigureAwait(false);

@@ -44,14 +44,16 @@ internal static class ChangePolicy
     public static IEnumerable<ShapeChange> Backward(
         ShapeComparison comparison, ShapeVersion older, bool isRestricted, bool isRollback)
     {
+        var converted = comparison.Pairs.Where(pair => pair.IsConverted).SelectMany(pair => pair.Collect()).ToList();
         foreach (var (place, root) in comparison.Differences.Any() ? comparison.Places : [])
         {
             foreach (var difference in root.Collect())
             {
                 var isBreaking = difference.Kind switch
                 {
-                    // The older version keeps a member that it does not know, but overwrites one that it computes.
-                    DifferenceKind.LostMember => difference.Read.Find(difference.Member) is not null,
+                    // The older version keeps a member that it does not know, unless it computes or migrates it.
+                    DifferenceKind.LostMember =>
+                        difference.Read.Find(difference.Member) is not null || converted.Contains(difference),
                     DifferenceKind.GainedMember => older.MigratedMembers.Contains(difference.ReadMember),
                     DifferenceKind.LostNumber or DifferenceKind.LostParameter => false,
                     _ => !(isRestricted && difference is { IsOfRange: true, Owner: not null }),

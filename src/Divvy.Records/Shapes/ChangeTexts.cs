@@ -46,9 +46,11 @@ internal static class ChangeTexts
     public static ShapeChange Backward(Place place, Difference difference, bool isRollback)
     {
         var (kind, subject, newer, older, member) = difference;
+        var isDropped = kind == DifferenceKind.LostMember && older.Find(member) is null;
         var cause = kind switch
         {
             DifferenceKind.GainedMember or DifferenceKind.GainedRequired => $"{subject} no longer has '{member}'",
+            DifferenceKind.LostMember when isDropped => $"a migration would drop the new member {subject}.{member}",
             DifferenceKind.LostMember => $"{subject}.{member} is no longer computed",
             DifferenceKind.LostDerived => $"{subject} has the new derived type '{member}'",
             DifferenceKind.LostName => $"{subject} has the new member {member}",
@@ -65,6 +67,8 @@ internal static class ChangeTexts
         var keep = difference.Owner is null && newer.Kind != TypeKind.Object
             ? "Add a method or class with the new type beside the former one"
             : $"Keep writing the former shape with store.AddMigration<{type}V1, {type}>(convert, revert)";
+        if (isDropped)
+            keep = "First deploy a version that only removes the migration's second function";
         var running = $"Instances of an older version are running, and could not read what this one writes: {cause}.";
         return new(id, place, running, $"{keep}, or stop those instances. {accept}") { IsOfRollout = true };
     }

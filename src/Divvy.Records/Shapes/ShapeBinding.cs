@@ -7,6 +7,7 @@ internal sealed class ShapeBinding
     private readonly Dictionary<string, TypeHistory> histories = [];
     private readonly Dictionary<string, TypeShape> enums = [];
     private readonly Dictionary<string, string> conflicts = [];
+    private readonly HashSet<string> migrated = [];
     private readonly List<(string Type, TypeShape Older, ShapeIndex Shapes)> restrictions = [];
 
     private ShapeBinding()
@@ -26,6 +27,7 @@ internal sealed class ShapeBinding
         {
             var numbered = build.Types_.ToDictionary(one => one.Name, one => enums.GetValueOrDefault(one.Name, one));
             conflicts = CallerCheck.FindConflicts(shapes with { Types = numbered }, record, versions);
+            migrated.UnionWith(record.Versions.SelectMany(version => version.MigratedMembers));
             return;
         }
         restrictions.AddRange(
@@ -58,6 +60,13 @@ internal sealed class ShapeBinding
     /// <summary>The types of running versions that hold only some values of a type.</summary>
     public List<(TypeShape Type, ShapeIndex Shapes)> RestrictionsOf(string type) =>
         [.. restrictions.Where(one => one.Type == type).Select(one => (one.Older, one.Shapes))];
+
+    /// <summary>The members that show that a value needs a migration which a caller lacks.</summary>
+    public IEnumerable<string> UnmigratedOf(TypeShape type) =>
+        from recorded in HistoryOf(type.Name)?.All ?? []
+        from member in recorded.Data
+        where migrated.Contains($"{recorded.Name}.{member.Name}") && type.Find(member.Name) is null
+        select member.Name;
 
     /// <summary>Why a caller must not use a place; null: it may.</summary>
     public string? FindConflict(PlaceKind kind, string owner, string name) => conflicts.Count == 0

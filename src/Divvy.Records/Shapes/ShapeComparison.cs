@@ -97,7 +97,9 @@ internal sealed class ShapeComparison
         var chosen = Choose(value, read, at);
         if (chosen.Kind == TypeKind.Nullable)
             chosen = Choose(value, reader[chosen.Element], at);
-        CompareValues(value, chosen, at);
+        var direct = read.Kind == TypeKind.Nullable ? read.Element : read.Name;
+        var isConverted = chosen.Name != direct || chosen.WrittenAs is not "";
+        CompareValues(value, chosen, isConverted ? at with { IsConverted = true } : at);
         var losesNull = !written.IsNeverNull && read.IsNeverNull && value.Kind == chosen.Kind;
         if (losesNull && !(usesMigrations && reader.FormersOf(read).Exists(former => !former.IsNeverNull)))
             at.Add(DifferenceKind.Narrower, written, read);
@@ -142,7 +144,9 @@ internal sealed class ShapeComparison
         if (written.Kind is not (TypeKind.Object or TypeKind.Enum or TypeKind.Flags or TypeKind.Names))
             return;
         pairs.TryAdd((written.Name, read.Name), new(written, read));
-        at.Pair.Parts.Add(pairs[(written.Name, read.Name)]);
+        var pair = pairs[(written.Name, read.Name)];
+        pair.IsConverted |= at.IsConverted;
+        at.Pair.Parts.Add(pair);
     }
 
     /// <summary>What differs between two types, apart from their members and elements.</summary>
@@ -245,6 +249,9 @@ internal sealed class ShapeComparison
     /// <summary>Where the comparison is, and which pair gets the differences that it finds there.</summary>
     private sealed record Site(TypePair Pair, string Subject, TypeShape? Owner, int Nesting = 0)
     {
+        /// <inheritdoc cref="TypePair.IsConverted"/>
+        public bool IsConverted { get; init; }
+
         public void Add(DifferenceKind kind, TypeShape written, TypeShape read, string member = "") =>
             Pair.Differences.Add(new(kind, Subject, written, read, member) { Owner = Owner });
     }

@@ -7,6 +7,9 @@ internal sealed class TypePair(TypeShape written, TypeShape read)
 
     public TypeShape Read => read;
 
+    /// <summary>The reader passes such values through a migration, which drops unknown members.</summary>
+    public bool IsConverted { get; set; }
+
     /// <summary>Those of the types themselves, and of the scalars and collections in their members.</summary>
     public List<Difference> Differences { get; } = [];
 

@@ -1,6 +1,8 @@
 using Divvy.Client.Calls;
+using Divvy.Client.Shapes;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
+using Divvy.Records.Shapes;
 
 namespace Divvy.Entities;
 
@@ -52,7 +54,9 @@ public readonly struct EntityInvocation
         where T : class, IEntityContract
     {
         var call = CallOf(entity, isReadOnly);
-        ThrowIfFailed<T>(call, await SendAsync(call, cancellationToken).ConfigureAwait(false));
+        var reply = await SendAsync(call, cancellationToken).ConfigureAwait(false);
+        if (!reply.IsDone)
+            throw await ExceptionOfAsync(call, reply, cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<TResult> QueryAsync<T, TResult>(
@@ -61,11 +65,17 @@ public readonly struct EntityInvocation
     {
         var call = CallOf(entity, isReadOnly);
         var reply = await SendAsync(call, cancellationToken).ConfigureAwait(false);
-        ThrowIfFailed<T>(call, reply);
+        if (!reply.IsDone)
+            throw await ExceptionOfAsync(call, reply, cancellationToken).ConfigureAwait(false);
+        var shapes = call.Transport.Shapes;
+        var codec = CallShapes.IsShaped(typeof(TResult))
+            ? await FindCodecAsync(call, reply, cancellationToken).ConfigureAwait(false)
+            : shapes.Unbound;
         try
         {
+            shapes.Check(codec, PlaceKind.Result, call.Class!, invocation.Method);
             return reply.HasResult
-                ? serializer.Read<TResult>(reply.Result.Span)
+                ? codec.Read<TResult>(reply.Result.Span)
                 : throw new InvalidDataException("The owner's version of the method returns nothing.");
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
@@ -92,14 +102,31 @@ public readonly struct EntityInvocation
         ? $"{context.Tenant.Length}/{context.Tenant}/{context.User.Length}/{context.User}/"
         : "";
 
-    private void ThrowIfFailed<T>(OutgoingCall call, EntityReply reply)
-        where T : class, IEntityContract
+    private static async ValueTask<Exception> ExceptionOfAsync(
+        OutgoingCall call, EntityReply reply, CancellationToken cancellation)
     {
-        if (reply.IsDone)
-            return;
-        var method = EntityType.Of<T>().Methods.GetValueOrDefault(invocation.Method);
-        reply.Thrown = method?.Failures.Read(reply, serializer);
-        throw reply.Thrown ?? new EntityException($"{call}: {reply.Cause}", reply, reply.MayHaveRun);
+        reply.Thrown = null;
+        if (reply.Declared is { } data && call.Class!.Methods.TryGetValue(call.Call.Invocation.Method, out var method))
+        {
+            var codec = await FindCodecAsync(call, reply, cancellation).ConfigureAwait(false);
+            if (codec.Binding.FindConflict(PlaceKind.Exception, data.Type, "") is null)
+                reply.Thrown = method.Failures.Read(reply, codec);
+        }
+        return reply.Thrown ?? new EntityException($"{call}: {reply.Cause}", reply, reply.MayHaveRun);
+    }
+
+    private static async ValueTask<ShapeCodec> FindCodecAsync(
+        OutgoingCall call, EntityReply reply, CancellationToken cancellation)
+    {
+        try
+        {
+            var shapes = call.Transport.Shapes;
+            return await shapes.FindAsync(call.Class!, call.Key, reply.Shapes, cancellation).ConfigureAwait(false);
+        }
+        catch (EntityException failure)
+        {
+            throw new EntityException($"{call}: {failure.Message}", failure.Reply, reply.MayHaveEffect);
+        }
     }
 
     private OutgoingCall CallOf<T>(EntityRef<T> entity, bool isReadOnly)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Divvy.Client.Calls;
+using Divvy.Client.Shapes;
 using Divvy.Client.Storage;
 using Divvy.Core.Identity;
 using Divvy.Entities.Protocol;
@@ -51,7 +52,12 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
 
     public OlderInstances OlderInstances { get; } = new(calls.Router.Time, options.IdempotencyRetention);
 
+    /// <summary>The application's serializer. <see cref="Shapes"/> translates what it writes.</summary>
     public IShardCallSerializer Serializer => calls.Options.Serializer;
+
+    public IReadOnlyList<Migration> Migrations { get; init; } = [];
+
+    public CallShapes Shapes => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(this));
 
     public TimeProvider Time => calls.Router.Time;
 
@@ -108,7 +114,8 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     public async ValueTask<EntityReply> ReadAsync(OutgoingCall call, CancellationToken cancellation)
     {
         var request = new EntityRequest { Type = call.Type, Call = call.Call, Era = call.Era };
-        var reply = await SendAsync(call.Key, request, cancellation).ConfigureAwait(false);
+        var reply = await TranslateAsync(call, request, cancellation).ConfigureAwait(false)
+            ?? await SendAsync(call.Key, request, cancellation).ConfigureAwait(false);
         reply.MayHaveRun = false;
         return reply;
     }
@@ -131,7 +138,8 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
 
         try
         {
-            var reply = await SendAsync(call.Key, request, cancellation).ConfigureAwait(false);
+            var reply = await TranslateAsync(call, request, cancellation).ConfigureAwait(false)
+                ?? await SendAsync(call.Key, request, cancellation).ConfigureAwait(false);
             reply.MayHaveRun |= request.IsRetry && !reply.IsDone && !reply.IsFault;
             return reply;
         }
@@ -148,11 +156,13 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     {
         var start = Time.GetTimestamp();
         request.Protocol = EntityRequest.CurrentProtocol;
+        request.Shapes = Shapes.Revision;
         try
         {
             var reply = await caller.CallAsync<EntityRequest, EntityReply>(key, request, cancellation)
                 .ConfigureAwait(false);
             OlderInstances.ObserveOwner(reply.Protocol);
+            Shapes.Observe(reply);
             return reply.Outcome == Outcome.Retry
                 ? await RetryAsync(key, request, reply, start, cancellation).ConfigureAwait(false)
                 : reply;
@@ -247,6 +257,26 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         ShardCallFailure.Forbidden => EntityReply.Failed(Outcome.Forbidden, failure.Message),
         _ => EntityReply.Failed(Outcome.Unavailable, failure.Message),
     };
+
+    /// <summary>Gives the request the stored form of the call's arguments. Returns a failure, or else null.</summary>
+    private async ValueTask<EntityReply?> TranslateAsync(
+        OutgoingCall call, EntityRequest request, CancellationToken cancellation)
+    {
+        if (call.Class is not { } type)
+            return null;
+        try
+        {
+            var own = call.Call.Invocation;
+            var stored = await Shapes.ToStoredAsync(type, call.Key, own, cancellation).ConfigureAwait(false);
+            if (!ReferenceEquals(stored, own))
+                request.Call = new(call.Call) { Invocation = stored };
+            return null;
+        }
+        catch (EntityException failure)
+        {
+            return new(failure.Reply) { MayHaveRun = request.IsRetry, Protocol = EntityRequest.CurrentProtocol };
+        }
+    }
 
     private ValueTask<EntityReply> SendListAsync(ShardId shard, EntityRequest request, CancellationToken cancellation)
     {

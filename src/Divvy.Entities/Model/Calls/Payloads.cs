@@ -1,5 +1,6 @@
 using Divvy.Client.Calls;
 using Divvy.Client.Framing;
+using Divvy.Client.Shapes;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
 using Google.Protobuf;
@@ -16,13 +17,16 @@ internal static class Payloads
         return ByteString.CopyFrom(scratch.Written);
     }
 
+    public static ByteString Translate(this ShapeCodec codec, ByteString json, Type type, Translation direction) =>
+        codec.Needs(type, direction) ? ByteString.CopyFrom(codec.Translate(json.Span, type, direction)) : json;
+
     public static ByteString ToArgument<T>(this IShardCallSerializer serializer, T value) =>
         typeof(T) == typeof(FinalFailure) && value is FinalFailure failure
             ? failure.ToBytes()
             : serializer.ToBytes(value);
 
     /// <exception cref="EntityException">The argument is missing, or this version cannot read all of it.</exception>
-    public static T ReadArgument<T>(this IShardCallSerializer serializer, Invocation invocation, int index, string name)
+    public static T ReadArgument<T>(this ShapeCodec codec, Invocation invocation, int index, string name)
     {
         try
         {
@@ -31,8 +35,9 @@ internal static class Payloads
             var bytes = invocation.Arguments[index].Span;
             if (typeof(T) == typeof(FinalFailure))
                 return (T)(object)FinalFailure.FromBytes(bytes);
-            var value = serializer.Read<T>(bytes);
-            return (serializer as JsonCallSerializer)?.FindUnknownMember<T>(bytes) is { } member
+            bytes = codec.Translate(bytes, typeof(T), Translation.ReadArgument);
+            var value = codec.Plain.Read<T>(bytes);
+            return (codec.Plain as JsonCallSerializer)?.FindUnknownMember<T>(bytes) is { } member
                 ? throw new InvalidDataException($"The owner's version does not know its member '{member}'.")
                 : value;
         }

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using Divvy.Client.Calls;
 using Divvy.Client.Framing;
+using Divvy.Client.Shapes;
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
 using Divvy.Records;
@@ -71,7 +71,8 @@ internal sealed class EntityContext
     /// <summary>One shard of the instance at a time deletes idle entities.</summary>
     public Pacer Expiries => LazyInitializer.EnsureInitialized(ref field, () => new(Transport.Time, places: 1));
 
-    public IShardCallSerializer Serializer => Transport.Serializer;
+    /// <summary>Reads and writes arguments, results, events and exceptions in their stored form.</summary>
+    public ShapeCodec Serializer => Transport.Shapes.Hosted?.Calls ?? Transport.Shapes.Unbound;
 
     /// <summary>The size limit of a message's arguments. What is stored must also be deliverable, and parkable.
     /// </summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Divvy.Client.Calls;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
 
@@ -32,13 +33,14 @@ public sealed class EntityBatch<T>
         ArgumentNullException.ThrowIfNull(deliver);
         if (string.CompareOrdinal(position.Text, records.Count > 0 ? records[^1].Message.Position : "") <= 0)
             throw new ArgumentException("Each position must be higher than the one before.", nameof(position));
-        records.Add(ToMessage(transport, key, position, deliver));
+        records.Add(ToMessage(transport.Serializer, key, position, deliver));
     }
 
     /// <summary>Waits until each record is applied or parked, and that is stored. It waits out any outage, and the
     /// retries of a method that fails.</summary>
     /// <returns>How many records were ignored as repeats.</returns>
-    /// <exception cref="InvalidOperationException">This process may not call a record's method.</exception>
+    /// <exception cref="InvalidOperationException">This process may not call a record's method, or its types
+    /// differ from those of the instances.</exception>
     public async Task<int> DeliverAsync(CancellationToken cancellationToken = default)
     {
         var type = EntityType.Of<T>().Name;
@@ -49,18 +51,46 @@ public sealed class EntityBatch<T>
         var call = OutgoingCall.Of(transport, string.Join('/', ends.Prepend(source)), request) with
         {
             Operation = async (_, token) =>
-                new() { Repeats = await delivery.RunAsync(records, token).ConfigureAwait(false) },
+            {
+                var stored = await ToStoredAsync(token).ConfigureAwait(false);
+                return new() { Repeats = await delivery.RunAsync(stored, token).ConfigureAwait(false) };
+            },
         };
         return (await call.SendAsync(cancellationToken).ConfigureAwait(false)).Repeats;
     }
 
     internal static (string Key, Message Message) ToMessage(
-        EntityTransport transport, string key, RecordPosition position, Action<EntitySender<T>> deliver)
+        IShardCallSerializer serializer, string key, RecordPosition position, Action<EntitySender<T>> deliver)
     {
         var normalized = EntityType.Of<T>().CheckKey(key);
-        var message = EntitySender<T>.CaptureMessage(transport.Serializer, deliver);
+        var message = EntitySender<T>.CaptureMessage(serializer, deliver);
         message.Position = position.Text;
         message.Trace = Activity.Current?.Id ?? "";
         return (normalized, message);
+    }
+
+    private async Task<List<(string Key, Message Message)>> ToStoredAsync(CancellationToken cancellation)
+    {
+        var type = EntityType.Of<T>();
+        List<(string Key, Message Message)> stored = new(records.Count);
+        for (var failures = 0; stored.Count < records.Count;)
+        {
+            var (key, message) = records[stored.Count];
+            try
+            {
+                var own = message.Invocation;
+                var sent = await transport.Shapes.ToStoredAsync(type, key, own, cancellation).ConfigureAwait(false);
+                stored.Add((key, ReferenceEquals(sent, own) ? message : new(message) { Invocation = sent }));
+            }
+            catch (EntityException failure) when (failure.Reply.Outcome is Outcome.Unreadable or Outcome.Forbidden)
+            {
+                throw new InvalidOperationException($"A record for {type.Name} is rejected. {failure.Message}");
+            }
+            catch (EntityException)
+            {
+                await transport.PauseAsync(++failures, cancellation).ConfigureAwait(false);
+            }
+        }
+        return stored;
     }
 }

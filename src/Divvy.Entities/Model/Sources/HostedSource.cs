@@ -1,3 +1,4 @@
+using Divvy.Client.Shapes;
 using Divvy.Records;
 
 namespace Divvy.Entities;
@@ -42,7 +43,7 @@ internal sealed class HostedSource
         };
 
     /// <summary>Runs the application's functions for one record. Null: the record is left out.</summary>
-    internal delegate (string Key, Message Message)? MakeMessage(EntityTransport transport, RecordPosition position);
+    internal delegate (string Key, Message Message)? MakeMessage(ShapeCodec serializer, RecordPosition position);
 
     private sealed class TypedSink<TEntity, TRecord>(
         IRecordSink<MakeMessage> sink, Func<TRecord, string?> keyOf, Action<EntitySender<TEntity>, TRecord> deliver)
@@ -50,8 +51,8 @@ internal sealed class HostedSource
         where TEntity : class, IEntityContract
     {
         public ValueTask WriteAsync(long offset, long stamp, TRecord record) =>
-            sink.WriteAsync(offset, stamp, (transport, position) => keyOf(record) is { } key
-                ? EntityBatch<TEntity>.ToMessage(transport, key, position, entity => deliver(entity, record))
+            sink.WriteAsync(offset, stamp, (serializer, position) => keyOf(record) is { } key
+                ? EntityBatch<TEntity>.ToMessage(serializer, key, position, entity => deliver(entity, record))
                 : null);
 
         public void Advance(long offset) => sink.Advance(offset);

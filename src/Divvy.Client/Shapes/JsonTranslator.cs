@@ -118,12 +118,8 @@ internal sealed class JsonTranslator(TypeCatalog catalog, ShapeBinding binding)
         foreach (var part in json.EnumerateObject())
         {
             var name = part.Name;
-            if (plan.Unmigrated.Contains(name))
-                throw new InvalidDataException($"It is a former {type.Text}. Add the migration to this process too.");
             var member = type.Find(name);
-            var isIgnored = member is null && direction == Translation.ReadArgument
-                && plan.History?.CanIgnore(part) == true;
-            if (isIgnored || (member is null && direction != Translation.Write && plan.Obsolete.Contains(name)))
+            if (member is null && plan.Drops(part, direction))
                 continue;
             writer.WritePropertyName(name);
             if (member is null)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Divvy.Records.Shapes;
 
 namespace Divvy.Client.Shapes;
@@ -34,7 +35,7 @@ internal sealed class TypePlan
         {
             var gone = History.Foreign.Select(member => member.Name).Concat(History.All.SelectMany(one => one.Removed));
             Obsolete.UnionWith(gone.Where(name => type.Find(name) is null && History.IsObsolete(name)));
-            Unmigrated.UnionWith(binding.UnmigratedOf(type));
+            Unmigrated.UnionWith(binding.UnmigratedOf(type).Except(Obsolete));
             Needs |= History.Foreign.Any() ? Translation.ReadArgument : Translation.None;
         }
         if (numbers is not null || type.Formers.Count > 0 || Obsolete.Count + Unmigrated.Count > 0)
@@ -46,16 +47,32 @@ internal sealed class TypePlan
     public Translation Needs { get; }
 
     /// <inheritdoc cref="ShapeBinding.HistoryOf"/>
-    public TypeHistory? History { get; }
+    private TypeHistory? History { get; }
 
     /// <summary>The members that are dropped from every value that is read.</summary>
-    public HashSet<string> Obsolete { get; } = new(StringComparer.OrdinalIgnoreCase);
+    private HashSet<string> Obsolete { get; } = new(StringComparer.OrdinalIgnoreCase);
 
     /// <inheritdoc cref="ShapeBinding.UnmigratedOf"/>
-    public HashSet<string> Unmigrated { get; } = [];
+    private HashSet<string> Unmigrated { get; } = [];
 
     /// <inheritdoc cref="ShapeBinding.RestrictionsOf"/>
     public List<(TypeShape Type, ShapeIndex Shapes)> Restrictions { get; }
+
+    /// <summary>Whether a member that the type lacks is left out of a value.</summary>
+    /// <exception cref="InvalidDataException">The value would be misread without the member.</exception>
+    public bool Drops(JsonProperty member, Translation direction)
+    {
+        if (direction == Translation.Write || History is null)
+            return false;
+        if (Obsolete.Contains(member.Name))
+            return true;
+        if (Unmigrated.Contains(member.Name))
+            throw new InvalidDataException($"It is a former {type.Text}, and this process lacks its migration.");
+        var canIgnore = direction == Translation.ReadArgument ? History.CanIgnore(member) : null;
+        return canIgnore != false
+            ? canIgnore == true
+            : throw new InvalidDataException($"The owner's version does not know its member '{member.Name}'.");
+    }
 
     /// <summary>Translates the value of an enum.</summary>
     /// <exception cref="NotSupportedException">A caller sends a member that no instance has recorded.</exception>

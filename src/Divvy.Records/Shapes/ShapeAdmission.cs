@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Divvy.Records.Shapes;
 
 /// <summary>Decides whether a build may serve a namespace, and what is recorded if it may (E29 in
@@ -81,9 +83,8 @@ internal sealed class ShapeAdmission
             var history = histories.GetValueOrDefault(type.Name);
             if (type.IsNumbered)
                 set.Types_[index] = EnumNumbers.Assign(type, history ?? TypeHistory.ByName(type, earlier));
-            else if (type.Kind == TypeKind.Object && history is not null)
-                NoteDefaults(type, history);
         }
+        NoteDefaults(ShapeIndex.Of(set), histories);
         next.Append(fingerprint, set, earlier[^1]);
         if (set.Types_.All(type => type.Formers.Count == 0))
             return;
@@ -94,10 +95,20 @@ internal sealed class ShapeAdmission
         }
     }
 
-    private void NoteDefaults(TypeShape type, TypeHistory history)
+    /// <summary>Records the defaults of the members that an earlier version lacks, in their stored form.</summary>
+    private void NoteDefaults(ShapeIndex shapes, Dictionary<string, TypeHistory> histories)
     {
-        foreach (var member in type.Data.Where(member => history.Explains(member.Name)))
-            member.DefaultJson = applicant.FindDefault?.Invoke(type, member) ?? "";
+        foreach (var (name, history) in histories.Where(one => shapes[one.Key].Kind == TypeKind.Object))
+        {
+            foreach (var member in shapes[name].Data.Where(member => history.Explains(member.Name)))
+            {
+                member.DefaultJson = applicant.FindDefault?.Invoke(shapes[name], member) ?? "";
+                var declared = shapes[member.Type];
+                var type = declared.Kind == TypeKind.Nullable ? shapes[declared.Element] : declared;
+                if (type.IsNumbered && long.TryParse(member.DefaultJson, CultureInfo.InvariantCulture, out var number))
+                    member.DefaultJson = new EnumNumbers(type).ToStored(number).ToString(CultureInfo.InvariantCulture);
+            }
+        }
     }
 
     private List<ShapeChange> FindChanges()

@@ -7,7 +7,7 @@ internal sealed class ShapeBinding
     private readonly Dictionary<string, TypeHistory> histories = [];
     private readonly Dictionary<string, TypeShape> enums = [];
     private readonly Dictionary<string, string> conflicts = [];
-    private readonly HashSet<string> migrated = [];
+    private readonly HashSet<(string Type, string Member)> migrated = [];
     private readonly List<(string Type, TypeShape Older, ShapeIndex Shapes)> restrictions = [];
 
     private ShapeBinding()
@@ -23,11 +23,17 @@ internal sealed class ShapeBinding
         histories = TypeHistory.Of(shapes, versions, own);
         foreach (var type in build.Types_.Where(type => type.IsNumbered))
             enums[type.Name] = isAdmitted ? versions[own][type.Name] : Numbered(type);
+        migrated.UnionWith(
+            from index in Enumerable.Range(0, own)
+            where record.Versions[index].MigratedMembers.Count > 0
+            from type in versions[index].Types.Values
+            from member in type.Data
+            where record.Versions[index].MigratedMembers.Contains($"{type.Name}.{member.Name}")
+            select (type.Name, member.Name));
         if (!isAdmitted)
         {
             var numbered = build.Types_.ToDictionary(one => one.Name, one => enums.GetValueOrDefault(one.Name, one));
             conflicts = CallerCheck.FindConflicts(shapes with { Types = numbered }, record, versions);
-            migrated.UnionWith(record.Versions.SelectMany(version => version.MigratedMembers));
             return;
         }
         restrictions.AddRange(
@@ -61,11 +67,12 @@ internal sealed class ShapeBinding
     public List<(TypeShape Type, ShapeIndex Shapes)> RestrictionsOf(string type) =>
         [.. restrictions.Where(one => one.Type == type).Select(one => (one.Older, one.Shapes))];
 
-    /// <summary>The members that show that a value needs a migration which a caller lacks.</summary>
+    /// <summary>The members that show that a value needs a migration which the build lacks.</summary>
     public IEnumerable<string> UnmigratedOf(TypeShape type) =>
         from recorded in HistoryOf(type.Name)?.All ?? []
         from member in recorded.Data
-        where migrated.Contains($"{recorded.Name}.{member.Name}") && type.Find(member.Name) is null
+        where migrated.Contains((recorded.Name, member.Name))
+        where type.Find(member.Name) is null && !type.HasRemoved(member.Name)
         select member.Name;
 
     /// <summary>Why a caller must not use a place; null: it may.</summary>

@@ -58,12 +58,13 @@ internal sealed class TypeHistory(TypeShape own, IReadOnlyList<TypeShape> earlie
     }
 
     /// <summary>Whether a method can ignore a member of its argument that the type lacks: this version has removed it,
-    /// or a later one has added it and has not set it.</summary>
-    public bool CanIgnore(JsonProperty member)
+    /// or a later one has added it and has not set it. Null: the record does not say.</summary>
+    public bool? CanIgnore(JsonProperty member)
     {
         var added = later.Select(type => type.Find(member.Name)).Where(one => one is { IsComputed: false }).ToList();
-        return added.Count == 0
-            ? earlier.Any(type => type.Find(member.Name) is not null)
-            : added.Exists(one => one!.DefaultJson == member.Value.GetRawText());
+        if (added.Count == 0)
+            return earlier.Any(type => type.Find(member.Name) is not null) ? true : null;
+        var defaults = added.Select(one => one!.DefaultJson).Where(json => json is not "").ToList();
+        return defaults.Count == 0 ? null : defaults.Contains(member.Value.GetRawText());
     }
 }

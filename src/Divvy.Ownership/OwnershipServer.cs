@@ -36,6 +36,7 @@ internal sealed class OwnershipServer : IDisposable
     private readonly ListingService listing;
     private readonly ValueService values;
     private readonly DatabaseService databases;
+    private readonly ShapeService shapes;
     private ClusterFacts observed = ClusterFacts.None;
 
     public OwnershipServer(OwnershipContext context)
@@ -78,6 +79,7 @@ internal sealed class OwnershipServer : IDisposable
         var tables = new TableSwitch(options, layout, history, time, context.Logger);
         values = new ValueService(store, layout, mirror, history, tables, options);
         databases = new DatabaseService(store, mirror, sessionServices.Registrar, options, time);
+        shapes = new ShapeService(store, layout, sessionServices.Registrar, history);
         mirror.Attach(Observe);
     }
 
@@ -112,6 +114,7 @@ internal sealed class OwnershipServer : IDisposable
             .Unary(ValueMethods.Release, values.ReleaseAsync)
             .Unary(ValueMethods.Read, values.ReadAsync)
             .Unary(ValueMethods.SyncDatabase, databases.SyncAsync)
+            .Unary(ValueMethods.SyncShapes, shapes.SyncAsync)
             .Unary(ShardingMethods.AddShards, listing.AddAsync)
             .Unary(ShardingMethods.ReadShards, listing.ReadAsync)
             .Unary(ShardingMethods.WriteShardState, listing.WriteAsync)

@@ -11,6 +11,9 @@ internal sealed class LeaseTable(Database database, string schema) : INodeTable
     private readonly RoundTrips<Func<NpgsqlConnection, Task<object?>>, object?> trips =
         new(database, new SingleTrip<object?>(), maxLanes: 1);
 
+    /// <summary>The records of shapes, which share the connection.</summary>
+    public ShapeTable Shapes => field ??= new(trips, schema);
+
     public async Task<LeaseRow> ReadAsync(string space, CancellationToken cancellationToken)
     {
         // Schema 2 lacks the column "is_paused".

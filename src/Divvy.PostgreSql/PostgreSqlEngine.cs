@@ -50,6 +50,8 @@ internal sealed class PostgreSqlEngine : IStateEngine, ISelectiveEngine, IMonito
 
     INodeTable ILeasedEngine.Leases => Leases;
 
+    public IShapeTable Shapes => Leases.Shapes;
+
     public async ValueTask StartAsync(CancellationToken cancellationToken) =>
         await claims.RunAsync(_ => Task.FromResult<long[]>([]), cancellationToken).ConfigureAwait(false);
 

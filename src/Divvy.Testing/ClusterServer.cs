@@ -80,6 +80,13 @@ internal sealed class ClusterServer : IAsyncDisposable
         .Select(host => $"{host.InstanceId} is not registered in {host.Namespace}: {host.RegistrationProblem}")
         .FirstOrDefault());
 
+    /// <summary>Waits until each of the hosts is admitted or rejected by the stored shapes.</summary>
+    public Task WaitForVerdictsAsync(IReadOnlyList<ShardHost> hosts) => WaitAsync(() => hosts
+        .Where(host => host.Options.AwaitsShapes?.Invoke() == true)
+        .Select(host => $"{host.InstanceId} has not checked the stored shapes of {host.Namespace}. "
+            + host.Options.DatabaseProblem?.Invoke())
+        .FirstOrDefault());
+
     /// <summary>Waits until every shard is served by one of the hosts, and none is moving.</summary>
     public Task WaitUntilServedAsync(IReadOnlyList<ShardHost> hosts) => WaitAsync(() => hosts
         .GroupBy(host => host.Namespace)

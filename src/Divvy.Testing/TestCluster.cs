@@ -109,6 +109,8 @@ public sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Starts one more instance, and moves its share of the shards to it.</summary>
+    /// <exception cref="InvalidOperationException">Its build does not fit the stored data. It has been stopped, and the
+    /// message names each change.</exception>
     public async Task<TestInstance> AddInstanceAsync()
     {
         await AddAsync(1).ConfigureAwait(false);
@@ -223,10 +225,25 @@ public sealed class TestCluster : IAsyncDisposable
             .ConfigureAwait(false);
         List<ShardHost> hosts = [.. added.SelectMany(instance => instance.Hosts)];
         await Server.WaitForSessionsAsync(hosts).ConfigureAwait(false);
+        await Server.WaitForVerdictsAsync(hosts).ConfigureAwait(false);
+        await ThrowIfRejectedAsync(added, hosts).ConfigureAwait(false);
         await Task.WhenAll(hosts.Select(host => host.Namespace).Distinct().Select(Server.UncordonAllAsync))
             .ConfigureAwait(false);
         running = running.AddRange(added);
         await WaitUntilServedAsync().ConfigureAwait(false);
+    }
+
+    private async Task ThrowIfRejectedAsync(List<TestInstance> added, List<ShardHost> hosts)
+    {
+        foreach (var host in hosts)
+        {
+            if (host.Options.ShapeRejection?.Invoke() is not { } rejection)
+                continue;
+            var sessions = hosts.ConvertAll(one => one.Session);
+            await Task.WhenAll(added.Select(instance => instance.KillAsync())).ConfigureAwait(false);
+            await Task.WhenAll(sessions.Select(Server.ExpireAsync)).ConfigureAwait(false);
+            throw new InvalidOperationException($"{host.InstanceId} serves no shard of {host.Namespace}. {rejection}");
+        }
     }
 
     private long? StartedIfIdle() => running

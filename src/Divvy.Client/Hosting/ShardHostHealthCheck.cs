@@ -54,6 +54,8 @@ internal sealed class ShardHostHealthCheck(params ShardHost[] hosts) : IHealthCh
                 + (host.RegistrationProblem ?? "no server has responded");
         if (host.Options.DatabaseRejection?.Invoke() is { } rejection)
             return $"{host.InstanceId} cannot use its database: {rejection}";
+        if (host.Options.ShapeRejection?.Invoke() is { } changes)
+            return $"{host.InstanceId} serves no shard of {host.Namespace}. {changes}";
         if (host.IsDraining)
             return $"{host.InstanceId} is moving its shards of {host.Namespace} away";
         return Idleness(host) is { } idle ? $"{host.InstanceId} serves no shard of {host.Namespace}: {idle}" : null;
@@ -70,7 +72,9 @@ internal sealed class ShardHostHealthCheck(params ShardHost[] hosts) : IHealthCh
             return problem.Error;
         var isToServe = shards.Any(shard => shard.Role is ShardRole.Preparing or ShardRole.Prepared
             or ShardRole.Activating or ShardRole.Active);
-        return isToServe || host.Age < firstShardWithin ? "it is waiting for the first one" : null;
+        if (isToServe || host.Age < firstShardWithin)
+            return "it is waiting for the first one";
+        return host.Options.AwaitsShapes?.Invoke() == true ? "it has not checked the stored shapes yet" : null;
     }
 
     private static string Describe(HostedShardView shard) =>

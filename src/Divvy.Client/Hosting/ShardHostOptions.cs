@@ -149,6 +149,15 @@ public sealed class ShardHostOptions
     /// <summary>Why this instance, unlike others, cannot use the database; null: that is not so.</summary>
     internal Func<string?>? DatabaseRejection { get; set; }
 
+    /// <summary>Why this instance's build must not read the stored values; null: it is not rejected.</summary>
+    internal Func<string?>? ShapeRejection { get; set; }
+
+    /// <summary>Whether the session has yet to compare its build with the stored shapes.</summary>
+    internal Func<bool>? AwaitsShapes { get; set; }
+
+    /// <summary>Called when a session has begun or was resumed. It must not block.</summary>
+    internal Action? Registered { get; set; }
+
     /// <summary>Whether the ShardStore has writes that have not ended. A pause is confirmed after them.</summary>
     internal Func<bool>? HasWritesInFlight { get; set; }
 

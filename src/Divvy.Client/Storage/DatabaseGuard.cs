@@ -52,6 +52,12 @@ internal sealed partial class DatabaseGuard(
 
     public DatabaseHealth Health => health;
 
+    /// <summary>Null: the instance must not use the database now.</summary>
+    public Tenancy? Tenancy => tenancy;
+
+    /// <summary>Called after each round that has renewed the lease. It must not block.</summary>
+    public Action? Renewed { get; init; }
+
     /// <inheritdoc cref="LeaseRow.EventFloor"/>
     public long EventFloor => tenancy?.EventFloor ?? 0;
 
@@ -308,6 +314,7 @@ internal sealed partial class DatabaseGuard(
         health.NoteSuccess(warning);
         if (next.GenerationFloor > 0)
             DropShardsUpTo(next.GenerationFloor);
+        Renewed?.Invoke();
     }
 
     private void Reject(string problem, bool needsOperator)

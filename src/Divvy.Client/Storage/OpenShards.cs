@@ -63,6 +63,12 @@ internal sealed class OpenShards : IShardServices, IDisposable
 
     public NamespaceShapes Shapes { get; }
 
+    /// <summary>Null: the instance has not started.</summary>
+    public ShapeGuard? ShapeGuard { get; private set; }
+
+    /// <inheritdoc cref="ShapeGuard.Rejection"/>
+    public string? ShapeRejection => ShapeGuard?.Rejection;
+
     public TimeProvider Time { get; }
 
     public EngineClient Client { get; }
@@ -101,10 +107,16 @@ internal sealed class OpenShards : IShardServices, IDisposable
     public Task RunAsync(ShardHost owner, string clusterName)
     {
         host = owner;
+        var guard = new ShapeGuard(owner, Shapes, new(owner, servers, Client, Time), Client, logger);
+        ShapeGuard = guard;
+        Shapes.RefreshAsync = guard.RefreshAsync;
+        owner.Options.Registered = guard.Wake;
+        owner.Options.ShapeRejection = () => guard.Rejection;
+        owner.Options.AwaitsShapes = () => !guard.HasVerdict;
         if (Client.Engine is not ILeasedEngine engine)
-            return Task.CompletedTask;
-        Client.Guard = new(owner, engine.Leases, servers, Resident, clusterName, Time, logger);
-        return Client.Guard.RunAsync(owner.Ended);
+            return guard.RunAsync(Time, owner.Ended);
+        Client.Guard = new(owner, engine.Leases, servers, Resident, clusterName, Time, logger) { Renewed = guard.Wake };
+        return Task.WhenAll(Client.Guard.RunAsync(owner.Ended), guard.RunAsync(Time, owner.Ended));
     }
 
     /// <summary>Returns the open shard that contains a key's hash, or null.</summary>

@@ -103,6 +103,10 @@ internal sealed class ServerEngine(ServerChannels servers) : IStateEngine
     public ValueTask<SyncDatabaseResponse> SyncDatabaseAsync(SyncDatabaseRequest request) =>
         CallAsync(ValueMethods.SyncDatabase, request, false, CancellationToken.None);
 
+    /// <inheritdoc cref="SyncDatabaseAsync"/>
+    public ValueTask<SyncShapesResponse> SyncShapesAsync(SyncShapesRequest request) =>
+        CallAsync(ValueMethods.SyncShapes, request, false, CancellationToken.None);
+
     private static WriteValuesRequest WriteOf(ShardClaim claim, long sequence) => new()
     {
         Namespace = claim.Namespace,

@@ -19,6 +19,10 @@ internal sealed class ShardLifecycle(OpenShards shards, ServerEngine servers)
 
     private EngineClient Client => shards.Client;
 
+    /// <inheritdoc cref="ShapeGuard.RequireAsync"/>
+    public Task AdmitAsync(ShardContext shard, CancellationToken cancellationToken) =>
+        shards.ShapeGuard?.RequireAsync(shard, cancellationToken) ?? Task.CompletedTask;
+
     /// <summary>Does what can be done while the former owner still serves the shard.</summary>
     public async Task PrepareAsync(ShardContext shard, CancellationToken cancellationToken)
     {
@@ -68,6 +72,9 @@ internal sealed class ShardLifecycle(OpenShards shards, ServerEngine servers)
     {
         // It is read first, so that no value of an earlier era counts as one of this era.
         var tenancy = await AwaitTenancyAsync(shard, cancellation).ConfigureAwait(false);
+        await AdmitAsync(shard, cancellation).ConfigureAwait(false);
+        // The former owner may have written by a later record.
+        var refresh = shards.ShapeGuard?.RequireLatestAsync(shard, cancellation) ?? Task.CompletedTask;
         ShardValues values;
         WriteStamp claimed;
         if (shards.Budget is { } budget)
@@ -85,6 +92,7 @@ internal sealed class ShardLifecycle(OpenShards shards, ServerEngine servers)
             values.Lender = MayBorrow(shard, values.Bytes) ? shards.Resident : null;
         }
 
+        await refresh.ConfigureAwait(false);
         // Only entities make the values of one shard depend on those of another.
         var bound = shards.CreateWorker is null ? Tenancy.BeforeLeases : tenancy;
         var open = new OpenShard(shard, values, claimed.Sequence, bound, shards);

@@ -14,6 +14,7 @@ internal sealed class StoringHandler(IShardHandler inner, OpenShards shards, Fun
                 $"A ShardStore finds shards by keys, but namespace {shard.Namespace} lists its shards by name.");
         }
 
+        await shards.Lifecycle.AdmitAsync(shard, cancellationToken).ConfigureAwait(false);
         await inner.PrepareAddAsync(shard, cancellationToken).ConfigureAwait(false);
         // Last, so that the fewest values change before the switch.
         await shards.Lifecycle.PrepareAsync(shard, cancellationToken).ConfigureAwait(false);

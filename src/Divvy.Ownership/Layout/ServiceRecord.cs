@@ -41,6 +41,16 @@ public sealed record ServiceRecord
     [JsonInclude]
     internal DatabaseStatus? Database { get; init; }
 
+    /// <summary>The instance reads no value until the record of shapes admits it (E29).</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool ChecksShapes { get; init; }
+
+    /// <summary>Why its build does not fit the stored data, with a line for each cause. It then gets no shard.
+    /// </summary>
+    [JsonInclude]
+    internal string? ShapeRejection { get; init; }
+
     /// <summary>The highest <see cref="PauseHold.Id"/> that the instance has applied.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

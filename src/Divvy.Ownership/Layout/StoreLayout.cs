@@ -120,6 +120,9 @@ public sealed class StoreLayout
     /// <summary>Exists if a database has the namespace's values. No shard can have this name.</summary>
     internal string DatabaseMark(string name) => StampPrefix(name) + "@database";
 
+    /// <summary>The record of the stored shapes. Servers of every release delete it with the stamps.</summary>
+    internal string Shapes(string name) => StampPrefix(name) + "@shapes";
+
     /// <summary>Who did what; outside the range.</summary>
     public string AuditPrefix => $"{Prefix}/divvy-audit/";
 

@@ -87,10 +87,13 @@ internal static class PlanningView
     }
 
     /// <summary>What may be given to an instance: its own word and the operator's, the stricter of the two.
-    /// One that is evicted as unreachable, or alone cannot use its database, is drained.</summary>
+    /// One that is evicted as unreachable, alone cannot use its database, or would misread values, is drained.
+    /// </summary>
     public static InstanceStatus StatusOf(MirroredInstance instance, NamespaceSnapshot space)
     {
         if (space.Unreachable.GetValueOrDefault(instance.Ref).IsEvicted || instance.Record.Database?.GivesUp == true)
+            return InstanceStatus.Draining;
+        if (instance.Record.ShapeRejection is not null)
             return InstanceStatus.Draining;
         if (instance.Record.Status == ServiceStatus.Draining)
             return InstanceStatus.Draining;

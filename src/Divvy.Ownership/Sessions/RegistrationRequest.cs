@@ -57,6 +57,7 @@ internal sealed record RegistrationRequest
                 WaitsToServe = register.WaitsToServe,
                 Inherits = register.Inherits,
                 AnswersReads = register.AnswersReads,
+                ChecksShapes = register.ChecksShapes,
             },
         };
     }

@@ -12,6 +12,9 @@ public static class ValueMethods
     /// <summary>Bytes of keys and values in one write; etcd takes 1.5 MiB.</summary>
     public const int MaxBytes = 1024 * 1024;
 
+    /// <summary>Characters in the report of a rejected instance.</summary>
+    internal const int MaxRejectionLength = 4000;
+
     public static readonly RpcMethod<WriteValuesRequest, WriteValuesResponse> Write =
         new("divvy.v1.Values", "WriteValues");
 
@@ -23,4 +26,7 @@ public static class ValueMethods
 
     internal static readonly RpcMethod<SyncDatabaseRequest, SyncDatabaseResponse> SyncDatabase =
         new("divvy.v1.Values", "SyncDatabase");
+
+    internal static readonly RpcMethod<SyncShapesRequest, SyncShapesResponse> SyncShapes =
+        new("divvy.v1.Values", "SyncShapes");
 }

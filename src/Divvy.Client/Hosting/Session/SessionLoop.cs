@@ -221,6 +221,7 @@ internal sealed class SessionLoop(
             if (!granted.Task.IsCompleted)
                 Volatile.Write(ref grantedAt, time.GetTimestamp());
             granted.TrySetResult();
+            options.Registered?.Invoke();
             return await stream.RunAsync(cancellationToken).ConfigureAwait(false);
         }
         finally

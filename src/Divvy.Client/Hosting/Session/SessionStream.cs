@@ -138,6 +138,7 @@ internal sealed class SessionStream(
             Inherits = true,
             AnswersReads = true,
             UsesCredentials = true,
+            ChecksShapes = true,
         };
         foreach (var (name, value) in options.Labels)
             register.Labels[name] = value;

@@ -4,4 +4,6 @@ namespace Divvy.Client.Storage.Leases;
 internal interface ILeasedEngine
 {
     INodeTable Leases { get; }
+
+    IShapeTable Shapes { get; }
 }

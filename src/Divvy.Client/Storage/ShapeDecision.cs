@@ -1,0 +1,46 @@
+using Divvy.Records.Shapes;
+
+namespace Divvy.Client.Storage;
+
+/// <summary>What an instance does about the record that it has read.</summary>
+/// <param name="Packed">What must be stored. It is the array that was read if nothing needs to be written.</param>
+/// <param name="Record">The record to use; null: the instance needs none, or is rejected.</param>
+/// <param name="Rejection">Why it must serve no shard, with a line for each cause.</param>
+internal sealed record ShapeDecision(byte[] Packed, ShapeRecord? Record = null, string? Rejection = null)
+{
+    /// <summary>Whether the end of another session can change the decision.</summary>
+    public bool DependsOnSessions => Rejection is not null || (Record is { } record && IsRollingOut(record));
+
+    public static ShapeDecision Of(ShapeSnapshot seen, NamespaceShapes shapes, long session, string instance)
+    {
+        try
+        {
+            if (seen.Packed is [] && shapes.Build.Places.Count == 0)
+                return new(seen.Packed);
+            var stored = ShapeRecord.Unpack(seen.Packed);
+            var verdict = ShapeAdmission.Decide(stored, seen.Inform(shapes.ApplicantOf(session, instance), stored));
+            if (verdict.Changes.Count > 0)
+                return Rejected(string.Join('\n', ShapeChange.Describe(verdict.Changes)));
+            var packed = ReferenceEquals(verdict.Record, stored) ? seen.Packed : verdict.Record.Pack();
+            if (packed.Length <= ShapeRecord.MaxPackedBytes)
+                return new(packed, verdict.Record);
+            return Rejected(
+                $"With this build, the record of the stored shapes would exceed {ShapeRecord.MaxPackedBytes / 1024}"
+                    + " KiB. Host some classes in another namespace.");
+        }
+        catch (InvalidDataException damage)
+        {
+            return Rejected($"{damage.Message} Restore it from a backup.");
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // Describing the build runs the application's serializer, which can throw anything.
+            return Rejected(failure.Message);
+        }
+
+        ShapeDecision Rejected(string cause) => new(seen.Packed, Rejection: cause);
+    }
+
+    private static bool IsRollingOut(ShapeRecord record) =>
+        record.Running.Count() > 1 || record.Running.Any(version => record.Versions[version].RestrictedTo.Count > 0);
+}

@@ -195,6 +195,8 @@ internal sealed class ShapeComparison
                 continue;
             }
             found.Add(same.Name);
+            if (IsUnchangedScalar(member.Type, same.Type))
+                continue;
             Compare(member.Type, same.Type, at with { Subject = $"{at.Subject}.{same.Name}" });
             if (member.IsOmissible && ZeroOf(writer[member.Type]) != ZeroOf(reader[same.Type]))
                 at.Add(DifferenceKind.OtherZero, written, read, member.Name);
@@ -205,6 +207,11 @@ internal sealed class ShapeComparison
             at.Add(kind, written, read, member.Name);
         }
     }
+
+    /// <summary>That holds for most members, in each of many versions.</summary>
+    private bool IsUnchangedScalar(string written, string read) =>
+        reader[read] is { Kind: TypeKind.Boolean or TypeKind.Number or TypeKind.Text, Formers.Count: 0 } scalar
+        && scalar.Equals(writer[written]);
 
     private static string? ZeroOf(TypeShape type) => type.Kind is TypeKind.Enum or TypeKind.Names
         ? type.Members.FirstOrDefault(member => member.Number == 0)?.Name

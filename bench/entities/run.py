@@ -3,6 +3,7 @@
 With Divvy__Store__ConnectionString in the environment, backlog, keyed and crash use nodes without disks.
 
 usage: bench/entities/run.py build [FEED [RELEASED_FEED]]     packs this checkout and the release, unless their packages are given
+       bench/entities/run.py start [ROUNDS]                   from the start of one node to its first response, beside the release
        bench/entities/run.py turns [ROUNDS [SECONDS [NODES]]] calls per second without a key, beside the release
        bench/entities/run.py work [ROUNDS [STARTS [NODES]]]   writes, transfers, effects and messages per second, beside the release
        bench/entities/run.py due KIND [SHARDS [SECONDS [SIZE...]]]
@@ -98,13 +99,13 @@ class Node:
             return json.loads(response.read() or "null")
 
 
-def until(what, condition, seconds=120):
+def until(what, condition, seconds=120, delay=0.5):
     deadline = time.time() + seconds
     while time.time() < deadline:
         with contextlib.suppress(OSError):
             if condition():
                 return
-        time.sleep(0.5)
+        time.sleep(delay)
     sys.exit(f"timed out waiting for {what}")
 
 
@@ -189,6 +190,29 @@ def compare_all(loads, rounds, seconds, count, arguments=lambda version: ()):
                 wait_until_idle(nodes)
             orders = [1 if round % 2 else -1 for round in range(rounds)]
             report(*load, "warm", [[rate(nodes, *load, seconds) for nodes in clusters[::order]][::order] for order in orders])
+
+
+def time_start(version, directory, node_port):
+    began = time.monotonic()
+    node = Node(version, directory, node_port, ())
+    try:
+        until("a response", lambda: node.ask("/wallets/x"), delay=0.01)
+        return time.monotonic() - began
+    finally:
+        node.process.terminate()
+        node.process.wait()
+
+
+def start(rounds=21):
+    times = {"released": [], "current": []}
+    for number in range(rounds):
+        for version in sorted(times, reverse=number % 2):
+            with tempfile.TemporaryDirectory() as directory:
+                node_port = free_port()
+                times[version].append([time_start(version, directory, node_port) for _ in range(2)])
+    for index, kind in enumerate(("first start", "restart")):
+        old, new = (statistics.median(run[index] for run in runs) for runs in times.values())
+        print(f"{kind}: {new:.3f} against {old:.3f} s; ratio {new / old:.3f}")
 
 
 def turns(rounds=31, seconds=1, count=3):
@@ -382,7 +406,7 @@ def crash(orders=600):
         sys.exit(0 if paid == charged else "the charges differ from the responses")
 
 
-commands = {command.__name__: command for command in (build, turns, work, due, database, fill, backlog, keyed, crash)}
+commands = {command.__name__: command for command in (build, start, turns, work, due, database, fill, backlog, keyed, crash)}
 if len(sys.argv) < 2 or sys.argv[1] not in commands:
     sys.exit(__doc__)
 commands[sys.argv[1]](*(int(word) if word.isdigit() else word for word in sys.argv[2:]))

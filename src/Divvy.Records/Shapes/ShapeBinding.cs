@@ -7,6 +7,7 @@ internal sealed class ShapeBinding
     private readonly Dictionary<string, TypeHistory> histories = [];
     private readonly Dictionary<string, TypeShape> enums = [];
     private readonly Dictionary<string, string> conflicts = [];
+    private readonly HashSet<(string Type, string Member)> migrated = [];
     private readonly List<(string Type, TypeShape Older, ShapeIndex Shapes)> restrictions = [];
 
     private ShapeBinding()
@@ -22,6 +23,13 @@ internal sealed class ShapeBinding
         histories = TypeHistory.Of(shapes, versions, own);
         foreach (var type in build.Types_.Where(type => type.IsNumbered))
             enums[type.Name] = isAdmitted ? versions[own][type.Name] : Numbered(type);
+        migrated.UnionWith(
+            from index in Enumerable.Range(0, own)
+            where record.Versions[index].MigratedMembers.Count > 0
+            from type in versions[index].Types.Values
+            from member in type.Data
+            where record.Versions[index].MigratedMembers.Contains($"{type.Name}.{member.Name}")
+            select (type.Name, member.Name));
         if (!isAdmitted)
         {
             var numbered = build.Types_.ToDictionary(one => one.Name, one => enums.GetValueOrDefault(one.Name, one));
@@ -58,6 +66,14 @@ internal sealed class ShapeBinding
     /// <summary>The types of running versions that hold only some values of a type.</summary>
     public List<(TypeShape Type, ShapeIndex Shapes)> RestrictionsOf(string type) =>
         [.. restrictions.Where(one => one.Type == type).Select(one => (one.Older, one.Shapes))];
+
+    /// <summary>The members that show that a value needs a migration which the build lacks.</summary>
+    public IEnumerable<string> UnmigratedOf(TypeShape type) =>
+        from recorded in HistoryOf(type.Name)?.All ?? []
+        from member in recorded.Data
+        where migrated.Contains((recorded.Name, member.Name))
+        where type.Find(member.Name) is null && !type.HasRemoved(member.Name)
+        select member.Name;
 
     /// <summary>Why a caller must not use a place; null: it may.</summary>
     public string? FindConflict(PlaceKind kind, string owner, string name) => conflicts.Count == 0

@@ -59,7 +59,7 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : 
     }
 
     [Fact]
-    public Task DefaultTemplate_Test_Passes() => TestTemplateAsync("divvy", "TestedEntities");
+    public Task DefaultTemplate_Test_Passes() => TestTemplateAsync("divvy", "Tested-Entities");
 
     /// <summary>Other tests build and run these templates' applications.</summary>
     [Theory]
@@ -142,8 +142,10 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : 
     private async Task TestTemplateAsync(string template, string name)
     {
         await feed.RunAsync("dotnet", "new", template, "-o", feed.Place(name));
+        var shapes = Directory.GetFiles(feed.Place(name), "*.shapes.json").ToDictionary(path => path, File.ReadAllText);
 
-        (await feed.RunAsync("dotnet", "test", feed.Place($"{name}/Tests"))).ShouldMatch(@"Passed: +1\b");
+        (await feed.RunAsync("dotnet", "test", feed.Place($"{name}/Tests"))).ShouldMatch($@"Passed: +{1 + shapes.Count}\b");
+        shapes.ShouldAllBe(file => File.ReadAllText(file.Key) == file.Value);
     }
 
     private ChildProcess Run(string application, Dictionary<string, string?> settings, params string[] arguments)

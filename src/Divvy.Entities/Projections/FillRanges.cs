@@ -17,7 +17,8 @@ internal static class FillRanges
         var own = Clip(ranges, shard.First, shard.Last).ToList();
         if (own.Exists(range => range.Generation > shard.Generation))
             return record;
-        var filled = own.Where(range => range.IsFilled && Continues(range, shard)).ToList();
+        var filled = own.Where(range => range.IsFilled && range.Numbering == shard.Numbering)
+            .Where(range => Continues(range, shard)).ToList();
         if (report.Filled is { } copied && report.Build == record.Build)
             filled.AddRange(Clip([copied], shard.First, shard.Last));
         ranges = Replace(ranges, new(shard) { IsFilled = false });
@@ -61,7 +62,7 @@ internal static class FillRanges
         foreach (var range in ranges)
         {
             var continues = merged is [.., var last] && last.Last + 1 == range.First
-                && (last.Generation, last.Writer) == (range.Generation, range.Writer)
+                && (last.Generation, last.Writer, last.Numbering) == (range.Generation, range.Writer, range.Numbering)
                 && last.IsFilled == range.IsFilled;
             if (continues)
                 merged[^1].Last = range.Last;

@@ -88,6 +88,7 @@ internal sealed partial class ShardFill(EntityContext context, MarkedShard marks
             Shard = new() { First = range.Start, Last = range.Last, Generation = generation, Writer = marks.Writer },
             Cluster = context.Cluster() ?? "",
         };
+        report.Shard.Numbering = EnumNumbering.Of(context, projector.Projection);
         long? claimedBuild = null;
         while (await ReportAsync(report).ConfigureAwait(false) is { } record)
         {

@@ -12,12 +12,12 @@ public sealed class JournalTests
     public void Rerun_IsBoundOnlyByWhatAnEffectMayDependOn()
     {
         var journal = new Journal([], PageBytes);
-        journal.AddRead(Hash("read before"), new());
+        journal.AddRead(Identity("read before"), new());
         journal.AddReply(journal.AddIntent(IntentOf("declined before")), EntityReply.Failed(Outcome.MethodFailed, ""));
         var paid = journal.AddIntent(IntentOf("paid"));
         journal.AddReply(journal.AddIntent(IntentOf("declined beside")), EntityReply.Failed(Outcome.Overloaded, ""));
         journal.AddReply(paid, new());
-        journal.AddRead(Hash("read after"), new());
+        journal.AddRead(Identity("read after"), new());
 
         var rerun = new Journal(Store([], journal), PageBytes);
 
@@ -28,10 +28,10 @@ public sealed class JournalTests
     public void Reply_BeyondTheLimit_IsMarkedAsLost()
     {
         var journal = new Journal([], 32_000);
-        journal.AddRead(Hash("large"), new() { Result = ByteString.CopyFrom(new byte[Journal.MaxBytes]) });
+        journal.AddRead(Identity("large"), new() { Result = ByteString.CopyFrom(new byte[Journal.MaxBytes]) });
         journal.AddIntent(IntentOf("paid"));
 
-        new Journal(Store([], journal), 32_000).Match(Hash("large"))!.IsLost.ShouldBeTrue();
+        new Journal(Store([], journal), 32_000).Match(Identity("large"))!.IsLost.ShouldBeTrue();
     }
 
     /// <summary>A crash can come between the writes of two pages.</summary>
@@ -47,7 +47,7 @@ public sealed class JournalTests
             {
                 var journal = new Journal(Read(disk), PageBytes);
                 foreach (var (name, reply) in bound)
-                    (journal.Match(Hash(name)).ShouldNotBeNull($"seed {seed}").Reply ?? reply).ShouldBe(reply, $"seed {seed}");
+                    (journal.Match(Identity(name)).ShouldNotBeNull($"seed {seed}").Reply ?? reply).ShouldBe(reply, $"seed {seed}");
                 RunUntilCrash(random, journal, disk, bound, $"run {run}");
             }
         }
@@ -64,19 +64,19 @@ public sealed class JournalTests
             var first = new Journal([], PageBytes);
             var paid = ReplyOf(random);
             first.AddReply(first.AddIntent(IntentOf("paid")), paid);
-            first.AddRead(Hash("forgotten"), ReplyOf(random));
-            first.AddRead(Hash("forgotten"), ReplyOf(random));
+            first.AddRead(Identity("forgotten"), ReplyOf(random));
+            first.AddRead(Identity("forgotten"), ReplyOf(random));
             var second = new Journal(Store(disk, first), PageBytes);
             var read = ReplyOf(random);
-            second.AddRead(Hash("read"), read);
+            second.AddRead(Identity("read"), read);
             second.AddIntent(IntentOf("booked"));
 
             foreach (var (index, bytes) in second.Pages.TakeChanged())
             {
                 disk[index] = JournalPage.Parser.ParseFrom(bytes);
                 var third = new Journal(Read(disk), PageBytes);
-                third.Match(Hash("paid"))!.Reply.ShouldBe(paid, $"seed {seed}");
-                (third.Match(Hash("read"))?.Reply).ShouldBe(third.Match(Hash("booked")) is null ? null : read, $"seed {seed}");
+                third.Match(Identity("paid"))!.Reply.ShouldBe(paid, $"seed {seed}");
+                (third.Match(Identity("read"))?.Reply).ShouldBe(third.Match(Identity("booked")) is null ? null : read, $"seed {seed}");
             }
 
             Read(disk).SelectMany(page => page.Entries).ShouldNotContain(entry => entry.ReadHash == Hash("forgotten"));
@@ -91,7 +91,7 @@ public sealed class JournalTests
         {
             var random = new Random(seed);
             var journal = new Journal([], int.MaxValue);
-            journal.AddRead(Hash("read"), ReplyOf(random));
+            journal.AddRead(Identity("read"), ReplyOf(random));
             journal.AddReply(journal.AddIntent(IntentOf("paid")), ReplyOf(random));
             var bytes = journal.Pages.TakeChanged().Single().Bytes.ToByteArray();
             bytes[random.Next(40)] = (byte)random.Next(256);
@@ -114,7 +114,7 @@ public sealed class JournalTests
             seen[name] = ReplyOf(random);
             if (random.Next(2) == 0)
             {
-                journal.AddRead(Hash(name), seen[name]);
+                journal.AddRead(Identity(name), seen[name]);
                 continue;
             }
 
@@ -146,6 +146,8 @@ public sealed class JournalTests
     private static EntityReply ReplyOf(Random random) => new() { Result = ByteString.CopyFromUtf8(random.GetHexString(random.Next(30, 500))) };
 
     private static Intent IntentOf(string name) => new() { Hash = Hash(name), Once = new() { Name = name } };
+
+    private static CallIdentity Identity(string call) => CallIdentity.Of(Hash(call));
 
     private static ByteString Hash(string name) => ByteString.CopyFromUtf8(name);
 }

@@ -17,8 +17,11 @@ internal sealed class Journal
     /// </summary>
     public const int MaxBytes = 4 << 20;
 
+    /// <summary>Beyond this size, calls get no sketch, which leaves the space to replies.</summary>
+    private const int MaxSketchedBytes = MaxBytes / 4;
+
     private readonly SortedDictionary<int, JournalStep> steps = [];
-    private readonly Dictionary<ByteString, Queue<JournalStep>> unmatched = [];
+    private readonly UnmatchedSteps? unmatched;
     private readonly HashSet<string> receiptNames = [];
     private readonly HashSet<ByteString>? causes;
     private int lastStep = -1;
@@ -31,11 +34,13 @@ internal sealed class Journal
         Pages = new(stored, maxPageBytes);
         needsRestartEntry = stored.Count > 0;
         if (stored.Count > 0)
+        {
             Trim();
+            unmatched = new(steps.Values);
+        }
+
         foreach (var step in steps.Values)
         {
-            unmatched.TryAdd(step.Hash, []);
-            unmatched[step.Hash].Enqueue(step);
             UnmatchedEffects += step.MayHaveEffect ? 1 : 0;
             if (step.Intent?.Once is { } once)
                 receiptNames.Add(once.Name);
@@ -50,6 +55,8 @@ internal sealed class Journal
 
     /// <summary>How many calls of earlier runs may have taken effect, and were not yet made by this run.</summary>
     public int UnmatchedEffects { get; private set; }
+
+    public bool HasEarlierRuns => unmatched is not null;
 
     public bool HasEffects => Steps.Any(step => step.MayHaveEffect);
 
@@ -67,10 +74,10 @@ internal sealed class Journal
             causes?.Remove(once.Cause);
     }
 
-    /// <summary>The next call of an earlier run that has this hash; null: this is a new call.</summary>
-    public JournalStep? Match(ByteString hash)
+    /// <summary>The next call of an earlier run that is the same; null: this is a new call.</summary>
+    public JournalStep? Match(CallIdentity call)
     {
-        if (!unmatched.TryGetValue(hash, out var same) || !same.TryDequeue(out var step))
+        if (unmatched?.Take(call) is not { } step)
             return null;
         UnmatchedEffects -= step.MayHaveEffect ? 1 : 0;
         return step;
@@ -78,7 +85,7 @@ internal sealed class Journal
 
     /// <summary>The first call of an earlier run that may have taken effect, and that this run has not made.</summary>
     public int? FindFirstUnmatchedEffect() =>
-        unmatched.Values.SelectMany(same => same).Where(step => step.MayHaveEffect).Min(step => (int?)step.Number);
+        unmatched?.All.Where(step => step.MayHaveEffect).Min(step => (int?)step.Number);
 
     /// <summary>The call whose failure has become an exception, or its cause; null: there is none.</summary>
     public JournalStep? FindCause(Exception? thrown) => thrown is null
@@ -97,20 +104,12 @@ internal sealed class Journal
             Replay(Pages.Entries);
     }
 
-    public void AddRead(ByteString hash, EntityReply reply, int maxBytes = MaxBytes)
-    {
-        var step = Add(lastStep + 1, hash, intent: null);
-        Append(new() { Step = step.Number, ReadHash = hash });
-        AddReply(step, reply, maxBytes);
-    }
+    public void AddRead(CallIdentity call, EntityReply reply, int maxBytes = MaxBytes) =>
+        AddReply(AddCall(new() { ReadHash = call.Hash }, call.Sketch), reply, maxBytes);
 
     /// <summary>Adds a call that can change something. Store the journal before sending it.</summary>
-    public JournalStep AddIntent(Intent intent)
-    {
-        var step = Add(lastStep + 1, intent.Hash, intent);
-        Append(new() { Step = step.Number, Intent = intent });
-        return step;
-    }
+    public JournalStep AddIntent(Intent intent, ByteString? sketch = null) =>
+        AddCall(new() { Intent = intent }, sketch ?? ByteString.Empty);
 
     public void AddReply(JournalStep step, EntityReply reply, int maxBytes = MaxBytes)
     {
@@ -133,10 +132,20 @@ internal sealed class Journal
         while (!rest.IsEmpty);
     }
 
-    private JournalStep Add(int number, ByteString hash, Intent? intent)
+    private JournalStep AddCall(JournalEntry call, ByteString sketch)
     {
-        lastStep = number;
-        return steps[number] = new(number, hash, intent);
+        call.Step = lastStep + 1;
+        if (Pages.Bytes < MaxSketchedBytes && call.CalculateSize() + sketch.Length <= Pages.MaxPartBytes)
+            call.Sketch = sketch;
+        Append(call);
+        return Add(call);
+    }
+
+    private JournalStep Add(JournalEntry call)
+    {
+        lastStep = call.Step;
+        var hash = call.Intent?.Hash ?? call.ReadHash;
+        return steps[call.Step] = new(call.Step, hash, call.Intent) { Sketch = call.Sketch };
     }
 
     private void Append(JournalEntry entry)
@@ -185,11 +194,8 @@ internal sealed class Journal
         {
             switch (entry.KindCase)
             {
-                case JournalEntry.KindOneofCase.ReadHash:
-                    Add(entry.Step, entry.ReadHash, intent: null);
-                    break;
-                case JournalEntry.KindOneofCase.Intent:
-                    Add(entry.Step, entry.Intent.Hash, entry.Intent);
+                case JournalEntry.KindOneofCase.ReadHash or JournalEntry.KindOneofCase.Intent:
+                    Add(entry);
                     break;
                 case JournalEntry.KindOneofCase.ReplyPart:
                     reply.Write(entry.ReplyPart.Span);

@@ -13,6 +13,9 @@ internal sealed class JournalStep(int number, ByteString hash, Intent? intent)
 
     public ByteString Hash => hash;
 
+    /// <summary>Its <see cref="CallSketch"/>; empty: it has none.</summary>
+    public ByteString Sketch { get; init; } = ByteString.Empty;
+
     public Intent? Intent => intent;
 
     /// <summary>Null: no reply is recorded, or it was too large.</summary>

@@ -17,6 +17,9 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     private readonly Call call = request.Call;
     private readonly CallReceipts receipts = new(request.Call);
 
+    /// <summary>The hash that the call had when its seed was stored, perhaps in the types of another version.</summary>
+    private ByteString? firstHash;
+
     public Invocation Invocation => call.Invocation;
 
     public TurnIdentity Identity => call.Once is { IsOptional: false } once
@@ -26,7 +29,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     /// <summary>Several callers can use one key, so the cause of such a call only gives it its seed.</summary>
     public ByteString Cause => call.Once is null || HasKey ? ByteString.Empty : call.Once.Cause;
 
-    public ByteString Content => HasKey && call.Once.Cause.IsEmpty ? Hash : ByteString.Empty;
+    public ByteString Content => HasKey && call.Once.Cause.IsEmpty ? firstHash ?? Received.Hash : ByteString.Empty;
 
     public bool HasUniqueIdentity => Seed != 0 || call.Once is not { IsOptional: false, Id: "" or KeySeed.TurnId };
 
@@ -44,7 +47,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
 
     private TimeSpan SlotLife => TimeSpan.FromMilliseconds(call.RetryWindowMs) + EntityOptions.ReceiptMargin;
 
-    private ByteString Hash => field ??= call.Invocation.ToReceiptHash();
+    private ReceivedCall Received => field ??= new(call.Invocation);
 
     public TimeSpan? RerunWindow(EntityOptions options) => call.Once switch
     {
@@ -84,9 +87,11 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
             : null;
         if (first is null)
             return null;
+        if (HasKey && first.Reply is null && Received.Matches(first, turn))
+            firstHash = first.RequestHash;
         if (first.Once.Id != once.Id || first.Reply is null)
             return IsBefore(once, first.Once) ? Obsolete() : null;
-        return first.RequestHash == Hash ? EntityReply.Recall(first.Reply) : Reused(once);
+        return Received.Matches(first, turn) ? EntityReply.Recall(first.Reply) : Reused(once);
     }
 
     public void End(EntityTurn turn, EntityReply reply)
@@ -124,7 +129,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         : EntityReply.Unknown("An earlier run of the calling turn has made this call with other arguments.");
 
     private async Task StoreSeedAsync(EntityTurn turn) =>
-        SeedFailure = await KeySeed.StoreAsync(turn, request).ConfigureAwait(false);
+        SeedFailure = await KeySeed.StoreAsync(turn, request, Received).ConfigureAwait(false);
 
     /// <summary>Whether the named receipt alone stops every other attempt: it lasts as long as that of a slot, and only
     /// a later call of its lane replaces it. An older owner does not compare sequences, and needs the slot.</summary>
@@ -154,7 +159,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         var isNeeded = reply.IsDone || once is { IsResent: true, Id: not "" };
         if (!isNeeded || (once.IsOptional && !context.Transport.OlderInstances.MayBePresent))
             return;
-        var receipt = new Receipt { Reply = reply.IsDone ? reply : null, Once = once, RequestHash = Hash };
+        var receipt = Received.Identify(new() { Reply = reply.IsDone ? reply : null, Once = once }, turn);
         receipts.KeepNamed(turn, receipt, ReceiptLife(context.Options));
         if (MarkOf(turn) is var (name, mark))
             turn.Changes.Set(name, mark);

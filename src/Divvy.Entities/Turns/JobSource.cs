@@ -1,4 +1,5 @@
 using Divvy.Client.Storage;
+using Divvy.Entities.Journals;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
 using Google.Protobuf;
@@ -20,6 +21,14 @@ internal sealed class JobSource(EntityJob job, Invocation invocation) : ITurnSou
         var isOnSchedule = schedule.Equals(timer?.Schedule);
         if (isOnSchedule && invocation.Equals(timer!.Message.Invocation))
             return new();
+        if (isOnSchedule && CallSketch.Agree(SketchOf(invocation), SketchOf(timer!.Message.Invocation)))
+        {
+            // Only its types have changed, so an occurrence that is half done keeps its journal and its identifiers.
+            timer.Message.Invocation = invocation;
+            turn.Changes.SetDue(ValueNames.Timer, EntityJob.TimerName, timer, stored!.DueMs.GetValueOrDefault());
+            return new();
+        }
+
         var declaration = $"job/{invocation.ToReceiptHash().ToBase64()}/{schedule.ToByteString().ToBase64()}";
         turn.Changes.StartTimer(EntityJob.TimerName, new()
         {
@@ -31,6 +40,8 @@ internal sealed class JobSource(EntityJob job, Invocation invocation) : ITurnSou
             Cause = turn.Context.Transport.OlderInstances.MayLackCauses ? ByteString.Empty : Causes.Of(declaration),
         });
         return new();
+
+        ByteString SketchOf(Invocation call) => new ReceivedCall(call).SketchIn(turn);
     }
 
     public void End(EntityTurn turn, EntityReply reply)

@@ -17,12 +17,13 @@ internal static class KeySeed
 
     /// <summary>Returns the failure of a store that is full, because a call that frees space must still run.</summary>
     /// <exception cref="ShardStoreException">The store has failed otherwise, or the shard has left.</exception>
-    public static async Task<ShardStoreException?> StoreAsync(EntityTurn turn, EntityRequest request)
+    public static async Task<ShardStoreException?> StoreAsync(EntityTurn turn, EntityRequest request, ReceivedCall call)
     {
         await turn.Context.Transport.GreetOwnersAsync().ConfigureAwait(false);
+        var created = call.Identify(new() { Once = new() }, turn);
         try
         {
-            await turn.Shard.TransactAsync(turn.Key, transaction => Store(turn, request, transaction), default)
+            await turn.Shard.TransactAsync(turn.Key, transaction => Store(turn, request, created, transaction), default)
                 .ConfigureAwait(false);
             return null;
         }
@@ -40,11 +41,13 @@ internal static class KeySeed
         return Causes.ToSeed(Causes.OfKey(call.Once.Name, context.NowMs, context.Options.IdempotencyRetention));
     }
 
-    private static bool Store(EntityTurn turn, EntityRequest request, ShardTransaction transaction)
+    private static bool Store(EntityTurn turn, EntityRequest request, Receipt created, ShardTransaction transaction)
     {
         var key = turn.KeyOf(ValueNames.Once, request.Call.Once.Name);
         var stored = transaction.Find(key);
-        var receipt = stored is null ? Create(turn, request, transaction) : Receipt.Parser.ParseFrom(stored.Bytes);
+        var receipt = stored is null ? created : Receipt.Parser.ParseFrom(stored.Bytes);
+        if (stored is null)
+            receipt.Seed = Choose(turn, request, transaction);
         var options = turn.Context.Options;
         // It outlasts the call's journal, whose expiry is rounded up by a quarter.
         var life = (1.25 * options.IdempotencyRetention) + options.CallTimeout + options.TurnTimeout;
@@ -57,13 +60,13 @@ internal static class KeySeed
 
     /// <summary>A call that a version without seeds may have begun, or may continue, has that version's identifiers.
     /// </summary>
-    private static Receipt Create(EntityTurn turn, EntityRequest request, ShardTransaction transaction)
+    private static long Choose(EntityTurn turn, EntityRequest request, ShardTransaction transaction)
     {
         var transport = turn.Context.Transport;
         var identity = new TurnIdentity(request.Call.Once.Name, TurnId);
         var isShared = transport.OlderInstances.MayLackSeeds
             || request is { IsRetry: true, Protocol: < EntityRequest.SeedsProtocol }
             || transaction.Contains(new StoredJournal(turn.Key, identity.JournalName(turn.Type)).PageAt(0));
-        return new() { Once = new(), Seed = isShared ? 0 : Derive(turn.Context, request.Call) };
+        return isShared ? 0 : Derive(turn.Context, request.Call);
     }
 }

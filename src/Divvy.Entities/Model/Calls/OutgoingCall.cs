@@ -1,3 +1,4 @@
+using Divvy.Entities.Journals;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
 using Google.Protobuf;
@@ -80,9 +81,10 @@ internal readonly record struct OutgoingCall(
         return new(error);
     }
 
-    /// <summary>Identifies the call in a journal. A parameter that is added with a default value does not change it.
+    /// <summary>Identifies the call in a journal. Earlier releases have stored the same hash, without a sketch.
     /// </summary>
-    public ByteString ToJournalHash()
+    /// <param name="isRerun">False: it is only stored, and not compared with the calls of an earlier run.</param>
+    public CallIdentity ToIdentity(bool isRerun)
     {
         var invocation = Call.Invocation;
         var identity = new Invocation
@@ -90,7 +92,14 @@ internal readonly record struct OutgoingCall(
             Method = $"{Target.Length}/{Target}/{invocation.Method}/{Call.Once?.Name}",
             Arguments = { invocation.Arguments.Take(invocation.RequiredArguments) },
         };
-        return ByteString.CopyFrom(ValueNames.Digest(identity.ToByteArray()));
+        var hash = ByteString.CopyFrom(ValueNames.Digest(identity.ToByteArray()));
+        if (Class?.Methods.GetValueOrDefault(invocation.Method)?.StoredParameters is not { } parameters)
+            return CallIdentity.Of(hash);
+        var sketch = SketchWriter.Write(identity.Method, invocation, parameters, Transport.Serializer);
+        var hashed = invocation.DefaultArguments == 0 || !isRerun
+            ? sketch
+            : SketchWriter.Write(identity.Method, identity, parameters, Transport.Serializer);
+        return new(hash, sketch, hashed);
     }
 
     public override string ToString() => $"{Type}/{Key}.{Call.Invocation.Method}";

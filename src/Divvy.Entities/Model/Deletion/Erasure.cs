@@ -78,7 +78,10 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
     {
         var receipt = Receipt.Parser.ParseFrom(bytes);
         var erased = receipt.Reply?.WithoutData();
-        return erased is null ? bytes : new Receipt(receipt) { Reply = erased }.ToByteArray();
+        if (erased is null && receipt.RequestSketch.IsEmpty)
+            return bytes;
+        // A single member is easier to guess from its digest than all arguments are from their hash.
+        return new Receipt(receipt) { Reply = erased ?? receipt.Reply, RequestSketch = ByteString.Empty }.ToByteArray();
     }
 
     /// <summary>Marks and the journals of turns that can run again stay, because without them something would happen

@@ -249,8 +249,8 @@ internal abstract class JournaledCalls
     private async ValueTask<Task<EntityReply>> BeginAsync(OutgoingCall call, CancellationToken cancellation)
     {
         ThrowIfStopped();
-        var hash = call.ToJournalHash();
-        if (Match(hash) is { } recorded)
+        var identity = call.ToIdentity(journal.HasEarlierRuns);
+        if (Match(identity) is { } recorded)
         {
             // A long list is read again. If it has changed, the calls that depend on it do not match.
             if (recorded.IsLost && call is { Operation: not null, IsReadOnly: true })
@@ -268,33 +268,34 @@ internal abstract class JournaledCalls
         }
 
         if (call.IsReadOnly)
-            return ReadAsync(call, hash, cancellation);
+            return ReadAsync(call, identity, cancellation);
         // That version has not recorded such a request, so it is no sign of another path.
         if (call.Operation is not null && IsOfOlderVersion)
             return call.SendAloneAsync(cancellation).AsTask();
         await AwaitRecordedCallsAsync(call).ConfigureAwait(false);
-        var step = AddIntent(call, hash);
+        var step = AddIntent(call, identity);
         await SaveAsync(step).ConfigureAwait(false);
         return SendAsync(call, step, isResent: false, cancellation);
     }
 
-    private JournalStep? Match(ByteString hash)
+    private JournalStep? Match(CallIdentity identity)
     {
         lock (gate)
         {
-            var step = journal.Match(hash);
+            var step = journal.Match(identity);
             progress.NoteCall(step);
             return step;
         }
     }
 
-    private async Task<EntityReply> ReadAsync(OutgoingCall call, ByteString hash, CancellationToken cancellation)
+    private async Task<EntityReply> ReadAsync(OutgoingCall call, CallIdentity identity, CancellationToken cancellation)
     {
         var reading = call.Operation?.Invoke(0, cancellation) ?? call.Transport.ReadAsync(call, cancellation);
         var reply = await reading.ConfigureAwait(false);
+        var maxBytes = call.Operation is null ? Journal.MaxBytes : MaxListed;
         return reply.Outcome == Outcome.NeedsSlot
             ? await CallAsync(call with { IsReadOnly = false }, cancellation).ConfigureAwait(false)
-            : Record(reply, () => journal.AddRead(hash, reply, call.Operation is null ? Journal.MaxBytes : MaxListed));
+            : Record(reply, () => journal.AddRead(identity, reply, maxBytes));
     }
 
     /// <summary>A new call is allowed only when the run has made all earlier calls again. A concurrent branch of the
@@ -309,7 +310,7 @@ internal abstract class JournaledCalls
             throw call.RejectAfterRun(Subject);
     }
 
-    private JournalStep AddIntent(OutgoingCall call, ByteString hash)
+    private JournalStep AddIntent(OutgoingCall call, CallIdentity identity)
     {
         lock (gate)
         {
@@ -319,8 +320,8 @@ internal abstract class JournaledCalls
             var intent = call.Operation is null
                 ? Describe(call)
                 : new() { Once = new(), Number = call.Transport.Random.NextInt64() };
-            intent.Hash = hash;
-            var step = journal.AddIntent(intent);
+            intent.Hash = identity.Hash;
+            var step = journal.AddIntent(intent, identity.Sketch);
             progress.NoteCall(step);
             return step;
         }

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Divvy.Client.Calls;
 using Divvy.Client.Storage;
 using Divvy.Entities.Tests.Fixtures;
@@ -6,6 +7,8 @@ using Divvy.Testing;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Entities.Tests.Shapes;
@@ -154,6 +157,21 @@ public sealed class StoredPlacesTests
 
         places.Where(one => one.Place.Kind == PlaceKind.Value).Select(one => one.Place.Owner)
             .ShouldBe(["Box<Int32>", "Color", "Element", "Former", "Inferred", "Late", "Library.Twin", "Paired", "global::Twin"]);
+    }
+
+    [Fact]
+    public void Assemblies_WithoutEntities_BeginWithTheApplication()
+    {
+        var application = typeof(Account).Assembly;
+
+        Find(application.GetName().Name!).ShouldBe([application]);
+        Find("no assembly, at/all").ShouldBe([Assembly.GetEntryAssembly()!]);
+
+        static List<Assembly> Find(string name)
+        {
+            using var services = new ServiceCollection().AddSingleton<IHostEnvironment>(new HostingEnvironment { ApplicationName = name }).BuildServiceProvider();
+            return [.. StoringAssemblies.Of(services, [])];
+        }
     }
 
     [Fact]

@@ -35,9 +35,11 @@ internal static class Builds
     public sealed record Renamed(int Sum, LongerStage Stage);
 
     [RemovedMembers("Gone")]
-    [JsonDerivedType(typeof(Rich), "rich")]
+    [JsonDerivedType(typeof(Richer), "richer")]
     public record Rich([property: JsonPropertyName("é \"\n<<<<<<< 😀")] int? Odd, Dictionary<Stage, HashSet<Rich>> More, FileShare Flags, Renamed Part)
     {
         public int Count => More.Count;
     }
+
+    public sealed record Richer() : Rich(null, [], default, null!);
 }

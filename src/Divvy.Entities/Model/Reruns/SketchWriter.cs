@@ -4,11 +4,12 @@ using System.Text.Json;
 using Divvy.Client.Calls;
 using Divvy.Client.Shapes;
 using Divvy.Core.Keys;
+using Divvy.Entities.Journals;
 using Divvy.Records;
 using Divvy.Records.Shapes;
 using Google.Protobuf;
 
-namespace Divvy.Entities.Journals;
+namespace Divvy.Entities;
 
 /// <summary>Computes the <see cref="CallSketch"/> of a call. The elements of a collection share a path, enums count by
 /// their names, and computed members do not count. Sketches are stored, so its results must never change.</summary>

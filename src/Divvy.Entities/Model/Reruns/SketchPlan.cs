@@ -2,7 +2,7 @@ using Divvy.Client.Shapes;
 using Divvy.Core.Keys;
 using Divvy.Records.Shapes;
 
-namespace Divvy.Entities.Journals;
+namespace Divvy.Entities;
 
 /// <summary>What <see cref="SketchWriter"/> needs to know of one type. Thread-safe.</summary>
 internal sealed class SketchPlan(TypeShape shape, SketchPlans plans, TypeCatalog catalog)

@@ -4,7 +4,7 @@ using Divvy.Client.Calls;
 using Divvy.Client.Shapes;
 using Divvy.Records.Shapes;
 
-namespace Divvy.Entities.Journals;
+namespace Divvy.Entities;
 
 /// <summary>The <see cref="SketchPlan"/> of each type that one serializer writes. Thread-safe.</summary>
 internal sealed class SketchPlans(TypeCatalog catalog)

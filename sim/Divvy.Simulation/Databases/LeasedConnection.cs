@@ -10,11 +10,13 @@ namespace Divvy.Simulation.Databases;
 /// <param name="link">The way there.</param>
 /// <param name="process">The process.</param>
 internal sealed class LeasedConnection(Func<LeasedDatabase> database, DatabaseLink link, SimProcess process)
-    : IStateEngine, ILeasedEngine, INodeTable
+    : IStateEngine, ILeasedEngine, INodeTable, IShapeTable
 {
     private (long Epoch, TimeSpan Since) known;
 
     public INodeTable Leases => this;
+
+    public IShapeTable Shapes => this;
 
     /// <summary>For how long the process has known of the database's current epoch; zero: it does not.</summary>
     public TimeSpan KnowsEpochFor => known.Epoch == database().Row.Epoch ? process.World.Now - known.Since : default;
@@ -70,6 +72,12 @@ internal sealed class LeasedConnection(Func<LeasedDatabase> database, DatabaseLi
 
     public Task ReleaseAsync(string cluster, CancellationToken cancellationToken) =>
         ExecuteAsync(() => database().Release(cluster), cancellationToken);
+
+    public Task<byte[]> ReadShapesAsync(string space, CancellationToken cancellationToken) =>
+        QueryAsync(() => database().Shapes, cancellationToken);
+
+    public Task<bool> SwapShapesAsync(string space, Tenancy tenancy, byte[] expected, byte[] next, CancellationToken cancellationToken) =>
+        WriteAsync(() => database().SwapShapes(tenancy, expected, next), cancellationToken);
 
     private Task<T> QueryAsync<T>(Func<T> query, CancellationToken cancellationToken) =>
         link.CallAsync(() => new ValueTask<T>(query()), writes: false, cancellationToken).AsTask();

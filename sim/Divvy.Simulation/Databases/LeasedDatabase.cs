@@ -29,13 +29,15 @@ internal sealed class LeasedDatabase(SimWorld world, string space, string identi
 
     public byte[] Settings { get; private set; } = [];
 
+    public byte[] Shapes { get; private set; } = [];
+
     public int Commits { get; private set; }
 
     public long HighestGeneration => writers.Keys.Select(fence => fence.Generation).DefaultIfEmpty().Max();
 
     public LeasedDatabase Copy()
     {
-        var copy = new LeasedDatabase(world, space, identity, Values.PageSize) { row = row, Settings = Settings };
+        var copy = new LeasedDatabase(world, space, identity, Values.PageSize) { row = row, Settings = Settings, Shapes = Shapes };
         changes.ForEach(copy.Apply);
         return copy;
     }
@@ -107,6 +109,15 @@ internal sealed class LeasedDatabase(SimWorld world, string space, string identi
     }
 
     public void SaveSettings(string cluster, byte[] settings) => Settings = cluster == row.Cluster ? settings : Settings;
+
+    public bool SwapShapes(Tenancy tenancy, byte[] expected, byte[] next)
+    {
+        var isHeld = tenancy.Cluster == row.Cluster && tenancy.Epoch == row.Epoch && tenancy.ServerStartMicros == startMicros;
+        if (!isHeld || !Shapes.AsSpan().SequenceEqual(expected))
+            return false;
+        Shapes = next;
+        return true;
+    }
 
     public void Release(string cluster) => row = cluster == row.Cluster ? row with { HeartbeatMicros = 0 } : row;
 

@@ -119,9 +119,7 @@ internal sealed class JsonTranslator(TypeCatalog catalog, ShapeBinding binding)
         {
             var name = part.Name;
             var member = type.Find(name);
-            var isIgnored = member is null && direction == Translation.ReadArgument
-                && plan.History?.CanIgnore(part) == true;
-            if (isIgnored || (member is null && direction != Translation.Write && plan.Obsolete.Contains(name)))
+            if (member is null && plan.Drops(part, direction))
                 continue;
             writer.WritePropertyName(name);
             if (member is null)

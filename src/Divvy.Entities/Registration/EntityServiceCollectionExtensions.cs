@@ -46,6 +46,7 @@ public static class EntityServiceCollectionExtensions
 
         if (hosted.Count == 0)
             AddHost(services, space);
+        services.AddKeyedSingleton(space, new StoringAssemblies.HostedClass(typeof(T)));
         var create = ActivatorUtilities.CreateFactory<T>([]);
         var parameters = typeof(T).GetConstructors().SelectMany(constructor => constructor.GetParameters());
         var added = new HostedType(type, typeof(T), scope => create(scope, null), IsPerTurn: false);
@@ -111,6 +112,7 @@ public static class EntityServiceCollectionExtensions
                 AmbientTransactions = new(LoggerOf(provider)),
                 Log = LoggerOf(provider),
                 Dates = provider.GetService<TimeProvider>() ?? TimeProvider.System,
+                Migrations = StoreOptionsOf(provider, space).Migrations,
             });
         services.AddKeyedSingleton(
             space, (provider, _) => new EntityClient(provider.GetRequiredKeyedService<EntityTransport>(space)));
@@ -150,6 +152,11 @@ public static class EntityServiceCollectionExtensions
             ? throw new OptionsValidationException(space, typeof(EntityOptions), errors)
             : options;
     }
+
+    /// <summary>A client has no store, but can have migrations.</summary>
+    private static ShardStoreOptions StoreOptionsOf(IServiceProvider provider, string space) =>
+        provider.GetKeyedService<StoreSetup>(space)?.Options
+        ?? provider.GetRequiredService<IOptionsMonitor<ShardStoreOptions>>().Get(space);
 
     private static void AddHost(IServiceCollection services, string space)
     {

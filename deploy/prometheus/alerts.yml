@@ -178,3 +178,10 @@ groups:
         annotations:
           summary: "{{ $value }} instances of {{ $labels.namespace }} cannot use their database."
           runbook: "`divvy doctor` has the error of each, see docs/operate/entities.md#the-store-and-the-database"
+      - alert: DivvyBuildIsRejected
+        expr: max by (job, namespace, instance_id, change) (divvy_shapes_rejected) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance_id }} serves no shard of {{ $labels.namespace }}: {{ $labels.change }}."
+          runbook: "`divvy safe` has every change with its remedy, see docs/operate/entities.md#a-rejected-build"

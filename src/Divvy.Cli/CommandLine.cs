@@ -126,6 +126,7 @@ internal static class CommandLine
             InstanceCommand.Drain(verb),
             ValuesCommand.Create(verb),
             EntitiesCommand.Create(verb),
+            ShapesCommand.Create(verb),
             UsersCommand.Create(console),
             LoginCommand.Create(console),
             LoginCommand.Logout(console),

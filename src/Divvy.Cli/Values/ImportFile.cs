@@ -1,5 +1,6 @@
 using Divvy.Commands.Output;
 using Divvy.Coordination.Admin;
+using Divvy.Records.Shapes;
 
 namespace Divvy.Cli.Values;
 
@@ -34,11 +35,15 @@ internal sealed class ImportFile
         }
 
         IsConfirmed = reader.IsConfirmed;
+        Shapes = reader.Shapes;
         if (Count == 0 && !IsConfirmed)
             throw new CommandException(ExitCode.Usage, $"{name} is empty, as after an export or a copy that failed");
     }
 
     public long Count { get; }
+
+    /// <summary>Null: the file has no record of shapes.</summary>
+    public ShapeRecord? Shapes { get; }
 
     /// <inheritdoc cref="ExportFrame.IsConfirmed"/>
     public bool IsConfirmed { get; }

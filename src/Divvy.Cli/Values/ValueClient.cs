@@ -54,6 +54,22 @@ internal sealed class ValueClient(AdminCall call)
         }
     }
 
+    /// <summary>Null: the server is of a release without shapes.</summary>
+    public async Task<ShapesView?> GetShapesAsync(CancellationToken cancel)
+    {
+        try
+        {
+            return await call.Client.GetAsync<ShapesView>(PathOf("/shapes"), cancel);
+        }
+        catch (CommandException failure) when (IsOfOlderServer(failure))
+        {
+            return null;
+        }
+    }
+
+    public Task<ShapesImported> ImportShapesAsync(ShapesImport import, CancellationToken cancel) =>
+        SendAsync(call.Client.PostAsync<ShapesImported>(PathOf("/shapes"), import, cancel), "records of shapes");
+
     public static bool IsOfOlderServer(CommandException failure) => failure.Code == ExitCode.NotFound
         && failure.Message.EndsWith("is not part of the API: see /openapi/v1.json", StringComparison.Ordinal);
 

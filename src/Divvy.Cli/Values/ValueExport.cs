@@ -53,6 +53,9 @@ internal sealed class ValueExport(AdminCall call, TransferRun run, bool isConsis
         var before = await run.RetryAsync(() => client.GetVersionAsync(cancel), cancel);
         await using var pause = isConsistent ? await ExportPause.BeginAsync(call, TimeProvider.System, cancel) : null;
         var hasCollections = await WritePagesAsync(writer, pause, cancel);
+        // After the values, so that it has every version that has written one.
+        if (await run.RetryAsync(() => client.GetShapesAsync(cancel), cancel) is { Record: [_, ..] record })
+            writer.Write($"{ShapesLine.Format(ShapeTransfer.Unpack(record))}\n");
         if (pause is not null)
             await pause.RenewAsync(cancel);
         if (before.IsStranded)

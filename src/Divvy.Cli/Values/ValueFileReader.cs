@@ -1,6 +1,7 @@
 using Divvy.Access.Text;
 using Divvy.Commands.Output;
 using Divvy.Coordination.Admin;
+using Divvy.Records.Shapes;
 
 namespace Divvy.Cli.Values;
 
@@ -15,6 +16,9 @@ internal sealed class ValueFileReader(Stream stream, string path)
     /// <inheritdoc cref="ExportFrame.IsConfirmed"/>
     public bool IsConfirmed => frame.IsConfirmed;
 
+    /// <summary>Null: no line so far has a record of shapes.</summary>
+    public ShapeRecord? Shapes { get; private set; }
+
     /// <summary>The number of the line that was read last.</summary>
     public long Line => lines.Number;
 
@@ -26,7 +30,7 @@ internal sealed class ValueFileReader(Stream stream, string path)
         {
             while (lines.TryRead(out var line))
             {
-                if (frame.TryTake(line) || ValueLineParser.Parse(line) is not { } value)
+                if (frame.TryTake(line) || TryTakeShapes(line) || ValueLineParser.Parse(line) is not { } value)
                     continue;
                 frame.TakeValue();
                 return value;
@@ -43,5 +47,15 @@ internal sealed class ValueFileReader(Stream stream, string path)
         {
             throw new CommandException(ExitCode.Failed, $"cannot read {path}: {failure.Message}", failure);
         }
+    }
+
+    private bool TryTakeShapes(ReadOnlySpan<byte> line)
+    {
+        if (ShapesLine.Parse(line) is not { } record)
+            return false;
+        if (Shapes?.Versions.Equals(record.Versions) == false)
+            throw new FormatException("the file has two different records of \"shapes\"; import each export by itself");
+        Shapes = record;
+        return true;
     }
 }

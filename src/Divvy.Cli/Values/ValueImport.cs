@@ -17,7 +17,7 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
     private long expired;
 
     public static async Task RunAsync(
-        AdminCall call, string path, TimeSpan timeout, bool pauses, CancellationToken cancel)
+        AdminCall call, string path, TimeSpan timeout, bool pauses, bool isAsStored, CancellationToken cancel)
     {
         await using var input = ValueFiles.OpenRead(path, call.Console);
         await TransferRun.CheckAsync(call, cancel);
@@ -33,6 +33,7 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
             using (run)
             {
                 await import.CheckAsync(file.Samples, cancel);
+                await new ShapeTransfer(call, run).PrepareAsync(file.Shapes, isAsStored, cancel);
                 await using var replacement = new CollectionReplacement(call, run, file);
                 await replacement.PrepareAsync(cancel);
                 await import.SendAllAsync(file, replacement, cancel);

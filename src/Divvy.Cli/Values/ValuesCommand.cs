@@ -108,11 +108,14 @@ internal static class ValuesCommand
     private static Command Import(AdminVerb verb)
     {
         var pause = TypedOption.Flag("--pause", $"{PendingWork.PauseHelp} The application's writes are paused too.");
+        var asStored = TypedOption.Flag(
+            "--as-stored", "For a file without a record of shapes: its enums have the numbers that are stored.");
         var command = Transfer(
             verb, "import", "Store the values of a JSON Lines file. It replaces values with the same key and name.",
             """The file to read, with lines such as {"key":"ann","value":1}; - is standard input.""",
-            (call, path, timeout, cancel) =>
-                ValueImport.RunAsync(call, path, timeout, call.Parsed.GetValue(pause), cancel));
+            (call, path, timeout, cancel) => ValueImport.RunAsync(
+                call, path, timeout, call.Parsed.GetValue(pause), call.Parsed.GetValue(asStored), cancel));
+        command.Options.Insert(0, asStored);
         command.Options.Insert(0, pause);
         return command;
     }

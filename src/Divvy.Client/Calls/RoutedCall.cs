@@ -124,7 +124,8 @@ internal sealed class RoutedCall(
 
     private ShardCallException Late() => Failure(
         ShardCallFailure.DeadlineExceeded,
-        $"no response within {options.Deadline.TotalSeconds:0.###} s and {Attempts} attempts; {LastReason}");
+        $"no response within {options.Deadline.TotalSeconds:0.###} s and {Attempts} attempts; {LastReason}"
+            + router.ExplainNoOwner?.Invoke());
 
     private ShardCallException Stopping() => Failure(
         ShardCallFailure.DeadlineExceeded,

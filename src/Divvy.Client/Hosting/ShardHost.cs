@@ -367,6 +367,11 @@ public sealed class ShardHost : IAsyncDisposable
     /// again for as long as its reason holds.</summary>
     internal void RestartSession() => _ = session?.RestartAsync(Ended);
 
+    /// <summary>A clause that says why this instance takes no shard that has no owner; empty: it would.</summary>
+    internal string ExplainNoOwner() => options.ShapeRejection?.Invoke() is { } rejection
+        ? $", and instance {InstanceId} takes no shard. {rejection.ReplaceLineEndings(" ").TrimEnd('.')}"
+        : "";
+
     /// <summary>Takes the state another instance hands over. Null: taken; otherwise why not.</summary>
     internal string? Receive(ShardId shard, SessionId meantFor, Revision yielding, HandOver state)
     {

@@ -97,6 +97,9 @@ public sealed class ShardRouter : IAsyncDisposable
     /// <summary>The instance in this process, if any. That it reaches itself says nothing about the network.</summary>
     internal InstanceId LocalInstance { get; set; }
 
+    /// <summary>Returns a clause that says why that instance takes no shard; empty: it takes some.</summary>
+    internal Func<string>? ExplainNoOwner { get; set; }
+
     /// <summary>Cancelled when requests should no longer wait for an owner. See <see cref="ExpectNoOwners"/>.</summary>
     internal CancellationToken OwnersGone => ownersGone.Token;
 

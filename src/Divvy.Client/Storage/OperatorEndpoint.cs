@@ -11,14 +11,17 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Divvy.Client.Storage;
 
 /// <summary>Receives what a server asks for an operator: <c>POST /_divvy/values/{namespace}</c>. Thread-safe.</summary>
-internal sealed class OperatorEndpoint(ShardHost host, OperatorValues values) : IPeerEndpoint
+internal sealed class OperatorEndpoint(ShardHost host, OpenShards shards) : IPeerEndpoint
 {
+    private readonly OperatorValues values = new(host, new(shards));
+    private readonly OperatorShapes shapes = new(host, shards);
+
     public PathString Prefix { get; } = OperatorProtocol.Prefix;
 
     /// <summary>Adds the route to the host of a namespace that has a store.</summary>
     public static void AddTo(IServiceCollection services, string space) =>
         services.AddSingleton<PeerEndpointSource>(provider => host => host.Namespace == space
-            ? new OperatorEndpoint(host, new(host, new(provider.GetRequiredKeyedService<OpenShards>(space))))
+            ? new OperatorEndpoint(host, provider.GetRequiredKeyedService<OpenShards>(space))
             : null);
 
     public async Task HandleAsync(HttpContext context, string? path)
@@ -35,7 +38,10 @@ internal sealed class OperatorEndpoint(ShardHost host, OperatorValues values) : 
                 .ConfigureAwait(false);
             return;
         }
-        var response = (await values.RunAsync(request, context.RequestAborted).ConfigureAwait(false)).ToByteArray();
+        var running = request.Shapes is { } order
+            ? shapes.RunAsync(order, context.RequestAborted)
+            : values.RunAsync(request, context.RequestAborted);
+        var response = (await running.ConfigureAwait(false)).ToByteArray();
         (context.Response.ContentType, context.Response.ContentLength) = (OperatorProtocol.MediaType, response.Length);
         await context.Response.Body.WriteAsync(response, context.RequestAborted).ConfigureAwait(false);
     }

@@ -11,7 +11,7 @@ internal sealed record ShapeDecision(byte[] Packed, ShapeRecord? Record = null, 
     /// <summary>Whether the end of another session can change the decision.</summary>
     public bool DependsOnSessions => Rejection is not null || (Record is { } record && IsRollingOut(record));
 
-    public static ShapeDecision Of(ShapeSnapshot seen, NamespaceShapes shapes, long session, string instance)
+    public static ShapeDecision Of(ShapeReading seen, NamespaceShapes shapes, long session, string instance)
     {
         try
         {
@@ -39,6 +39,14 @@ internal sealed record ShapeDecision(byte[] Packed, ShapeRecord? Record = null, 
         }
 
         ShapeDecision Rejected(string cause) => new(seen.Packed, Rejection: cause);
+    }
+
+    /// <summary>Describes the build, and compiles the code of a first start and of a restart. It never throws.
+    /// </summary>
+    public static void WarmUp(NamespaceShapes shapes)
+    {
+        var first = Of(new([], Sessions: []), shapes, session: 1, "");
+        Of(new(first.Packed, Sessions: []), shapes, session: 2, "");
     }
 
     private static bool IsRollingOut(ShapeRecord record) =>

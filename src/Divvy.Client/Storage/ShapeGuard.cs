@@ -28,6 +28,7 @@ internal sealed partial class ShapeGuard
     private volatile Verdict? verdict;
     private volatile bool mustListSessions;
     private bool hasOlderServers;
+    private bool hasSeenNoRecord;
 
     public ShapeGuard(ShardHost host, NamespaceShapes shapes, ShapeStorage storage, EngineClient client, ILogger logger)
     {
@@ -148,8 +149,9 @@ internal sealed partial class ShapeGuard
         return packed is not null && packed.AsSpan().SequenceEqual(verdict.Decision.Packed);
     }
 
-    private ShapeDecision Decide(AdmissionScope scope, ShapeSnapshot seen)
+    private ShapeDecision Decide(AdmissionScope scope, ShapeReading seen)
     {
+        hasSeenNoRecord |= seen.Packed is [];
         var hadOlderServers = hasOlderServers;
         hasOlderServers = seen is { Sessions: null, Packed: [] };
         if (hasOlderServers)
@@ -168,7 +170,7 @@ internal sealed partial class ShapeGuard
     {
         var former = verdict?.Decision.Rejection;
         if (decision.Record is { } record)
-            shapes.Use(record);
+            Use(scope, record);
         verdict = new(scope, decision);
         if (decision.Rejection is null)
         {
@@ -179,6 +181,23 @@ internal sealed partial class ShapeGuard
         shapes.Revoke();
         if (decision.Rejection != former)
             LogRejected(logger, host.Namespace, Rejection!.ReplaceLineEndings(" "));
+        DropShards();
+    }
+
+    private void Use(AdmissionScope scope, ShapeRecord record)
+    {
+        // A database that has gone back can number an enum differently from the values in memory.
+        if (verdict is { Decision.Record: { } former } && verdict.Scope.Tenancy != scope.Tenancy
+            && !ShapeImport.AgreeOn(record, former, ShapeRecord.FingerprintOf(shapes.Build)))
+            DropShards();
+        shapes.Use(record);
+        if (hasSeenNoRecord && record.Sessions[0].Session == scope.Session)
+            _ = Task.Run(() => new StoredClassScan(client, shapes.Build, logger).RunAsync(host.Namespace, host.Ended));
+        hasSeenNoRecord = false;
+    }
+
+    private void DropShards()
+    {
         if (host.Shards.Any(shard => shard.Held == HeldState.Added))
             host.RestartSession();
     }

@@ -41,7 +41,7 @@ internal sealed class ShapeStorage(ShardHost host, ServerEngine servers, EngineC
     }
 
     /// <summary>The sessions are listed last, so a recorded one that is not listed has ended.</summary>
-    public async Task<ShapeSnapshot> ReadAsync(AdmissionScope scope)
+    public async Task<ShapeReading> ReadAsync(AdmissionScope scope)
     {
         var packed = table is null ? null : await ReadRecordAsync(scope).ConfigureAwait(false);
         var read = new ShapesRead { Record = table is null, Sessions = true };
@@ -65,7 +65,7 @@ internal sealed class ShapeStorage(ShardHost host, ServerEngine servers, EngineC
     }
 
     /// <summary>Tells the planner and operators of a verdict, unless the servers have it already.</summary>
-    public Task ReportAsync(AdmissionScope scope, ShapeSnapshot seen, string? rejection)
+    public Task ReportAsync(AdmissionScope scope, ShapeReading seen, string? rejection)
     {
         var text = rejection ?? "";
         if (text.Length > ValueMethods.MaxRejectionLength)

@@ -15,6 +15,8 @@ internal sealed partial class StoreService(IServiceProvider services, string spa
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         shards = services.GetRequiredKeyedService<OpenShards>(space);
+        // All hosted services exist by now, so the entities have declared their places.
+        _ = Task.Run(() => ShapeDecision.WarmUp(shards.Shapes), CancellationToken.None);
         try
         {
             await shards.Client.Engine.StartAsync(cancellationToken).ConfigureAwait(false);

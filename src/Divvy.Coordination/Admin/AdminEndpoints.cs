@@ -52,7 +52,7 @@ internal sealed class AdminEndpoints(AdminServices services)
         MapRanges(api.MapGroup("/namespaces/{ns}/shards"));
         new HistoryEndpoints(services).Map(api.MapGroup("/namespaces/{ns}"));
         new EntityEndpoints(services).Map(api.MapGroup("/namespaces/{ns}"));
-        new ValueEndpoints(new ValueAdmin(services), new TransferAdmin(services))
+        new ValueEndpoints(new ValueAdmin(services), new TransferAdmin(services), new ShapeAdmin(services))
             .Map(api.MapGroup("/namespaces/{ns}/values"));
         new PauseEndpoints(new PauseAdmin(services)).Map(api.MapGroup("/namespaces/{ns}/pause"));
         api.MapGet("/namespaces/{ns}/plan", (string ns) => Ok(namespaces.Preview(ns), AdminJson.Default.PlanView))

@@ -34,6 +34,7 @@ public static class AdminRules
     internal static readonly AccessRule SetValue = OfValues(AccessRole.Admin, "set");
     internal static readonly AccessRule DeleteValue = OfValues(AccessRole.Admin, "delete");
     internal static readonly AccessRule ImportValues = OfValues(AccessRole.Admin, "import", "from");
+    internal static readonly AccessRule ImportShapes = OfValues(AccessRole.Admin, "shapes");
 
     internal static readonly AccessRule ListExceptions = OfEntities(AccessRole.Operate, "exceptions");
     internal static readonly AccessRule ShowEntity = OfEntities(AccessRole.Operate, "show");

@@ -13,7 +13,8 @@ public sealed record InstanceView
     public required string Status { get; init; }
 
     /// <summary><c>well</c>: healthy; <c>suspended</c>: its handlers fail, and it gets no shards for a while;
-    /// <c>on-trial</c>: one shard at a time, as a test; <c>unreachable</c>: callers cannot connect to it.</summary>
+    /// <c>on-trial</c>: one shard at a time, as a test; <c>unreachable</c>: callers cannot connect to it;
+    /// <c>rejected</c>: its build does not fit the stored data.</summary>
     public string Health { get; init; } = "well";
 
     /// <summary>The last error from its handlers, or null if there is none.</summary>

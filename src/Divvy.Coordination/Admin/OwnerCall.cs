@@ -1,3 +1,4 @@
+using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Peers;
 using Divvy.Coordination.Timing;
 using Divvy.Core.Keys;
@@ -68,23 +69,33 @@ internal sealed class OwnerCall : IDisposable
             return OwnerClient.Retry($"namespace {space} has no shard for the hash {hash:x16} yet");
         if (record.Owner is not { } owner || index.Space.AddressOf(owner) is not { } address)
             return OwnerClient.Retry($"shard {record.Shard} has no owner; see 'divvy shards show {record.Shard}'");
-        if (new CredentialIssuer(space, caller: null).TakeCredential(services.Mirror.Current) is not { } credential)
-            return OwnerClient.Retry("the servers have not created the keys for peer credentials yet");
         (request.Shard, request.RangeStart, request.RangeEnd) =
             (record.Shard.Value, record.Range.Start, record.Range.End);
         (request.Generation, request.Revision) = (record.Generation.Value, shard.Revision.Value);
-        var response = await services.Owners.SendAsync(address, space, credential, request, deadline.Token)
+        return await PostAsync(address, request, $"instance {owner.Instance}, the owner of shard {record.Shard}")
             .ConfigureAwait(false);
-        cancellationToken.ThrowIfCancellationRequested();
-        if (response.Outcome != OperatorOutcome.Done)
-            response.Cause = $"instance {owner.Instance}, the owner of shard {record.Shard}: {response.Cause}";
-        return response;
     }
+
+    /// <summary>Sends a request that needs no shard.</summary>
+    public Task<OperatorResponse> AttemptAsync(MirroredInstance instance, OperatorRequest request) =>
+        PostAsync(instance.Record.Address, request, $"instance {instance.Ref.Instance}");
 
     public void Dispose()
     {
         abort.Dispose();
         deadline.Dispose();
+    }
+
+    private async Task<OperatorResponse> PostAsync(string address, OperatorRequest request, string receiver)
+    {
+        if (new CredentialIssuer(space, caller: null).TakeCredential(services.Mirror.Current) is not { } credential)
+            return OwnerClient.Retry("the servers have not created the keys for peer credentials yet");
+        var response = await services.Owners.SendAsync(address, space, credential, request, deadline.Token)
+            .ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        if (response.Outcome != OperatorOutcome.Done)
+            response.Cause = $"{receiver}: {response.Cause}";
+        return response;
     }
 
     private static AdminException FailureOf(OperatorResponse response, bool isTransient)

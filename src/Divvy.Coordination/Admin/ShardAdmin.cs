@@ -78,6 +78,8 @@ internal sealed class ShardAdmin(AdminServices services)
                 $"no instance '{to}' lives in namespace {space.Name}; there are:"
                     + $" {string.Join(", ", space.Instances.Keys.Take(10))}");
         }
+        if (target.Record.ShapeRejection is not null)
+            throw AdminException.Conflict($"the build of instance {to} does not fit the stored data: see 'divvy safe'");
         if (PlanningView.StatusOf(target, space) != InstanceStatus.Active)
             throw AdminException.Conflict(
                 $"instance {to} is cordoned or draining: it takes no shards. Uncordon it first");

@@ -8,7 +8,7 @@ namespace Divvy.Coordination.Admin;
 
 /// <summary>The routes for a namespace's values. Keys are in the query, because a path cannot hold every string.
 /// </summary>
-internal sealed class ValueEndpoints(ValueAdmin values, TransferAdmin transfers)
+internal sealed class ValueEndpoints(ValueAdmin values, TransferAdmin transfers, ShapeAdmin shapes)
 {
     private const string Tag = "values";
     private const int DefaultLimit = 100;
@@ -44,6 +44,22 @@ internal sealed class ValueEndpoints(ValueAdmin values, TransferAdmin transfers)
             .Accepts<ValueBatch>("application/json")
             .Describe<ValuesChanged>(AdminRules.CheckValues, Tag, "Fails if the owners would reject an import.");
         MapValue(group);
+        MapShapes(group);
+    }
+
+    private void MapShapes(RouteGroupBuilder group)
+    {
+        group.MapGet("/shapes", async (string ns, CancellationToken cancel) => Results.Json(
+                await shapes.GetAsync(ns, cancel).ConfigureAwait(false), ValueJson.Default.ShapesView))
+            .Describe<ShapesView>(AccessRule.View, Tag, "Gets the record of the stored shapes.");
+        group.MapPost("/shapes", async (string ns, HttpContext context) =>
+            {
+                var import = await ReadAsync(context, ValueJson.Default.ShapesImport).ConfigureAwait(false);
+                var result = await shapes.ImportAsync(ns, import, context.RequestAborted).ConfigureAwait(false);
+                return Results.Json(result, ValueJson.Default.ShapesImported);
+            })
+            .Accepts<ShapesImport>("application/json")
+            .Describe<ShapesImported>(AdminRules.ImportShapes, Tag, "Takes an export's record, before its values.");
     }
 
     private void MapValue(RouteGroupBuilder group)

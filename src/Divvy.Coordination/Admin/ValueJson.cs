@@ -15,6 +15,9 @@ namespace Divvy.Coordination.Admin;
 [JsonSerializable(typeof(ValueBatch))]
 [JsonSerializable(typeof(ValuesChanged))]
 [JsonSerializable(typeof(ValuesVersion))]
+[JsonSerializable(typeof(ShapesView))]
+[JsonSerializable(typeof(ShapesImport))]
+[JsonSerializable(typeof(ShapesImported))]
 [JsonSerializable(typeof(PauseRequest))]
 [JsonSerializable(typeof(PauseView))]
 internal sealed partial class ValueJson : JsonSerializerContext;

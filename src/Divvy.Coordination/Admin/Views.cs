@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Safety;
 using Divvy.Core.Assignment;
@@ -53,8 +54,9 @@ internal static class Views
             Live = true,
             Status = NamespaceSettings.ToWord(PlanningView.StatusOf(instance, space)),
             Session = session.Session.ToString(),
-            Health = space.Unreachable.ContainsKey(session) ? "unreachable" : ToWord(health),
+            Health = space.Unreachable.ContainsKey(session) ? "unreachable" : ToWord(record, health),
             Trouble = ReachabilityView.Describe(session, space) ?? record.Database?.Problem
+                ?? record.ShapeRejection?.ReplaceLineEndings(" ")
                 ?? (health.Error.Length > 0 ? health.Error : null),
             Failures = health.Failures,
             RetryInMs = health.RetryInMs,
@@ -70,6 +72,9 @@ internal static class Views
             Busy = load.IsKnown ? Math.Round(demand.Busy, 2) : null,
         };
     }
+
+    public static string ToWord(ServiceRecord record, in InstanceHealth health) =>
+        record.ShapeRejection is null ? ToWord(health) : "rejected";
 
     /// <summary>The worse of what it may be asked to do.</summary>
     public static string ToWord(in InstanceHealth health) =>

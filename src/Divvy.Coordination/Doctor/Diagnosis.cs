@@ -40,6 +40,7 @@ internal static class Diagnosis
         ("clocks", Clocks, $"No server's clock was found to differ by more than {MaxSkewMs / 1000} s."),
         ("shards", Shards, "No namespace has too few shards for its instances."),
         ("entities", Entities, "No work of entities is parked, late or failing, and no namespace is paused."),
+        ("shapes", Shapes, "No instance is rejected for a change of a stored type."),
         ("database", Database, "No instance reports a problem with a database."),
     ];
 
@@ -279,6 +280,9 @@ internal static class Diagnosis
 
     private static IEnumerable<CheckResult> Entities(DoctorFacts facts) =>
         facts.States.SelectMany(StateChecks.Entities).Concat(SkipStates(facts));
+
+    private static IEnumerable<CheckResult> Shapes(DoctorFacts facts) =>
+        facts.Namespaces.SelectMany(one => StateChecks.Shapes(one.Facts)).Concat(SkipStates(facts));
 
     private static IEnumerable<CheckResult> Database(DoctorFacts facts) =>
     [

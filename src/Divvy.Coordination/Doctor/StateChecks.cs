@@ -1,6 +1,7 @@
 using System.Globalization;
 using Divvy.Coordination.Monitoring;
 using Divvy.Coordination.Safety;
+using Divvy.Records.Shapes;
 
 namespace Divvy.Coordination.Doctor;
 
@@ -31,6 +32,14 @@ internal static class StateChecks
         StateWarnings.OfShards(facts.Namespace, facts.Storage) is { } clause
             ? [CheckResult.OfClause(WhereOf(facts), clause)]
             : [];
+
+    public static IEnumerable<CheckResult> Shapes(NamespaceFacts space) =>
+        from one in space.Rejected
+        select new CheckResult(
+            CheckResult.Problem,
+            $"instance {one.Instance} in {space.Name}",
+            $"It serves no shard, because its build does not fit the stored data. {one.Changes}",
+            ShapeAdvice.Of(space.Name, one.Changes));
 
     public static IEnumerable<CheckResult> Reachability(NamespaceFacts space)
     {

@@ -17,6 +17,13 @@ internal sealed class MonitoringReader(StoreReportRegistry registry, NamespaceSn
 
     private readonly List<(string Instance, StoreReport Report)> reports = registry.Of(space, now.ToUnixTimeSeconds());
 
+    /// <summary>The instances whose build does not fit the stored data, each with the sentence about its first change.
+    /// </summary>
+    public IEnumerable<(string Instance, string Change)> ReadRejected() =>
+        from one in space.Instances.Values
+        where one.Record.ShapeRejection is not null
+        select (one.Ref.Instance.Value, one.Record.ShapeRejection!.Split(". ")[0]);
+
     public EntitiesView ReadEntities()
     {
         var all = reports.Select(one => one.Report.Entities).OfType<EntitiesReport>().ToList();

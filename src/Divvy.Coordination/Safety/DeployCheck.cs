@@ -120,6 +120,11 @@ internal static class DeployCheck
     private static IEnumerable<DeployReason> OfValues(NamespaceFacts space)
     {
         var name = space.Name;
+        foreach (var (instance, changes) in space.Rejected)
+        {
+            var text = $"the build of {instance} does not fit the stored data of {name} ({changes.TrimEnd('.')})";
+            yield return new(No, text, name, instance);
+        }
         foreach (var (instance, status) in space.Databases.Where(one => one.Status.Problem is not null))
         {
             var problem = status.Problem!.TrimEnd('.');

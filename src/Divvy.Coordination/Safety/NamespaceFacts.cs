@@ -55,6 +55,9 @@ internal sealed record NamespaceFacts(string Name)
     /// <summary>What the instances that have a database report about it.</summary>
     public IReadOnlyList<(string Instance, DatabaseStatus Status)> Databases { get; init; } = [];
 
+    /// <summary>Instances whose build does not fit the stored data, each with the changes and their remedies.</summary>
+    public IReadOnlyList<(string Instance, string Changes)> Rejected { get; init; } = [];
+
     /// <summary>What pauses the namespace now.</summary>
     public IReadOnlyList<PauseHold> Pauses { get; init; } = [];
 
@@ -120,10 +123,17 @@ internal sealed record NamespaceFacts(string Name)
                    where one.Record.Database is not null
                    select (one.Ref.Instance.Value, one.Record.Database),
             ],
+            Rejected =
+            [
+                .. from one in space.Instances.Values
+                   where one.Record.ShapeRejection is not null
+                   select (one.Ref.Instance.Value, one.Record.ShapeRejection!.ReplaceLineEndings(" ")),
+            ],
             Sick =
             [
                 // One that an operator has taken out is never tried again, and so would stay sick for ever.
                 .. from one in space.Instances.Values
+                   where one.Record.ShapeRejection is null
                    let state = health.Of(one.Ref)
                    where state.Takes != HealthState.Well || state.Gives != HealthState.Well
                    where !space.Statuses.ContainsKey(one.Ref.Instance) || !space.ShardsOf(one.Ref.Session).IsEmpty

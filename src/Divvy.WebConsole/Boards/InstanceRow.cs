@@ -16,7 +16,10 @@ namespace Divvy.WebConsole.Boards;
 public sealed record InstanceRow(
     string Id, MirroredInstance? Live, string Status, InstanceHealth Health, int Shards, ShardDemand Demand)
 {
-    internal string HealthWord => Live is null ? "away" : Views.ToWord(Health);
+    internal string HealthWord => Live is null ? "away" : Views.ToWord(Live.Record, Health);
+
+    /// <summary>Empty: there is none.</summary>
+    internal string Error => Live?.Record.ShapeRejection?.ReplaceLineEndings(" ") ?? Health.Error;
 
     /// <summary>The mean time of a request, by Little's law.</summary>
     internal double? RequestMs => Demand.Requests >= 0.1 ? 1_000 * Demand.Busy / Demand.Requests : null;

@@ -63,7 +63,7 @@ internal sealed class DataEndpoints(ClusterBoard board)
                 from one in (await space.Shards.GetAsync()).Instances
                 select Row(
                     one.Id, one.Live?.Record.Zone, one.Status, one.HealthWord, one.Shards, one.Demand.Requests,
-                    one.RequestMs, one.Health.Error)),
+                    one.RequestMs, one.Error)),
             "moves.csv" => ("time,shard,kind,from,to,generation,reason",
                 from one in (await space.Events.GetAsync()).Where(filter.Matches).Where(MoveFilter.Until(query["at"]))
                 select Row(one.Time, one.Shard, one.Kind, one.From, one.To, one.Generation, one.Reason)),

@@ -119,7 +119,7 @@ internal sealed class ValueCluster() : LocalCluster(Space)
     {
         var path = Folder.File($"{Guid.NewGuid()}.jsonl");
         await RunAsync(["values", "export", path, Timeout]);
-        var lines = await File.ReadAllLinesAsync(path);
+        var lines = Array.FindAll(await File.ReadAllLinesAsync(path), line => !line.StartsWith("{\"shapes\"", StringComparison.Ordinal));
         lines[0].ShouldBe("""{"export":"begin"}""");
         lines[^1].ShouldBe($$"""{"export":"end","values":{{lines.Length - 2}}}""");
         return lines[1..^1];

@@ -66,7 +66,8 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionM
         {
             await UnavailableAsync(
                 search, $"No owner took key '{key}' within {host.Options.ForwardTimeout.TotalSeconds:0.###} s"
-                    + $" and {search.Attempts} attempts: {search.LastReason}.").ConfigureAwait(false);
+                    + $" and {search.Attempts} attempts: {search.LastReason}{host.ExplainNoOwner()}.")
+                .ConfigureAwait(false);
             return null;
         }
     }

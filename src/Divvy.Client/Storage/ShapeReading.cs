@@ -6,7 +6,7 @@ namespace Divvy.Client.Storage;
 /// <summary>A namespace's record of shapes, and the sessions that were alive after it was read.</summary>
 /// <param name="Packed">The stored record. Empty: there is none.</param>
 /// <param name="Sessions">Null: the servers are of a release that cannot list them.</param>
-internal sealed record ShapeSnapshot(byte[] Packed, IReadOnlyList<LiveSession>? Sessions)
+internal sealed record ShapeReading(byte[] Packed, IReadOnlyList<LiveSession>? Sessions)
 {
     /// <summary>Tells an applicant who else runs. Without a list, every recorded session may.</summary>
     public ShapeApplicant Inform(ShapeApplicant applicant, ShapeRecord record)

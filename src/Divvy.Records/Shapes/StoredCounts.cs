@@ -1,0 +1,90 @@
+using Google.Protobuf;
+
+namespace Divvy.Records.Shapes;
+
+/// <summary>Counts the values of a namespace by their place. It does not look into their JSON, so a change of a nested
+/// type may affect fewer.</summary>
+internal sealed class StoredCounts
+{
+    private readonly Dictionary<(PlaceKind Kind, string Owner, string Name), long> counts = [];
+    private readonly HashSet<string> owners;
+
+    /// <param name="places">The places that will be asked for.</param>
+    public StoredCounts(IEnumerable<Place> places) => owners = [.. places.Select(place => place.Owner)];
+
+    /// <summary>Messages whose method is not known, because they wait in bundles.</summary>
+    public long BundledMessages { get; private set; }
+
+    /// <summary>Null: the stored values do not show whether they belong to the place.</summary>
+    public long? Of(Place place) => place.Kind switch
+    {
+        PlaceKind.Result or PlaceKind.Exception or PlaceKind.Value => null,
+        PlaceKind.Key => counts.GetValueOrDefault((PlaceKind.State, place.Owner, "")),
+        _ => counts.GetValueOrDefault((place.Kind, place.Owner, place.Name)),
+    };
+
+    public void Add(string name, byte[] bytes)
+    {
+        try
+        {
+            if (ValueNames.Parse(name) is var (type, kind, rest))
+                AddOfEntity(type, kind, rest, bytes);
+            else
+                Count(PlaceKind.State, name);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            // No version can read it.
+        }
+    }
+
+    private void AddOfEntity(string type, string kind, string rest, byte[] bytes)
+    {
+        switch (kind)
+        {
+            case ValueNames.Event:
+                Count(PlaceKind.Events, type);
+                break;
+            case ValueNames.Items:
+                Count(PlaceKind.Items, type, rest, CollectionSize.Parser.ParseFrom(bytes).Count);
+                break;
+            case ValueNames.Timer:
+                AddCall(type, type, StoredTimer.Parser.ParseFrom(bytes).Message);
+                break;
+            case ValueNames.Effect:
+                AddCall(type, type, Message.Parser.ParseFrom(bytes));
+                break;
+            case ValueNames.Parked:
+                var parked = Parked.Parser.ParseFrom(bytes);
+                AddCall(parked.Sender?.Type ?? type, type, parked.Message);
+                break;
+            case ValueNames.Outbox:
+                var envelope = Envelope.Parser.ParseFrom(bytes);
+                AddCall(type, envelope.Receiver?.Type ?? "", envelope.Message);
+                break;
+            case ValueNames.Bundle when rest is "":
+                BundledMessages += BundleQueue.Parser.ParseFrom(bytes).Count;
+                break;
+        }
+    }
+
+    private void AddCall(string sender, string receiver, Message? message)
+    {
+        if (message?.Invocation is not { } invocation)
+            return;
+        var (effectClass, method) = EffectNames.Split(invocation);
+        if (method == invocation.Method)
+            Count(PlaceKind.Arguments, receiver, method);
+        else
+            Count(PlaceKind.Effect, effectClass, method);
+        // A handler gets the stored arguments too.
+        foreach (var handler in new[] { message.OnFailure, message.Effect?.OnResult }.OfType<Handler>())
+            Count(PlaceKind.Arguments, sender, handler.Method);
+    }
+
+    private void Count(PlaceKind kind, string owner, string name = "", long count = 1)
+    {
+        if (owners.Contains(owner))
+            counts[(kind, owner, name)] = counts.GetValueOrDefault((kind, owner, name)) + count;
+    }
+}

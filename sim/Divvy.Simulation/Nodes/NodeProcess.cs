@@ -46,6 +46,7 @@ internal sealed class NodeProcess : Distribution.Node
         store = new ShardStore(shards, () => host.HasSession);
         run.Network.Listen(process, Loop);
         var diskFailures = machine.MemberDisk.Faults.Failures;
+        run.Starting?.Invoke(this);
         Watch(shards.RunAsync(host, run.Database?.Name ?? ""));
         Loop.Start();
         _ = EndWithLoopAsync(machine, diskFailures);

@@ -81,6 +81,9 @@ internal sealed class NodeRun
     /// <summary>Adds to a new process, and returns its work; null: it writes plain values.</summary>
     public Func<NodeProcess, Func<Task>>? Application { get; set; }
 
+    /// <summary>Called with each new process, before its host starts.</summary>
+    public Action<NodeProcess>? Starting { get; set; }
+
     /// <summary>Whether the servers reject a write of values, as they do when the store is full.</summary>
     public Func<bool> RejectsWrite { get; set; } = () => false;
 

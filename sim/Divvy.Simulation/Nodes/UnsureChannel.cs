@@ -6,7 +6,7 @@ using Google.Protobuf;
 
 namespace Divvy.Simulation.Nodes;
 
-/// <summary>Fails some writes of values, and delivers them all the same, at once or much later: what the way to a
+/// <summary>Fails some writes of values and shapes, and delivers them all the same, at once or much later: what the way to a
 /// server on another machine does.</summary>
 internal sealed class UnsureChannel(IRpcChannel inner, SimProcess process, SimRandom random) : IRpcChannel, ILocalChannel
 {
@@ -43,6 +43,11 @@ internal sealed class UnsureChannel(IRpcChannel inner, SimProcess process, SimRa
     {
         if (request is WriteValuesRequest { Changes.Count: > 0 } && Rejects())
             return RejectAsync<RpcCall<TRequest, TResponse>>();
+        if (request is SyncShapesRequest { Swap: not null } swap && random.Chance(0.2))
+        {
+            process.Schedule(random.Exponential(TimeSpan.FromSeconds(random.Pick([0.001, 2]))), () => _ = SendAsync(swap));
+            throw new RpcException(RpcStatusCode.Unavailable, "the connection broke");
+        }
         if (request is not WriteValuesRequest write || !random.Chance(0.05))
             return inner.OpenAsync(method, request, options, cancellationToken);
         process.Schedule(random.Exponential(TimeSpan.FromSeconds(random.Pick([0.01, 2]))), () => _ = SendAsync(inner, write));
@@ -50,6 +55,18 @@ internal sealed class UnsureChannel(IRpcChannel inner, SimProcess process, SimRa
     }
 
     public ValueTask DisposeAsync() => inner.DisposeAsync();
+
+    private async Task SendAsync(SyncShapesRequest swap)
+    {
+        try
+        {
+            await inner.UnaryAsync(ValueMethods.SyncShapes, swap);
+        }
+        catch (RpcException)
+        {
+            // Nobody waits for it.
+        }
+    }
 
     private async ValueTask<T> RejectAsync<T>()
     {

@@ -69,6 +69,7 @@ internal sealed record SimulationOptions
             WorkloadKind.Restores => $"restores, {Members} members, {Servers} servers, {Instances} instances",
             WorkloadKind.Chains => "chains",
             WorkloadKind.Databases => $"databases, {Members} nodes in the first cluster",
+            WorkloadKind.Shapes => $"shapes, {Members} nodes",
             WorkloadKind.Nodes => $"nodes, {Members} of them",
             _ => $"distributor, {Members} members, {Clients} clients, {Servers} servers, {Instances} instances,"
                 + $" {Shards} shards",

@@ -26,4 +26,7 @@ internal enum WorkloadKind
 
     /// <summary>Two clusters of nodes with one database, and a second database.</summary>
     Databases,
+
+    /// <summary>Nodes that restart with compatible and incompatible builds.</summary>
+    Shapes,
 }

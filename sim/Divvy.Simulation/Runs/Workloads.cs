@@ -3,6 +3,7 @@ using Divvy.Simulation.Distribution;
 using Divvy.Simulation.Interpreters;
 using Divvy.Simulation.Nodes;
 using Divvy.Simulation.Restores;
+using Divvy.Simulation.Shapes;
 using Divvy.Simulation.Stores;
 using Divvy.Simulation.Streams;
 
@@ -21,6 +22,7 @@ internal static class Workloads
         WorkloadKind.Chains => new ChainWorkload(),
         WorkloadKind.Entities => new ProgramWorkload(),
         WorkloadKind.Databases => new DatabaseWorkload(),
+        WorkloadKind.Shapes => new ShapeWorkload(),
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "there is no such workload"),
     };
 }

@@ -21,7 +21,7 @@ public sealed class SimulatorTests : IDisposable
         (int Count, string Options)[] batches =
         [
             (300, ""), (500, "--workload streams"), (60, "--workload nodes"), (40, "--workload restores"),
-            (100, "--workload chains"), (20, "--workload entities"), (20, "--workload databases"),
+            (100, "--workload chains"), (20, "--workload entities"), (20, "--workload databases"), (20, "--workload shapes"),
         ];
         var lines = batches
             .SelectMany(batch => Enumerable.Range(1, RunLength.Pick(batch.Count / 20, batch.Count)).Select(seed => $"{seed} {batch.Options}"))

@@ -52,7 +52,7 @@ internal sealed class InterpreterProcess
         Programs = new(new(transport), outside, process.Clock, node.Name);
         context = CreateContext(settings, outside, transport, run);
         callEndpoint = new(node.Host, calls, [new EntityHost(context, node.Shards).ToCallMethod()], node.Logs);
-        var operators = new OperatorEndpoint(node.Host, new(node.Host, new(node.Shards)));
+        var operators = new OperatorEndpoint(node.Host, node.Shards);
         RequestDelegate peers = new PeerMiddleware(static _ => Task.CompletedTask, node.Host, [callEndpoint, operators]).InvokeAsync;
         run.Network.Listen(process, peers);
         run.Network.Listen(process, new SimHttpServer(peers));

@@ -75,7 +75,7 @@ public sealed class ValueTransferTests
         {
             await Eventually.HoldsAsync(async () =>
             {
-                var shards = JsonSerializer.Deserialize<ShardView[]>(await cluster.RunAsync("shards -o json"), JsonSerializerOptions.Web)!;
+                var shards = JsonSerializer.Deserialize<Coordination.Admin.ShardView[]>(await cluster.RunAsync("shards -o json"), JsonSerializerOptions.Web)!;
                 var (first, second) = shards.OrderBy(shard => shard.Range).ToArray() is [var one, var two, ..] ? (one, two) : default;
                 if (change == "merge" && first.Owner != second.Owner)
                     await cluster.RunAsync($"move {second.Id} --to {first.Owner}");

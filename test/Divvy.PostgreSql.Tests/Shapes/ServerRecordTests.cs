@@ -73,6 +73,7 @@ public sealed class ServerRecordTests(StoreFixture stores) : IClassFixture<Store
         var whole = (await ReadAsync(cluster)).Pack();
 
         await cluster.Etcd.PutAsync(Key, whole[..^3]);
+        await ShardsOf(app).Shapes.RefreshAsync(default);
 
         await Eventually.HoldsAsync(async () =>
         {

@@ -11,6 +11,7 @@ using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.PostgreSql.Tests.Shapes;
@@ -55,7 +56,7 @@ internal sealed class ShapeCluster() : LocalCluster(Space)
         builder.Configuration["Divvy:InstanceId"] = id;
         builder.Configuration["Divvy:DrainLinger"] = "00:00:00";
         builder.Configuration["Divvy:ForwardTimeout"] = forwardTimeout;
-        builder.Services.AddShardStore(Space, ConfigureStore).AddHealthChecks().AddShardHost();
+        builder.Services.AddShardStore(Space, ConfigureStore).AddHealthChecks().AddShardHost(failureStatus: HealthStatus.Unhealthy);
         builder.Services.AddSingleton(_ => new ServerChannelCache().With(Address, new ServerChannels([new InProcessChannel(services)])));
         return RunAsync(builder, app =>
         {

@@ -15,6 +15,9 @@ namespace Divvy.Cli.Tests.Values;
 [Trait("Category", "Slow")]
 public sealed class ShapeCommandTests(Postgres postgres) : IClassFixture<Postgres>
 {
+    /// <summary>Instances learn of a pause with their heartbeats.</summary>
+    private const string Pausable = "--shards 2 --session-ttl 10s";
+
     private static readonly Action<IServiceCollection> First = services => services.AddEntity<Ticket>();
     private static readonly Action<IServiceCollection> Renamed = services => services.AddEntity<Pass>();
 
@@ -43,8 +46,8 @@ public sealed class ShapeCommandTests(Postgres postgres) : IClassFixture<Postgre
     public async Task Import_BetweenEngines_KeepsTheMeaningOfEnums()
     {
         await using var source = await StartUpgradedAsync();
-        await using var database = await ValueCluster.StartAsync("--shards 2");
-        await using var embedded = await ValueCluster.StartAsync("--shards 2");
+        await using var database = await ValueCluster.StartAsync(Pausable);
+        await using var embedded = await ValueCluster.StartAsync(Pausable);
         database.ConfigureStore = store => store.ConnectionString = postgres.Connection;
 
         foreach (var (from, to) in new[] { (source, database), (database, embedded) })
@@ -65,8 +68,8 @@ public sealed class ShapeCommandTests(Postgres postgres) : IClassFixture<Postgre
     public async Task Import_ThatWouldBeMisread_ChangesNothing()
     {
         await using var source = await StartUpgradedAsync();
-        await using var used = await ValueCluster.StartAsync("--shards 2");
-        await using var other = await ValueCluster.StartAsync("--shards 2");
+        await using var used = await ValueCluster.StartAsync(Pausable);
+        await using var other = await ValueCluster.StartAsync(Pausable);
         var zoe = ClientOf(await ServeAsync(used, "a", Later)).Get<LaterTicket>("zoe");
         await zoe.PayAsync();
         await ServeAsync(other, "a", Renamed);

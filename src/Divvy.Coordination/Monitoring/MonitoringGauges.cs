@@ -31,7 +31,8 @@ internal sealed class MonitoringGauges(Meter meter, StoreMirror mirror, StoreRep
         Add("divvy.entity.counts_incomplete", "1: the counts of work do not cover every shard once.", reader =>
             reader.ReadEntities() is { Classes.Count: > 0 } view ? [new(view.WhyIncomplete is null ? 0 : 1)] : []);
         Add("divvy.shapes.rejected", "1 for each instance whose build does not fit the stored data.", reader =>
-            reader.ReadRejected().Select(one => new Point(1, ("instance_id", one.Instance), ("change", one.Change))));
+            reader.ReadRejected().Select(one => new Point(1, ("instance_id", one.Instance), ("change", one.Change)))
+                .DefaultIfEmpty(new(0)));
         Add("divvy.namespace.paused", "1: an operator has paused the namespace.", reader =>
             [new(reader.ReadEntities().Paused is null ? 0 : 1)]);
     }

@@ -152,6 +152,9 @@ public sealed class ShardHostOptions
     /// <summary>Why this instance's build must not read the stored values; null: it is not rejected.</summary>
     internal Func<string?>? ShapeRejection { get; set; }
 
+    /// <summary>The same as the servers get it; empty: it is not rejected.</summary>
+    internal Func<string>? ShapeReport { get; set; }
+
     /// <summary>Whether the session has yet to compare its build with the stored shapes.</summary>
     internal Func<bool>? AwaitsShapes { get; set; }
 

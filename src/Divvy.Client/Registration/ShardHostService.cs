@@ -73,7 +73,8 @@ internal sealed class ShardHostService(IServiceProvider services) : IHostedLifec
     {
         var options = host.Options;
         services.GetKeyedService<ShardRouter>(host.Namespace)?.LocalInstance = host.InstanceId;
-        services.GetKeyedService<ShardRouter>(host.Namespace)?.ExplainNoOwner = host.ExplainNoOwner;
+        if (options.ShapeRejection is not null)
+            services.GetKeyedService<HostRouting>(host.Namespace)?.Router.ExplainNoOwner = host.ExplainNoOwner;
         if (options is { TakesRequests: true, Address: null })
             options.Address = ListeningAddress(options);
         if (options.TakesRequests && AddressChoice.FindServerElsewhere(options.Address!, options.Servers) is { } server)

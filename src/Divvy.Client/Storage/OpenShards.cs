@@ -112,6 +112,7 @@ internal sealed class OpenShards : IShardServices, IDisposable
         Shapes.RefreshAsync = guard.RefreshAsync;
         owner.Options.Registered = guard.Wake;
         owner.Options.ShapeRejection = () => guard.Rejection;
+        owner.Options.ShapeReport = () => guard.Report;
         owner.Options.AwaitsShapes = () => !guard.HasVerdict;
         if (Client.Engine is not ILeasedEngine engine)
             return guard.RunAsync(Time, owner.Ended);

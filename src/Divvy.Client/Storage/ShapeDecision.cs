@@ -1,4 +1,5 @@
 using Divvy.Records.Shapes;
+using Divvy.Rpc;
 
 namespace Divvy.Client.Storage;
 
@@ -10,6 +11,11 @@ internal sealed record ShapeDecision(byte[] Packed, ShapeRecord? Record = null, 
 {
     /// <summary>Whether the end of another session can change the decision.</summary>
     public bool DependsOnSessions => Rejection is not null || (Record is { } record && IsRollingOut(record));
+
+    /// <summary>As much of the rejection as the servers keep; empty: there is none.</summary>
+    public string Report => Rejection is { Length: > ValueMethods.MaxRejectionLength }
+        ? $"{Rejection[..(ValueMethods.MaxRejectionLength - 3)]}..."
+        : Rejection ?? "";
 
     public static ShapeDecision Of(ShapeReading seen, NamespaceShapes shapes, long session, string instance)
     {

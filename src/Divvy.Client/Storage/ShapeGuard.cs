@@ -11,8 +11,9 @@ namespace Divvy.Client.Storage;
 /// Its verdict holds for one session, and for one epoch and era of a database. Each load of a shard also waits for a
 /// round of its own, because the former owner may have had a later record. That round is a single read unless the
 /// record has changed.</para>
-/// <para>A rejected instance keeps its session, and reports the cause, so that the planner gives it no shard. It
-/// decides again every second, because the cause can be an instance that is about to stop.</para></remarks>
+/// <para>A rejected instance reports the cause, so that the planner gives it no shard. If it is an owner already, it
+/// continues in a new session, which it registers with the cause. It decides again every second, because the cause can
+/// be an instance that is about to stop.</para></remarks>
 internal sealed partial class ShapeGuard
 {
     private const int MaxSwaps = 8;
@@ -29,6 +30,7 @@ internal sealed partial class ShapeGuard
     private volatile bool mustListSessions;
     private bool hasOlderServers;
     private bool hasSeenNoRecord;
+    private long firstRejectedSession;
 
     public ShapeGuard(ShardHost host, NamespaceShapes shapes, ShapeStorage storage, EngineClient client, ILogger logger)
     {
@@ -46,6 +48,9 @@ internal sealed partial class ShapeGuard
     public string? Rejection => verdict?.Decision.Rejection is { } causes
         ? $"Its build does not fit the stored data.\n{causes}\n{ShapeAdvice.Of(host.Namespace, causes)}"
         : null;
+
+    /// <inheritdoc cref="ShapeDecision.Report"/>
+    public string Report => verdict?.Decision.Report ?? "";
 
     /// <summary>Whether the current session has been admitted or rejected.</summary>
     public bool HasVerdict => verdict?.Scope.Session == host.Session.Value;
@@ -98,7 +103,10 @@ internal sealed partial class ShapeGuard
             }, cancellationToken).ConfigureAwait(false);
         }
         if (Rejection is { } rejection)
-            throw new ShardStoreException(ShardStoreFailure.Refused, rejection);
+        {
+            DropShards();
+            throw new ShardStoreException(ShardStoreFailure.Refused, rejection.ReplaceLineEndings(" "));
+        }
     }
 
     private async Task<ShardStoreException?> TryRoundAsync()
@@ -135,7 +143,7 @@ internal sealed partial class ShapeGuard
             if (!isStored)
                 continue;
             Apply(scope, decision);
-            await Storage.ReportAsync(scope, seen, decision.Rejection).ConfigureAwait(false);
+            await Storage.ReportAsync(scope, seen, decision.Report).ConfigureAwait(false);
             return;
         }
         throw new ShardStoreException(ShardStoreFailure.Unavailable, "The record of the stored shapes keeps changing.");
@@ -179,6 +187,8 @@ internal sealed partial class ShapeGuard
             return;
         }
         shapes.Revoke();
+        if (former is null)
+            Volatile.Write(ref firstRejectedSession, scope.Session);
         if (decision.Rejection != former)
             LogRejected(logger, host.Namespace, Rejection!.ReplaceLineEndings(" "));
         DropShards();
@@ -198,7 +208,11 @@ internal sealed partial class ShapeGuard
 
     private void DropShards()
     {
-        if (host.Shards.Any(shard => shard.Held == HeldState.Added))
+        var shards = host.Shards;
+        var isOwner = shards.Any(shard => shard.Role is ShardRole.Activating or ShardRole.Active);
+        // A planner of an earlier release ignores the cause, and would make each new session an owner again.
+        var isFirstSession = Volatile.Read(ref firstRejectedSession) == host.Session.Value;
+        if ((isOwner && isFirstSession) || shards.Any(shard => shard.Held == HeldState.Added))
             host.RestartSession();
     }
 

@@ -65,11 +65,8 @@ internal sealed class ShapeStorage(ShardHost host, ServerEngine servers, EngineC
     }
 
     /// <summary>Tells the planner and operators of a verdict, unless the servers have it already.</summary>
-    public Task ReportAsync(AdmissionScope scope, ShapeReading seen, string? rejection)
+    public Task ReportAsync(AdmissionScope scope, ShapeReading seen, string text)
     {
-        var text = rejection ?? "";
-        if (text.Length > ValueMethods.MaxRejectionLength)
-            text = text[..(ValueMethods.MaxRejectionLength - 3)] + "...";
         var own = seen.Sessions?.First(one => one.Session == scope.Session);
         var isKnown = own is null || (own.ChecksShapes && own.Rejection == text);
         return isKnown ? Task.CompletedTask : SyncAsync(scope, new() { Rejection = text });

@@ -58,6 +58,7 @@ internal sealed record RegistrationRequest
                 Inherits = register.Inherits,
                 AnswersReads = register.AnswersReads,
                 ChecksShapes = register.ChecksShapes,
+                ShapeRejection = register.ShapeRejection is "" ? null : register.ShapeRejection,
             },
         };
     }
@@ -87,6 +88,8 @@ internal sealed record RegistrationRequest
         if (register.Zone.Length + register.Address.Length
             + register.Labels.Sum(label => label.Key.Length + label.Value.Length) > MaxTextLength * 4)
             yield return $"address, zone and labels are longer than {MaxTextLength * 4} characters together";
+        if (register.ShapeRejection.Length > ValueMethods.MaxRejectionLength)
+            yield return $"the rejection is longer than {ValueMethods.MaxRejectionLength} characters";
         if (register.Session < 0 || register.SeenRevision < 0)
             yield return "session and seen revision must not be negative";
     }

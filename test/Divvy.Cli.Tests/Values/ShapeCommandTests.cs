@@ -42,6 +42,22 @@ public sealed class ShapeCommandTests(Postgres postgres) : IClassFixture<Postgre
         (await http.GetStringAsync($"{cluster.Address}metrics")).ShouldMatch("""divvy_shapes_rejected\{(?=.*instance_id="b").*Ticket.*\} 1""");
     }
 
+    [Fact]
+    public async Task RejectedInstance_ThatIsAlone_FailsCallsWithTheCause()
+    {
+        await using var cluster = await ValueCluster.StartAsync("--shards 2");
+        await cluster.EndInstanceAsync(await ServeAsync(cluster, "a", First), isKilled: false);
+
+        var app = await AddAsync(cluster, "b", Renamed + (services => services.PostConfigureAll<EntityOptions>(options =>
+        {
+            options.CallTimeout = TimeSpan.FromSeconds(0.5);
+            options.TurnTimeout = TimeSpan.FromSeconds(0.2);
+        })));
+
+        await Eventually.HoldsAsync(async () =>
+            (await Should.ThrowAsync<EntityException>(ClientOf(app).Get<Pass>("ann").PayAsync())).Message.ShouldContain("The class Ticket is gone"));
+    }
+
     [InstalledFact("initdb")]
     public async Task Import_BetweenEngines_KeepsTheMeaningOfEnums()
     {

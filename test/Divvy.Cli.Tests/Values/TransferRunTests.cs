@@ -31,7 +31,11 @@ public sealed class TransferRunTests
         (await File.ReadAllTextAsync(folder.File("out"))).ShouldBe(
             "{\"export\":\"begin\"}\n{\"key\":\"a\",\"value\":1}\n{\"key\":\"b\",\"value\":2}\n{\"export\":\"end\",\"values\":2}\n");
         server.Requests.Skip(3).Distinct().ShouldBe(
-            ["GET /api/v1/namespaces/default/values/export?from=8000000000000000", "GET /api/v1/namespaces/default/values/version?"]);
+        [
+            "GET /api/v1/namespaces/default/values/export?from=8000000000000000",
+            "GET /api/v1/namespaces/default/values/shapes?",
+            "GET /api/v1/namespaces/default/values/version?",
+        ]);
         console.Error.ShouldContain("Retrying: shard 1 has no owner");
         if (!OperatingSystem.IsWindows())
             File.GetUnixFileMode(folder.File("out")).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);

@@ -86,6 +86,28 @@ public sealed class ServerRecordTests(StoreFixture stores) : IClassFixture<Store
     }
 
     [Fact]
+    public async Task OnlyInstance_ThatIsAnOwnerBeforeItIsRejected_GivesUpItsShards()
+    {
+        await using var cluster = await StartAsync();
+        await cluster.StopAsync(await cluster.ServeAsync("a", Builds.First));
+        var mayDecide = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        cluster.Intercept = async (request, next) =>
+        {
+            await mayDecide.Task;
+            return request.HasRejection ? new() : await next();
+        };
+        var host = (await cluster.StartAsync("b", Builds.Renamed)).GetHost();
+        await Eventually.Until(() => host.Shards.Count > 0, "a shard");
+
+        mayDecide.SetResult();
+
+        await Eventually.Until(
+            () => cluster.Coordination.Mirror.Current.Get(Space) is var space && space.CountUnowned() == 2
+                && space.Instances.Values.Any(one => one.Record.ShapeRejection is not null),
+            "a session that is registered with the cause");
+    }
+
+    [Fact]
     public async Task NewSession_AfterTheRecordHasGoneBack_IsAdmittedAgain()
     {
         await using var cluster = await StartAsync();

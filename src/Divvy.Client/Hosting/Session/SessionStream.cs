@@ -139,6 +139,7 @@ internal sealed class SessionStream(
             AnswersReads = true,
             UsesCredentials = true,
             ChecksShapes = true,
+            ShapeRejection = options.ShapeReport?.Invoke() ?? "",
         };
         foreach (var (name, value) in options.Labels)
             register.Labels[name] = value;

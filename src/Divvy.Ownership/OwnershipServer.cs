@@ -8,6 +8,7 @@ using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Peers;
 using Divvy.Coordination.Routing;
 using Divvy.Coordination.Sessions;
+using Divvy.Coordination.Shapes;
 using Divvy.Coordination.Steps;
 using Divvy.Coordination.Streams;
 using Divvy.Coordination.Telemetry;

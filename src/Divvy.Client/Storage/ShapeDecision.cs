@@ -1,4 +1,5 @@
 using Divvy.Records.Shapes;
+using Divvy.Rpc;
 
 namespace Divvy.Client.Storage;
 
@@ -11,7 +12,12 @@ internal sealed record ShapeDecision(byte[] Packed, ShapeRecord? Record = null, 
     /// <summary>Whether the end of another session can change the decision.</summary>
     public bool DependsOnSessions => Rejection is not null || (Record is { } record && IsRollingOut(record));
 
-    public static ShapeDecision Of(ShapeSnapshot seen, NamespaceShapes shapes, long session, string instance)
+    /// <summary>As much of the rejection as the servers keep; empty: there is none.</summary>
+    public string Report => Rejection is { Length: > ValueMethods.MaxRejectionLength }
+        ? $"{Rejection[..(ValueMethods.MaxRejectionLength - 3)]}..."
+        : Rejection ?? "";
+
+    public static ShapeDecision Of(ShapeReading seen, NamespaceShapes shapes, long session, string instance)
     {
         try
         {
@@ -39,6 +45,14 @@ internal sealed record ShapeDecision(byte[] Packed, ShapeRecord? Record = null, 
         }
 
         ShapeDecision Rejected(string cause) => new(seen.Packed, Rejection: cause);
+    }
+
+    /// <summary>Describes the build, and compiles the code of a first start and of a restart. It never throws.
+    /// </summary>
+    public static void WarmUp(NamespaceShapes shapes)
+    {
+        var first = Of(new([], Sessions: []), shapes, session: 1, "");
+        Of(new(first.Packed, Sessions: []), shapes, session: 2, "");
     }
 
     private static bool IsRollingOut(ShapeRecord record) =>

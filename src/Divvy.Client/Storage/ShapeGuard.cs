@@ -11,8 +11,9 @@ namespace Divvy.Client.Storage;
 /// Its verdict holds for one session, and for one epoch and era of a database. Each load of a shard also waits for a
 /// round of its own, because the former owner may have had a later record. That round is a single read unless the
 /// record has changed.</para>
-/// <para>A rejected instance keeps its session, and reports the cause, so that the planner gives it no shard. It
-/// decides again every second, because the cause can be an instance that is about to stop.</para></remarks>
+/// <para>A rejected instance reports the cause, so that the planner gives it no shard. If it is an owner already, it
+/// continues in a new session, which it registers with the cause. It decides again every second, because the cause can
+/// be an instance that is about to stop.</para></remarks>
 internal sealed partial class ShapeGuard
 {
     private const int MaxSwaps = 8;
@@ -28,6 +29,8 @@ internal sealed partial class ShapeGuard
     private volatile Verdict? verdict;
     private volatile bool mustListSessions;
     private bool hasOlderServers;
+    private bool hasSeenNoRecord;
+    private long firstRejectedSession;
 
     public ShapeGuard(ShardHost host, NamespaceShapes shapes, ShapeStorage storage, EngineClient client, ILogger logger)
     {
@@ -45,6 +48,9 @@ internal sealed partial class ShapeGuard
     public string? Rejection => verdict?.Decision.Rejection is { } causes
         ? $"Its build does not fit the stored data.\n{causes}\n{ShapeAdvice.Of(host.Namespace, causes)}"
         : null;
+
+    /// <inheritdoc cref="ShapeDecision.Report"/>
+    public string Report => verdict?.Decision.Report ?? "";
 
     /// <summary>Whether the current session has been admitted or rejected.</summary>
     public bool HasVerdict => verdict?.Scope.Session == host.Session.Value;
@@ -97,7 +103,10 @@ internal sealed partial class ShapeGuard
             }, cancellationToken).ConfigureAwait(false);
         }
         if (Rejection is { } rejection)
-            throw new ShardStoreException(ShardStoreFailure.Refused, rejection);
+        {
+            DropShards();
+            throw new ShardStoreException(ShardStoreFailure.Refused, rejection.ReplaceLineEndings(" "));
+        }
     }
 
     private async Task<ShardStoreException?> TryRoundAsync()
@@ -134,7 +143,7 @@ internal sealed partial class ShapeGuard
             if (!isStored)
                 continue;
             Apply(scope, decision);
-            await Storage.ReportAsync(scope, seen, decision.Rejection).ConfigureAwait(false);
+            await Storage.ReportAsync(scope, seen, decision.Report).ConfigureAwait(false);
             return;
         }
         throw new ShardStoreException(ShardStoreFailure.Unavailable, "The record of the stored shapes keeps changing.");
@@ -148,8 +157,9 @@ internal sealed partial class ShapeGuard
         return packed is not null && packed.AsSpan().SequenceEqual(verdict.Decision.Packed);
     }
 
-    private ShapeDecision Decide(AdmissionScope scope, ShapeSnapshot seen)
+    private ShapeDecision Decide(AdmissionScope scope, ShapeReading seen)
     {
+        hasSeenNoRecord |= seen.Packed is [];
         var hadOlderServers = hasOlderServers;
         hasOlderServers = seen is { Sessions: null, Packed: [] };
         if (hasOlderServers)
@@ -168,7 +178,7 @@ internal sealed partial class ShapeGuard
     {
         var former = verdict?.Decision.Rejection;
         if (decision.Record is { } record)
-            shapes.Use(record);
+            Use(scope, record);
         verdict = new(scope, decision);
         if (decision.Rejection is null)
         {
@@ -177,9 +187,32 @@ internal sealed partial class ShapeGuard
             return;
         }
         shapes.Revoke();
+        if (former is null)
+            Volatile.Write(ref firstRejectedSession, scope.Session);
         if (decision.Rejection != former)
             LogRejected(logger, host.Namespace, Rejection!.ReplaceLineEndings(" "));
-        if (host.Shards.Any(shard => shard.Held == HeldState.Added))
+        DropShards();
+    }
+
+    private void Use(AdmissionScope scope, ShapeRecord record)
+    {
+        // A database that has gone back can number an enum differently from the values in memory.
+        if (verdict is { Decision.Record: { } former } && verdict.Scope.Tenancy != scope.Tenancy
+            && !ShapeImport.AgreeOn(record, former, ShapeRecord.FingerprintOf(shapes.Build)))
+            DropShards();
+        shapes.Use(record);
+        if (hasSeenNoRecord && record.Sessions[0].Session == scope.Session)
+            _ = Task.Run(() => new StoredClassScan(client, shapes.Build, logger).RunAsync(host.Namespace, host.Ended));
+        hasSeenNoRecord = false;
+    }
+
+    private void DropShards()
+    {
+        var shards = host.Shards;
+        var isOwner = shards.Any(shard => shard.Role is ShardRole.Activating or ShardRole.Active);
+        // A planner of an earlier release ignores the cause, and would make each new session an owner again.
+        var isFirstSession = Volatile.Read(ref firstRejectedSession) == host.Session.Value;
+        if ((isOwner && isFirstSession) || shards.Any(shard => shard.Held == HeldState.Added))
             host.RestartSession();
     }
 

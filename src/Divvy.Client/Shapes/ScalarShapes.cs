@@ -31,7 +31,7 @@ internal static class ScalarShapes
         if (!IsBuiltIn(contract.Converter))
             return new();
         if (type.IsEnum)
-            return OfEnum(type, KindOfEnum(contract));
+            return OfEnum(type, KindOfEnum(type, contract));
         var shape = Of(type);
         if (shape.Kind == TypeKind.Number && contract.Options.NumberHandling.HasFlag(JsonNumberHandling.WriteAsString))
             shape.Kind = TypeKind.Text;
@@ -74,9 +74,8 @@ internal static class ScalarShapes
     private static long NumberOf(object value) =>
         value is ulong unsigned ? unchecked((long)unsigned) : Convert.ToInt64(value, CultureInfo.InvariantCulture);
 
-    private static TypeKind KindOfEnum(JsonTypeInfo contract)
+    private static TypeKind KindOfEnum(Type type, JsonTypeInfo contract)
     {
-        var type = contract.Type;
         var first = type.GetFields(BindingFlags.Public | BindingFlags.Static).FirstOrDefault()?.GetValue(null);
         if (first is not null && JsonSerializer.SerializeToUtf8Bytes(first, contract) is [(byte)'"', ..])
             return TypeKind.Names;

@@ -60,7 +60,8 @@ internal static class SchemaCheck
         var elements = json.ValueKind == JsonValueKind.Array
             ? json.EnumerateArray()
             : json.EnumerateObject().Select(entry => entry.Value);
-        return elements.Select(one => Find(one, info.ElementType!, options, explains)).OfType<string>().FirstOrDefault();
+        return elements.Select(one => Find(one, info.ElementType!, options, explains))
+            .OfType<string>().FirstOrDefault();
     }
 
     /// <summary>The contract of the derived type that an object names, or else the one that is given.</summary>

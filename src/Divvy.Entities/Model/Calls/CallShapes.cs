@@ -53,7 +53,7 @@ internal sealed class CallShapes(EntityTransport transport)
         Check(codec, PlaceKind.Arguments, type, own.Method);
         Check(codec, PlaceKind.Result, type, own.Method);
         var stored = own;
-        for (var index = 0; index < own.Arguments.Count; index++)
+        for (var index = 0; index < Math.Min(own.Arguments.Count, parameters.Count); index++)
         {
             if (parameters[index].Type is not { } parameter || !codec.Needs(parameter, Translation.Write))
                 continue;

@@ -11,7 +11,7 @@ public sealed class ClientLayerTests
         ["Http", "Listing", "Routing"],
         ["Hosting", "Requests"],
         ["Calls"],
-        ["Storage"],
+        ["Shapes", "Storage"],
         ["AspNetCore"],
         ["Registration"],
     ];

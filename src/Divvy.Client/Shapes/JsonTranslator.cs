@@ -56,11 +56,25 @@ internal sealed class JsonTranslator(TypeCatalog catalog, ShapeBinding binding)
         if (!NeedsOf(type.Name).HasFlag(direction))
             Copy(writer, json);
         else if (direction == Translation.Write && type.WrittenAs is not "" && json.ValueKind != JsonValueKind.Null)
-            WriteAs(writer, Revert(json, type), Shapes[type.WrittenAs], direction);
+            WriteReverted(writer, json, type);
         else if (direction != Translation.Write && ShapeFit.Choose(json, type, Shapes) is var source && source != type)
             writer.WriteRawValue(Migrate(json, source, type, direction), skipInputValidation: true);
         else
             WriteAs(writer, json, type, direction);
+    }
+
+    private void WriteReverted(Utf8JsonWriter writer, JsonElement json, TypeShape type)
+    {
+        try
+        {
+            json = new MigrationRun(catalog).Revert(json, type);
+            type = Shapes[type.WrittenAs];
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException && PlanOf(type).IsWrittenLater)
+        {
+            // The later version may have stored this value, and the versions that need the former type have stopped.
+        }
+        WriteAs(writer, json, type, Translation.Write);
     }
 
     private void WriteAs(Utf8JsonWriter writer, JsonElement json, TypeShape type, Translation direction)
@@ -174,51 +188,6 @@ internal sealed class JsonTranslator(TypeCatalog catalog, ShapeBinding binding)
         var type = catalog.TypeOf(source)!;
         if (Serializer.FindMismatch(type, old, Explains, out _) is { } mismatch)
             throw new InvalidDataException(mismatch);
-        var value = Serializer.Read(old, type);
-        // The types are ordered by their distance from the target, so each step comes closer to it.
-        var targets = Shapes.FormersOf(target).Prepend(target).Select(catalog.TypeOf).ToList();
-        while (type != targets[0])
-        {
-            var step = catalog.Migrations.Where(one => one.From == type && targets.Contains(one.To))
-                .MinBy(one => targets.IndexOf(one.To))!;
-            value = step.Convert(value);
-            type = step.To;
-        }
-        return Serializer.ToJson(value, type);
-    }
-
-    /// <exception cref="NotSupportedException">The former type cannot hold the value.</exception>
-    private JsonElement Revert(JsonElement json, TypeShape type)
-    {
-        var migration = catalog.Migrations.First(one => one.Revert is not null && one.To == catalog.TypeOf(type));
-        var value = Serializer.Read(JsonMarshal.GetRawUtf8Value(json), migration.To);
-        var meant = MemberMerge.Parse(Serializer.ToJson(value, migration.To));
-        var old = Serializer.ToJson(migration.Revert!(value), migration.From);
-        var again = Serializer.ToJson(migration.Convert(Serializer.Read(old, migration.From)), migration.To);
-        if (FindLoss(meant, MemberMerge.Parse(again), migration.To) is not { } path)
-            return MemberMerge.Parse(old);
-        throw new NotSupportedException(
-            $"{type.Text} is still stored as {Shapes[type.WrittenAs].Text}, which would change {type.Text}{path}. When"
-            + " all instances have this migration, remove its second function, so that the new type is stored.");
-    }
-
-    /// <summary>The path of the first part that differs and is not computed; null: there is none.</summary>
-    private string? FindLoss(JsonElement meant, JsonElement read, Type? type)
-    {
-        if (JsonElement.DeepEquals(meant, read))
-            return null;
-        if (meant.ValueKind != read.ValueKind || JsonShape.Of(meant, type, catalog.Options!) is not { } shape)
-            return "";
-        var before = JsonShape.PartsOf(meant).ToDictionary();
-        var after = JsonShape.PartsOf(read).ToDictionary();
-        foreach (var name in before.Keys.Union(after.Keys))
-        {
-            if (shape.Members?.Find(name) is { } property && !ObjectContract.IsRead(property))
-                continue;
-            var hasBoth = before.ContainsKey(name) && after.ContainsKey(name);
-            if ((hasBoth ? FindLoss(before[name], after[name], shape.TypeOf(name)) : "") is { } inner)
-                return $".{name}{inner}";
-        }
-        return null;
+        return new MigrationRun(catalog).Convert(old, type, target);
     }
 }

@@ -46,6 +46,9 @@ internal sealed class TypePlan
 
     public Translation Needs { get; }
 
+    /// <inheritdoc cref="TypeHistory.IsWrittenLater"/>
+    public bool IsWrittenLater => History?.IsWrittenLater == true;
+
     /// <inheritdoc cref="ShapeBinding.HistoryOf"/>
     private TypeHistory? History { get; }
 

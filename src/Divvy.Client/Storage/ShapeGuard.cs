@@ -19,6 +19,9 @@ internal sealed partial class ShapeGuard
     private const int MaxSwaps = 8;
     private const int TicksBetweenQuietRounds = 15;
 
+    private const string NumbersAreHidden = "An enum is stored with recorded numbers, which the servers are too old to"
+        + " return. Upgrade the servers again.";
+
     private static readonly TimeSpan tickEvery = TimeSpan.FromSeconds(1);
 
     private readonly ShardHost host;
@@ -162,6 +165,8 @@ internal sealed partial class ShapeGuard
         hasSeenNoRecord |= seen.Packed is [];
         var hadOlderServers = hasOlderServers;
         hasOlderServers = seen is { Sessions: null, Packed: [] };
+        if (seen.HidesNumbers && shapes.Record is null)
+            return new(seen.Packed, Rejection: NumbersAreHidden);
         if (hasOlderServers)
         {
             if (!hadOlderServers && shapes.Build.Places.Count > 0)

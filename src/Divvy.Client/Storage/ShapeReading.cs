@@ -8,6 +8,10 @@ namespace Divvy.Client.Storage;
 /// <param name="Sessions">Null: the servers are of a release that cannot list them.</param>
 internal sealed record ShapeReading(byte[] Packed, IReadOnlyList<LiveSession>? Sessions)
 {
+    /// <summary>The servers were rolled back to a release that cannot return the record, which renumbers an enum.
+    /// </summary>
+    public bool HidesNumbers { get; init; }
+
     /// <summary>Tells an applicant who else runs. Without a list, every recorded session may.</summary>
     public ShapeApplicant Inform(ShapeApplicant applicant, ShapeRecord record)
     {

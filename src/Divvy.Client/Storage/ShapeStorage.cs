@@ -1,5 +1,7 @@
 using Divvy.Client.Hosting;
 using Divvy.Client.Storage.Leases;
+using Divvy.Core.Keys;
+using Divvy.Records.Shapes;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 using Google.Protobuf;
@@ -48,7 +50,10 @@ internal sealed class ShapeStorage(ShardHost host, ServerEngine servers, EngineC
         var response = await SyncAsync(scope, new() { Read = read }).ConfigureAwait(false);
         if (response?.Sessions.Any(one => one.Session == scope.Session) == false)
             throw NoSession();
-        return new(packed ?? response?.Record.ToByteArray() ?? [], response?.Sessions);
+        return new(packed ?? response?.Record.ToByteArray() ?? [], response?.Sessions)
+        {
+            HidesNumbers = response is null && !client.IsDatabase && await HasRenumberedAsync().ConfigureAwait(false),
+        };
     }
 
     /// <summary>False: the record is not the expected one, or the scope has ended.</summary>
@@ -61,6 +66,7 @@ internal sealed class ShapeStorage(ShardHost host, ServerEngine servers, EngineC
                 .ConfigureAwait(false);
         }
         var swap = new ShapesSwap { Expected = ByteString.CopyFrom(expected), Next = ByteString.CopyFrom(next) };
+        swap.Renumbers = ShapeImport.FindRenumbered(ShapeRecord.Unpack(next)) is not null;
         return await SyncAsync(scope, new() { Swap = swap }).ConfigureAwait(false) is { IsSwapped: true };
     }
 
@@ -74,6 +80,13 @@ internal sealed class ShapeStorage(ShardHost host, ServerEngine servers, EngineC
 
     private static ShardStoreException NoSession() =>
         new(ShardStoreFailure.Unavailable, "The instance has no session.");
+
+    private async Task<bool> HasRenumberedAsync()
+    {
+        var mark = new ShardClaim(host.Namespace, new(ValueMethods.RenumberedMark), HashRange.Full, default);
+        var page = await servers.ReadAsync(mark, [""], CancellationToken.None).ConfigureAwait(false);
+        return page.Stamp?.Generation > 0;
+    }
 
     private async Task<SyncShapesResponse?> SyncAsync(AdmissionScope scope, SyncShapesRequest request)
     {

@@ -85,7 +85,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             reply.MayHaveRun = turn?.Calls?.HasEffects == true;
         }
 
-        if (request.Call is not null || request.HasEventsAfter)
+        if (request.Call is not null || request.Delivery is not null || request.HasEventsAfter)
             reply.Shapes = shards.Shapes.Record?.Revision ?? 0;
         reply.Protocol = EntityRequest.CurrentProtocol;
         return reply;

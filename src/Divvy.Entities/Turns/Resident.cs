@@ -1,3 +1,4 @@
+using Divvy.Client.Shapes;
 using Divvy.Client.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -16,22 +17,24 @@ internal sealed class Resident
     public Resident(EntityTurn turn, Entity? holder, StoredValue? stored)
     {
         Holder = holder;
+        Codec = turn.Context.Store.Codec;
         Stored = stored?.Bytes;
         if (holder is null)
             return;
         var context = turn.Context;
         var type = turn.Hosted!;
         var key = new StateKey(turn.Key, turn.Type);
-        if (type.Initial is null)
+        if (type.Initial is not { } initial || initial.Codec != Codec)
         {
             holder.Load(key, null, context.Store);
-            type.Initial = context.Save(holder);
+            initial = new(Codec, context.Save(holder));
+            type.Initial = initial;
         }
 
         holder.Load(key, stored, context.Store);
         Loaded = context.Save(holder);
-        Unchanged = stored is null ? type.Initial : Loaded;
-        if (stored is null && !AreEqual(Loaded, type.Initial))
+        Unchanged = stored is null ? initial.Bytes : Loaded;
+        if (stored is null && !AreEqual(Loaded, initial.Bytes))
         {
             Loaded = StateDraft.Adopt(turn, holder, Loaded!);
             IsDraft = true;
@@ -44,6 +47,9 @@ internal sealed class Resident
 
     /// <summary>The entity's object, or one that only holds the state if each turn has an object of its own.</summary>
     public Entity? Holder { get; }
+
+    /// <summary>What has serialized its state. Another record of shapes can give the same state other bytes.</summary>
+    public ShapeCodec Codec { get; }
 
     /// <summary>The state in the store; null: there is none.</summary>
     public byte[]? Stored { get; private set; }

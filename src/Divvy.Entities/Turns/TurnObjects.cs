@@ -134,7 +134,7 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
             turn.Changes.SetState(next);
         written.Written(next, state);
         // The next turn decides whether the new state needs a draft.
-        if (isCleared && !Resident.AreEqual(state, turn.Hosted!.Initial))
+        if (isCleared && !Resident.AreEqual(state, turn.Hosted!.Initial?.Bytes))
             Discard();
     }
 

@@ -145,6 +145,8 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         {
             if (HasFailed(activation.Pending) || !Resident.AreEqual(activation.Resident?.Stored, stored?.Bytes))
                 activation.Retire();
+            else if (activation.Resident is { Stored: null } unstored && unstored.Codec != turn.Context.Store.Codec)
+                activation.Retire();
             // Otherwise all that the turn can see was written by the turns before it.
             if (activation.Resident is null || known is not null)
                 activation.Pending = view.Newest;

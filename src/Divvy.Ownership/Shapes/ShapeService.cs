@@ -74,6 +74,9 @@ internal sealed class ShapeService(
         // Sessions outlive their namespace for a moment.
         var hasNamespace = EtcdCompare.Exists(layout.Namespace(request.Namespace));
         var txn = EtcdTxn.If(isExpected, isLive, hasNamespace).Then(EtcdOp.Put(key, swap.Next.ToByteArray()));
+        var mark = layout.StampPrefix(request.Namespace) + ValueMethods.RenumberedMark;
+        if (swap.Renumbers)
+            txn = txn.Then(EtcdOp.Put(mark, ValueCodec.StampOf(generation: 1, sequence: 1)));
         var result = await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
         if (result.Succeeded)
             history.Wrote(1, swap.Next.Length, result.Revision);

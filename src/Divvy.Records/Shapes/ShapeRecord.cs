@@ -96,15 +96,6 @@ internal sealed partial class ShapeRecord
         return indexes.All(index => index >= 0 && index < Versions.Count);
     }
 
-    private static IEnumerable<string> NeededBy(TypeShape type)
-    {
-        IEnumerable<string> required = type.Kind switch
-        {
-            TypeKind.Nullable or TypeKind.List => [type.Element],
-            TypeKind.Dictionary => [type.Element, type.Key],
-            TypeKind.Object or TypeKind.Parameters => type.Members.Concat(type.Derived).Select(member => member.Type),
-            _ => [],
-        };
-        return required.Concat(type.Parts).Append(type.WrittenAs is "" ? type.Name : type.WrittenAs);
-    }
+    private static IEnumerable<string> NeededBy(TypeShape type) =>
+        ShapeSetValidator.RequiredBy(type).Concat(type.Parts).Append(type.WrittenAs is "" ? type.Name : type.WrittenAs);
 }

@@ -30,7 +30,8 @@ internal static class ShapeSetValidator
     private static IEnumerable<T> Doubled<T>(IEnumerable<T> items, Func<T, string> nameOf) =>
         items.GroupBy(nameOf).SelectMany(same => same.Skip(1));
 
-    private static IEnumerable<string> RequiredBy(TypeShape type) => type.Kind switch
+    /// <summary>The names of the types that a type of its kind must refer to.</summary>
+    public static IEnumerable<string> RequiredBy(TypeShape type) => type.Kind switch
     {
         TypeKind.Nullable or TypeKind.List => [type.Element],
         TypeKind.Dictionary => [type.Element, type.Key],

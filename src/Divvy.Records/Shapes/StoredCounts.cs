@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using Google.Protobuf;
 
 namespace Divvy.Records.Shapes;
@@ -19,6 +20,7 @@ internal sealed class StoredCounts
     public long? Of(Place place) => place.Kind switch
     {
         PlaceKind.Result or PlaceKind.Exception or PlaceKind.Value => null,
+        PlaceKind.Items => CountItems(place),
         PlaceKind.Key => counts.GetValueOrDefault((PlaceKind.State, place.Owner, "")),
         _ => counts.GetValueOrDefault((place.Kind, place.Owner, place.Name)),
     };
@@ -36,6 +38,16 @@ internal sealed class StoredCounts
         {
             // No version can read it.
         }
+    }
+
+    /// <summary>A name that the code computes is recorded as a pattern, which a type in parentheses can follow.
+    /// </summary>
+    private long CountItems(Place place)
+    {
+        var pattern = place.Name.Split('(')[0];
+        return counts.Where(one => one.Key.Kind == PlaceKind.Items && one.Key.Owner == place.Owner)
+            .Where(one => FileSystemName.MatchesSimpleExpression(pattern, one.Key.Name, ignoreCase: false))
+            .Sum(one => one.Value);
     }
 
     private void AddOfEntity(string type, string kind, string rest, byte[] bytes)

@@ -10,6 +10,9 @@ internal sealed class TypeHistory(TypeShape own, IReadOnlyList<TypeShape> earlie
 {
     public IEnumerable<TypeShape> All => later.Concat(earlier);
 
+    /// <summary>Whether a later version stores values as this type, and not as the source of a migration.</summary>
+    public bool IsWrittenLater => later.Count > 0;
+
     /// <summary>The recorded members that the type lacks.</summary>
     public IEnumerable<MemberShape> Foreign =>
         All.SelectMany(type => type.Members).Where(member => own.Find(member.Name) is null);

@@ -12,6 +12,10 @@ public static class ValueMethods
     /// <summary>Bytes of keys and values in one write; etcd takes 1.5 MiB.</summary>
     public const int MaxBytes = 1024 * 1024;
 
+    /// <summary>The name of a stamp that exists if a record of shapes renumbers an enum. No shard can have this name,
+    /// and servers without shapes can read it too.</summary>
+    internal const string RenumberedMark = "@renumbered";
+
     /// <summary>Characters in the report of a rejected instance.</summary>
     internal const int MaxRejectionLength = 4000;
 

@@ -95,7 +95,7 @@ public sealed class ShapeHistoryTests
 
         third.Rewrite(old).ShouldBe("""{"amount":1.5}""");
         second.Read(third.Rewrite(old)).Amount.ShouldBe(1.5m);
-        Deploy<Euros>(BothWays);
+        Deploy<Euros>(BothWays).Rewrite(third.Write(new(0.001m))).ShouldBe("""{"amount":0.001}""");
         Reject<Bare>().Cause.ShouldStartWith("A newer version has stored values");
     }
 

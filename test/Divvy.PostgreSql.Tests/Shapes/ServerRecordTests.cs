@@ -48,6 +48,23 @@ public sealed class ServerRecordTests(StoreFixture stores) : IClassFixture<Store
         app.CountOwned().ShouldBe(2);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task RolledBackServers_RejectAnInstance_OnlyIfAnEnumWasRenumbered(bool isRenumbered)
+    {
+        await using var cluster = await StartAsync();
+        var build = isRenumbered ? Builds.InsertedMember : Builds.OtherArgument;
+        await cluster.StopAsync(await cluster.ServeAsync("a", Builds.First));
+        await cluster.StopAsync(await cluster.ServeAsync("b", build));
+        cluster.Intercept = (_, _) => throw new RpcException(RpcStatusCode.Unimplemented, "unknown method");
+
+        var app = await cluster.StartAsync("c", build);
+
+        await DecidedAsync(app);
+        (ShardsOf(app).ShapeRejection ?? "").Contains("Upgrade the servers", StringComparison.Ordinal).ShouldBe(isRenumbered);
+    }
+
     [Fact]
     public async Task OlderInstance_CountsAsTheFirstVersion()
     {

@@ -13,11 +13,13 @@ namespace Divvy.Entities;
 /// needs it. Thread-safe.</summary>
 internal sealed class CallShapes(EntityTransport transport)
 {
-    private static readonly TimeSpan askAgainAfter = TimeSpan.FromSeconds(1);
+    /// <summary>An import or a restore can replace the record, so it is used only while replies confirm it.</summary>
+    private static readonly TimeSpan trustedFor = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<EntityType, ClassView> views = [];
-    private volatile Fetched? fetched;
+    private volatile ShapeRecord? fetched;
     private volatile bool mayBeOutdated;
+    private long confirmedAt;
 
     /// <summary>Null: this process does not host the namespace's entities.</summary>
     public NamespaceShapes? Hosted { get; set; }
@@ -35,7 +37,11 @@ internal sealed class CallShapes(EntityTransport transport)
 
     public void Observe(EntityReply reply)
     {
-        if (reply.Shapes != 0 && fetched is { } known && reply.Shapes != known.Record.Revision)
+        if (fetched is not { } known)
+            return;
+        if (reply.Shapes == known.Revision)
+            Volatile.Write(ref confirmedAt, transport.Time.GetTimestamp());
+        else if (reply.Shapes > known.Revision)
             mayBeOutdated = true;
     }
 
@@ -86,10 +92,10 @@ internal sealed class CallShapes(EntityTransport transport)
             return hosted.Calls;
         }
         var known = fetched;
-        if (known is null || revision > known.Record.Revision
-            || (mayBeOutdated && transport.Time.GetElapsedTime(known.At) > askAgainAfter))
+        if (known is null || revision > known.Revision || mayBeOutdated
+            || transport.Time.GetElapsedTime(Volatile.Read(ref confirmedAt)) > trustedFor)
             known = await FetchAsync(key, cancellation).ConfigureAwait(false);
-        return view.CodecFor(known.Record);
+        return view.CodecFor(known);
     }
 
     /// <exception cref="EntityException">This process and the instances would misread each other there.</exception>
@@ -107,7 +113,7 @@ internal sealed class CallShapes(EntityTransport transport)
 
     /// <summary>An owner of an earlier release has no record. It finds no such entity, or rejects the request.
     /// </summary>
-    private async Task<Fetched> FetchAsync(string key, CancellationToken cancellation)
+    private async Task<ShapeRecord> FetchAsync(string key, CancellationToken cancellation)
     {
         mayBeOutdated = false;
         var request = new EntityRequest { Type = EntityRequest.ShapesType, Exists = true };
@@ -115,12 +121,12 @@ internal sealed class CallShapes(EntityTransport transport)
         if (!reply.IsDone && reply.Protocol >= EntityRequest.RecordsProtocol)
             throw new EntityException(reply.Error, EntityReply.Failed(reply.Outcome, reply.Error), mayHaveRun: false);
         var record = ShapeRecord.Unpack(reply.Result.Span);
-        if (fetched?.Record is { } former && former.Equals(record))
+        if (fetched is { } former && former.Equals(record))
             record = former;
-        return fetched = new(record, transport.Time.GetTimestamp());
+        fetched = record;
+        Volatile.Write(ref confirmedAt, transport.Time.GetTimestamp());
+        return record;
     }
-
-    private sealed record Fetched(ShapeRecord Record, long At);
 
     /// <summary>The types with which this process calls one class.</summary>
     private sealed class ClassView(EntityType type, EntityTransport transport)

@@ -1,3 +1,5 @@
+using Divvy.Client.Shapes;
+
 namespace Divvy.Entities;
 
 /// <summary>A class of entities that a namespace hosts.</summary>
@@ -10,5 +12,8 @@ internal sealed record HostedType(EntityType Type, Type Class, Func<IServiceProv
 {
     /// <summary>A new state. One that differs from it, for example by a random identifier, is stored even if its turn
     /// changes nothing.</summary>
-    public byte[]? Initial { get; set; }
+    public NewState? Initial { get; set; }
+
+    /// <summary>The bytes of a new state, which hold only for the serializer that has written them.</summary>
+    internal sealed record NewState(ShapeCodec Codec, byte[]? Bytes);
 }

@@ -148,7 +148,7 @@ internal static class EntitySource
         var parameters = Arguments(method).Select(one => (one.Name, one.Type, !one.HasExplicitDefaultValue));
         facts.Add($"Parameters = {TypeSource.Members(parameters)}");
         if (!entity.IsEffect && EntityClass.ResultOf(method) is { } result)
-            facts.Add($"ResultType = {TypeSource.Of(result)}");
+            facts.Add($"ResultType = {TypeSource.Of(result)}, ResultNames = {TypeSource.TupleNames(result)}");
         if (new FailureDeclaration(entity, method).ToSource() is { } failures)
             facts.Add($"Failures = {failures}");
         if (!entity.IsEffect && Arguments(method) is { Count: > 0 } arguments)

@@ -23,7 +23,8 @@ internal static class StoredItems
                where EntityClass.Is(method.ContainingType, EntityClass.Library, "Entity")
                let parts = method.TypeArguments.SelectMany(type => PartsOf(type, owner, model.Compilation)).ToList()
                where !parts.Contains(null)
-               select $"{EntitySource.Library}.StoredItems({names}, {string.Join(", ", parts)})";
+               let tuples = $"TupleNames = {TypeSource.TupleNames([.. method.TypeArguments])}"
+               select $"{EntitySource.Library}.StoredItems({names}, {string.Join(", ", parts)}, {tuples})";
     }
 
     /// <summary>The text of an expression, with an asterisk for each part that is not constant.</summary>

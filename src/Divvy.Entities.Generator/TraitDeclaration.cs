@@ -13,7 +13,9 @@ internal sealed class TraitDeclaration
         ReadKeyType(entity);
         ReadIdleTime(entity);
         if (entity.Events is { } events)
-            traits.Add($"EventType = {TypeSource.Of(events)}");
+            traits.Add($"EventType = {TypeSource.Of(events)}, EventNames = {TypeSource.TupleNames(events)}");
+        if (entity.State is { } state)
+            traits.Add($"StateNames = {TypeSource.TupleNames(state)}");
         if (entity.Activations.Any())
             traits.Add("HasActivation = true");
     }

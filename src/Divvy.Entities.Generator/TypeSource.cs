@@ -13,9 +13,14 @@ internal static class TypeSource
     public static string Members(IEnumerable<(string Name, ITypeSymbol Type, bool IsRequired)> members)
     {
         var items = members.Select(
-            one => $"new({EntitySource.Literal(one.Name)}, {Of(one.Type)}, {EntitySource.Literal(one.IsRequired)})");
+            one => $"new({EntitySource.Literal(one.Name)}, {Of(one.Type)}, {EntitySource.Literal(one.IsRequired)})"
+                + $" {{ TupleNames = {TupleNames(one.Type)} }}");
         return $"new {EntitySource.Library}.DeclaredMember[] {{ {string.Join(", ", items)} }}";
     }
+
+    /// <summary>The names of the elements of all tuples in some types, which the runtime cannot see.</summary>
+    public static string TupleNames(params ITypeSymbol[] types) =>
+        EntitySource.Literal(string.Join(",", types.SelectMany(ElementsIn)));
 
     /// <summary>Whether an attribute of the assembly can name a type.</summary>
     public static bool CanName(ITypeSymbol type, Compilation compilation) => type switch
@@ -43,6 +48,14 @@ internal static class TypeSource
         INamedTypeSymbol outer => $"{FullNameOf(outer)}+{symbol.MetadataName}",
         INamespaceSymbol { IsGlobalNamespace: false } space => $"{FullNameOf(space)}.{symbol.MetadataName}",
         _ => symbol.MetadataName,
+    };
+
+    private static IEnumerable<string> ElementsIn(ITypeSymbol type) => type switch
+    {
+        IArrayTypeSymbol array => ElementsIn(array.ElementType),
+        INamedTypeSymbol { IsTupleType: true, TupleElements: var elements } =>
+            elements.Select(one => one.Name).Concat(elements.SelectMany(one => ElementsIn(one.Type))),
+        _ => ArgumentsOf(type as INamedTypeSymbol).SelectMany(ElementsIn),
     };
 
     /// <summary>A type behind an extern alias is not in the global namespace.</summary>

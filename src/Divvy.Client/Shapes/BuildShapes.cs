@@ -40,15 +40,16 @@ internal sealed class BuildShapes
         declarations.TryGetValue((place.Kind, place.Owner, place.Name), out var own) && own.Type == place.Type
         && (own.Members ?? []).Select(one => one.Type).SequenceEqual((place.Members ?? []).Select(one => one.Type));
 
-    /// <summary>The JSON of a member in an object that was created with default arguments, as a call has it. Null: no
-    /// such object can be created.</summary>
+    /// <summary>The JSON of a member in an object that was created with default arguments. Null: no such object can be
+    /// created.</summary>
     public string? FindDefault(TypeShape shape, MemberShape member)
     {
-        if (Calls.TypeOf(shape) is not { } type)
+        var catalog = Calls.TypeOf(shape) is null ? Values : Calls;
+        if (catalog.TypeOf(shape) is not { } type)
             return null;
         try
         {
-            var contract = Calls.Options!.GetTypeInfo(type);
+            var contract = catalog.Options!.GetTypeInfo(type);
             var json = JsonSerializer.SerializeToElement(contract.CreateObject?.Invoke() ?? Create(contract), contract);
             return json.TryGetProperty(member.Name, out var value) ? value.GetRawText() : null;
         }
@@ -78,6 +79,7 @@ internal sealed class BuildShapes
             Name = declared.Name,
             IsTransient = declared.IsTransient,
             Format = declared.Format,
+            TupleNames = declared.TupleNames,
         };
         var catalog = CatalogOf(place.Kind);
         if (declared.Members is not null)
@@ -96,6 +98,7 @@ internal sealed class BuildShapes
             Name = member.Name,
             Type = member.Type is { } type ? Calls.Describe(type) : Calls.Add(new() { Name = "FinalFailure" }),
             IsRequired = member.IsRequired,
+            TupleNames = member.TupleNames,
         });
         return new()
         {

@@ -83,6 +83,9 @@ internal sealed class JsonTranslator(TypeCatalog catalog, ShapeBinding binding)
             CheckRange(json, type);
         switch (type.Kind, json.ValueKind)
         {
+            case (TypeKind.Enum or TypeKind.Flags, JsonValueKind.Number) when type.Form is nameof(UInt64):
+                writer.WriteNumberValue((ulong)PlanOf(type).TranslateNumber((long)json.GetUInt64(), direction));
+                break;
             case (TypeKind.Enum or TypeKind.Flags, JsonValueKind.Number) when json.TryGetInt64(out var number):
                 writer.WriteNumberValue(PlanOf(type).TranslateNumber(number, direction));
                 break;
@@ -140,6 +143,13 @@ internal sealed class JsonTranslator(TypeCatalog catalog, ShapeBinding binding)
                 Copy(writer, part.Value);
             else
                 Write(writer, part.Value, Shapes[member.Type], direction);
+        }
+        foreach (var (name, former) in plan.FormerDefaults)
+        {
+            if (json.EnumerateObject().Any(part => type.Find(part.Name)?.Name == name))
+                continue;
+            writer.WritePropertyName(name);
+            Write(writer, JsonElement.Parse(former), Shapes[type.Find(name)!.Type], direction);
         }
         writer.WriteEndObject();
     }

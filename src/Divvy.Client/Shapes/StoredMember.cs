@@ -4,4 +4,5 @@ namespace Divvy.Client.Shapes;
 /// <param name="Name">Its name in the code.</param>
 /// <param name="Type">Null: Divvy serializes it itself.</param>
 /// <param name="IsRequired">It is a parameter without a default value.</param>
-internal sealed record StoredMember(string Name, Type? Type, bool IsRequired);
+/// <param name="TupleNames">The names of the elements of the tuples in its type.</param>
+internal sealed record StoredMember(string Name, Type? Type, bool IsRequired, string TupleNames = "");

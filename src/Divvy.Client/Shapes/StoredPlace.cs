@@ -17,6 +17,9 @@ internal sealed record StoredPlace(PlaceKind Kind, string Owner, string Name = "
     /// <inheritdoc cref="Place.IsTransient"/>
     public bool IsTransient { get; init; }
 
+    /// <inheritdoc cref="MemberShape.TupleNames"/>
+    public string TupleNames { get; init; } = "";
+
     /// <inheritdoc cref="Place.Format"/>
     public string Format { get; init; } = "";
 }

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -55,7 +57,7 @@ internal sealed class TypeCatalog
             while (!types.TryAdd(name, type))
                 name += "'";
             names[type] = name;
-            var shape = name.Length <= MaxNameLength && FindContract(type) is { } contract ? Create(contract) : new();
+            var shape = name.Length <= MaxNameLength ? Create(type) : new();
             shape.Name = name;
             if (shape.Kind != TypeKind.Opaque)
                 AddMigrations(shape, type);
@@ -70,16 +72,16 @@ internal sealed class TypeCatalog
         return shape.Name;
     }
 
-    private JsonTypeInfo? FindContract(Type type)
+    private TypeShape Create(Type type)
     {
         try
         {
-            return Options?.GetTypeInfo(type);
+            return Options is null ? new() { Form = "the serializer is unchecked" } : Create(Options.GetTypeInfo(type));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            // No value of the type can be written, which the first attempt reports.
-            return null;
+            // No value of the type can be written. That matters only if the application has stored some.
+            return new() { Form = failure.Message.TrimEnd('.') };
         }
     }
 
@@ -129,6 +131,7 @@ internal sealed class TypeCatalog
     {
         var members = contract.Properties.Where(property => property is { Get: not null, IsExtensionData: false })
             .Select(property => CreateMember(property, contract));
+        var ignored = contract.Properties.Where(one => one is { Get: null, Set: null }).Select(one => one.Name);
         var derived = from one in contract.PolymorphismOptions?.DerivedTypes ?? []
                       where one.TypeDiscriminator is not null
                       select new MemberShape { Name = $"{one.TypeDiscriminator}", Type = Describe(one.DerivedType) };
@@ -140,6 +143,7 @@ internal sealed class TypeCatalog
             Discriminator = contract.PolymorphismOptions?.TypeDiscriminatorPropertyName ?? "",
             Derived = { derived.OrderBy(one => one.Name, StringComparer.Ordinal) },
             Removed = { KnownMembers.RemovedFrom(contract.Type, contract.Options.PropertyNamingPolicy) },
+            Ignored = { ignored.Order(StringComparer.Ordinal) },
             IsCaseSensitive = !contract.Options.PropertyNameCaseInsensitive,
             IsNeverNull = contract.Type.IsValueType,
         };
@@ -154,9 +158,11 @@ internal sealed class TypeCatalog
         var type = property.CustomConverter is null && isQuoted != true
             ? Describe(property.PropertyType)
             : DescribeConverted(property.PropertyType, property.CustomConverter);
+        var tuples = (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<TupleElementNamesAttribute>();
         return new()
         {
             Name = property.Name,
+            TupleNames = string.Join(',', tuples?.TransformNames ?? []),
             Type = type,
             IsComputed = !isRead,
             IsRequired = property.IsRequired,

@@ -36,15 +36,19 @@ internal sealed class TypePlan
             var gone = History.Foreign.Select(member => member.Name).Concat(History.All.SelectMany(one => one.Removed));
             Obsolete.UnionWith(gone.Where(name => type.Find(name) is null && History.IsObsolete(name)));
             Unmigrated.UnionWith(binding.UnmigratedOf(type).Except(Obsolete));
+            FormerDefaults.AddRange(binding.FormerDefaultsOf(type.Name));
             Needs |= History.Foreign.Any() ? Translation.ReadArgument : Translation.None;
         }
-        if (numbers is not null || type.Formers.Count > 0 || Obsolete.Count + Unmigrated.Count > 0)
+        if (numbers is not null || type.Formers.Count > 0 || Obsolete.Count + Unmigrated.Count + FormerDefaults.Count > 0)
             Needs |= Translation.Read | Translation.ReadArgument;
         if (numbers is not null || type.WrittenAs is not "" || Restrictions.Count > 0)
             Needs |= Translation.Write;
     }
 
     public Translation Needs { get; }
+
+    /// <inheritdoc cref="ShapeBinding.FormerDefaultsOf"/>
+    public List<(string Member, string Json)> FormerDefaults { get; } = [];
 
     /// <inheritdoc cref="TypeHistory.IsWrittenLater"/>
     public bool IsWrittenLater => History?.IsWrittenLater == true;

@@ -36,6 +36,7 @@ internal static class CallerCheck
     private static bool IsSilent(Difference difference, HashSet<string> migrated) => difference.Kind switch
     {
         DifferenceKind.MovedParameter or DifferenceKind.OtherNumber or DifferenceKind.OtherZero => true,
+        DifferenceKind.MovedElement or DifferenceKind.MovedDerived => true,
         DifferenceKind.GainedMember => difference.Written.Formers.Count > 0 && migrated.Contains(difference.ReadMember),
         _ => false,
     };

@@ -21,13 +21,14 @@ internal static class ChangePolicy
                 var gained = follows ? FindNewName(difference, differences) : null;
                 var isBreaking = difference.Kind switch
                 {
-                    DifferenceKind.LostMember => wasMigrated || gained is not null,
+                    DifferenceKind.LostMember =>
+                        wasMigrated || gained is not null || (follows && IsErased(difference, comparison)),
                     DifferenceKind.GainedMember => wasMigrated && !differences.Exists(IsMigratedAway),
-                    DifferenceKind.LostNumber => follows,
+                    DifferenceKind.LostNumber or DifferenceKind.UnclearParameter => follows,
                     _ => true,
                 };
                 if (isBreaking)
-                    yield return ChangeTexts.Forward(place, difference, gained);
+                    yield return ChangeTexts.Forward(place, difference, gained, wasMigrated);
             }
         }
 
@@ -44,18 +45,16 @@ internal static class ChangePolicy
     public static IEnumerable<ShapeChange> Backward(
         ShapeComparison comparison, ShapeVersion older, bool isRestricted, bool isRollback)
     {
-        var converted = comparison.Pairs.Where(pair => pair.IsConverted).SelectMany(pair => pair.Collect()).ToList();
         foreach (var (place, root) in comparison.Differences.Any() ? comparison.Places : [])
         {
             foreach (var difference in root.Collect())
             {
                 var isBreaking = difference.Kind switch
                 {
-                    // The older version keeps a member that it does not know, unless it computes or migrates it.
-                    DifferenceKind.LostMember =>
-                        difference.Read.Find(difference.Member) is not null || converted.Contains(difference),
+                    DifferenceKind.LostMember => IsErased(difference, comparison),
                     DifferenceKind.GainedMember => older.MigratedMembers.Contains(difference.ReadMember),
                     DifferenceKind.LostNumber or DifferenceKind.LostParameter => false,
+                    DifferenceKind.UnclearParameter => false,
                     _ => !(isRestricted && difference is { IsOfRange: true, Owner: not null }),
                 };
                 if (isBreaking)
@@ -91,6 +90,10 @@ internal static class ChangePolicy
             where difference.Kind is DifferenceKind.LostMember or DifferenceKind.GainedMember
             select difference.WrittenMember;
     }
+
+    /// <summary>A reader keeps a member that it does not know, unless it computes, ignores or migrates it.</summary>
+    private static bool IsErased(Difference lost, ShapeComparison comparison) =>
+        lost.Read.Overwrites(lost.Member) || comparison.Converted.Contains(lost);
 
     /// <summary>A member can also have moved to another object of the same value.</summary>
     private static Difference? FindNewName(Difference lost, List<Difference> all) =>

@@ -18,6 +18,8 @@ internal static class ChangeTexts
             _ => ("method", place.Path, $"add [EntityName(\"{place.Name}\")] to it"),
         };
         var remedy = $"If it was renamed, {keep}. If it was removed on purpose, declare store.Drop(\"{path}\").";
+        if (place.Kind == PlaceKind.Value)
+            remedy += " If only generic code stores it now, add that attribute too.";
         return new($"missing {place.Id}", place, $"The {what} {path} is gone.", remedy);
     }
 
@@ -25,18 +27,23 @@ internal static class ChangeTexts
     /// <param name="place">Where the values are.</param>
     /// <param name="difference">Its writer is the older version.</param>
     /// <param name="gained">A member that may be the new name of a lost one; null: there is none.</param>
-    public static ShapeChange Forward(Place place, Difference difference, Difference? gained)
+    /// <param name="wasMigrated">An earlier version had a migration for the member.</param>
+    public static ShapeChange Forward(Place place, Difference difference, Difference? gained, bool wasMigrated = false)
     {
         var cause = CauseOf(difference, difference.Written, difference.Read);
-        if (difference.Kind is DifferenceKind.LostMember or DifferenceKind.GainedMember)
+        var remedy = RemedyOf(difference, gained);
+        if (gained is not null)
         {
-            cause += gained is null
-                ? ", and no migration converts the stored values any more"
-                : $", and {gained.Subject} has the new member '{gained.Member}'";
+            cause += $", and {gained.Subject} has the new member '{gained.Member}'";
+        }
+        else if (wasMigrated)
+        {
+            cause += ", and no migration converts the stored values any more";
+            remedy = "Restore the migration.";
         }
         var id = IdOf(place, difference, "forward");
-        var remedy = $"{RemedyOf(difference, gained)} If no value is affected, declare store.AcceptChange(\"{id}\").";
-        return new(id, place, Sentence(cause), remedy);
+        var accept = $"If no value is affected, declare store.AcceptChange(\"{id}\").";
+        return new(id, place, Sentence(cause), $"{remedy} {accept}");
     }
 
     /// <summary>An older version would misread what a newer one writes.</summary>
@@ -46,12 +53,12 @@ internal static class ChangeTexts
     public static ShapeChange Backward(Place place, Difference difference, bool isRollback)
     {
         var (kind, subject, newer, older, member) = difference;
-        var isDropped = kind == DifferenceKind.LostMember && older.Find(member) is null;
+        var isDropped = kind == DifferenceKind.LostMember && !older.Overwrites(member);
         var cause = kind switch
         {
             DifferenceKind.GainedMember or DifferenceKind.GainedRequired => $"{subject} no longer has '{member}'",
             DifferenceKind.LostMember when isDropped => $"a migration would drop the new member {subject}.{member}",
-            DifferenceKind.LostMember => $"{subject}.{member} is no longer computed",
+            DifferenceKind.LostMember => $"{subject}.{member} is no longer computed or ignored",
             DifferenceKind.LostDerived => $"{subject} has the new derived type '{member}'",
             DifferenceKind.LostName => $"{subject} has the new member {member}",
             _ => CauseOf(difference, older, newer),
@@ -61,7 +68,7 @@ internal static class ChangeTexts
         if (isRollback)
         {
             var stored = $"A newer version has stored values that this one cannot read: {cause}.";
-            return new(id, place, stored, "Deploy that version again, or restore a backup from before it.");
+            return new(id, place, stored, $"Deploy that version again, or restore a backup from before it. {accept}");
         }
         var type = difference.Owner?.Text ?? newer.Text;
         var keep = difference.Owner is null && newer.Kind != TypeKind.Object
@@ -89,8 +96,14 @@ internal static class ChangeTexts
             DifferenceKind.LostDerived => $"{subject} has lost its derived type '{member}'",
             DifferenceKind.LostParameter => $"the parameter '{member}' is gone",
             DifferenceKind.MovedParameter => $"the parameter '{member}' has moved",
+            DifferenceKind.UnclearParameter => $"the parameter '{member}' was renamed, and may also have moved",
+            DifferenceKind.MovedElement => $"the element '{member}' of a tuple in {subject} has moved",
+            DifferenceKind.MovedDerived => $"in {subject}, '{member}' has changed from {older.Text} to {newer.Text}",
+            DifferenceKind.RawNumbers =>
+                $"{written.Text} is stored with other numbers than its code has, which {subject} would not translate",
             DifferenceKind.OtherNumber => $"{subject}.{member} would be stored as another number",
             DifferenceKind.OtherZero => $"{subject}.{member} is not written when it is 0, and 0 has another meaning",
+            _ when newer is { Kind: TypeKind.Opaque, Form: not "" } => $"{newer.Text} cannot be checked: {newer.Form}",
             _ when older.Text == newer.Text => $"{subject} is written in another form",
             _ => $"{subject} has changed from {older.Text} to {newer.Text}",
         };
@@ -109,7 +122,11 @@ internal static class ChangeTexts
         return kind switch
         {
             DifferenceKind.SkipsMigration => "Give the member that has changed another name.",
-            DifferenceKind.LostMember or DifferenceKind.GainedMember when gained is null => "Restore the migration.",
+            DifferenceKind.LostMember when read.Overwrites(member) && gained is not null =>
+                $"If it was renamed, add [JsonPropertyName(\"{member}\")] to the new member or private field, and give"
+                + $" the property that no longer stores it another [JsonPropertyName]. {remove}",
+            DifferenceKind.LostMember when gained is null => $"A write would erase it, so restore it. {remove}",
+            DifferenceKind.LostMember when gained.Subject != difference.Subject => $"To move it, {migrate}. {remove}",
             DifferenceKind.LostMember when difference.Owner is null => $"Restore its name. {remove}",
             DifferenceKind.LostMember =>
                 $"If it was renamed, add [JsonPropertyName(\"{member}\")] to it, or {migrate}. {remove}",
@@ -120,9 +137,14 @@ internal static class ChangeTexts
             DifferenceKind.GainedRequired => "Make it optional, with a default value.",
             DifferenceKind.LostParameter => "Keep it, with a default value.",
             DifferenceKind.MovedParameter => "Arguments are matched by their position, so add new parameters last.",
-            DifferenceKind.OtherNumber => "Keep the former enum, or rename the member that has it and add a migration.",
+            DifferenceKind.UnclearParameter => "Rename it and add the other parameter in separate deployments.",
+            DifferenceKind.MovedElement => "Elements are stored by their position, so add new ones last.",
+            DifferenceKind.MovedDerived => "Keep the discriminator of each derived type.",
+            DifferenceKind.RawNumbers => "Read it through a migration whose source type has the enum as a member.",
+            DifferenceKind.OtherNumber => "Keep the two enums apart, or migrate to a property with another name.",
             DifferenceKind.OtherZero => "Keep the enum's first member first.",
-            _ => Sentence(migrate),
+            _ when read is { Kind: TypeKind.Opaque, Form: not "" } => "Undo that change.",
+            _ => Sentence(difference.Owner is null ? migrate : $"give the member another name, {migrate}"),
         };
     }
 
@@ -130,7 +152,7 @@ internal static class ChangeTexts
     {
         var (kind, subject, written, read, member) = difference;
         var site = difference.Owner is null ? place.Id : "";
-        var identity = $"{direction}/{site}/{kind}/{subject}/{member}/{written.Text}/{read.Text}";
+        var identity = $"{direction}/{site}/{kind}/{subject}/{member}/{written.Text}/{read.Text}/{read.Kind}";
         return ValueNames.Digest(identity)[..IdLength];
     }
 

@@ -19,6 +19,18 @@ internal enum DifferenceKind
     LostParameter,
     MovedParameter,
 
+    /// <summary>A parameter has another name, and a new one after it could be the former one.</summary>
+    UnclearParameter,
+
+    /// <summary>An element of a tuple has another position.</summary>
+    MovedElement,
+
+    /// <summary>A derived type has another discriminator, and its former one stands for another type.</summary>
+    MovedDerived,
+
+    /// <summary>The reader gets the JSON as it is stored, with other numbers for an enum than the code has.</summary>
+    RawNumbers,
+
     /// <summary>A member of an enum that is stored as a number.</summary>
     LostNumber,
 

@@ -42,7 +42,7 @@ internal sealed class EnumNumbers
         var type = own.Clone();
         Dictionary<long, long> owners = [];
         List<MemberShape> open = [];
-        foreach (var member in type.Members)
+        foreach (var member in type.Members.OrderBy(one => history.WasAlias(one.Name)))
         {
             var stored = byName[member.Name].FirstOrDefault();
             if (byName.Contains(member.Name) && owners.GetValueOrDefault(stored, member.Number) == member.Number)

@@ -68,13 +68,14 @@ internal sealed class ShapeAdmission
 
     private void Append(string fingerprint)
     {
+        var set = applicant.Build.Clone();
         if (own == 0)
         {
-            next.Append(fingerprint, applicant.Build, last: null);
+            NoteDefaults(ShapeIndex.Of(set), []);
+            next.Append(fingerprint, set, last: null);
             return;
         }
         var earlier = record.Unfold();
-        var set = applicant.Build.Clone();
         var build = ShapeIndex.Of(applicant.Build);
         var histories = TypeHistory.Of(build, earlier, own);
         for (var index = 0; index < set.Types_.Count; index++)
@@ -95,14 +96,15 @@ internal sealed class ShapeAdmission
         }
     }
 
-    /// <summary>Records the defaults of the members that an earlier version lacks, in their stored form.</summary>
+    /// <summary>Records the defaults of enums and of members that an earlier version lacks, as stored.</summary>
     private void NoteDefaults(ShapeIndex shapes, Dictionary<string, TypeHistory> histories)
     {
-        foreach (var (name, history) in histories.Where(one => shapes[one.Key].Kind == TypeKind.Object))
+        foreach (var owner in shapes.Types.Values.Where(type => type.Kind == TypeKind.Object))
         {
-            foreach (var member in shapes[name].Data.Where(member => history.Explains(member.Name)))
+            var history = histories.GetValueOrDefault(owner.Name);
+            foreach (var member in owner.Data.Where(one => shapes.HasEnum(one) || history?.Explains(one.Name) == true))
             {
-                member.DefaultJson = applicant.FindDefault?.Invoke(shapes[name], member) ?? "";
+                member.DefaultJson = applicant.FindDefault?.Invoke(owner, member) ?? "";
                 var declared = shapes[member.Type];
                 var type = declared.Kind == TypeKind.Nullable ? shapes[declared.Element] : declared;
                 if (type.IsNumbered && long.TryParse(member.DefaultJson, CultureInfo.InvariantCulture, out var number))

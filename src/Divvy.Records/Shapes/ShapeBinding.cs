@@ -4,6 +4,7 @@ namespace Divvy.Records.Shapes;
 internal sealed class ShapeBinding
 {
     private readonly List<ShapeIndex> versions = [];
+    private readonly ShapeIndex? admitted;
     private readonly Dictionary<string, TypeHistory> histories = [];
     private readonly Dictionary<string, TypeShape> enums = [];
     private readonly Dictionary<string, string> conflicts = [];
@@ -36,6 +37,7 @@ internal sealed class ShapeBinding
             conflicts = CallerCheck.FindConflicts(shapes with { Types = numbered }, record, versions);
             return;
         }
+        admitted = versions[own];
         restrictions.AddRange(
             from older in record.Versions[own].RestrictedTo
             from pair in ShapeComparison.Of(versions[own], versions[older]).Pairs
@@ -74,6 +76,15 @@ internal sealed class ShapeBinding
         where migrated.Contains((recorded.Name, member.Name))
         where type.Find(member.Name) is null && !type.HasRemoved(member.Name)
         select member.Name;
+
+    /// <summary>The enum members of a type whose default has changed, with the stored JSON of their first one. A value
+    /// that is older than such a member keeps the meaning that it had.</summary>
+    public IEnumerable<(string Member, string Json)> FormerDefaultsOf(string type) =>
+        from member in admitted?.Types.GetValueOrDefault(type)?.Data ?? []
+        where member is { DefaultJson: not "", IsOmissible: false } && admitted!.HasEnum(member)
+        let first = HistoryOf(type)?.FirstDefaultOf(member.Name) ?? "null"
+        where first is not "null" && first != member.DefaultJson && first[0] == '"' == (member.DefaultJson[0] == '"')
+        select (member.Name, first);
 
     /// <summary>Why a caller must not use a place; null: it may.</summary>
     public string? FindConflict(PlaceKind kind, string owner, string name) => conflicts.Count == 0

@@ -31,6 +31,10 @@ internal sealed class ShapeComparison
     public IEnumerable<Difference> Differences =>
         Places.Select(place => place.Root).Concat(Pairs).SelectMany(pair => pair.Differences);
 
+    /// <summary>The differences inside the values that the reader passes through a migration.</summary>
+    public List<Difference> Converted =>
+        field ??= [.. Pairs.Where(pair => pair.IsConverted).SelectMany(pair => pair.Collect())];
+
     public static ShapeComparison Of(ShapeIndex writer, ShapeIndex reader, bool usesMigrations = true)
     {
         var comparison = new ShapeComparison(writer, reader, usesMigrations);
@@ -71,6 +75,7 @@ internal sealed class ShapeComparison
         else
         {
             Compare(written.Type, read.Type, at);
+            CompareTuples(written.TupleNames, read.TupleNames, at);
         }
         return root;
     }
@@ -130,6 +135,9 @@ internal sealed class ShapeComparison
 
     private void CompareValues(TypeShape written, TypeShape read, Site at)
     {
+        var isRaw = read.Kind is TypeKind.Any or TypeKind.Opaque or TypeKind.Names;
+        if (isRaw && writer.Reach([written.Name]).FirstOrDefault(IsRenumbered) is { } renumbered)
+            at.Add(DifferenceKind.RawNumbers, renumbered, read);
         if (read.Kind == TypeKind.Any || at.Nesting > MaxNesting)
             return;
         if (ScalarDifference(written, read) is { } kind)
@@ -149,6 +157,27 @@ internal sealed class ShapeComparison
         at.Pair.Parts.Add(pair);
     }
 
+    private bool IsRenumbered(TypeShape written) => written.IsNumbered
+        && written.Members.Concat(reader.Types.GetValueOrDefault(written.Name)?.Members ?? [])
+            .Any(member => member.HasStoredNumber);
+
+    private static void CompareTuples(string writtenNames, string readNames, Site at)
+    {
+        if (writtenNames == readNames)
+            return;
+        var read = readNames.Split(',');
+        var moved = writtenNames.Split(',')
+            .Where((name, index) => name is not "" && read.Contains(name) && read.ElementAtOrDefault(index) != name);
+        if (moved.FirstOrDefault() is { } element)
+            at.Add(DifferenceKind.MovedElement, new() { Name = writtenNames }, new() { Name = readNames }, element);
+    }
+
+    private void CompareMember(MemberShape written, MemberShape read, Site at)
+    {
+        Compare(written.Type, read.Type, at);
+        CompareTuples(written.TupleNames, read.TupleNames, at);
+    }
+
     /// <summary>What differs between two types, apart from their members and elements.</summary>
     private static DifferenceKind? ScalarDifference(TypeShape written, TypeShape read)
     {
@@ -163,7 +192,7 @@ internal sealed class ShapeComparison
             (TypeKind.Enum or TypeKind.Flags, var from, var to) when NumberRanges.Includes(to, from) => null,
             (TypeKind.Text, not "Byte[]", "String") or (TypeKind.List, TypeShape.Set, "") => null,
             (TypeKind.List, "", TypeShape.Set) => DifferenceKind.Narrower,
-            (TypeKind.Object, TypeShape.Abstract, _) or (TypeKind.Names, _, _) => null,
+            (TypeKind.Object, TypeShape.Abstract, _) or (TypeKind.Names or TypeKind.Opaque, _, _) => null,
             _ => DifferenceKind.OtherType,
         };
     }
@@ -176,10 +205,15 @@ internal sealed class ShapeComparison
             at.Add(DifferenceKind.OtherType, written, read);
         foreach (var derived in written.Derived)
         {
-            if (read.FindDerived(derived.Name) is { } same)
-                Compare(derived.Type, same.Type, at);
-            else
+            var name = writer[derived.Type].Text;
+            if (read.FindDerived(derived.Name) is not { } same)
+            {
                 at.Add(DifferenceKind.LostDerived, written, read, derived.Name);
+                continue;
+            }
+            if (reader[same.Type].Text != name && read.Derived.Any(other => reader[other.Type].Text == name))
+                at.Add(DifferenceKind.MovedDerived, writer[derived.Type], reader[same.Type], derived.Name);
+            Compare(derived.Type, same.Type, at);
         }
     }
 
@@ -197,7 +231,7 @@ internal sealed class ShapeComparison
             found.Add(same.Name);
             if (IsUnchangedScalar(member.Type, same.Type))
                 continue;
-            Compare(member.Type, same.Type, at with { Subject = $"{at.Subject}.{same.Name}" });
+            CompareMember(member, same, at with { Subject = $"{at.Subject}.{same.Name}" });
             if (member.IsOmissible && ZeroOf(writer[member.Type]) != ZeroOf(reader[same.Type]))
                 at.Add(DifferenceKind.OtherZero, written, read, member.Name);
         }
@@ -224,7 +258,10 @@ internal sealed class ShapeComparison
             if (before.Name != now.Name && (read.Find(before.Name) ?? written.Find(now.Name)) is { } moved)
                 at.Add(DifferenceKind.MovedParameter, written, read, moved.Name);
             else
-                Compare(before.Type, now.Type, at with { Subject = $"the parameter '{now.Name}'" });
+                CompareMember(before, now, at with { Subject = $"the parameter '{now.Name}'" });
+            var added = read.Members.Skip(written.Members.Count);
+            if (read.Find(before.Name) is null && added.Any(one => one.Type == now.Type))
+                at.Add(DifferenceKind.UnclearParameter, written, read, before.Name);
         }
         foreach (var lost in written.Members.Skip(read.Members.Count))
             at.Add(DifferenceKind.LostParameter, written, read, lost.Name);
@@ -239,7 +276,7 @@ internal sealed class ShapeComparison
             var aliases = written.Members.Where(other => other.Stored == member.Stored);
             if (read.Find(member.Name) is { } same)
             {
-                if (read.IsNumbered && same.Stored != member.Stored)
+                if (read.IsNumbered && same.Stored != member.Stored && !written.IsAlias(member))
                     at.Add(DifferenceKind.OtherNumber, written, read, member.Name);
             }
             else if (!read.IsNumbered)

@@ -55,7 +55,7 @@ internal sealed class ShapeFit
             return false;
         if (other.misfit is not null || matches > other.matches)
             return true;
-        return matches == other.matches && lacking.IsProperSubsetOf(other.lacking);
+        return matches == other.matches && (IsExact || lacking.IsProperSubsetOf(other.lacking));
     }
 
     private ShapeFit Measure(JsonElement json, TypeShape type, string path)

@@ -12,6 +12,9 @@ internal sealed record ShapeIndex(
     /// <summary>The type as which values of a type are stored.</summary>
     public TypeShape Written(string name) => Types[name].WrittenAs is not "" and var former ? this[former] : this[name];
 
+    /// <summary>Whether a member's default can depend on the order of an enum.</summary>
+    public bool HasEnum(MemberShape member) => this[member.Type].Kind is TypeKind.Enum or TypeKind.Names;
+
     /// <summary>The source types of a type's migrations, and then those of their migrations.</summary>
     public List<TypeShape> FormersOf(TypeShape type) =>
         [.. Follow([type.Name], shape => shape.Formers).Skip(1)];

@@ -46,6 +46,15 @@ internal sealed class TypeHistory(TypeShape own, IReadOnlyList<TypeShape> earlie
         return new(type, [.. named.OfType<TypeShape>().Where(one => one.Kind == type.Kind).Distinct()], []);
     }
 
+    /// <summary>Whether a member of an enum was last recorded as a further name of another one.</summary>
+    public bool WasAlias(string member) =>
+        All.FirstOrDefault(type => type.Find(member) is not null) is { } last && last.IsAlias(last.Find(member)!);
+
+    /// <summary>The JSON of the default that a member had when it was first recorded; null: that is not known.
+    /// </summary>
+    public string? FirstDefaultOf(string member) =>
+        earlier.Select(type => type.Find(member)?.DefaultJson).LastOrDefault(json => json is not (null or ""));
+
     /// <summary>Whether the record shows why a value has or lacks a member, unlike the type.</summary>
     public bool Explains(string member) =>
         All.Any(type => type.Find(member) is { IsComputed: false } != own.Find(member) is { IsComputed: false });

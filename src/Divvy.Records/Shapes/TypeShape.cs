@@ -39,6 +39,13 @@ internal sealed partial class TypeShape
     public string? DerivedNameOf(JsonElement json) =>
         Discriminator is not "" && json.TryGetProperty(Discriminator, out var name) ? name.ToString() : null;
 
+    /// <summary>Whether a write replaces a stored member that the type does not read, instead of keeping it.</summary>
+    public bool Overwrites(string member) =>
+        Find(member) is not null || Ignored.Contains(member, StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Whether a member of an enum is a further name of an earlier one.</summary>
+    public bool IsAlias(MemberShape member) => Members.First(one => one.Stored == member.Stored).Name != member.Name;
+
     public bool HasRemoved(string member) =>
         Removed.Any(name => name.TrimStart('#').Equals(member.TrimStart('#'), StringComparison.OrdinalIgnoreCase));
 

@@ -23,6 +23,8 @@ public sealed class ShapeHistoryTests
 
     public enum Aliased { Placed, Settled, Paid = Settled }
 
+    public enum Reversed { Paid, Placed }
+
     public enum Renamed { Placed, Settled }
 
     [Fact]
@@ -161,6 +163,17 @@ public sealed class ShapeHistoryTests
         first.Read(stored).Values.Select(value => $"{value}").ShouldBe(["2", "Paid"]);
         third.Read(stored).Values.Select(value => $"{value}").ShouldBe(["3", "Paid"]);
         second.Rewrite(third.Rewrite(first.Rewrite(stored))).ShouldBe(stored);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void ValueThatIsOlderThanAnEnumMember_KeepsItsMeaningAfterAReordering(bool isRecorded)
+    {
+        var stored = isRecorded ? Deploy<Bare>().Write(new(1)) : """{"cents":1}""";
+        Deploy<With<First>>().Read(stored).Status.ShouldBe(First.Placed);
+
+        Deploy<With<Reversed>>().Read(stored).Status.ShouldBe(Reversed.Placed);
     }
 
     [Fact]
@@ -327,6 +340,8 @@ public sealed class ShapeHistoryTests
     public sealed record WithSeats(int Cents, int Seats = 1);
 
     public sealed record WithStatus(int Cents, Second Status = Second.Paid);
+
+    public sealed record With<T>(int Cents, T Status);
 
     public sealed record Euros(decimal Amount);
 

@@ -29,7 +29,7 @@ internal static class TypeLayout
 
     /// <summary>The fields without those that are ignored or that hold no data.</summary>
     public static List<FieldInfo> StateFields(Type type) =>
-        [.. Fields(type).Where(field => !IsIgnored(field, type) && !IsTransient(field))];
+        [.. Fields(type).Where(field => !IsIgnored(field, IsNamed(field) ? null : type) && !IsTransient(field))];
 
     public static bool IsFramework(Type type) =>
         type.Assembly.GetName().Name?.StartsWith("System.", StringComparison.Ordinal) == true;
@@ -111,6 +111,9 @@ internal static class TypeLayout
         ? IsIgnored(field) || field.IsDefined(typeof(NonSerializedAttribute))
         : IsIgnored(field, type.BaseType) || type.GetProperties(Declared).Any(property => IsIgnored(property)
             && (FieldOf(property) is { } own ? own.HasSameMetadataDefinitionAs(field) : IsNamedLike(field, property)));
+
+    /// <summary>A field with a name in JSON is stored even if its property is ignored.</summary>
+    private static bool IsNamed(FieldInfo field) => field.IsDefined(typeof(JsonPropertyNameAttribute));
 
     private static bool IsIgnored(MemberInfo member) =>
         member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always };

@@ -9,8 +9,11 @@ namespace Divvy.Entities;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DeclaredMember(string name, Type type, bool isRequired)
 {
+    /// <summary>The names of the elements of the tuples in its type, with commas between them.</summary>
+    public string TupleNames { get; init; } = "";
+
     internal static StoredMember[]? ToStored(IReadOnlyList<DeclaredMember>? members) =>
         members?.Select(member => member.ToStored()).ToArray();
 
-    private StoredMember ToStored() => new(name, type == typeof(FinalFailure) ? null : type, isRequired);
+    private StoredMember ToStored() => new(name, type == typeof(FinalFailure) ? null : type, isRequired, TupleNames);
 }

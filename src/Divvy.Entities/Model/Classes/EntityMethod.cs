@@ -34,6 +34,9 @@ public sealed class EntityMethod(string name, bool isReadOnly, Func<Entity, Enti
     /// <summary>What a caller receives; null: nothing, or an older generator has not stated it.</summary>
     public Type? ResultType { get; init; }
 
+    /// <summary>The names of the elements of the tuples in its result, with commas between them.</summary>
+    public string ResultNames { get; init; } = "";
+
     /// <inheritdoc cref="Parameters"/>
     internal IReadOnlyList<StoredMember>? StoredParameters => field ??= DeclaredMember.ToStored(Parameters);
 

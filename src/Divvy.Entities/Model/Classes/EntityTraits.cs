@@ -10,6 +10,12 @@ public sealed class EntityTraits
     /// <summary>Null: it publishes no events, or an older generator has not stated their type.</summary>
     public Type? EventType { get; init; }
 
+    /// <summary>The names of the elements of the tuples in its state, with commas between them.</summary>
+    public string StateNames { get; init; } = "";
+
+    /// <summary>The names of the elements of the tuples in its events, with commas between them.</summary>
+    public string EventNames { get; init; } = "";
+
     /// <summary>The time of its <see cref="ExpiresAfterAttribute"/>; 0: it has none.</summary>
     public long IdleMs { get; init; }
 

@@ -106,6 +106,9 @@ internal readonly struct SketchWriter()
             case (TypeKind.Enum or TypeKind.Flags, JsonValueKind.Number) when json.TryGetInt64(out var number):
                 Add(path, plan.HashNames(number));
                 break;
+            case (TypeKind.Enum or TypeKind.Flags, JsonValueKind.Number) when json.TryGetUInt64(out var unsigned):
+                Add(path, plan.HashNames((long)unsigned));
+                break;
             case (TypeKind.Names, JsonValueKind.String):
                 // The names of flags are written in the order of their numbers.
                 Add(path, json.GetString()!.Split(", ").Aggregate(0UL, (sum, name) => sum + KeyHash.Of(name)));

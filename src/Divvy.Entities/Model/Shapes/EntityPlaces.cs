@@ -29,7 +29,7 @@ internal static class EntityPlaces
         var own = stored.FindAll(one => one.AppliesTo(hosted));
         return
         [
-            new(PlaceKind.State, type.Name) { Type = type.StateType },
+            new(PlaceKind.State, type.Name) { Type = type.StateType, TupleNames = type.Traits.StateNames },
             new(PlaceKind.Key, type.Name) { Type = type.Traits.KeyType ?? typeof(string) },
             .. ItemPlaces.Of(hosted),
             .. OfCalls(type, method => own.Exists(one => one.AppliesTo(method))),
@@ -39,7 +39,7 @@ internal static class EntityPlaces
     private static IEnumerable<StoredPlace> OfCalls(EntityType type, Func<EntityMethod, bool> isStored)
     {
         if (type.EventType is { } events)
-            yield return new(PlaceKind.Events, type.Name) { Type = events };
+            yield return new(PlaceKind.Events, type.Name) { Type = events, TupleNames = type.Traits.EventNames };
         foreach (var method in type.Methods.Values.Where(method => method.Parameters is not null))
         {
             yield return new(PlaceKind.Arguments, type.Name, method.Name)
@@ -47,7 +47,11 @@ internal static class EntityPlaces
                 Members = method.StoredParameters,
                 IsTransient = !isStored(method),
             };
-            yield return new(PlaceKind.Result, type.Name, method.Name) { Type = method.StoredResult };
+            yield return new(PlaceKind.Result, type.Name, method.Name)
+            {
+                Type = method.StoredResult,
+                TupleNames = method.ResultNames,
+            };
             foreach (var exception in OfExceptions(method.Failures))
                 yield return exception;
         }

@@ -17,9 +17,11 @@ internal static class ItemPlaces
                      select new StoredPlace(PlaceKind.Items, hosted.Type.Name, items.Name)
                      {
                          Type = types[^1],
+                         TupleNames = items.TupleNames,
                          Format = types.Length == 1 ? "list" : $"dictionary with {TextOf(types[0])} keys",
                      };
-        return places.Distinct().GroupBy(place => place.Name).SelectMany(Distinguish);
+        return places.DistinctBy(place => place with { TupleNames = "" })
+            .GroupBy(place => place.Name).SelectMany(Distinguish);
     }
 
     /// <summary>Names that are computed can have the same pattern, although their collections differ.</summary>

@@ -14,6 +14,9 @@ public sealed class StoredItemsAttribute(string owner, string name, params objec
 {
     private const string IsKept = "The code that opens the collection uses the same type.";
 
+    /// <summary>The names of the elements of the tuples in its keys and items, with commas between them.</summary>
+    public string TupleNames { get; set; } = "";
+
     internal string Name => name;
 
     /// <summary>Null: another class opens the collection, or trimming has removed that code.</summary>

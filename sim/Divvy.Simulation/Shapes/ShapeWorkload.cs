@@ -55,6 +55,8 @@ internal sealed class ShapeWorkload : IWorkload
             machine.Start();
         else if (node is { IsStopping: false, HasSession: true } && run.Running.Count() == run.Machines.Count && random.Chance(0.3))
             node.Watch(node.StopAsync(leaves: false));
+        else if (random.Chance(0.2))
+            node.Process.Deliver(node.Host.RestartSession);
         else
             node.Watch(node.RunAsync(() => NodeWorkload.MeddleAsync(run, node)));
     }

@@ -28,7 +28,7 @@ internal sealed record ShapeReport(string Namespace, int RecordedVersions, IRead
         if (IsCompatible)
         {
             yield return RecordedVersions == 0
-                ? $"{Namespace} has no record of shapes yet, so nothing was compared. Its first new instance creates one."
+                ? $"{Namespace} has no record of shapes yet, so nothing was compared."
                 : $"This build fits the data that {Namespace} stores, and the versions that are running.";
             yield break;
         }

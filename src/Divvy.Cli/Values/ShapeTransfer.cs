@@ -58,8 +58,8 @@ internal sealed class ShapeTransfer(AdminCall call, TransferRun run)
         var member = type.Members.First(one => one.HasStoredNumber);
         return Rejected(
             $"the file has no record of shapes, so the numbers of its enums are ambiguous: {call.Namespace} stores"
-                + $" {type.Text}.{member.Name} as {member.Stored}, but a version of the code has {member.Number}. If the"
-                + " file has the stored numbers, as an earlier export of this namespace does, add --as-stored");
+                + $" {type.Text}.{member.Name} as {member.Stored}, but a version of the code has {member.Number}. If"
+                + " the file has the stored numbers, as an earlier export of this namespace does, add --as-stored");
     }
 
     private async Task ReplaceAsync(ShapeRecord exported, CancellationToken cancel)

@@ -10,7 +10,7 @@ namespace Divvy.Client.Shapes;
 /// <summary>The shapes that this build stores in one namespace, or sends to it. Thread-safe.</summary>
 internal sealed class BuildShapes
 {
-    private readonly Dictionary<(PlaceKind, string, string), StoredPlace> declarations = [];
+    private readonly Dictionary<string, StoredPlace> declarations = [];
 
     /// <param name="places">Where it stores which types.</param>
     /// <param name="values">The catalog of states, items and other values of the store.</param>
@@ -21,7 +21,7 @@ internal sealed class BuildShapes
         var isSame = values.Options is { } options && options == (calls as JsonCallSerializer)?.CheckedOptions;
         Calls = isSame ? values : new(calls, values.Migrations, "call:");
         foreach (var place in places)
-            declarations.TryAdd((place.Kind, place.Owner, place.Name), place);
+            declarations.TryAdd(place.Id, place);
         var described = declarations.Values.Select(Describe);
         Set.Places.AddRange(described.OrderBy(place => place.Id, StringComparer.Ordinal));
         var types = Set.Places.GroupBy(place => CatalogOf(place.Kind), place => place.Type)
@@ -37,7 +37,7 @@ internal sealed class BuildShapes
 
     /// <summary>Whether the build has a place with the same .NET types.</summary>
     public bool Declares(StoredPlace place) =>
-        declarations.TryGetValue((place.Kind, place.Owner, place.Name), out var own) && own.Type == place.Type
+        declarations.TryGetValue(place.Id, out var own) && own.Type == place.Type
         && (own.Members ?? []).Select(one => one.Type).SequenceEqual((place.Members ?? []).Select(one => one.Type));
 
     /// <summary>The JSON of a member in an object that was created with default arguments. Null: no such object can be

@@ -8,6 +8,8 @@ namespace Divvy.Client.Shapes;
 /// <param name="Name">The method or the collection; otherwise empty.</param>
 internal sealed record StoredPlace(PlaceKind Kind, string Owner, string Name = "")
 {
+    public string Id => Place.IdOf(Kind, Owner, Name);
+
     /// <summary>Null: the place has parameters, or there is no state or result.</summary>
     public Type? Type { get; init; }
 

@@ -39,7 +39,8 @@ internal sealed class TypePlan
             FormerDefaults.AddRange(binding.FormerDefaultsOf(type.Name));
             Needs |= History.Foreign.Any() ? Translation.ReadArgument : Translation.None;
         }
-        if (numbers is not null || type.Formers.Count > 0 || Obsolete.Count + Unmigrated.Count + FormerDefaults.Count > 0)
+        var hasChangedMembers = Obsolete.Count + Unmigrated.Count + FormerDefaults.Count > 0;
+        if (numbers is not null || type.Formers.Count > 0 || hasChangedMembers)
             Needs |= Translation.Read | Translation.ReadArgument;
         if (numbers is not null || type.WrittenAs is not "" || Restrictions.Count > 0)
             Needs |= Translation.Write;

@@ -2,7 +2,7 @@ namespace Divvy.Records.Shapes;
 
 internal sealed partial class Place
 {
-    public string Id => $"{(int)Kind}/{Owner}/{Name}";
+    public string Id => IdOf(Kind, Owner, Name);
 
     /// <summary>What <c>ShardStoreOptions.Drop</c> calls it.</summary>
     public string Path => Name is "" ? Owner : $"{Owner}.{Name}";
@@ -19,4 +19,6 @@ internal sealed partial class Place
         PlaceKind.Exception => $"the exception {Owner}",
         _ => $"the ShardStore values of the type {Owner}",
     };
+
+    public static string IdOf(PlaceKind kind, string owner, string name) => $"{(int)kind}/{owner}/{name}";
 }

@@ -87,7 +87,6 @@ internal sealed class ShapeBinding
         select (member.Name, first);
 
     /// <summary>Why a caller must not use a place; null: it may.</summary>
-    public string? FindConflict(PlaceKind kind, string owner, string name) => conflicts.Count == 0
-        ? null
-        : conflicts.GetValueOrDefault(new Place { Kind = kind, Owner = owner, Name = name }.Id);
+    public string? FindConflict(PlaceKind kind, string owner, string name) =>
+        conflicts.Count == 0 ? null : conflicts.GetValueOrDefault(Place.IdOf(kind, owner, name));
 }

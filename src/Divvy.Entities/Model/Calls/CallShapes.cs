@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using Divvy.Client.Calls.Json;
 using Divvy.Client.Shapes;
 using Divvy.Client.Storage;
@@ -35,6 +36,16 @@ internal sealed class CallShapes(EntityTransport transport)
     public static bool IsShaped(Type? type) =>
         type is not null && (!TypeLayout.IsScalar(type) || (Nullable.GetUnderlyingType(type) ?? type).IsEnum);
 
+    /// <summary>The parameters of a call that needs the record before it is sent; null: it does not.</summary>
+    public static IReadOnlyList<StoredMember>? FindShapedParameters(EntityType? type, Invocation call)
+    {
+        if (type?.Methods.GetValueOrDefault(call.Method) is not { StoredParameters: { } parameters } method)
+            return null;
+        // Two parameters of any type can have changed places. A call must not take effect if its result is unreadable.
+        var hasShapedArgument = parameters.Count > 1 || (parameters.Count == 1 && IsShaped(parameters[0].Type));
+        return hasShapedArgument || (!method.IsReadOnly && IsShaped(method.StoredResult)) ? parameters : null;
+    }
+
     public void Observe(EntityReply reply)
     {
         if (fetched is not { } known)
@@ -50,10 +61,7 @@ internal sealed class CallShapes(EntityTransport transport)
     public async ValueTask<Invocation> ToStoredAsync(
         EntityType type, string key, Invocation own, CancellationToken cancellation)
     {
-        if (type.Methods.GetValueOrDefault(own.Method) is not { StoredParameters: { } parameters } method)
-            return own;
-        // Two parameters of any type can have changed places.
-        if (parameters.Count < 2 && !IsShaped(method.StoredResult) && !parameters.Any(one => IsShaped(one.Type)))
+        if (FindShapedParameters(type, own) is not { } parameters)
             return own;
         var codec = await FindAsync(type, key, revision: 0, cancellation).ConfigureAwait(false);
         Check(codec, PlaceKind.Arguments, type, own.Method);
@@ -86,16 +94,17 @@ internal sealed class CallShapes(EntityTransport transport)
         EntityType type, string key, int revision, CancellationToken cancellation)
     {
         var view = views.GetOrAdd(type, static (type, transport) => new(type, transport), transport);
-        if (Hosted is { Record: not null } hosted && view.IsPartOf(hosted))
+        if (view.IsPartOf(Hosted))
         {
-            await hosted.CatchUpAsync(revision, cancellation).ConfigureAwait(false);
-            return hosted.Calls;
+            await Hosted.CatchUpAsync(revision, cancellation).ConfigureAwait(false);
+            return Hosted.Calls;
         }
         var known = fetched;
         if (known is null || revision > known.Revision || mayBeOutdated
             || transport.Time.GetElapsedTime(Volatile.Read(ref confirmedAt)) > trustedFor)
             known = await FetchAsync(key, cancellation).ConfigureAwait(false);
-        return view.CodecFor(known);
+        // An instance that is starting has usually been admitted by now.
+        return view.IsPartOf(Hosted) ? Hosted.Calls : view.CodecFor(known);
     }
 
     /// <exception cref="EntityException">This process and the instances would misread each other there.</exception>
@@ -137,9 +146,9 @@ internal sealed class CallShapes(EntityTransport transport)
         private BuildShapes Build => LazyInitializer.EnsureInitialized(ref field, () => new(
             EntityPlaces.OfCalls(type), new(transport.Serializer, transport.Migrations), transport.Serializer));
 
-        /// <summary>A contract can have copies of the types that the hosted class uses.</summary>
-        public bool IsPartOf(NamespaceShapes hosted) =>
-            (isHosted ??= new(EntityPlaces.OfCalls(type).All(hosted.Declares))).Item1;
+        /// <summary>Whether an admitted build has these types. A contract can have copies of them.</summary>
+        public bool IsPartOf([NotNullWhen(true)] NamespaceShapes? hosted) =>
+            hosted?.Record is not null && (isHosted ??= new(EntityPlaces.OfCalls(type).All(hosted.Declares))).Item1;
 
         public ShapeCodec CodecFor(ShapeRecord record)
         {

@@ -259,11 +259,14 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     };
 
     /// <summary>Gives the request the stored form of the call's arguments. Returns a failure, or else null.</summary>
+    private ValueTask<EntityReply?> TranslateAsync(OutgoingCall call, EntityRequest request, CancellationToken token) =>
+        CallShapes.FindShapedParameters(call.Class, call.Call.Invocation) is null
+            ? default
+            : TranslateAsync(call.Class!, call, request, token);
+
     private async ValueTask<EntityReply?> TranslateAsync(
-        OutgoingCall call, EntityRequest request, CancellationToken cancellation)
+        EntityType type, OutgoingCall call, EntityRequest request, CancellationToken cancellation)
     {
-        if (call.Class is not { } type)
-            return null;
         try
         {
             var own = call.Call.Invocation;

@@ -25,6 +25,7 @@ internal static class ChangePolicy
                         wasMigrated || gained is not null || (follows && IsErased(difference, comparison)),
                     DifferenceKind.GainedMember => wasMigrated && !differences.Exists(IsMigratedAway),
                     DifferenceKind.LostNumber or DifferenceKind.UnclearParameter => follows,
+                    DifferenceKind.RemovedMember => false,
                     _ => true,
                 };
                 if (isBreaking)

@@ -59,6 +59,7 @@ internal static class ChangeTexts
             DifferenceKind.GainedMember or DifferenceKind.GainedRequired => $"{subject} no longer has '{member}'",
             DifferenceKind.LostMember when isDropped => $"a migration would drop the new member {subject}.{member}",
             DifferenceKind.LostMember => $"{subject}.{member} is no longer computed or ignored",
+            DifferenceKind.RemovedMember => $"{subject}.{member} is stored again after [RemovedMembers] has named it",
             DifferenceKind.LostDerived => $"{subject} has the new derived type '{member}'",
             DifferenceKind.LostName => $"{subject} has the new member {member}",
             _ => CauseOf(difference, older, newer),
@@ -74,6 +75,8 @@ internal static class ChangeTexts
         var keep = difference.Owner is null && newer.Kind != TypeKind.Object
             ? "Add a method or class with the new type beside the former one"
             : $"Keep writing the former shape with store.AddMigration<{type}V1, {type}>(convert, revert)";
+        if (kind == DifferenceKind.RemovedMember)
+            keep = "Give the member another name";
         if (isDropped)
             keep = "First deploy a version that only removes the migration's second function";
         var running = $"Instances of an older version are running, and could not read what this one writes: {cause}.";

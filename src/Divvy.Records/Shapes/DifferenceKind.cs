@@ -12,6 +12,9 @@ internal enum DifferenceKind
     /// <summary>The value is of a migration's source type, but would be read without the migration.</summary>
     SkipsMigration,
 
+    /// <summary>The reader names a member of the writer in <c>[RemovedMembers]</c>, and so drops it.</summary>
+    RemovedMember,
+
     LostMember,
     GainedMember,
     GainedRequired,

@@ -224,8 +224,9 @@ internal sealed class ShapeComparison
         {
             if (read.Find(member.Name) is not { IsComputed: false } same)
             {
-                if (!member.IsComputed && !read.HasRemoved(member.Name))
-                    at.Add(DifferenceKind.LostMember, written, read, member.Name);
+                var loss = read.HasRemoved(member.Name) ? DifferenceKind.RemovedMember : DifferenceKind.LostMember;
+                if (!member.IsComputed)
+                    at.Add(loss, written, read, member.Name);
                 continue;
             }
             found.Add(same.Name);

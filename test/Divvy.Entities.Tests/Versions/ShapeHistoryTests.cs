@@ -75,6 +75,17 @@ public sealed class ShapeHistoryTests
     }
 
     [Fact]
+    public void ReturningMember_IsNotStoredBesideAVersionThatRemovesIt()
+    {
+        Deploy<WithoutNote>();
+
+        Reject<WithNoteAgain>().Cause.ShouldContain("WithoutNote.note is stored again");
+        Deploy<WithSeats>();
+        Join<WithNoteAgain>();
+        Reject<WithoutNote>().Cause.ShouldStartWith("A newer version has stored values");
+    }
+
+    [Fact]
     public void RemovedName_CannotReturnWithAnotherType()
     {
         Deploy<WithNote>();
@@ -336,6 +347,8 @@ public sealed class ShapeHistoryTests
 
     [RemovedMembers("Note")]
     public sealed record WithoutNote(int Cents, int Seats = 1);
+
+    public sealed record WithNoteAgain(int Cents, int Seats, string Note);
 
     public sealed record WithSeats(int Cents, int Seats = 1);
 

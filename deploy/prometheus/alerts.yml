@@ -185,3 +185,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance_id }} serves no shard of {{ $labels.namespace }}: {{ $labels.change }}."
           runbook: "`divvy safe` has every change with its remedy, see docs/operate/entities.md#a-rejected-build"
+      - alert: DivvyWorkIsQuarantined
+        expr: max by (job, namespace, kind, key, method) (divvy_quarantined) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The {{ $labels.kind }} {{ $labels.method }} of {{ $labels.key }} has crashed instances of {{ $labels.namespace }}, and is not run."
+          runbook: "Fix the cause, and run `divvy quarantine release`, see docs/operate/quarantine.md"

@@ -127,6 +127,7 @@ internal static class CommandLine
             ValuesCommand.Create(verb),
             EntitiesCommand.Create(verb),
             ShapesCommand.Create(verb),
+            QuarantineCommand.Create(verb),
             UsersCommand.Create(console),
             LoginCommand.Create(console),
             LoginCommand.Logout(console),

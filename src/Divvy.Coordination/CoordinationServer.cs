@@ -180,6 +180,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         Layout = layout,
         Mirror = Mirror,
         Committer = ownership.Committer,
+        Crashes = ownership.Crashes,
         Health = ownership.Health,
         Listed = ownership.Listed,
         Reports = new ReportExchange(store, layout, Mirror, reports, options.ServerId, time)

@@ -26,6 +26,7 @@ public static class MethodRules
         WriteValuesRequest request => (AccessRole.Host, request.Namespace),
         ReleaseValuesRequest request => (AccessRole.Host, request.Namespace),
         SyncDatabaseRequest request => (AccessRole.Host, request.Namespace),
+        SyncCrashesRequest request => (AccessRole.Host, request.Namespace),
         SyncShapesRequest request => (AccessRole.Host, request.Namespace),
         _ => (AccessRole.Admin, null),
     };

@@ -35,6 +35,8 @@ internal static class ServerGauges
             var led = server.Controllers.Led.ToHashSet(StringComparer.Ordinal);
             return PerNamespace(mirror, space => led.Contains(space.Name) ? 1 : 0);
         });
+        metrics.Gauge("divvy.quarantined", "1 for each key and method that has ended several processes.", () =>
+            Quarantined(mirror.Current, server.Time.GetUtcNow().ToUnixTimeMilliseconds()));
         new MonitoringGauges(metrics.Meter, mirror, server.History.Stores, server.Time).AddAll();
         metrics.Gauge("divvy.store.used_bytes", "Size of this member's store, as its limit for values counts it.", () =>
             OfOwnMember(server, member => member.Bytes));
@@ -62,6 +64,17 @@ internal static class ServerGauges
         let needed = InstanceDemand.Needed(snapshot.Get(name), options)
         where needed is not null
         select CoordinationMetrics.Measure(needed.Value, CoordinationMetrics.Tag("namespace", name));
+
+    private static IEnumerable<Measurement<long>> Quarantined(StoreSnapshot snapshot, long nowMs) =>
+        from name in snapshot.Names
+        let space = CoordinationMetrics.Tag("namespace", name)
+        from suspect in snapshot.Cluster.CrashesOf(name).Record.QuarantinedAt(nowMs).DefaultIfEmpty()
+        select suspect?.Work is not { } work ? CoordinationMetrics.Measure(0, space) : CoordinationMetrics.Measure(
+            1,
+            space,
+            CoordinationMetrics.Tag("kind", work.KindText),
+            CoordinationMetrics.Tag("key", work.Key),
+            CoordinationMetrics.Tag("method", work.Method));
 
     private static IEnumerable<Measurement<long>> ShardsByPhase(StoreMirror mirror)
     {

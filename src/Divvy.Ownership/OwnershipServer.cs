@@ -1,3 +1,4 @@
+using Divvy.Coordination.Containment;
 using Divvy.Coordination.Control;
 using Divvy.Coordination.Databases;
 using Divvy.Coordination.Events;
@@ -38,6 +39,7 @@ internal sealed class OwnershipServer : IDisposable
     private readonly ValueService values;
     private readonly DatabaseService databases;
     private readonly ShapeService shapes;
+    private readonly CrashService crashService;
     private ClusterFacts observed = ClusterFacts.None;
 
     public OwnershipServer(OwnershipContext context)
@@ -70,13 +72,15 @@ internal sealed class OwnershipServer : IDisposable
         loadPublisher = new LoadPublisher(store, layout, loads, Lease, options.ServerId, time);
         probes = new ProbeRegistry(mirror, time);
         progress = new ProgressRegistry(time);
+        var history = new HistoryTrimmer(store, options.CompactAfterBytes);
+        Crashes = new CrashStore(store, layout, mirror, history);
+        crashService = new CrashService(Crashes, mirror, time, context.Logger);
         var sessionServices = SessionServicesOf(lookup, sender, loads);
         sessionService = new SessionService(sessionServices, Sessions, streams, options);
         Controllers = new ControllerHost(ControllerServicesOf(sessionServices.Departures));
         Namespaces = new NamespaceCreator(store, layout, mirror);
         Listed = new ListedShards(store, layout, mirror, lookup, Committer);
         listing = new ListingService(Listed, Namespaces.EnsureAsync, mirror, Metrics, options.ServerId);
-        var history = new HistoryTrimmer(store, options.CompactAfterBytes);
         var tables = new TableSwitch(options, layout, history, time, context.Logger);
         values = new ValueService(store, layout, mirror, history, tables, options);
         databases = new DatabaseService(store, mirror, sessionServices.Registrar, options, time);
@@ -93,6 +97,8 @@ internal sealed class OwnershipServer : IDisposable
     public ControllerHost Controllers { get; }
 
     public StepCommitter Committer { get; }
+
+    public CrashStore Crashes { get; }
 
     public HealthWatch Health { get; }
 
@@ -116,6 +122,7 @@ internal sealed class OwnershipServer : IDisposable
             .Unary(ValueMethods.Read, values.ReadAsync)
             .Unary(ValueMethods.SyncDatabase, databases.SyncAsync)
             .Unary(ValueMethods.SyncShapes, shapes.SyncAsync)
+            .Unary(ValueMethods.SyncCrashes, crashService.SyncAsync)
             .Unary(ShardingMethods.AddShards, listing.AddAsync)
             .Unary(ShardingMethods.ReadShards, listing.ReadAsync)
             .Unary(ShardingMethods.WriteShardState, listing.WriteAsync)
@@ -197,6 +204,7 @@ internal sealed class OwnershipServer : IDisposable
         Loads = loads,
         Observer = context.Observer,
         Progress = progress,
+        Crashes = Crashes,
         Departures = new Departures(),
         Redistributions = redistributions,
         Metrics = Metrics,

@@ -1,5 +1,7 @@
 using Divvy.Client.Storage.Leases;
+using Divvy.Rpc;
 using Npgsql;
+
 using static Divvy.PostgreSql.Commands;
 
 namespace Divvy.PostgreSql;
@@ -93,6 +95,8 @@ internal sealed class LeaseTable(Database database, string schema) : INodeTable
         ExecuteAsync(
             $"UPDATE {schema}.clusters SET settings = $3 WHERE namespace = $1 AND cluster = $2", cancellationToken,
             Of(space), Of(cluster), Of(settings));
+
+    public ICrashBackup CrashBackupOf(string space) => new CrashBackup(trips, schema, space);
 
     public Task ReleaseAsync(string cluster, CancellationToken cancellationToken) => ExecuteAsync(
         $"UPDATE {schema}.clusters SET heartbeat = NULL WHERE cluster = $1", cancellationToken, Of(cluster));

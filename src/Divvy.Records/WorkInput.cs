@@ -18,7 +18,8 @@ internal enum WorkInput
     /// <summary>The method has said that the work cannot be done.</summary>
     Rejection,
 
-    /// <summary>The last attempt has failed because the owner's version cannot run the work.</summary>
+    /// <summary>The last attempt has failed because the owner's version cannot run the work, or crashes in it.
+    /// </summary>
     Mismatch,
 
     /// <summary>The entity or an operator cancels it.</summary>

@@ -10,6 +10,7 @@ using Divvy.Testing.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Http;
+using Microsoft.Extensions.Options;
 
 namespace Divvy.Testing;
 
@@ -27,6 +28,11 @@ internal static class InstanceServices
         services.AddSingleton<INodeRuntime>(new InMemoryNode(name, channel));
         services.RemoveAll<ServerChannelCache>()
             .AddSingleton(_ => new ServerChannelCache().With(serverAddress, new ServerChannels([channel])));
+        // A test may kill instances in the same method again and again, and could not survive a real crash. This comes
+        // first, so that a setting overrides it.
+        var unwatched = new ConfigureNamedOptions<ShardHostOptions>(
+            Options.DefaultName, host => host.CrashWatch = TimeSpan.Zero);
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ShardHostOptions>>(unwatched));
         services.PostConfigureAll<ShardRouterOptions>(
             router => (router.Servers, router.Credentials) = ([serverAddress], new()));
         services.PostConfigureAll<ShardHostOptions>(host =>

@@ -9,7 +9,7 @@ public sealed class ClientLayerTests
     [
         ["", "CacheLeases", "Connections", "Framing", "HotKeys", "IO", "Metering", "Overload", "Peers", "Servers", "Tunnels"],
         ["Http", "Listing", "Routing"],
-        ["Hosting", "Requests"],
+        ["Containment", "Hosting", "Requests"],
         ["Calls"],
         ["Shapes", "Storage"],
         ["AspNetCore"],

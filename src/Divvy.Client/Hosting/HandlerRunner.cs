@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Divvy.Client.Containment;
 using Divvy.Client.Hosting.Session;
 using Divvy.Client.Hosting.StateTransfer;
 using Divvy.Client.Http;
@@ -23,6 +24,8 @@ internal sealed class HandlerRunner(
 
     public HostReporter Reporter { get; } = new(new ProgressTracker(time, logger));
 
+    public CrashGuard? Guard { get; init; }
+
     /// <summary>Never throws: what the handler throws is its result.</summary>
     public async Task<HandlerResult> RunAsync(
         HandlerCall call, CancellationToken ownershipEnded, CancellationToken cancellationToken)
@@ -34,6 +37,8 @@ internal sealed class HandlerRunner(
         try
         {
             using var scope = ShardScope.EnterMove();
+            if (Guard is not null && call.Kind is HandlerKind.PrepareAdd or HandlerKind.Add)
+                await Guard.BeginLoadAsync(call.Shard, call.Revision, cancellationToken).ConfigureAwait(false);
             result = await InvokeAsync(call, ContextOf(call, ownershipEnded), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure)
@@ -42,6 +47,7 @@ internal sealed class HandlerRunner(
             logger.HandlerFailed(failure, call.Kind.ToString(), call.Shard, call.Attempt);
             result = HandlerResult.Failure(Describe(failure));
         }
+        Guard?.EndLoad(call.Shard);
         Reporter.Progress.End(call);
         var took = time.GetElapsedTime(start);
         Reporter.Note(call.Kind, took, result.Succeeded ? null : result.Error);
@@ -122,6 +128,7 @@ internal sealed class HandlerRunner(
         Attempt = call.Attempt,
         Reason = call.Reason,
         OwnershipEnded = ownershipEnded,
+        Guard = Guard,
         Progress = status => Reporter.Progress.Report(call, status),
         SendStoreNote = call is { Kind: HandlerKind.PrepareDrop, Next: { } next, NextAddress: [_, ..] address }
             ? note => sender.SendAsync(call.Shard, call.Revision, next, address, new(note), HandOverPath.StoreNote)

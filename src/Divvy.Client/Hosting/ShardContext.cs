@@ -1,3 +1,4 @@
+using Divvy.Client.Containment;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
 
@@ -35,6 +36,9 @@ public sealed class ShardContext
 
     /// <summary>Sends the ShardStore's note to the next owner, and never fails; null: there is no next owner.</summary>
     internal Func<byte[], Task>? SendStoreNote { get; init; }
+
+    /// <summary>Null: the context is not that of a handler's call.</summary>
+    internal CrashGuard? Guard { get; init; }
 
     /// <summary>Reports that <see cref="IShardHandler.PrepareAddAsync"/>, <see cref="IShardHandler.AddAsync"/> or
     /// <see cref="IShardHandler.InheritAsync"/> is making progress. This restarts its timeout, so it is cancelled only

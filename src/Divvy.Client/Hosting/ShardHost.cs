@@ -1,5 +1,6 @@
 using Divvy.Client.CacheLeases;
 using Divvy.Client.Connections;
+using Divvy.Client.Containment;
 using Divvy.Client.Hosting.Session;
 using Divvy.Client.Hosting.StateTransfer;
 using Divvy.Client.Http;
@@ -80,8 +81,8 @@ public sealed class ShardHost : IAsyncDisposable
         Peers = PeerClient.Create(options);
         Verifier = new PeerVerifier(options.AcceptOlderPeers, clock.Time);
         HandOvers = new HandOverSender(options, Peers, Verifier, clock.Time);
-        var runner = new HandlerRunner(
-            options, handler, inbox, new HandOverInbox(long.MaxValue), HandOvers, clock.Time, this.logger);
+        Guard = CreateGuard();
+        var runner = CreateRunner(handler);
         Reporter = runner.Reporter;
         Reporter.HistoryOffered = traffic.Enable;
         shell = new HostShell(options, clock, this.logger)
@@ -174,6 +175,8 @@ public sealed class ShardHost : IAsyncDisposable
     /// <summary>Whom this instance accepts as a peer, and its own credential.</summary>
     internal PeerVerifier Verifier { get; }
 
+    internal CrashGuard Guard { get; }
+
     internal StampClock Stamps { get; }
 
     internal HandOverSender HandOvers { get; }
@@ -220,6 +223,7 @@ public sealed class ShardHost : IAsyncDisposable
             {
                 Verifier = Verifier,
             };
+            Guard.Start();
             running = session.RunAsync(stopping.Token);
             if ((options.CreateRenewer?.Invoke() ?? HttpRenewer.For(servers)) is { } renewer)
                 new SpareRenewal(shell, renewer, logger, stopping.Token).Start();
@@ -445,6 +449,23 @@ public sealed class ShardHost : IAsyncDisposable
 
     /// <summary>A request could not be sent on to the next owner.</summary>
     internal void ForwardingFailed(ShardId shard) => shell.Drive((machine, _) => machine.ForwardingFailed(shard));
+
+    private CrashGuard CreateGuard() => new(new(options.Namespace, options.InstanceId, servers, clock.Time, logger)
+    {
+        Watch = options.CrashWatch,
+        Session = () => Session.Value,
+        NowMs = () => clock.NowMs,
+        Ended = Ended,
+    });
+
+    private HandlerRunner CreateRunner(IShardHandler handler)
+    {
+        // Divvy's own handlers wrap those of the application, which are guarded already.
+        var isOwn = handler.GetType().Assembly == typeof(ShardHost).Assembly;
+        var guarded = isOwn ? handler : new GuardedHandler(handler);
+        var kept = new HandOverInbox(long.MaxValue);
+        return new(options, guarded, inbox, kept, HandOvers, clock.Time, logger) { Guard = Guard };
+    }
 
     private async ValueTask<ShardAdmission> EnterSlowlyAsync(ShardRequest request, CancellationToken cancellationToken)
     {

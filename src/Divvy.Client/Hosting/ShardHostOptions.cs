@@ -133,6 +133,10 @@ public sealed class ShardHostOptions
     /// headers. Default: true, so that no request fails during a rolling upgrade.</summary>
     public bool AcceptOlderPeers { get; set; } = true;
 
+    /// <summary>How long shards that move after a crash record their work before it runs, so that work which ends its
+    /// process is found and quarantined. Zero turns that off. At most one hour. Default: one minute.</summary>
+    public TimeSpan CrashWatch { get; set; } = TimeSpan.FromMinutes(1);
+
     /// <summary>The HTTP handler for requests to other instances. Hosts can share it and do not dispose it. They
     /// turn off its cookies and redirects. Default: the host creates its own.</summary>
     public HttpMessageHandler? PeerHandler { get; set; }

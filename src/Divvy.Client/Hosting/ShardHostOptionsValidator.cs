@@ -58,6 +58,7 @@ public sealed class ShardHostOptionsValidator : IValidateOptions<ShardHostOption
         errors.Positive(options.HandOverTimeout);
         errors.Positive(options.ForwardTimeout);
         errors.Positive(options.AnswerTimeout);
+        errors.InRange(options.CrashWatch, TimeSpan.Zero, TimeSpan.FromHours(1));
         errors.Check(
             options.WarmUpTimeout,
             options.WarmUpTimeout >= TimeSpan.Zero && options.WarmUpTimeout <= TimeSpan.FromDays(1),

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Divvy.Client.Containment;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
 using Divvy.Client.Peers;
@@ -104,6 +105,13 @@ internal static class ShardProblems
         context.Response.Headers.RetryAfter = "1";
         context.Response.Headers[ShardHeaders.NotExecuted] = wasExecuted ? "0" : "1";
         return WriteAsync(context, host, StatusCodes.Status503ServiceUnavailable, "Service unavailable", detail);
+    }
+
+    /// <summary>503 without the header that would make a router retry.</summary>
+    public static Task QuarantinedAsync(HttpContext context, ShardHost host, QuarantineException quarantine)
+    {
+        context.Response.Headers.RetryAfter = Text((long)quarantine.Left.GetValueOrDefault().TotalSeconds + 1);
+        return WriteAsync(context, host, StatusCodes.Status503ServiceUnavailable, "Quarantined", quarantine.Message);
     }
 
     /// <summary>Explains why a request was not admitted.</summary>

@@ -54,6 +54,7 @@ internal sealed class AdminEndpoints(AdminServices services)
         new EntityEndpoints(services).Map(api.MapGroup("/namespaces/{ns}"));
         new ValueEndpoints(new ValueAdmin(services), new TransferAdmin(services), new ShapeAdmin(services))
             .Map(api.MapGroup("/namespaces/{ns}/values"));
+        new QuarantineEndpoints(services).Map(api.MapGroup("/namespaces/{ns}/quarantine"));
         new PauseEndpoints(new PauseAdmin(services)).Map(api.MapGroup("/namespaces/{ns}/pause"));
         api.MapGet("/namespaces/{ns}/plan", (string ns) => Ok(namespaces.Preview(ns), AdminJson.Default.PlanView))
             .Describe<PlanView>(AccessRule.View, "plan", "Previews the current plan without running it.");

@@ -26,6 +26,7 @@ public static class AdminRules
 
     internal static readonly AccessRule ChangeLinks = new(AccessRole.Admin, "links");
     internal static readonly AccessRule Pause = new(AccessRole.Operate, "ns pause");
+    internal static readonly AccessRule Release = new(AccessRole.Admin, "quarantine release");
     internal static readonly AccessRule Resume = new(AccessRole.Operate, "ns resume");
     internal static readonly AccessRule CheckValues = OfValues(AccessRole.Admin, "check");
     internal static readonly AccessRule GetValue = OfValues(AccessRole.Operate, "get");

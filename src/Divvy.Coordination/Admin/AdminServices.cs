@@ -1,5 +1,6 @@
 using Divvy.Access.Audit;
 using Divvy.Client.Etcd;
+using Divvy.Coordination.Containment;
 using Divvy.Coordination.Control;
 using Divvy.Coordination.Health;
 using Divvy.Coordination.History;
@@ -27,6 +28,8 @@ internal sealed record AdminServices
     public required StoreMirror Mirror { get; init; }
 
     public required StepCommitter Committer { get; init; }
+
+    public required CrashStore Crashes { get; init; }
 
     public required HealthWatch Health { get; init; }
 

@@ -10,6 +10,7 @@ namespace Divvy.Coordination.Admin;
 [JsonSerializable(typeof(StorageView))]
 [JsonSerializable(typeof(IReadOnlyList<ExceptionView>))]
 [JsonSerializable(typeof(EntityView))]
+[JsonSerializable(typeof(List<QuarantineView>))]
 [JsonSerializable(typeof(WorkPage))]
 [JsonSerializable(typeof(WorkChanged))]
 internal sealed partial class EntityJson : JsonSerializerContext;

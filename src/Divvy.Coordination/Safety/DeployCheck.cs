@@ -80,6 +80,13 @@ internal static class DeployCheck
             yield return new(Yes, space.IsDeleting ? $"{name} is being deleted" : $"{name} has no instances yet", name);
             yield break;
         }
+        // Not a no, because a deployment is the remedy.
+        foreach (var work in space.Quarantined)
+        {
+            const string Remedy = "fix the cause, and run 'divvy quarantine release'";
+            yield return new(Warning, $"{work} has crashed instances of {name}, and is quarantined ({Remedy})", name);
+        }
+
         foreach (var reason in OfValues(space))
             yield return reason;
         if (space.Unowned + space.Failing is > 0 and var unserved)

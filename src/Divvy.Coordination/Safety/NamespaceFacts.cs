@@ -58,6 +58,9 @@ internal sealed record NamespaceFacts(string Name)
     /// <summary>Instances whose build does not fit the stored data, each with the changes and their remedies.</summary>
     public IReadOnlyList<(string Instance, string Changes)> Rejected { get; init; } = [];
 
+    /// <summary>The work that is in quarantine, in words.</summary>
+    public IReadOnlyList<string> Quarantined { get; init; } = [];
+
     /// <summary>What pauses the namespace now.</summary>
     public IReadOnlyList<PauseHold> Pauses { get; init; } = [];
 
@@ -71,6 +74,11 @@ internal sealed record NamespaceFacts(string Name)
         {
             OlderPeers = [.. store.OlderPeersOf(space.Name)],
             Pauses = space.Config!.PausesAt(now),
+            Quarantined =
+            [
+                .. store.Cluster.CrashesOf(space.Name).Record.QuarantinedAt(now.ToUnixTimeMilliseconds())
+                    .Select(suspect => suspect.Work.Text),
+            ],
         };
 
     /// <summary>Costs what the instances and the shards that are not at rest cost. With a load target, it

@@ -1,6 +1,9 @@
+using Divvy.Client.Containment;
+using Divvy.Core.Keys;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Turns;
 using Divvy.Records;
+using Divvy.Rpc.Sharding;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Entities.Effects;
@@ -28,6 +31,18 @@ internal sealed class EffectAttempt
     }
 
     public FailurePolicy Failures => method?.Failures ?? FailurePolicy.None;
+
+    /// <summary>Null: the crash guard does not follow the method.</summary>
+    public RecordedRun? Recorded { get; set; }
+
+    public WorkName Work => new()
+    {
+        Kind = RunKind.Effect,
+        Key = run.Entity.Key,
+        EntityClass = run.Entity.Type,
+        Method = $"{name.Class}.{name.Method}",
+        Input = KeyHash.Of(message.Invocation.ToReceiptHash().Span),
+    };
 
     /// <param name="stop">Cancelled when the effect is cancelled or its shard leaves.</param>
     /// <param name="closed">Cancelled when its shard has left, so that its outcome is of no use.</param>
@@ -105,6 +120,7 @@ internal sealed class EffectAttempt
 
     private async Task InvokeInScopeAsync(CancellationToken cancellationToken)
     {
+        Recorded?.Enter();
         AsyncServiceScope? scope = null;
         try
         {
@@ -118,6 +134,7 @@ internal sealed class EffectAttempt
         catch (Exception failure)
         {
             Volatile.Write(ref thrown, failure);
+            Recorded?.NoteFailure(failure);
         }
 
         run.Leave();

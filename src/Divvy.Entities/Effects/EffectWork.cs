@@ -1,3 +1,4 @@
+using Divvy.Client.Containment;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Turns;
@@ -60,13 +61,24 @@ internal sealed class EffectWork(
         try
         {
             hasPlace = limiter is not null && await limiter.EnterAsync(dueMs, stop.Token).ConfigureAwait(false);
+            if (context.Guard.Concerns(shard.Shard.Shard, key.Key) && !stop.IsCancellationRequested)
+            {
+                attempt.Recorded = await context.Guard.BeginAsync(shard.Shard.Shard, attempt.Work, default)
+                    .ConfigureAwait(false);
+            }
+
             var mayStart = await IsStoredAsync(key, effect).ConfigureAwait(false)
                 && !stop.IsCancellationRequested && !context.Options.IsPaused && !shard.IsPaused
                 && context.HasSession();
             return mayStart ? await attempt.RunAsync(stop.Token, shard.Closed).ConfigureAwait(false) : null;
         }
+        catch (QuarantineException quarantine)
+        {
+            return EntityReply.Of(quarantine);
+        }
         finally
         {
+            attempt.Recorded?.Dispose();
             shard.Unwatch(key, wake);
             if (hasPlace)
                 limiter!.Leave();

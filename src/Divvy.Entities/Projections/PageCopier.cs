@@ -95,7 +95,8 @@ internal sealed class PageCopier(EntityContext context, MarkedShard marks, Proje
         {
             if (!marks.Shard.IsOpen)
                 return null;
-            if (await projector.Writes.RunAsync(() => projector.Target.ApplyAsync(part)).ConfigureAwait(false) is null)
+            var sending = projector.Writes.RunAsync(() => projector.Batches.ApplyAsync(part, [marks]));
+            if (await sending.ConfigureAwait(false) is null)
             {
                 hasSucceeded = true;
             }

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Diagnostics.Metrics;
 using Divvy.Client;
+using Divvy.Client.Containment;
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
 using Divvy.Entities.Protocol;
@@ -35,10 +36,11 @@ internal sealed partial class ProjectionTarget(EntityContext context, HostedProj
 
     /// <summary>Returns the kind of the failure, which is equal for failures with a like cause; null: there was none.
     /// </summary>
-    public async Task<string?> ApplyAsync(List<EntityChange<StoredValue?>> states)
+    public async Task<string?> ApplyAsync(List<EntityChange<StoredValue?>> states, RecordedRun? run = null)
     {
-        var failure = await RunAsync((target, token) => projection.ApplyAsync(target, states, context.Store, token))
-            .ConfigureAwait(false);
+        var failure = await RunAsync(
+            (target, token) => projection.ApplyAsync(target, states, context.Store, token), run).ConfigureAwait(false);
+        run?.NoteFailure(failure);
         // A larger batch is split until one entity is left, and the message then names it.
         if (failure is not null && states is [var alone] && failureLog.IsDue(context.NowMs))
             LogFailed(context.Log, failure, projection.Name, $"{projection.Type}/{alone.Key}", failure.Message);
@@ -91,8 +93,8 @@ internal sealed partial class ProjectionTarget(EntityContext context, HostedProj
         return isListed ? keys : null;
     }
 
-    /// <summary>An entity's state could not be read or marked.</summary>
-    public void Report(ShardStoreException failure, string key)
+    /// <summary>An entity's state could not be read or marked, or is in quarantine.</summary>
+    public void Report(Exception failure, string key)
     {
         Count(failure);
         if (failureLog.IsDue(context.NowMs))
@@ -129,7 +131,7 @@ internal sealed partial class ProjectionTarget(EntityContext context, HostedProj
         return failure is null;
     }
 
-    private async Task<Exception?> RunAsync(Func<object, CancellationToken, Task> call)
+    private async Task<Exception?> RunAsync(Func<object, CancellationToken, Task> call, RecordedRun? run = null)
     {
         Exception? thrown = null;
         using var late = new CancellationTokenSource(timeout, context.Dates);
@@ -145,6 +147,7 @@ internal sealed partial class ProjectionTarget(EntityContext context, HostedProj
 
         async Task CallInScopeAsync(CancellationToken cancellationToken)
         {
+            run?.Enter();
             AsyncServiceScope? scope = null;
             try
             {

@@ -30,6 +30,8 @@ internal sealed class Projector(EntityContext context, HostedProjection projecti
 
     public ProjectionTarget Target { get; } = new(context, projection);
 
+    public GuardedBatch Batches => field ??= new(context.Guard, projection, Target);
+
     public TargetGuard Guard =>
         LazyInitializer.EnsureInitialized(ref field, () => new(context, projection.Name, Target));
 
@@ -241,7 +243,7 @@ internal sealed class Projector(EntityContext context, HostedProjection projecti
                 return ([], null);
         }
 
-        return (sent, await Target.ApplyAsync(changes).ConfigureAwait(false));
+        return (sent, await Batches.ApplyAsync(changes, shards.Select(one => one.Key)).ConfigureAwait(false));
     }
 
     private void NoteOutcome(List<BacklogEntry<MarkedKey>> batch, List<BacklogEntry<MarkedKey>> sent, string? failure)

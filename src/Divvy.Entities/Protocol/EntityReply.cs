@@ -1,5 +1,7 @@
 using Divvy.Client.Calls;
+using Divvy.Client.Containment;
 using Divvy.Client.Storage;
+using Divvy.Rpc.Sharding;
 
 namespace Divvy.Entities.Protocol;
 
@@ -28,6 +30,9 @@ internal sealed partial class EntityReply : IProtocolMessage
 
     public string Cause => (ErrorType == "" ? Error : $"{ErrorType}: {Error}") + (IsReplayed ? $" {ReplayNote}" : "");
 
+    /// <summary>The stored work was not run, because it ends its process (E27).</summary>
+    public bool IsQuarantined { get; private init; }
+
     /// <summary>The exception that the caller's code has got for this failure.</summary>
     public Exception? Thrown { get; set; }
 
@@ -44,6 +49,15 @@ internal sealed partial class EntityReply : IProtocolMessage
         Error = "The database has restarted or failed over during the request.",
         HasEraEnded = true,
     };
+
+    /// <summary>The outcome of stored work that is in quarantine.</summary>
+    public static EntityReply Of(QuarantineException quarantine) =>
+        new(Failed(Outcome.MethodFailed, quarantine.Message))
+        {
+            ErrorType = WorkName.ParkedCause,
+            IsFinal = true,
+            IsQuarantined = true,
+        };
 
     /// <summary>Reads the reply of a receipt.</summary>
     public static EntityReply Recall(EntityReply stored) => !stored.IsErased ? stored : new(stored)

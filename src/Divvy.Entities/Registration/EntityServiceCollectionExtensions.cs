@@ -202,6 +202,7 @@ public static class EntityServiceCollectionExtensions
             Services = provider,
             Dates = shards.Time is ExpiryClock ? provider.GetRequiredService<TimeProvider>() : shards.Time,
             HasSession = () => host.HasSession,
+            Guard = host.Guard,
             Cluster = () => host.Cluster,
             EventFloor = () => Math.Max(host.EventFloor, shards.Client.Guard?.EventFloor ?? 0),
             Log = LoggerOf(provider),

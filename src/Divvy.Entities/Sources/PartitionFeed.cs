@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Divvy.Client.Containment;
 using Divvy.Records;
 
 namespace Divvy.Entities.Sources;
@@ -27,6 +28,9 @@ internal sealed class PartitionFeed(
     private long lastOffset = -1;
     private Exception? end;
 
+    /// <summary>Null: the feed delivers no record.</summary>
+    public GuardedRecords? Guarded { get; init; }
+
     /// <summary>Completes when the newest record is checked, or the feed is closed.</summary>
     public Task Checked => check.Task;
 
@@ -49,7 +53,10 @@ internal sealed class PartitionFeed(
     {
         try
         {
-            if (Admit(offset, stamp))
+            var isDelivered = Admit(offset, stamp);
+            if (isDelivered && Guarded is { IsConcerned: true })
+                return WriteGuardedAsync(offset, stamp, record);
+            if (isDelivered)
                 return new(Add(offset, stamp, Convert(offset, record)));
         }
         catch (Exception failure)
@@ -105,6 +112,23 @@ internal sealed class PartitionFeed(
         {
             Close(failure);
         }
+
+        Guarded?.Dispose();
+    }
+
+    private async ValueTask WriteGuardedAsync(long offset, long stamp, HostedSource.MakeMessage record)
+    {
+        (string Key, Message Message)? message = null;
+        try
+        {
+            message = await Guarded!.RunAsync(offset, () => Convert(offset, record), stop.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            Close(failure is QuarantineException ? PartitionException.Unreadable(offset, failure) : failure);
+        }
+
+        await Add(offset, stamp, message).ConfigureAwait(false);
     }
 
     /// <summary>Whether the record is to be delivered.</summary>

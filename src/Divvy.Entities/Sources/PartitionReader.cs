@@ -145,7 +145,10 @@ internal sealed class PartitionReader(
         // go back over skipped records, which may be what the source cannot read.
         if (newest?.Offset < checkpoint.Next - 1)
             newest = null;
-        var feed = new PartitionFeed(context, checkpoint.Next, newest, info.IsCompacted, maxBytes);
+        var feed = new PartitionFeed(context, checkpoint.Next, newest, info.IsCompacted, maxBytes)
+        {
+            Guarded = new(context.Guard, shard.Shard.Shard, source.Name, partition),
+        };
         feed.Start(source, partition, Math.Min(checkpoint.Next, newest?.Offset ?? long.MaxValue));
         return feed;
     }

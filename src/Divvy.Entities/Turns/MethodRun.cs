@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Divvy.Client.Calls.Server;
+using Divvy.Client.Containment;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 
@@ -34,6 +35,9 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
     private ValueTask run;
     private FilteredCall? filtered;
     private bool hasEnteredMethod;
+
+    /// <summary>Null: the crash guard does not follow the method.</summary>
+    public RecordedRun? Recorded { get; init; }
 
     public bool IsCompleted => turn.IsReadOnly && !Method.IsSlow;
 
@@ -122,6 +126,7 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
         catch (Exception failure) when (!hasLostItsPlace)
         {
             thrown = failure;
+            Recorded?.NoteFailure(failure);
             reply = Fail(failure);
             return reply;
         }
@@ -149,6 +154,7 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
     private async ValueTask InvokeAsync()
     {
         CallIsolation.Enter();
+        Recorded?.Enter();
         if (span is not null)
             Activity.Current = span;
         try

@@ -85,7 +85,10 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
 
             if (known is not null)
                 return Commit(turn, activation, stored, known);
-            if (MethodRun.Reject(turn) is not { } reply)
+            var reply = MethodRun.Reject(turn);
+            if (reply is null && context.Guard.Concerns(shard.Shard.Shard, turn.Key))
+                reply = await GuardedTurn.RunAsync(ticket, activation, stored, cancellationToken).ConfigureAwait(false);
+            if (reply is null)
             {
                 ticket.Run = new(turn, activation, stored, hasOwnThread: hasWaited);
                 await ticket.Run;

@@ -36,6 +36,7 @@ internal static class NodeServices
         .Unary(ValueMethods.Write, (_, _) => throw NoCluster())
         .Unary(ValueMethods.Release, (_, _) => throw NoCluster())
         .Unary(ValueMethods.SyncDatabase, (_, _) => throw NoCluster())
+        .Unary(ValueMethods.SyncCrashes, (_, _) => throw NoCluster())
         .Unary(ValueMethods.SyncShapes, (_, _) => throw NoCluster())
         .Unary(ValueMethods.Read, (_, _) => throw NoCluster())
         .Unary(HistoryMethods.ReportTraffic, (_, _) => throw NoCluster())

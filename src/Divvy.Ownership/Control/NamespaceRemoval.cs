@@ -17,6 +17,8 @@ internal sealed class NamespaceRemoval(IEtcdClient store, StoreLayout layout, IL
             .Then(
                 EtcdOp.Delete(config),
                 EtcdOp.Delete(layout.DatabasePrefix + space.Name),
+                EtcdOp.Delete(layout.CrashPrefix + space.Name),
+                EtcdOp.Delete(EtcdRange.Prefix(layout.RunPrefix(space.Name))),
                 EtcdOp.Delete(EtcdRange.Prefix(layout.StatusPrefix(space.Name))),
                 EtcdOp.Delete(EtcdRange.Prefix(layout.EventPrefix(space.Name))),
                 EtcdOp.Delete(EtcdRange.Prefix(layout.StatePrefix(space.Name))),

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
+using Google.Protobuf;
 
 namespace Divvy.Coordination.Layout;
 
@@ -80,6 +81,20 @@ public static class StoreCodec
         TryRead(bytes, StoreJson.Default.PeerKeyRing, out value, out _)
         && value is { Current.Length: PeerKeyRing.KeyBytes, Next.Length: PeerKeyRing.KeyBytes }
         && value.Previous is null or { Length: PeerKeyRing.KeyBytes };
+
+    /// <summary>For a message that is better lost than in the way.</summary>
+    internal static T ParseOrEmpty<T>(MessageParser<T> parser, ReadOnlyMemory<byte> value)
+        where T : IMessage<T>, new()
+    {
+        try
+        {
+            return parser.ParseFrom(value.Span);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return new();
+        }
+    }
 
     private static byte[] Write<T>(T value, JsonTypeInfo<T> type) => JsonSerializer.SerializeToUtf8Bytes(value, type);
 

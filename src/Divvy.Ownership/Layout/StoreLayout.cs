@@ -60,6 +60,12 @@ public sealed class StoreLayout
     /// <summary>Before the name of each namespace whose database the cluster has recorded (D1).</summary>
     internal string DatabasePrefix => Prefix + "/shard-distributor/databases/";
 
+    /// <summary>Before the name of each namespace in which an instance has crashed (E27).</summary>
+    internal string CrashPrefix => Prefix + "/shard-distributor/crashes/";
+
+    /// <summary>Before each session, in hex: the work that it is running; outside the range.</summary>
+    internal string RunPrefix(string name) => $"{Prefix}/divvy-runs/{name}/";
+
     /// <summary>Before the lease of each survey, in hex: asks all servers for a <see cref="ServerReport"/>.</summary>
     internal string SurveyPrefix => Prefix + "/shard-distributor/surveys/";
 

@@ -37,6 +37,13 @@ internal sealed record ClusterFacts(string Id, RaisedFloor Floor, (Revision Mark
     public ImmutableDictionary<string, (DatabaseRecord? Record, long Revision)> Databases { get; init; } =
         ImmutableDictionary<string, (DatabaseRecord?, long)>.Empty;
 
+    private ImmutableDictionary<string, (CrashRecord Record, long Revision)> Crashes { get; init; } =
+        ImmutableDictionary<string, (CrashRecord, long)>.Empty;
+
+    /// <summary>What the crashes in a namespace have shown, with the mod revision of its key.</summary>
+    public (CrashRecord Record, long Revision) CrashesOf(string space) =>
+        Crashes.TryGetValue(space, out var known) ? known : (new(), 0);
+
     /// <summary>These facts after a key was written, or deleted if <paramref name="value"/> is null.</summary>
     public ClusterFacts With(StoreLayout layout, string key, Kv? value)
     {
@@ -77,10 +84,19 @@ internal sealed record ClusterFacts(string Id, RaisedFloor Floor, (Revision Mark
                 Databases = value is null ? others : others.Add(name, (DatabaseIn(value), value.ModRevision)),
             };
         }
+        if (key.StartsWith(layout.CrashPrefix, StringComparison.Ordinal))
+            return WithCrashes(key[layout.CrashPrefix.Length..], value);
         return key == layout.Restored
             ? this with { Restore = value is null ? null : (new Revision(value.ModRevision), NumberIn(value)) }
             : this;
     }
+
+    private ClusterFacts WithCrashes(string space, Kv? value) => this with
+    {
+        Crashes = value is null
+            ? Crashes.Remove(space)
+            : Crashes.SetItem(space, (StoreCodec.ParseOrEmpty(CrashRecord.Parser, value.Value), value.ModRevision)),
+    };
 
     /// <summary>Null: it cannot be read, and the next instance replaces it.</summary>
     private static DatabaseRecord? DatabaseIn(Kv value)

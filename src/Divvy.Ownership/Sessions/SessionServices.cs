@@ -1,4 +1,5 @@
 using Divvy.Client.Etcd;
+using Divvy.Coordination.Containment;
 using Divvy.Coordination.Loads;
 using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Peers;
@@ -13,6 +14,8 @@ namespace Divvy.Coordination.Sessions;
 internal sealed record SessionServices
 {
     public required IEtcdClient Store { get; init; }
+
+    public required CrashStore Crashes { get; init; }
 
     public required StoreMirror Mirror { get; init; }
 

@@ -156,6 +156,8 @@ internal sealed class SessionStream(string space, SessionRef session, SessionOut
         logger.Deregistered(session, space);
         services.Departures.Note(session.Session);
         services.Observer.SessionClosing(space, session);
+        await services.Crashes.DeleteRunsAsync(space, session.Session, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await services.Registrar.DeregisterAsync(session.Session, cancellationToken).ConfigureAwait(false);
         outbox.End("deregistered");
     }

@@ -33,4 +33,7 @@ public static class ValueMethods
 
     internal static readonly RpcMethod<SyncShapesRequest, SyncShapesResponse> SyncShapes =
         new("divvy.v1.Values", "SyncShapes");
+
+    internal static readonly RpcMethod<SyncCrashesRequest, SyncCrashesResponse> SyncCrashes =
+        new("divvy.v1.Values", "SyncCrashes");
 }

@@ -202,7 +202,8 @@ internal sealed class AdmissionMiddleware(ShardHost host, ShardRouter? router = 
         var watch = new DepartureWatch(context, admission, host.Time);
         try
         {
-            var running = copies.RunAsync(context, admission, key, sentKey, next);
+            var guarded = GuardedRequest.Around(host, admission, key ?? sentKey, next);
+            var running = copies.RunAsync(context, admission, key, sentKey, guarded);
             if (!running.IsCompleted)
                 watch.Start();
             await running.ConfigureAwait(false);

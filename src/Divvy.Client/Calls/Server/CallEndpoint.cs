@@ -36,6 +36,7 @@ internal sealed class CallEndpoint : IPeerEndpoint, IDisposable
         var byName = new Dictionary<string, CallMethod>(StringComparer.Ordinal);
         foreach (var method in methods)
         {
+            method.Serializer = options.Serializer;
             if (!byName.TryAdd(method.Name, method))
             {
                 throw new InvalidOperationException(

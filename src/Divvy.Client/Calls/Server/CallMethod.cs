@@ -6,6 +6,8 @@ using Divvy.Client.Framing;
 using Divvy.Client.Hosting;
 using Divvy.Client.Overload;
 using Divvy.Client.Requests;
+using Divvy.Core.Keys;
+using Divvy.Rpc.Sharding;
 using Microsoft.Extensions.ObjectPool;
 
 namespace Divvy.Client.Calls.Server;
@@ -18,6 +20,9 @@ internal abstract class CallMethod(string name) : CallGuard(name)
 
     /// <summary>Its handler held up the reader of a line the last time: the next one runs beside it.</summary>
     public bool IsSlow { get; set; }
+
+    /// <summary>The serializer of the endpoint that serves it.</summary>
+    public IShardCallSerializer? Serializer { get; set; }
 
     /// <inheritdoc cref="CallGuard.Authorize"/>
     public CallMethod AuthorizedAs(params MemberInfo?[] members)
@@ -103,7 +108,7 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
         try
         {
             if (awaited is null)
-                reply = handler.HandleAsync(shard, request, cancellationToken);
+                reply = HandleAsync(host, admission, shard, request, cancellationToken);
             isRunning = !reply.IsCompleted || awaited is not null;
             return isRunning ? FinishAsync(host, admission, shard, request, awaited, reply, cancellationToken) : reply;
         }
@@ -131,6 +136,43 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
         var call = free.Get();
         call.Prepare(this, request);
         return call;
+    }
+
+    /// <summary>Divvy's own calls guard the application's code where they reach it.</summary>
+    private ValueTask<TReply> HandleAsync(
+        ShardHost host, ShardAdmission admission, Shard shard, TRequest request, CancellationToken cancellationToken) =>
+        host.Guard.Concerns(admission.Shard, shard.Key ?? admission.Shard.Value) && request is not IProtocolMessage
+            ? HandleGuardedAsync(host, admission, shard, request, cancellationToken)
+            : handler.HandleAsync(shard, request, cancellationToken);
+
+    private async ValueTask<TReply> HandleGuardedAsync(
+        ShardHost host, ShardAdmission admission, Shard shard, TRequest request, CancellationToken cancellationToken)
+    {
+        var work = new WorkName { Key = shard.Key ?? admission.Shard.Value, Method = Name, Input = HashOf(request) };
+        TReply reply = default!;
+        await host.Guard.RunAsync(admission.Shard, work, async _ =>
+        {
+            // The session may have ended meanwhile (R19).
+            if (!admission.MayRelease())
+                throw new OwnershipLostException(admission.Shard) { WasExecuted = false };
+            reply = await handler.HandleAsync(shard, request, cancellationToken).ConfigureAwait(false);
+        }, cancellationToken).ConfigureAwait(false);
+        return reply;
+    }
+
+    private ulong HashOf(TRequest request)
+    {
+        using var scratch = Scratch.Rent();
+        try
+        {
+            Serializer?.Write(scratch, request);
+            return KeyHash.Of(scratch.Written);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // An owner need not be able to write what it can read.
+            return 0;
+        }
     }
 
     private static bool ReadIfValid(ReadOnlySpan<byte> payload, IShardCallSerializer serializer, out TRequest request)
@@ -165,7 +207,7 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
             // The session may have ended meanwhile (R19).
             if (!admission.MayRelease())
                 throw new OwnershipLostException(admission.Shard) { WasExecuted = false };
-            return await handler.HandleAsync(shard, request, cancellationToken).ConfigureAwait(false);
+            return await HandleAsync(host, admission, shard, request, cancellationToken).ConfigureAwait(false);
         }
         finally
         {

@@ -1,3 +1,5 @@
+using Divvy.Rpc;
+
 namespace Divvy.Client.Storage.Leases;
 
 /// <summary>What nodes without disks keep in a database (D5 in docs/design/database.md). Each method makes one attempt.
@@ -14,6 +16,9 @@ internal interface INodeTable : ILeaseTable
 
     /// <summary>Does nothing if the cluster does not hold the lease.</summary>
     Task SaveSettingsAsync(string space, string cluster, byte[] settings, CancellationToken cancellationToken);
+
+    /// <summary>Null: what a cluster has learned from crashes ends with it.</summary>
+    ICrashBackup? CrashBackupOf(string space) => null;
 
     /// <summary>Ends the leases of a cluster that has stopped, so that its successor need not wait.</summary>
     Task ReleaseAsync(string cluster, CancellationToken cancellationToken);

@@ -64,7 +64,7 @@ internal readonly record struct WorkTransition(WorkStep Step, Message Message, l
     {
         (WorkKind.Effect, { Outcome: Outcome.TooLarge }) => WorkInput.LostResult,
         _ when mayRetry => WorkInput.Failure,
-        (_, { IsOfVersion: true }) => WorkInput.Mismatch,
+        (_, { IsOfVersion: true } or { IsQuarantined: true }) => WorkInput.Mismatch,
         (_, { Declared: not null }) or (not WorkKind.Effect, { IsFinal: true }) => WorkInput.Rejection,
         _ => WorkInput.LastFailure,
     };

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Divvy.Client.Containment;
 using Divvy.Client.Framing;
 using Divvy.Client.Shapes;
 using Divvy.Client.Storage;
@@ -53,6 +54,8 @@ internal sealed class EntityContext
 
     /// <summary>Returns the number above which events are numbered since the last restore; 0: there was none.</summary>
     public Func<long> EventFloor { get; init; } = static () => 0;
+
+    public required CrashGuard Guard { get; init; }
 
     public required ILogger Log { get; init; }
 

@@ -100,7 +100,7 @@ internal static class ValueNames
 
     public const int MaxNameLength = 100;
 
-    private const int DigestBytes = 16;
+    public const int DigestBytes = 16;
 
     /// <summary>Whether the application can give this name to a projection, a collection or a source.</summary>
     public static bool IsName(string name) => name.Length is > 0 and <= MaxNameLength

@@ -164,7 +164,7 @@ public sealed class RequestTests
     [InlineData("/whose", "Login: sub=7,tid=a", "Login: sub=7,tid=b")]
     [InlineData("/whose", "X-Api-Key: ann", "X-Api-Key: bob")]
     [InlineData("/whose/a", "Login: client_id=ann", "Login: client_id=bob")]
-    [InlineData("/whose/a", "Cookie: cart=ann", "Cookie: cart=bob")]
+    [InlineData("/whose/a", "X-Forwarded-User: ann", "X-Forwarded-User: bob")]
     [InlineData("/filtered", "Pass: ann", "Pass: bob")]
     [InlineData("/scoped", "Shop: a", "Shop: b")]
     public async Task Callers_WithTheSameKey_EachTakeEffectOnce(string path, string ann, string bob)
@@ -229,7 +229,7 @@ public sealed class RequestTests
         (await Web.PostAsync(world.Cluster.Instances[0], "/append/k?item=x", "key-0")).ShouldBe("200 1");
         (await Web.PostAsync(world.Cluster.Instances[0], "/append/k?item=x", "")).ShouldBe("200 13");
 
-        var record = RequestName.Of(Http.CallerScope.Of(new DefaultHttpContext()), "key-0", "").Record;
+        var record = ValueNames.Digest($"caller/{RequestName.Of("", "key-0", "").Record}");
         await world.Cluster.OwnerOf(record).CrashAsync();
         await Web.PostAsync(world.Cluster.Instances[0], "/append/k?item=x", "key-0");
         var shard = (Hosting.EntityShard)world.ShardsOf(record).Require(Core.Keys.KeyHash.Of(record)).Worker!;

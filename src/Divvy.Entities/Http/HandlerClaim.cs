@@ -1,7 +1,6 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Requests;
-using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
 namespace Divvy.Entities.Http;
@@ -12,12 +11,12 @@ namespace Divvy.Entities.Http;
 /// <param name="homes">The requests that run in this process.</param>
 /// <param name="home">The namespace of its record.</param>
 /// <param name="receipt">Null: it cannot write to a store.</param>
-/// <param name="name">Its caller and key.</param>
+/// <param name="search">Finds its record.</param>
 internal sealed class HandlerClaim(
-    HttpContext context, RecordHomes homes, EntityTransport home, StoreReceipt? receipt, RequestName name)
+    HttpContext context, RecordHomes homes, EntityTransport home, StoreReceipt? receipt, RecordSearch search)
     : IDisposable
 {
-    private bool isRunningHere;
+    private readonly List<string> runningAs = [];
 
     /// <summary>Not null: the handler runs.</summary>
     public RequestAttempt? Attempt { get; private set; }
@@ -29,13 +28,13 @@ internal sealed class HandlerClaim(
 
     /// <summary>Sets <see cref="Attempt"/> or <see cref="Repeat"/>.</summary>
     /// <exception cref="EntityException">The record could not be stored.</exception>
-    public async Task BeginAsync(ByteString fingerprint)
+    public async Task BeginAsync()
     {
         try
         {
-            Repeat = await ClaimRecordAsync(fingerprint).ConfigureAwait(false);
+            Repeat = await ClaimRecordAsync().ConfigureAwait(false);
             await home.GreetOwnersAsync().ConfigureAwait(false);
-            Repeat ??= await FindLocalAttemptAsync(fingerprint).ConfigureAwait(false);
+            Repeat ??= await FindLocalAttemptAsync().ConfigureAwait(false);
         }
         catch
         {
@@ -44,6 +43,8 @@ internal sealed class HandlerClaim(
             throw;
         }
 
+        if (Repeat?.Difference is { } difference)
+            RequestTelemetry.LogUnclear(homes.Log, EndpointName, difference);
         if (Repeat is not null)
             await GiveUpAsync().ConfigureAwait(false);
     }
@@ -85,43 +86,60 @@ internal sealed class HandlerClaim(
     public void Dispose()
     {
         Attempt?.Dispose();
-        if (isRunningHere)
-            homes.Running.TryRemove(name.Record, out _);
-        isRunningHere = false;
+        runningAs.ForEach(name => homes.Running.TryRemove(name, out _));
+        runningAs.Clear();
     }
 
     private static bool InvitesRetry(int status) => status
         is StatusCodes.Status408RequestTimeout or StatusCodes.Status429TooManyRequests
         or >= StatusCodes.Status500InternalServerError;
 
-    private async Task<RepeatResponse?> ClaimRecordAsync(ByteString fingerprint)
+    private async Task<RepeatResponse?> ClaimRecordAsync()
     {
-        var client = new RecordClient(home, name.Record);
-        if (await client.BeginAsync(fingerprint).ConfigureAwait(false) is not { Record: var record } begun)
-        {
-            Attempt = RequestAttempt.WithoutRecord(home, name, fingerprint);
-            return null;
-        }
-
-        if (record.Fingerprint != fingerprint)
-            return RepeatResponse.KeyReused;
+        if (await search.BeginAsync().ConfigureAwait(false) is not { Record: var record } begun)
+            return await ClaimWithoutRecordAsync().ConfigureAwait(false);
+        var client = search.Client;
+        if (search.Compare(record.Fingerprint) is { } rejection)
+            return rejection;
         if (record.Response is not null)
             return RepeatResponse.Replay(await client.ReadResponseAsync(record).ConfigureAwait(false));
         if (record.Attempt != client.Attempt)
             return RepeatResponse.InProgress;
-        Attempt = await RequestAttempt.ResumeAsync(home, name, client, begun).ConfigureAwait(false);
+        Attempt = await RequestAttempt.ResumeAsync(home, search.Name, client, begun).ConfigureAwait(false);
+        return null;
+    }
+
+    private async Task<RepeatResponse?> ClaimWithoutRecordAsync()
+    {
+        if (receipt is not null && search.Detailed is not null)
+        {
+            if (!TryRunAs(search.OwnName))
+                return RepeatResponse.InProgress;
+            if (await receipt.FindCallerAsync(search).ConfigureAwait(false) is { } rejection)
+                return rejection;
+        }
+
+        Attempt = RequestAttempt.WithoutRecord(home, search.Name, search.Fingerprint);
         return null;
     }
 
     /// <summary>The record does not cover writes to the store, which all attempts make in the key's owner.</summary>
-    private async Task<RepeatResponse?> FindLocalAttemptAsync(ByteString fingerprint)
+    private async Task<RepeatResponse?> FindLocalAttemptAsync()
     {
-        isRunningHere = homes.Running.TryAdd(name.Record, true);
-        if (!isRunningHere)
+        if (!TryRunAs(search.Name))
             return RepeatResponse.InProgress;
-        if (receipt is null || await receipt.FindAsync(name, fingerprint, home).ConfigureAwait(false) is not { } found)
+        if (receipt is null)
             return null;
-        return found.RequestHash == fingerprint ? RepeatResponse.Replay(found) : RepeatResponse.KeyReused;
+        var found = await receipt.FindAsync(search.Name, search.Fingerprint, home).ConfigureAwait(false);
+        return found is null ? null : search.Compare(found.RequestHash) ?? RepeatResponse.Replay(found);
+    }
+
+    private bool TryRunAs(RequestName name)
+    {
+        var isFree = homes.Running.TryAdd(name.Record, true);
+        if (isFree)
+            runningAs.Add(name.Record);
+        return isFree;
     }
 
     private async Task GiveUpAsync()

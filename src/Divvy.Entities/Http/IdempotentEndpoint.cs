@@ -14,8 +14,11 @@ internal sealed class IdempotentEndpoint
 
     private RequestDelegate? endpoint;
 
-    /// <summary>Who the caller of a request is.</summary>
-    public Func<HttpContext, string?> Scope { get; set; } = CallerScope.Of;
+    /// <summary>Who the caller of a request is; null: that is not declared.</summary>
+    public Func<HttpContext, string?>? Scope { get; set; }
+
+    /// <summary>Whether a request without a key is rejected.</summary>
+    public bool IsRequired { get; set; }
 
     /// <summary>False: this kind of endpoint runs no endpoint filters.</summary>
     public bool HasFilter { get; private set; }
@@ -53,14 +56,15 @@ internal sealed class IdempotentEndpoint
     }
 
     /// <summary>A WebSocket makes many calls that are not repeats of those of another.</summary>
-    private static bool HasKey(HttpRequest request) =>
-        request.Headers[Header] is [{ Length: > 0 }, ..] && request.Method is not ("GET" or "HEAD" or "CONNECT");
+    public static bool AppliesTo(string? method) => method is not ("GET" or "HEAD" or "CONNECT");
 
     private async Task InvokeAsync(HttpContext context)
     {
-        if (!HasKey(context.Request))
+        var applies = AppliesTo(context.Request.Method);
+        if (!applies || context.Request.Headers[Header] is not [{ Length: > 0 }, ..])
         {
-            await endpoint!(context).ConfigureAwait(false);
+            var isMissing = applies && IsRequired && !HttpMethods.IsOptions(context.Request.Method);
+            await (isMissing ? RepeatResponse.KeyMissing.WriteAsync : endpoint!)(context).ConfigureAwait(false);
             return;
         }
 

@@ -86,7 +86,7 @@ internal sealed class IdempotentExchange(HttpContext context, IdempotentEndpoint
     {
         var response = context.Response;
         capture = new(response, beginStreaming: () => CancelWith(clientLeft));
-        var request = new KeyedRequest(Name);
+        var request = new KeyedRequest(() => Search().FilterName);
         request.Enter();
         receipt?.Enter();
         context.Features.Set(this);
@@ -121,19 +121,13 @@ internal sealed class IdempotentExchange(HttpContext context, IdempotentEndpoint
     private async Task ClaimAsync()
     {
         claim?.Dispose();
-        claim = new(context, homes, home, receipt, Name());
-        await claim.BeginAsync(fingerprint).ConfigureAwait(false);
+        claim = new(context, homes, home, receipt, Search());
+        await claim.BeginAsync().ConfigureAwait(false);
         capture.IsDiscarded = claim.Repeat is not null;
         CancelWith(claim.Attempt?.Superseded ?? default);
     }
 
     private void CancelWith(CancellationToken token) => links.Add(token.UnsafeRegister(_ => aborted.Cancel(), null));
 
-    private RequestName Name()
-    {
-        var header = context.Request.Headers[IdempotentEndpoint.Header].ToString();
-        // The header is specified as a quoted string, and is often sent without quotes.
-        var key = header is ['"', .. var quoted, '"'] ? quoted : header;
-        return RequestName.Of(settings.Scope(context) ?? "", key, CallerScope.FormerOf(context, header));
-    }
+    private RecordSearch Search() => new(context, settings.Scope, fingerprint, home);
 }

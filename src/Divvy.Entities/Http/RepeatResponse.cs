@@ -3,7 +3,8 @@ using Microsoft.AspNetCore.Http;
 
 namespace Divvy.Entities.Http;
 
-/// <summary>What a request gets instead of running its handler, because its key was used before.</summary>
+/// <summary>What a request gets instead of running its handler, because its key was used before or is missing.
+/// </summary>
 /// <param name="Outcome">Names it in the metric.</param>
 /// <param name="WriteAsync">Writes the response.</param>
 internal sealed record RepeatResponse(string Outcome, RequestDelegate WriteAsync)
@@ -18,9 +19,25 @@ internal sealed record RepeatResponse(string Outcome, RequestDelegate WriteAsync
         "in_progress", StatusCodes.Status409Conflict, "RequestInProgress",
         "A request with this idempotency key is still running; retry later.");
 
+    public static RepeatResponse KeyMissing { get; } = Problem(
+        "missing", StatusCodes.Status400BadRequest, "KeyMissing",
+        "This request needs the header Idempotency-Key, with a value that is unique and the same in each retry.");
+
+    /// <summary>What keeps a request from being recognized as a repeat; null: this is another kind of response.
+    /// </summary>
+    public string? Difference { get; private init; }
+
     private static RepeatResponse Lost { get; } = Problem(
         "lost", StatusCodes.Status504GatewayTimeout, "ResponseLost",
         "The request has taken effect, and its response is lost.");
+
+    public static RepeatResponse CallerUnclear(string difference)
+    {
+        var detail = $"An earlier request with this idempotency key differs only in {difference}, so it may or may not"
+            + " be yours. It may have taken effect, and this one has not.";
+        var problem = Problem("unclear", StatusCodes.Status422UnprocessableEntity, "CallerUnclear", detail);
+        return problem with { Difference = difference };
+    }
 
     /// <param name="stored">Null, or without a status: the response was not kept.</param>
     public static RepeatResponse Replay(StoredResponse? stored) =>

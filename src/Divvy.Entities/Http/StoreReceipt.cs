@@ -20,6 +20,9 @@ internal sealed class StoreReceipt(ShardStore store, OpenShards shards, RequestK
     private long expiresMs;
     private bool hasTriedToWrite;
 
+    /// <summary>What is stored with the receipt, so that a repeat finds it; null: a record does that.</summary>
+    private (StateKey Name, byte[] Bytes)? callerNote;
+
     /// <summary>Whether the writes of the current flow of control are the handler's.</summary>
     public bool IsTracking { get; set; }
 
@@ -40,8 +43,27 @@ internal sealed class StoreReceipt(ShardStore store, OpenShards shards, RequestK
             return;
         request.OwnershipEnded.ThrowIfCancellationRequested();
         hasTriedToWrite = true;
-        transaction.Store(name, new(receipt.ToByteArray(), expiresMs));
+        Store(transaction, new(receipt.ToByteArray(), expiresMs));
     });
+
+    /// <summary>For a request without a record: compares its caller with that of an equal earlier request, and gives it
+    /// that one's name (E30).</summary>
+    /// <returns>Null: the request is not rejected.</returns>
+    public async Task<RepeatResponse?> FindCallerAsync(RecordSearch search)
+    {
+        var noteName = NameOf(search.OwnName.Record);
+        var note = await store.TransactAsync(key, transaction =>
+        {
+            // An equal request without this note has another identity, which the former names do not show.
+            var earlier = Read(transaction, NameOf(search.Name.Record));
+            var isTaken = earlier is { HasCallerNote: true } && earlier.RequestHash == search.Fingerprint;
+            var record = isTaken ? ValueNames.Digest(search.OwnName.Record) : search.Name.Record;
+            return Read(transaction, noteName) ?? new() { RequestHash = search.Detailed, Record = record };
+        }).ConfigureAwait(false);
+        callerNote = (noteName, note.ToByteArray());
+        search.Name = search.Name with { Record = note.Record };
+        return search.Compare(note.RequestHash);
+    }
 
     /// <summary>Finds what an earlier attempt has left; null: none has written.</summary>
     /// <param name="request">The request.</param>
@@ -49,7 +71,7 @@ internal sealed class StoreReceipt(ShardStore store, OpenShards shards, RequestK
     /// <param name="home">The namespace of its record.</param>
     public Task<StoredResponse?> FindAsync(RequestName request, ByteString fingerprint, EntityTransport home)
     {
-        receipt = new() { RequestHash = fingerprint, Record = request.Record };
+        receipt = new() { RequestHash = fingerprint, Record = request.Record, HasCallerNote = callerNote is not null };
         var life = RecordOperation.UnfinishedLife(home.Options.IdempotencyRetention);
         expiresMs = (shards.Time.GetUtcNow() + life).ToUnixTimeMilliseconds();
         var own = NameOf(request.Record);
@@ -82,11 +104,12 @@ internal sealed class StoreReceipt(ShardStore store, OpenShards shards, RequestK
     public Task KeepAsync(StoredResponse? response, TimeSpan retention)
     {
         var full = new StoredResponse(response ?? new()) { RequestHash = receipt.RequestHash, Record = receipt.Record };
+        full.HasCallerNote = receipt.HasCallerNote;
         var kept = full.CalculateSize() <= shards.Options.MaxValueBytes ? full : receipt;
         var value = new StoredValue(kept.ToByteArray(), (shards.Time.GetUtcNow() + retention).ToUnixTimeMilliseconds());
         return store.TransactAsync(key, transaction =>
         {
-            transaction.Store(name, value);
+            Store(transaction, value);
             return true;
         });
     }
@@ -96,6 +119,13 @@ internal sealed class StoreReceipt(ShardStore store, OpenShards shards, RequestK
 
     private static StoredResponse? Read(ShardTransaction transaction, StateKey name) =>
         transaction.Find(name) is { } stored ? StoredResponse.Parser.ParseFrom(stored.Memory.Span) : null;
+
+    private void Store(ShardTransaction transaction, StoredValue value)
+    {
+        transaction.Store(name, value);
+        if (callerNote is { } note)
+            transaction.Store(note.Name, new(note.Bytes, value.ExpiresMs));
+    }
 
     private StateKey NameOf(string digest) => new(key, ValueNames.Of(type: "", ValueNames.Once, digest));
 }

@@ -16,6 +16,9 @@ internal sealed partial class EntityRequest : IProtocolMessage, ICheckpointHolde
     /// <summary>The first protocol whose owners give the calls with an idempotency key a seed.</summary>
     public const int SeedsProtocol = 2;
 
+    /// <summary>The first protocol whose request records have the details of their callers.</summary>
+    public const int CallersProtocol = 2;
+
     /// <summary>No class has this name. Asking whether one of its entities exists returns the record of shapes, and is
     /// a request that earlier releases accept from any caller.</summary>
     public const string ShapesType = "~shapes";

@@ -12,6 +12,7 @@ using Divvy.Entities.Hosting;
 using Divvy.Entities.Http;
 using Divvy.Entities.Requests;
 using Divvy.Records;
+using Microsoft.AspNetCore.Mvc.ApiExplorer;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -118,6 +119,7 @@ public static class EntityServiceCollectionExtensions
             space, (provider, _) => new EntityClient(provider.GetRequiredKeyedService<EntityTransport>(space)));
         services.AddSingleton(new ClientRegistration(space));
         services.TryAddSingleton(CreateRecordHomes);
+        services.TryAddEnumerable(ServiceDescriptor.Transient<IApiDescriptionProvider, KeyHeaderDescriptionProvider>());
         HostedNamespaces.Of(services).AddDefault<EntityClient>(services, space);
         StoreFailureFilter.AddTo(services);
         WebSocketRoutePolicy.AddTo(services);

@@ -12,8 +12,8 @@ public static class IdempotencyEndpointConventionBuilderExtensions
     /// <see cref="EntityOptions.IdempotencyRetention"/>. The repeat passes the endpoint's filters, and gets the first
     /// response. If the first request has failed or crashed, the handler runs again, and its calls to entities return
     /// their first results. With <c>RequireShard</c>, its writes to the <c>ShardStore</c> also take effect once.
-    /// Callers are told apart by their claims and credentials. It needs <c>AddEntity</c> or <c>AddEntityClient</c>.
-    /// </summary>
+    /// Callers are told apart by their user and tenant. A repeat that differs in a claim, header or cookie of unknown
+    /// meaning is rejected, unless you specify a scope. It needs <c>AddEntity</c> or <c>AddEntityClient</c>.</summary>
     public static T WithIdempotencyKey<T>(this T builder)
         where T : IEndpointConventionBuilder => Add(builder, scope: null);
 
@@ -28,6 +28,15 @@ public static class IdempotencyEndpointConventionBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(scope);
         return Add(builder, scope);
+    }
+
+    /// <summary>The same as <see cref="WithIdempotencyKey{T}(T)"/>, and rejects a request without the header with
+    /// status 400. GET, HEAD and OPTIONS need none. To specify a scope, call <c>WithIdempotencyKey</c> too.</summary>
+    public static T RequireIdempotencyKey<T>(this T builder)
+        where T : IEndpointConventionBuilder
+    {
+        builder.Add(endpoint => IdempotentEndpoint.AddTo(endpoint).IsRequired = true);
+        return Add(builder, scope: null);
     }
 
     private static T Add<T>(T builder, Func<HttpContext, string?>? scope)

@@ -61,6 +61,8 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
     {
         var operation = change.Operation;
         var record = change.ReadRecord(transaction);
+        if (TryShare(change, transaction, record))
+            return new() { IsKeyShared = true };
         if (record is null && !HasRoom)
             return NoRoom();
         record ??= Create(change);
@@ -81,7 +83,26 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
         reply.MaxPartBytes = Math.Clamp(valueBytes - RecordReserve, 1, MaxPartBytes);
         reply.Record = record;
         reply.Era = shard.Era;
+        reply.HasOlderCallers = context.Transport.OlderInstances.MayGuessCallers;
         return reply;
+    }
+
+    /// <summary>Whether the request needs a key of its own. A mark outlives the record there, so that a repeat is sent
+    /// there too, even if this key has become free.</summary>
+    private static bool TryShare(Change change, ShardTransaction transaction, RequestRecord? record)
+    {
+        var fingerprint = change.Operation.Begin.Fingerprint;
+        var mark = new StateKey(change.Key, partName);
+        if (!CallerFingerprint.HasDetails(fingerprint))
+            return false;
+        var isShared = record is null
+            ? transaction.Contains(mark)
+            : CallerFingerprint.AreUnrelated(record.Fingerprint, fingerprint);
+        if (!isShared)
+            return false;
+        var life = RecordOperation.UnfinishedLife(change.Retention) + change.Retention + EntityOptions.ReceiptMargin;
+        change.Set(transaction, mark, new([], change.After(life)));
+        return true;
     }
 
     private RequestRecord Create(Change change)

@@ -19,6 +19,12 @@ internal static partial class RequestTelemetry
     [LoggerMessage(Level = LogLevel.Warning, Message = "Requests with a new idempotency key are rejected. {Cause}")]
     public static partial void LogNoRoom(ILogger logger, string cause);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "A request to {Endpoint} was rejected, because it differs from an earlier one with its"
+            + " idempotency key only in {Difference}. Declare the caller with WithIdempotencyKey(context => ...).")]
+    public static partial void LogUnclear(ILogger logger, string? endpoint, string difference);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "The outcome of a request to {Endpoint} is unknown. {Cause}")]
     public static partial void LogUnknown(ILogger logger, string? endpoint, string cause);
 

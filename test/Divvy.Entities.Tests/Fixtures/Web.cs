@@ -46,6 +46,8 @@ internal sealed class Web(Action<IEndpointRouteBuilder> map) : IStartupFilter
         {
             if (context.Request.Headers["Login"] is [{ } login])
                 context.User = new(new ClaimsIdentity(login.Split(',').Select(one => one.Split('=')).Select(one => new Claim(one[0], one[1])), "test"));
+            // It stands for Authorization, whose changes Divvy knows to ignore.
+            context.Request.Headers.Remove("Login");
             return inner(context);
         }));
         app.UseEndpoints(map);

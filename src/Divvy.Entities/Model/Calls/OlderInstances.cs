@@ -9,6 +9,7 @@ internal sealed class OlderInstances(TimeProvider time, TimeSpan memory)
 {
     private long lastSeen = long.MinValue;
     private long lastSeenWithoutSeeds = long.MinValue;
+    private long lastSeenGuessing = long.MinValue;
 
     public bool MayBePresent => IsRecent(Volatile.Read(ref lastSeen));
 
@@ -20,11 +21,17 @@ internal sealed class OlderInstances(TimeProvider time, TimeSpan memory)
     /// same protocol has added seeds and causes.</summary>
     public bool MayLackCauses => MayLackSeeds;
 
+    /// <summary>Whether a repeated HTTP request can reach a process that tells callers apart by lists of words.
+    /// </summary>
+    public bool MayGuessCallers => IsRecent(Volatile.Read(ref lastSeenGuessing));
+
     /// <summary>Notes the protocol that a request states.</summary>
     public void Observe(int protocol)
     {
         if (protocol < EntityRequest.RecordsProtocol)
             Volatile.Write(ref lastSeen, time.GetTimestamp());
+        if (protocol < EntityRequest.CallersProtocol)
+            Volatile.Write(ref lastSeenGuessing, time.GetTimestamp());
     }
 
     /// <summary>Notes the protocol that a reply states.</summary>

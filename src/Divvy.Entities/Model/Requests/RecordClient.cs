@@ -39,6 +39,15 @@ internal sealed class RecordClient(EntityTransport transport, string key)
         return reply;
     }
 
+    /// <summary>Whether the record is stored.</summary>
+    /// <exception cref="EntityException">Its owner did not respond.</exception>
+    public async Task<bool> ExistsAsync()
+    {
+        var request = new EntityRequest { Type = ValueNames.Of("", ValueNames.Request), Exists = true };
+        var reply = await transport.SendAsync(key, request, default).ConfigureAwait(false);
+        return KeepsRecords(reply) && (reply.IsDone ? reply.Exists : throw Failure(reply));
+    }
+
     /// <param name="begun">The reply of <see cref="BeginAsync"/>.</param>
     public async Task<List<JournalPage>> ReadJournalAsync(EntityReply begun)
     {
@@ -99,6 +108,9 @@ internal sealed class RecordClient(EntityTransport transport, string key)
         return StoredResponse.Parser.ParseFrom(whole.GetBuffer(), 0, (int)whole.Length);
     }
 
+    private static bool KeepsRecords(EntityReply reply) =>
+        reply.Outcome != Outcome.UnknownMethod && reply.Protocol >= EntityRequest.RecordsProtocol;
+
     private static EntityException Failure(EntityReply reply) => new(
         $"The record of the idempotency key: {reply.Error}", reply, mayHaveRun: reply.Outcome == Outcome.IsUnknown);
 
@@ -111,7 +123,7 @@ internal sealed class RecordClient(EntityTransport transport, string key)
         // A release stores nothing that the attempt has seen, and lets a repeat begin at once.
         var request = new EntityRequest { Record = operation, Era = operation.Update?.Release == true ? 0 : Era };
         var reply = await transport.SendAsync(target, request, default).ConfigureAwait(false);
-        if (reply.Outcome == Outcome.UnknownMethod || reply.Protocol < EntityRequest.RecordsProtocol)
+        if (!KeepsRecords(reply))
             return null;
         return reply.IsDone ? reply : throw Failure(reply);
     }

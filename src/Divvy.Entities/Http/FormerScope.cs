@@ -5,12 +5,10 @@ using Microsoft.Net.Http.Headers;
 
 namespace Divvy.Entities.Http;
 
-/// <summary>Tells the callers of an endpoint apart, so that they never share an idempotency key (E12 in
-/// docs/design/entities.md).</summary>
-/// <remarks>A mistake in either direction does harm: callers that look alike get each other's responses, and a caller
-/// that looks different in its repeat takes effect twice. So everything counts that can identify a caller, except what
-/// is known to change when a token is renewed or a request is retried.</remarks>
-internal static class CallerScope
+/// <summary>The texts by which earlier versions name the records and receipts of a caller's requests.</summary>
+/// <remarks>They only serve to find those, and to share them during a rolling upgrade, so they must never change.
+/// <see cref="RequestCaller"/> decides who a caller is.</remarks>
+internal static class FormerScope
 {
     private const StringComparison IgnoreCase = StringComparison.OrdinalIgnoreCase;
     private const string Schemas = "http://schemas.microsoft.com";
@@ -44,7 +42,7 @@ internal static class CallerScope
         "time", "date", "nonce", "signature", "csrf", "xsrf", "antiforgery", "affinity", "awsalb", "divvy", "shard",
     ];
 
-    /// <summary>The default scope of a request's key.</summary>
+    /// <summary>The default scope of a request's key in version 0.3.0.</summary>
     public static string Of(HttpContext context)
     {
         var claims = context.User.Claims.Where(claim => !changingClaims.Contains(claim.Type)).ToList();
@@ -67,7 +65,7 @@ internal static class CallerScope
     }
 
     /// <summary>The text by which versions without request records name a caller and its key.</summary>
-    public static string FormerOf(HttpContext context, string header)
+    public static string WithoutRecords(HttpContext context, string header)
     {
         var claim = context.User.FindFirst(ClaimTypes.NameIdentifier) ?? context.User.FindFirst("sub");
         var user = claim is null ? context.User.Identity?.Name : $"{claim.Issuer} {claim.Value}";

@@ -1,0 +1,102 @@
+using Divvy.Client.Containment;
+using Divvy.Rpc.Sharding;
+
+namespace Divvy.Client.Tests.Containment;
+
+public sealed class RunQueueTests
+{
+    private readonly HashSet<string> suspects = ["x", "y"];
+    private readonly RunQueue queue;
+    private long nowMs = 100_000;
+
+    public RunQueueTests() => queue = new(() => nowMs, work => suspects.Contains(work.Key));
+
+    [Fact]
+    public void Next_OtherWork_SharesOneWrite_AndBeginsAfterIt()
+    {
+        RecordedRun[] runs = [Add("a"), Add("b")];
+
+        var (list, release) = queue.Next(tidies: false)!.Value;
+
+        list.Running.Count.ShouldBe(2);
+        runs.ShouldAllBe(run => !run.Permitted.IsCompleted);
+        release();
+        runs.ShouldAllBe(run => run.Permitted.IsCompleted);
+    }
+
+    [Fact]
+    public void Next_Suspects_ExecuteAlone_AndTakeTurnsWithOtherWork()
+    {
+        var first = Add("x");
+        Add("y");
+        var other = Add("a");
+
+        Step().ShouldBe("0 others, x executes");
+        Step().ShouldBeNull();
+        first.Dispose();
+        Step().ShouldBe("1 others");
+        Step().ShouldBeNull();
+        other.Dispose();
+        Step().ShouldBe("0 others, y executes");
+    }
+
+    [Fact]
+    public void Next_ASuspectThatBlocks_HoldsUpNobodyForLong()
+    {
+        Add("x");
+        Add("y");
+        Add("a");
+        Step();
+
+        Step(afterMs: 1000).ShouldBe("1 others, x executes");
+        Step(afterMs: 4000).ShouldBe("1 others, x executes, y executes");
+    }
+
+    [Fact]
+    public void Next_ASuspectThatAwaitsAnother_IsWaiting_AndContinuesOnlyAfterAWrite()
+    {
+        var caller = Add("x");
+        Step();
+        ExecutionContext.Run(ExecutionContext.Capture()!, _ => caller.Enter(), null);
+        var callee = Add("y");
+        var hasContinued = false;
+
+        Step(afterMs: 25).ShouldBe("0 others, x waits");
+        Step(afterMs: 2000).ShouldBe("0 others, x waits, y executes");
+        queue.Resume(caller, () => hasContinued = true);
+        Step().ShouldBeNull();
+        callee.Dispose();
+        hasContinued.ShouldBeFalse();
+
+        Step().ShouldBe("0 others, x executes");
+        hasContinued.ShouldBeTrue();
+    }
+
+    [Fact]
+    public void Next_AfterASuspectIsCleared_RunsItsCopiesTogether()
+    {
+        RecordedRun[] copies = [Add("x"), Add("x"), Add("x")];
+        Step();
+
+        suspects.Clear();
+        copies[0].Dispose();
+
+        Step().ShouldBe("2 others");
+    }
+
+    private RecordedRun Add(string key)
+    {
+        var run = new RecordedRun(queue, [new WorkName { Key = key }]);
+        queue.Add(run);
+        return run;
+    }
+
+    private string? Step(long afterMs = 0)
+    {
+        nowMs += afterMs;
+        if (queue.Next(tidies: false) is not var (list, release))
+            return null;
+        release();
+        return $"{list.Running.Count} others" + string.Concat(list.Trials.Select(one => $", {one.Work.Key} {(one.IsExecuting ? "executes" : "waits")}"));
+    }
+}

@@ -1,0 +1,164 @@
+using Divvy.Coordination.Containment;
+using Divvy.Rpc.Sharding;
+
+namespace Divvy.Coordination.Tests.Containment;
+
+public sealed class CrashPolicyTests
+{
+    private const long MinuteMs = 60_000;
+
+    private static readonly WorkName deadly = Work("shop");
+    private static readonly WorkName innocent = Work("other");
+
+    private CrashRecord record = new();
+    private long nowMs = 1_800_000_000_000;
+
+    private IEnumerable<ulong> Quarantined => record.Suspects.Where(one => one.QuarantinedUntilMs > nowMs).Select(one => one.Id);
+
+    [Fact]
+    public void Judge_ThreeCrashes_QuarantineOnlyWhatWasExecuting_AndEndTheWatch()
+    {
+        Crash(new());
+        Crash(Running(deadly, innocent));
+        Quarantined.ShouldBeEmpty();
+
+        Crash(new() { Trials = { new Trial { Work = deadly, IsExecuting = true }, new Trial { Work = innocent } } });
+
+        Quarantined.ShouldBe([deadly.Id.Exact]);
+        record.WatchUntilMs.ShouldBe(0);
+    }
+
+    [Fact]
+    public void Judge_AfterManyUnrelatedCrashes_NeedsThreeOfTheWorkItself()
+    {
+        Crash(new(), times: 5);
+        Crash(Running(deadly));
+        Crash(Executing(deadly));
+        Quarantined.ShouldBeEmpty();
+
+        Crash(Executing(deadly));
+
+        Quarantined.ShouldBe([deadly.Id.Exact]);
+    }
+
+    [Fact]
+    public void Judge_ABusyKeyThatIsRunningAtEveryKill_IsNeverQuarantined()
+    {
+        Crash(Running(innocent), times: 100);
+
+        Quarantined.ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Judge_ASuspectThatWaitsOrIsNotAlone_NeedsSixCrashes(bool areBothExecuting)
+    {
+        var unclear = new RunList { Trials = { new[] { innocent, deadly }.Select(work => new Trial { Work = work, IsExecuting = areBothExecuting }) } };
+        Crash(new());
+        Crash(Running(deadly, innocent));
+        Crash(unclear, times: 3);
+        Quarantined.ShouldBeEmpty();
+
+        Crash(unclear);
+
+        Quarantined.ShouldBe([deadly.Id.Exact]);
+    }
+
+    [Fact]
+    public void Clear_ASuspect_ForgetsItsCrashes()
+    {
+        Crash(new());
+        Crash(Running(innocent));
+
+        record = CrashPolicy.Clear(record, [innocent.Id.Exact, innocent.Id.Group], nowMs);
+        Crash(Executing(innocent));
+
+        Quarantined.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Judge_OneMoreCrashWithOtherArguments_QuarantinesTheMethodForItsKey()
+    {
+        Convict(deadly);
+
+        Crash(Executing(Work("shop", input: 2)));
+
+        Quarantined.ShouldContain(deadly.Id.Group);
+        record.QuarantinedAt(nowMs).ShouldHaveSingleItem();
+    }
+
+    [Fact]
+    public void Judge_ARequestWithChangingArguments_IsRejectedForAWhile_AndLongerEachTime()
+    {
+        Crash(new());
+        Crash(Running(Work("shop", 1, RunKind.Request)));
+        for (var round = 0; round < 3; round++)
+        {
+            var request = Work("shop", 2 + (ulong)round, RunKind.Request);
+            Crash(Executing(request));
+            nowMs += (10 * MinuteMs << round) - 1;
+            Quarantined.ShouldContain(request.Id.Group);
+            nowMs++;
+            Quarantined.ShouldBeEmpty();
+        }
+    }
+
+    [Fact]
+    public void Release_OfAKey_LeavesOthers_AndOneCrashQuarantinesItAgain()
+    {
+        Convict(deadly);
+        Convict(innocent);
+
+        record = CrashPolicy.Release(record, "shop", nowMs);
+        Quarantined.ShouldBe([innocent.Id.Exact]);
+
+        Crash(Executing(deadly));
+        Quarantined.ShouldBe([innocent.Id.Exact, deadly.Id.Exact], ignoreOrder: true);
+    }
+
+    [Fact]
+    public void Judge_CrashesThatAreMinutesApart_WatchesUntilTheNext()
+    {
+        Crash(new());
+        nowMs += 5 * MinuteMs;
+
+        Crash(new());
+
+        record.WatchUntilMs.ShouldBeGreaterThan(nowMs + (6 * MinuteMs));
+    }
+
+    [Fact]
+    public void Judge_TenTimesTooManySuspects_KeepsTheQuarantine()
+    {
+        Convict(deadly);
+
+        Crash(Running([.. Enumerable.Range(0, 5 * CrashRecord.MaxSuspects).Select(key => Work($"{key}"))]));
+
+        record.Suspects.Count.ShouldBe(CrashRecord.MaxSuspects);
+        Quarantined.ShouldBe([deadly.Id.Exact]);
+    }
+
+    private static WorkName Work(string key, ulong input = 1, RunKind kind = RunKind.Message) =>
+        new() { Kind = kind, Key = key, Method = "Catalog.Index", Input = input };
+
+    private static RunList Running(params WorkName[] work) => new() { Running = { work.Select(one => one.Id) } };
+
+    private static RunList Executing(WorkName work) => new() { Trials = { new Trial { Work = work, IsExecuting = true } } };
+
+    private void Convict(WorkName work)
+    {
+        Crash(new());
+        Crash(Running(work));
+        Crash(Executing(work));
+    }
+
+    private void Crash(RunList runs, int times = 1)
+    {
+        for (; times > 0; times--)
+        {
+            nowMs += 5000;
+            record = CrashPolicy.Judge(record, [runs], MinuteMs, nowMs);
+        }
+    }
+}

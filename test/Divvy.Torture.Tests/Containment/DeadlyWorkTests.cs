@@ -1,0 +1,129 @@
+using Divvy.Core.Keys;
+using Divvy.TestKit;
+using Xunit.Abstractions;
+
+namespace Divvy.Torture.Tests.Containment;
+
+/// <summary>Real crashes of real processes (E27). The long run has every kind of work in every setup.</summary>
+[Trait("Category", "Slow")]
+public sealed class DeadlyWorkTests(ITestOutputHelper output)
+{
+    private static readonly string[] kinds = ["message", "effect", "call", "timer", "projection", "record", "http", "typed", "nested", "activation"];
+    private static readonly string[] bugs = ["overflow", "failfast", "memory"];
+
+    [InstalledFact("initdb")]
+    public Task Work_OnNodesWithPostgreSql_IsQuarantined() => RunAsync("postgresql", round: 1);
+
+    [Fact]
+    public Task Work_OnNodes_IsQuarantined() => RunAsync("embedded", round: 0);
+
+    [Fact]
+    public Task Work_WithASeparateServer_IsQuarantined() => RunAsync("servers", round: 2);
+
+    [Fact]
+    public async Task Kills_AtRandom_QuarantineNothing()
+    {
+        await using var cluster = new SupervisedCluster();
+        await cluster.StartAsync("embedded");
+
+        for (var kill = 0; kill < RunLength.Pick(2, 100); kill++)
+        {
+            await Task.Delay(Random.Shared.Next(3000, 11_000));
+            await cluster.KillAsync(Random.Shared.Next(3));
+        }
+
+        await ServeAllAsync(cluster, _ => true);
+        cluster.Lines.Where(line => line.Contains("quarantined", StringComparison.Ordinal)).ShouldBeEmpty();
+        (await ParkedKeysAsync(cluster)).ShouldBeEmpty();
+        output.WriteLine($"{cluster.Crashes} kills, {cluster.Lines.Count(line => line.Contains("may have crashed", StringComparison.Ordinal))} judged");
+    }
+
+    private static async Task<string[]> ParkedKeysAsync(SupervisedCluster cluster)
+    {
+        string[]? keys = null;
+        await Eventually.Until(async () =>
+        {
+            keys = (await cluster.ReadAsync("entities/work"))?["items"]!.AsArray().Select(item => (string)item!["key"]!).ToArray();
+            return keys is not null;
+        }, "the parked work");
+        return keys!;
+    }
+
+    private static Task ServeAllAsync(SupervisedCluster cluster, Func<string, bool> isInnocent) => Parallel.ForEachAsync(
+        Enumerable.Range(0, SupervisedCluster.Keys).Select(number => $"key-{number}").Where(isInnocent),
+        new ParallelOptions { MaxDegreeOfParallelism = 16 },
+        (key, _) => new(Eventually.Until(async () => SupervisedCluster.IsSuccess(await cluster.StartWorkAsync("none", key)), () => $"{key}. {cluster.Tails}")));
+
+    /// <summary>Stored work is started once. A request is repeated until it is rejected.</summary>
+    private static async Task TriggerAsync(SupervisedCluster cluster, string kind, string key)
+    {
+        if (kind is "activation")
+        {
+            var shards = (await cluster.ReadAsync("shards"))!.AsArray();
+            var owner = (string?)shards.Single(shard => (string?)shard!["id"] == "7")!["owner"];
+            await cluster.RunAsync("move", "7", "--to", shards.Select(shard => (string)shard!["owner"]!).First(other => other != owner), "-n", "deadly");
+        }
+        else if (kind is "call" or "typed" or "http")
+        {
+            await Eventually.Until(
+                async () => !SupervisedCluster.IsSuccess(await cluster.StartWorkAsync(kind, key)) && (await cluster.ReadAsync("quarantine"))?.AsArray().Count > 0,
+                () => $"the rejection after {cluster.Crashes} crashes. {cluster.Tails}");
+        }
+        else if (kind is not "record")
+        {
+            await cluster.StartWorkAsync(kind, key);
+        }
+    }
+
+    private static async Task ReleaseAsync(SupervisedCluster cluster, string kind, string key, string listedKey)
+    {
+        cluster.SetBug(key, "fixed");
+        (await cluster.RunAsync("quarantine", "release", listedKey, "-n", "deadly")).ShouldStartWith("Released.");
+        if (kind is "call" or "typed" or "http")
+            await Eventually.Until(async () => SupervisedCluster.IsSuccess(await cluster.StartWorkAsync(kind, key)), "the request");
+        await Eventually.Until(() => Task.FromResult(cluster.Lines.Contains($"{key} has run")), () => $"the released work. {cluster.Tails}");
+        await Eventually.HoldsAsync(async () => (await ParkedKeysAsync(cluster)).ShouldBeEmpty());
+    }
+
+    private async Task RunAsync(string setup, int round)
+    {
+        await using var cluster = new SupervisedCluster();
+        await cluster.StartAsync(setup);
+        var only = Environment.GetEnvironmentVariable("DIVVY_DEADLY")?.Split(',') ?? RunLength.Pick([kinds[round]], kinds);
+        List<int> counts = [];
+        try
+        {
+            foreach (var kind in only)
+                counts.Add(await CountCrashesAsync(cluster, kind, bugs[(Array.IndexOf(kinds, kind) + round) % bugs.Length]));
+        }
+        finally
+        {
+            await File.WriteAllLinesAsync($"/tmp/w/deadly.{setup}.log", cluster.Lines); // DEBUG
+        }
+
+        counts.ShouldAllBe(count => count <= 3);
+    }
+
+    private async Task<int> CountCrashesAsync(SupervisedCluster cluster, string kind, string bug)
+    {
+        var key = $"deadly-{kind}";
+        var listedKey = kind switch { "activation" => "7", "record" => "log/0", _ => key };
+        await cluster.WaitUntilWholeAsync();
+        var before = cluster.Crashes;
+
+        cluster.SetBug(key, bug);
+        await TriggerAsync(cluster, kind, key);
+
+        await Eventually.Until(
+            async () => (await cluster.ReadAsync("quarantine"))?.AsArray().Count > 0, () => $"the quarantine after {cluster.Crashes - before} crashes. {cluster.Tails}");
+        await ServeAllAsync(cluster, other => kind is not "activation" || !HashRange.Equal(7, 20).Contains(KeyHash.Of(other)));
+        await Eventually.HoldsAsync(async () => (await cluster.RunAsync("safe")).ShouldContain($"'{listedKey}' has crashed instances"));
+        (await cluster.ReadAsync("quarantine"))!.AsArray().Select(one => (string?)one!["key"]).ShouldBe([listedKey]);
+        (await cluster.GetAsync("/metrics")).ShouldMatch($$"""divvy_quarantined\{(?=.*key="{{listedKey}}").*method=".*\} 1""");
+        if (kind is not "activation")
+            await Eventually.HoldsAsync(async () => (await ParkedKeysAsync(cluster)).ShouldBe(kind is "message" or "timer" or "effect" ? [key] : []));
+        await ReleaseAsync(cluster, kind, key, listedKey);
+        output.WriteLine($"{DateTime.UtcNow:T} {kind}, {bug}: {cluster.Crashes - before} crashes");
+        return cluster.Crashes - before;
+    }
+}

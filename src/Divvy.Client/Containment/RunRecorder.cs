@@ -131,7 +131,7 @@ internal sealed partial class RunRecorder(GuardConfig config, RunQueue queue, Su
         request.KnownVersion = suspects.Version;
         if (isListStale || request.Session != listedSession)
             request.Runs ??= queue.List();
-        if (isPoll)
+        if (isPoll || suspects.HasUrgentNews)
             request.Cleared.AddRange(suspects.ListCleared());
     }
 

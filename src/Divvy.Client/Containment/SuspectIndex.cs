@@ -17,6 +17,9 @@ internal sealed class SuspectIndex(Func<long> nowMs)
     private long watchUntilMs;
     private long lastExpiryMs;
 
+    /// <summary>Whether work that the next crash could quarantine again was cleared since the last list.</summary>
+    public bool HasUrgentNews { get; private set; }
+
     public long Version { get; private set; }
 
     /// <summary>For how long shards that are activated are still watched; 0 or less: they are not.</summary>
@@ -48,13 +51,19 @@ internal sealed class SuspectIndex(Func<long> nowMs)
     public void Clear(WorkName work)
     {
         lock (gate)
+        {
+            HasUrgentNews |= Find(work.Id.Exact)?.Quarantines > 0 || Find(work.Id.Group)?.Quarantines > 0;
             cleared.UnionWith([work.Id.Exact, work.Id.Group]);
+        }
     }
 
     public ulong[] ListCleared()
     {
         lock (gate)
+        {
+            HasUrgentNews = false;
             return [.. cleared];
+        }
     }
 
     public void Apply(SyncCrashesRequest request, SyncCrashesResponse response)

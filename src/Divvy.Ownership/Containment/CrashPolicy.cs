@@ -95,6 +95,10 @@ internal static class CrashPolicy
         if (work.IsTransient ? group.Points >= QuarantinePoints : hasOtherInput || group.Quarantines > 0)
             Quarantine(group, work, nowMs);
         Quarantine(exact, work, nowMs);
+
+        // The crashes have a cause now. Other suspects stay, because there can be a second one.
+        foreach (var bystander in suspects.Values.Where(other => other.Points < QuarantinePoints))
+            bystander.Points = Math.Min(bystander.Points, CrashPoints);
         return true;
     }
 

@@ -26,6 +26,8 @@ public sealed class CrashPolicyTests
 
         Quarantined.ShouldBe([deadly.Id.Exact]);
         record.WatchUntilMs.ShouldBe(0);
+        Crash(Executing(innocent));
+        Quarantined.ShouldBe([deadly.Id.Exact]);
     }
 
     [Fact]

@@ -2,35 +2,90 @@
 """Installs and upgrades the Helm chart on a real API server, in a namespace that warns about pods that are not restricted.
 
 Needs helm, kube-apiserver (conda-forge: kubernetes-helm, kubernetes-server) and openssl. Run ./divvy --help once before.
+CHART names another chart directory.
 """
-import pathlib, subprocess, sys
+import copy, json, os, pathlib, subprocess, sys, time
 sys.dont_write_bytecode = True
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT / "bench/store"))
 from kubernetes import ApiServer
 from members import Members
 
+CHART = os.environ.get("CHART", ROOT / "deploy/helm/divvy")
+RELEASED = "568fec7c"
+SETS, PODS = "/apis/apps/v1/namespaces/chart/statefulsets", "/api/v1/namespaces/chart/pods"
+# The API server reloads its policies every second.
+RELOAD_SECONDS = 4
+
 # The release, its values, and the error that they must cause.
 STEPS = [
     ("game", "", None),
     ("game", "replicas=5,image=game:2", None),
     ("game", "replicas=3", "one node at a time"),
-    ("game", "replicas=5,shards=61", "shards=60, which cannot be changed"),
+    ("game", "replicas=5,shards=61", "shards=60,strict=true, which cannot be changed"),
     ("carts", "nodes.discovery=kubernetes,storage.className=ssd,env.Divvy__DrainTimeout=20,imagePullSecrets={pull}", None),
     ("stock", "spreadOver={kubernetes.io/hostname,topology.kubernetes.io/zone},networkPolicy.enabled=false", None),
     ("divvy", "mode=servers", None),
-    ("divvy", "mode=servers,replicas=5", "replicas=3, which cannot be changed"),
+    ("divvy", "mode=servers,replicas=5", "replicas=3,strict=true, which cannot be changed"),
+    ("late", "admissionPolicies.enabled=false", None),
+    ("late", "image=game:2", "no policy protects the quorum yet"),
 ]
+
+
+def helm(*arguments):
+    return subprocess.run(
+        ["helm", *arguments, "--namespace=chart", "--kubeconfig=/dev/null", f"--kube-apiserver=https://127.0.0.1:{api.port}",
+         f"--kube-token={api.token}", f"--kube-ca-file={api.certificate}"], capture_output=True, text=True)
+
+
+def install(release, values="", chart=CHART):
+    return helm("upgrade", "--install", release, chart, f"--set=image=game:1,{values}")
+
+
+def report(what, holds):
+    print(f"{'ok' if holds else 'FAILED'}: {what}")
+    return holds
+
+
+def check_reinstall():
+    """It must run first, because the policies of any other release would keep the API server's cache alive."""
+    for step in lambda: install("first"), lambda: helm("uninstall", "first"), lambda: install("again"):
+        step().check_returncode()
+        time.sleep(RELOAD_SECONDS)
+    api.ask("/api/v1/namespaces/chart/serviceaccounts", "POST", {"metadata": {"name": "default"}})
+    pod = api.ask(PODS, "POST", {
+        "metadata": {"name": "again-2", "labels": {"app": "again"}}, "spec": {"containers": [{"name": "a", "image": "a"}]}})
+    pod["status"]["conditions"] = [{"type": "Ready", "status": "True"}]
+    api.ask(f"{PODS}/again-2/status", "PUT", pod)
+    controller = copy.copy(api)
+    controller.token += "-controllers"
+    is_held = controller.status(f"{PODS}/again-2", "DELETE") == 422
+    return report("a rollout is held after a reinstall", is_held and install("first").returncode == 0)
+
+
+def check_step(release, values, error):
+    done = install(release, values)
+    holds = error in done.stderr if error else not (done.returncode or "PodSecurity" in done.stderr)
+    return report(f"{release} with {values or 'defaults'} is {'rejected' if error else 'installed'} {'' if holds else done.stderr}", holds)
+
+
+def check_upgrade(release, values, chart, is_strict):
+    install(release, values, chart).check_returncode()
+    before = api.ask(f"{SETS}/{release}")["spec"]["template"]
+    for _ in range(2):
+        install(release, values).check_returncode()
+    after = api.ask(f"{SETS}/{release}")["spec"]["template"]
+    return report(f"upgrades of {release} keep its pods", before == after and ("strict" in json.dumps(after).lower()) == is_strict)
+
 
 with Members("divvy", 1) as members:
     members.start()
     api = ApiServer(members)
     api.ask("/api/v1/namespaces", "POST", {"metadata": {"name": "chart", "labels": {"pod-security.kubernetes.io/warn": "restricted"}}})
-    for release, values, error in STEPS:
-        done = subprocess.run(
-            ["helm", "upgrade", "--install", release, ROOT / "deploy/helm/divvy", "--namespace=chart", f"--set=image=game:1,{values}",
-             "--kubeconfig=/dev/null", f"--kube-apiserver=https://127.0.0.1:{api.port}", f"--kube-token={api.token}",
-             f"--kube-ca-file={api.certificate}"], capture_output=True, text=True)
-        if (error not in done.stderr) if error else (done.returncode or "PodSecurity" in done.stderr):
-            sys.exit(f"{release} with {values}: {done.stderr or 'accepted'}")
-        print(f"{release} with {values or 'defaults'}: {'rejected' if error else 'installed'}")
+    released = f"{members.folder}/released.tgz"
+    subprocess.run(["git", "archive", "--prefix=divvy/", "-o", released, f"{RELEASED}:deploy/helm/divvy"], cwd=ROOT, check=True)
+    results = [check_reinstall(), *(check_step(*step) for step in STEPS)]
+    for mode in "nodes", "servers":
+        results.append(check_upgrade(f"old-{mode}", f"mode={mode}", released, is_strict=False))
+        results.append(check_upgrade(f"new-{mode}", f"mode={mode}", CHART, is_strict=True))
+    sys.exit(0 if all(results) else 1)

@@ -41,6 +41,7 @@ spec:
             - {name: ASPNETCORE_URLS, value: "http://*:8080"}
             - {name: Divvy__Servers, value: "divvy-0.divvy-peers:2379,divvy-1.divvy-peers:2379,divvy-2.divvy-peers:2379"}
             - {name: DIVVY_TOKEN_FILE, value: /etc/divvy/game.token}
+            - {name: Divvy__AcceptOlderPeers, value: "false"}
           ports:
             - {name: http, containerPort: 8080}
           startupProbe:

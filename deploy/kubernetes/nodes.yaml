@@ -51,8 +51,10 @@ spec:
             - {name: Divvy__Node__DataDirectory, value: /var/lib/divvy/node}
             - {name: Divvy__Node__Admin, value: "[::]:2379"}
             - {name: Divvy__Node__Access__UsersFile, value: /etc/divvy/users.json}
-            # A running cluster without a secret must be stopped as a whole to get one: see docs/operate/nodes.md.
+            # A running cluster without a secret gets one in three steps: see docs/operate/nodes.md.
             - {name: Divvy__Node__SecretFile, value: /etc/divvy-nodes/secret}
+            - {name: Divvy__AcceptOlderPeers, value: "false"}
+            - {name: Divvy__Node__Access__StrictRoles, value: "true"}
           ports:
             - {name: http, containerPort: 8080}
             - {name: raft, containerPort: 7400}

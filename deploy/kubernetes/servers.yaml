@@ -1,4 +1,4 @@
-# Three servers that replicate the store. Needs the Secret divvy-users: see docs/operate/deployment.md.
+# Three servers that replicate the store. Needs the Secrets divvy-users and divvy-servers: see docs/operate/deployment.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: divvy}
@@ -50,11 +50,14 @@ spec:
             - --quota-bytes=1073741824
             - --namespace=game
             - --shards=60
+            # A running cluster without a secret gets one in three steps: see docs/operate/nodes.md.
+            - --peer-secret-file=/etc/divvy-nodes/secret
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             # Kubernetes 1.35 and later copy this label from the node. Without it, the value is empty.
             - {name: DIVVY_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             - {name: DIVVY_USERS, value: /etc/divvy/users.json}
+            - {name: DIVVY_STRICT_ROLES, value: "true"}
           ports:
             - {name: grpc, containerPort: 2379}
             - {name: raft, containerPort: 2380}
@@ -85,9 +88,11 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/divvy}
             - {name: secret, mountPath: /etc/divvy, readOnly: true}
+            - {name: node-secret, mountPath: /etc/divvy-nodes, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - {name: secret, secret: {secretName: divvy-users}}
+        - {name: node-secret, secret: {secretName: divvy-servers}}
         - {name: tmp, emptyDir: {}}
   volumeClaimTemplates:
     - metadata: {name: data}

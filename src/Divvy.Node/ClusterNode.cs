@@ -47,6 +47,7 @@ internal sealed class ClusterNode : INodeRuntime
             var slot = settings.TakeSlot();
             disk = slot?.Disk;
             port = slot?.TakePort() ?? settings.TakePort();
+            SecuritySettings.CheckPort(options, security, port.Address);
             config = settings.ToConfig(port.Number, slot);
             if (config is { Database: not null, NeverMember: false })
             {
@@ -99,7 +100,7 @@ internal sealed class ClusterNode : INodeRuntime
     /// <summary>The server behind the admin port; null until the node is a member.</summary>
     public ShardServer? Server => world.Server;
 
-    public NodeAnswer Answer(NodeCard? caller) => Loop.Answer(security.Tls is null ? caller : null);
+    public NodeAnswer Answer(NodeCard? caller) => Loop.Answer(security.AcceptsPlaintext ? caller : null);
 
     public NodeRenewer CreateRenewer() => new(Loop, security);
 

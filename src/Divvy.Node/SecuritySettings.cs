@@ -1,4 +1,4 @@
-using Divvy.Node.Life;
+using System.Net;
 using Divvy.Node.Network;
 using Divvy.Rpc.Tls;
 using Divvy.Server;
@@ -41,17 +41,25 @@ internal static class SecuritySettings
         return new NodeSecurity(files.Load(logger).Certificates, members, time, logger);
     }
 
+    /// <summary>Enforces <see cref="ShardNodeOptions.RequireSecret"/> for the address of the node port.</summary>
+    /// <exception cref="ShardServerException">The port would be unprotected.</exception>
+    public static void CheckPort(ShardNodeOptions options, NodeSecurity security, IPAddress address)
+    {
+        if (options.RequireSecret && security.Tls is null && security.IsOpenAt(address))
+        {
+            throw Invalid(
+                $"anyone who can reach the node port at {address} could join and read all data. Give every node the"
+                    + " same output of 'openssl rand -hex 32' in Divvy:Node:Secret or Divvy:Node:SecretFile",
+                nameof(options.Secret));
+        }
+    }
+
     private static ReloadedFiles<TlsMaterial>? LoadSecret(ShardNodeOptions options, TimeProvider time, ILogger logger)
     {
         var (secret, path) = (options.Secret, options.SecretFile);
         try
         {
-            return (secret ?? path) is null
-                ? null
-                : new([path], () => NodeSecret.Derive(secret ?? SmallFile.ReadText(path!)), time)
-                {
-                    Failed = logger.SecretNotReloaded,
-                };
+            return (secret ?? path) is null ? null : SharedSecret.Watch(secret, path, time, logger.SecretNotReloaded);
         }
         catch (InvalidOperationException failure)
         {

@@ -76,12 +76,17 @@ public sealed class ShardNodeOptions
 
     /// <summary>A shared secret that authenticates and encrypts all traffic on the node port, instead of
     /// <see cref="Tls"/>. Use at least 32 random characters. To rotate it, list several, separated by commas: the node
-    /// uses the first and accepts all. Default: none.</summary>
+    /// uses the first and accepts all. In that list, <c>none</c> stands for connections without a secret. Default:
+    /// no secret.</summary>
     public string? Secret { get; set; }
 
     /// <summary>The path of a file that contains the <see cref="Secret"/>, or several secrets, one per line. The file
     /// is reloaded when it changes. Default: none.</summary>
     public string? SecretFile { get; set; }
+
+    /// <summary>Whether the start fails if the node port listens beyond loopback without a secret or certificates. The
+    /// project templates set it. Default: false, and the node logs a warning instead.</summary>
+    public bool RequireSecret { get; set; }
 
     /// <summary>How long a node can be unresponsive before its shards move to other nodes. Range: 2 seconds to 1 hour.
     /// Default: 4 seconds.</summary>

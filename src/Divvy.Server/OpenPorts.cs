@@ -12,8 +12,9 @@ internal static class OpenPorts
     /// <param name="anonymous">The roles of callers without a credential.</param>
     /// <param name="hasEtcdAuth">Whether etcd's own authentication is enabled. Called only if it matters, because it
     /// waits for the store's lock.</param>
+    /// <param name="hasPeerSecret">Whether Raft's port requires a shared secret.</param>
     public static IEnumerable<string> Find(
-        ShardServerOptions settings, IReadOnlyList<Grant> anonymous, Func<bool> hasEtcdAuth)
+        ShardServerOptions settings, IReadOnlyList<Grant> anonymous, Func<bool> hasEtcdAuth, bool hasPeerSecret = false)
     {
         var reachable = settings.Ports.Where(port => IsExposed(port.Address) && port.Tls?.AuthorityPath is null)
             .Select(port => port.Address).ToList();
@@ -28,9 +29,19 @@ internal static class OpenPorts
             yield return $"lets everybody use etcd's API at {List(etcd)} (set --users or --client-ca)";
         if (settings.OpenNodePort is { } node)
             yield return $"lets everybody join and read all data at {node} (set Divvy:Node:Secret or Divvy:Node:Tls)";
-        if (settings.Store.PeerListenUrls.Where(IsOpen).Select(url => url.Authority).ToList() is [_, ..] raft)
-            yield return $"lets everybody use Raft's port at {List(raft)} (use https peer URLs with --peer-ca)";
-        if (settings.Store.Failpoints is { } failpoints && IsExposed(failpoints))
+        foreach (var clause in FindOfStore(settings.Store, hasPeerSecret))
+            yield return clause;
+    }
+
+    /// <summary>The clauses for the ports that know no users.</summary>
+    public static IEnumerable<string> FindOfStore(ServerStoreOptions store, bool hasPeerSecret)
+    {
+        if (!hasPeerSecret && store.PeerListenUrls.Where(IsOpen).Select(url => url.Authority).ToList() is [_, ..] raft)
+        {
+            yield return $"lets everybody use Raft's port at {List(raft)} (set --peer-secret-file, or use https peer"
+                + " URLs with --peer-ca)";
+        }
+        if (store.Failpoints is { } failpoints && IsExposed(failpoints))
             yield return $"lets everybody set failpoints at {failpoints} (listen on loopback)";
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Divvy.Rpc;
 using Divvy.Rpc.InProcess;
+using Divvy.Rpc.Tls;
 using Divvy.Server.Addresses;
 using Divvy.Store;
 using Divvy.Store.Disk;
@@ -32,6 +33,9 @@ internal sealed class OwnStore : IAsyncDisposable
     /// <summary>See <see cref="ValueQuota"/>.</summary>
     public required long ValueLimit { get; init; }
 
+    /// <summary>Whether every connection to Raft's port has needed a shared secret since the start.</summary>
+    public bool RequiresPeerSecret { get; private init; }
+
     /// <summary>Into the store as the process itself, whatever users the store has.</summary>
     public InProcessChannel Channel { get; }
 
@@ -41,10 +45,13 @@ internal sealed class OwnStore : IAsyncDisposable
         ShardServerOptions server, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         var settings = server.Store;
-        var joined = await JoinAsync(settings, cancellationToken);
+        var tls = LoadPeerTls(settings, loggers.CreateLogger<ShardServer>().Escaped());
+        var joined = await JoinAsync(settings, tls, cancellationToken);
         var options = server.NodeStore
             ?? settings.ToOptions(
                 server.ClientUrl, server.Tls is { AuthorityPath: not null, NamesUsers: true }, joined);
+        if (tls is not null && options.Peers is { } peers)
+            options = options with { Peers = peers with { Tls = tls } };
         var store = await OpenStoreAsync(options, loggers, cancellationToken);
         try
         {
@@ -54,6 +61,7 @@ internal sealed class OwnStore : IAsyncDisposable
             return new OwnStore(store, await FailpointsAsync(settings, options.Failpoints, cancellationToken))
             {
                 ValueLimit = ValueQuota.LimitOf(options.QuotaBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes),
+                RequiresPeerSecret = tls?.Secret?.Current.AcceptsPlaintext == false,
             };
         }
         catch
@@ -87,6 +95,28 @@ internal sealed class OwnStore : IAsyncDisposable
             await failpoints.DisposeAsync();
     }
 
+    private static PeerTlsOptions? LoadPeerTls(ServerStoreOptions settings, ILogger logger)
+    {
+        const string Setting = nameof(settings.PeerSecretFile);
+        if (settings.PeerSecretFile is not { } path)
+            return settings.PeerTls;
+        if (settings.PeerTls is not null)
+        {
+            throw new ShardServerException(
+                ServerProblem.Setting, "members use either a secret or certificates, not both", settings: Setting);
+        }
+
+        try
+        {
+            return PeerTlsOptions.Of(SharedSecret.Watch(null, path, TimeProvider.System, logger.SecretNotReloaded));
+        }
+        catch (InvalidOperationException failure)
+        {
+            var problem = failure.InnerException is IOException ? ServerProblem.NotFound : ServerProblem.Setting;
+            throw new ShardServerException(problem, failure.Message, failure, Setting);
+        }
+    }
+
     private static async Task CheckPeerNamesAsync(
         EmbeddedStoreOptions options, ILogger logger, CancellationToken cancellationToken)
     {
@@ -99,7 +129,7 @@ internal sealed class OwnStore : IAsyncDisposable
     }
 
     private static async Task<JoinedCluster?> JoinAsync(
-        ServerStoreOptions settings, CancellationToken cancellationToken)
+        ServerStoreOptions settings, PeerTlsOptions? tls, CancellationToken cancellationToken)
     {
         if (settings.Join is not { } members || EmbeddedStore.HoldsMember(settings.DataDirectory!))
             return null;
@@ -109,7 +139,7 @@ internal sealed class OwnStore : IAsyncDisposable
             return await JoinedCluster.AskAsync(
                 [.. members.Select(url => url.Url)],
                 [.. own.Select(url => url.Url)],
-                settings.PeerTls,
+                tls,
                 cancellationToken);
         }
         catch (NotAddedException failure)

@@ -55,8 +55,10 @@ internal sealed class ServerAccess(AccessControl control, ShardServerOptions set
     }
 
     /// <summary>Says what is open, and who is kept out.</summary>
-    public void Describe(ILogger logger)
+    public void Describe(ILogger logger, bool hasPeerSecret)
     {
+        foreach (var clause in settings.Etcd is null ? OpenPorts.FindOfStore(settings.Store, hasPeerSecret) : [])
+            logger.HasOpenPort(clause);
         var exposed = settings.Ports.Where(port => !IPAddress.IsLoopback(port.Address.Address)).ToList();
         var reached = exposed.Where(port => port.Tls?.AuthorityPath is null).Select(port => port.Address).ToList();
         if (control.Anonymous.Count > 0)
@@ -64,6 +66,8 @@ internal sealed class ServerAccess(AccessControl control, ShardServerOptions set
         control.WarnOfViewRole();
         if (control.HasUsers)
         {
+            if (exposed.Count > 0 && !settings.Access.StrictRoles)
+                logger.RolesAreNotStrict();
             foreach (var (address, _) in exposed.Where(port => port.Tls is null))
                 logger.TokensInClear(address.ToString());
             return;

@@ -42,6 +42,18 @@ internal static partial class ServerLog
             + " {Setting} to an address that they can reach, or correct the hosts file")]
     public static partial void NameIsLoopback(this ILogger logger, string host, IPAddress address, string setting);
 
+    [LoggerMessage(LogLevel.Error, "Failed to reload the secret file; the previous secret stays in use: {Cause}")]
+    public static partial void SecretNotReloaded(this ILogger logger, string cause);
+
+    [LoggerMessage(LogLevel.Warning, "This server {Clause}")]
+    public static partial void HasOpenPort(this ILogger logger, string clause);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Users with the role view or operate can call every handler and entity. Set --strict-roles"
+            + " (Access:StrictRoles)")]
+    public static partial void RolesAreNotStrict(this ILogger logger);
+
     [LoggerMessage(LogLevel.Error, "Failed to reload the certificates; keeping the previous ones: {Cause}")]
     public static partial void CertificatesStay(this ILogger logger, string cause);
 

@@ -78,6 +78,10 @@ public sealed class ServerStoreOptions
     /// <summary>The certificates for TLS between members. Default: no TLS.</summary>
     public PeerTlsOptions? PeerTls { get; set; }
 
+    /// <summary>The path of a file with a shared secret that authenticates and encrypts the traffic between members,
+    /// instead of <see cref="PeerTls"/>. It has the format of a node's secret file. Default: none.</summary>
+    public string? PeerSecretFile { get; set; }
+
     /// <summary>Whether metrics include the latency of each gRPC method.</summary>
     public bool HasExtensiveMetrics { get; set; }
 

@@ -85,7 +85,7 @@ public sealed class ShardServer : IAsyncDisposable
             ReadEtcdMetrics = (url, cancel) => MemberReadings.FetchMetricsAsync(url, settings.EtcdCredentials, cancel),
             MemberOf = settings.NodeStore is null ? null : name => ServerConsole.MemberOf(own!.Store, name),
             IsOnlyNode = settings.NodeStore is null ? null : () => own!.Store.Members.All.Count == 1,
-            Warnings = () => [.. OpenPorts.Find(settings, control.Anonymous, () => own!.Store.HasAuth)],
+            Warnings = () => [.. OpenPorts.Find(settings, control.Anonymous, () => own!.Store.HasAuth, HasPeerSecret)],
             ReadRoles = () => ServerAccess.ReportRoles(control),
         };
         coordination = new CoordinationServer(options, client, TimeProvider.System, loggers);
@@ -134,6 +134,8 @@ public sealed class ShardServer : IAsyncDisposable
 
     /// <summary>The parts of a server on the embedded store, for the node that it is in.</summary>
     internal (EmbeddedStore Store, CoordinationServer Coordination) Parts => (own!.Store, coordination);
+
+    private bool HasPeerSecret => own?.RequiresPeerSecret == true;
 
     /// <summary>Opens the store, binds the ports, starts the background loops and creates the namespace if it is
     /// missing. The last step waits for as long as the store is unavailable.</summary>
@@ -254,7 +256,7 @@ public sealed class ShardServer : IAsyncDisposable
         coordination.MapTo(bare);
         foreach (var handler in bare.Handlers.Values)
             handler.Accept(guarded);
-        access.Describe(logger);
+        access.Describe(logger, HasPeerSecret);
         return door;
     }
 

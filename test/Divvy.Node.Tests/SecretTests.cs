@@ -2,8 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Divvy.Node.Network;
-using Divvy.Server;
 using Divvy.Rpc.Threading;
+using Divvy.Rpc.Tls;
+using Divvy.Server;
 using Divvy.Store.Peers;
 using Divvy.TestKit;
 
@@ -20,10 +21,11 @@ public sealed class SecretTests
     /// <summary>The expected key was computed with OpenSSL. Nodes of all versions must derive the same.</summary>
     [Fact]
     public void Derive_FromASecret_GivesTheSameKeyEverywhere() =>
-        NodeSecret.Derive($" {Old}\r\n").PinnedKeys.ShouldHaveSingleItem().ShouldBe("0464262640201D61F0249A939A82AA588BD1A203B604241128436E66C6636039E52E7DA449BC8AEB742DE2358C119EC8AC4A699613B8E1BEBAF71B5C94663A677A");
+        SharedSecret.Derive($" {Old}\r\n").PinnedKeys.ShouldHaveSingleItem().ShouldBe("0464262640201D61F0249A939A82AA588BD1A203B604241128436E66C6636039E52E7DA449BC8AEB742DE2358C119EC8AC4A699613B8E1BEBAF71B5C94663A677A");
 
     [Theory]
     [InlineData("hunter2", null, "too short")]
+    [InlineData("none", null, "too short")]
     [InlineData("", null, "too short")]
     [InlineData(Old + ",hunter2", null, "too short")]
     [InlineData(null, "missing-file", "cannot read missing-file")]
@@ -40,6 +42,7 @@ public sealed class SecretTests
     [InlineData("192.0.2.1", null, true)]
     [InlineData("::", null, true)]
     [InlineData("127.0.0.1", null, false)]
+    [InlineData("0.0.0.0", Old + ",none", true)]
     [InlineData("0.0.0.0", Old, false)]
     public void IsOpenAt_BeyondLoopbackWithoutProtection_IsTrue(string address, string? secret, bool isOpen) =>
         Security(secret, new()).IsOpenAt(IPAddress.Parse(address)).ShouldBe(isOpen);
@@ -47,6 +50,11 @@ public sealed class SecretTests
     [Theory]
     [InlineData(Old, Old, null, null)]
     [InlineData(Old + "," + New, New + "\n" + Old, null, null)]
+    [InlineData("none," + Old, null, null, null)]
+    [InlineData(null, Old + ",none", null, null)]
+    [InlineData(Old, "none," + Old, null, null)]
+    [InlineData(Old + ",none", Old, null, null)]
+    [InlineData("none," + Old, Old, "lists 'none' first", "it has neither the secret")]
     [InlineData(Old, New, "different secret", "different secret")]
     [InlineData(New + "," + Old, Old, "", "different secret")]
     [InlineData(null, Old, "this node has neither", "it has neither the secret")]
@@ -82,7 +90,7 @@ public sealed class SecretTests
             UseProxy = false,
             SslOptions =
             {
-                ClientCertificateContext = secret is null ? null : NodeSecret.Derive(secret).Certificate,
+                ClientCertificateContext = secret is null ? null : SharedSecret.Derive(secret).Certificate,
                 RemoteCertificateValidationCallback = (_, shown, _, _) => shown is not null,
             },
         });
@@ -131,6 +139,35 @@ public sealed class SecretTests
 
         tls.Current.PinnedKeys!.Count.ShouldBe(2);
         log.Lines.ShouldHaveSingleItem().ShouldContain("previous secret stays");
+    }
+
+    [Fact]
+    public void SecretFile_GetsNone_DoesNotOpenThePort()
+    {
+        using var directory = new TempDirectory();
+        var path = directory.File("secret");
+        var log = new CollectedLog();
+        File.WriteAllText(path, Old);
+        var security = SecuritySettings.Load(new() { SecretFile = path }, time, log);
+
+        File.WriteAllText(path, $"{Old}\nnone\n");
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        security.AcceptsPlaintext.ShouldBeFalse();
+        log.Lines.ShouldHaveSingleItem().ShouldContain("needs a restart");
+    }
+
+    [Theory]
+    [InlineData(true, "192.0.2.1", null, true)]
+    [InlineData(true, "192.0.2.1", Old, false)]
+    [InlineData(true, "127.0.0.1", null, false)]
+    [InlineData(false, "192.0.2.1", null, false)]
+    public void CheckPort_WithRequireSecret_RejectsAnOpenPort(bool requires, string address, string? secret, bool isRejected)
+    {
+        var failure = Record.Exception(
+            () => SecuritySettings.CheckPort(new() { RequireSecret = requires }, Security(secret, new()), IPAddress.Parse(address)));
+
+        (failure is ShardServerException).ShouldBe(isRejected);
     }
 
     private NodeSecurity Security(string? secret, CollectedLog log) => SecuritySettings.Load(new() { Secret = secret }, time, log);

@@ -193,7 +193,44 @@ public sealed class ShardNodeTests : IAsyncLifetime
         await Should.ThrowAsync<PeerUnavailableException>(JoinedCluster.AskAsync([new($"http://{address}")], [], null, default));
     }
 
+    [Theory, Trait("Category", "Slow"), InlineData("none"), InlineData(SecretTests.Old)]
+    public async Task Secret_AddedOrReplacedInRollingRestarts_FailsNoRequest(string old)
+    {
+        var nodes = await StartThreeAsync(old == "none" ? "Shards=1" : $"Secret={old}");
+        var ports = Array.ConvertAll(nodes, node => new Uri($"http://{NodeOf(node).Address}").Port);
+        var score = long.Parse(await ScoreAsync(nodes[0]));
+
+        foreach (var secrets in new[] { $"{old},{SecretTests.New}", $"{SecretTests.New},{old}", SecretTests.New })
+        {
+            for (var index = 0; index < nodes.Length; index++)
+            {
+                var restart = RestartAsync(index, secrets);
+                do
+                {
+                    var other = nodes[(index + 1 + (score % 2)) % nodes.Length];
+                    using var response = await http.PostAsync($"{other.Urls.Single()}/ann", null);
+                    (await response.Content.ReadAsStringAsync()).ShouldBe($"{++score}");
+                }
+                while (!restart.IsCompleted);
+                await restart;
+            }
+        }
+
+        var url = $"http://{NodeOf(nodes[0]).Address}";
+        (await http.GetAsync($"{url}/node")).StatusCode.ShouldBe(HttpStatusCode.UpgradeRequired);
+        await Should.ThrowAsync<PeerUnavailableException>(ClusterInformation.AskAsync(new(url), null, default));
+
+        async Task RestartAsync(int index, string secrets)
+        {
+            await nodes[index].StopAsync();
+            nodes[index] = Node($"n{index}", ports[index], $"Peers={string.Join(',', ports)}", $"Secret={secrets}");
+            await nodes[index].StartAsync().WaitAsync(Eventually.Patience);
+            await Eventually.Until(() => nodes[index].Services.GetRequiredService<ShardHost>().HasSession, "the node is back");
+        }
+    }
+
     [Theory, Trait("Category", "Slow"), InlineData("Shards=1"), InlineData($"Secret={SecretTests.Old}")]
+    [InlineData($"Secret=none,{SecretTests.Old}")]
     public async Task MemberlessNode_ItsMemberStops_KeepsItsSessionAndWritesNoFiles(string setting)
     {
         var members = await StartThreeAsync(setting);

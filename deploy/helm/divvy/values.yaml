@@ -16,6 +16,10 @@ shards: 60
 # A Secret with the key users.json.
 usersSecret: divvy-users
 
+# Strict roles, no older peers, and a secret for servers too. Fixed at the installation. Default: true for a new release,
+# and unchanged in an upgrade. With `helm template` or Argo CD, set false for a release that chart 0.3.0 or earlier installed.
+strict: null
+
 # Further environment variables, as NAME: VALUE.
 env: {}
 
@@ -41,7 +45,7 @@ admissionPolicies:
   enabled: true
 
 networkPolicy:
-  # Only this protects the Raft port of servers without certificates.
+  # Only this protects the Raft port of servers without a secret or certificates.
   enabled: true
   monitoringNamespace: monitoring
 
@@ -60,6 +64,8 @@ servers:
   # The Divvy namespace that the servers create.
   namespace: game
   quotaBytes: 1073741824
+  # A Secret with the key secret, for the Raft port. Default: the release's name with -servers if strict, and otherwise none.
+  secret: ""
 
 # See docs/operate/backup.md.
 backup:

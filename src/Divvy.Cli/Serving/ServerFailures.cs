@@ -18,6 +18,7 @@ internal static class ServerFailures
         [nameof(ServerStoreOptions.Join)] = "--join",
         [nameof(ServerStoreOptions.PeerUrls)] = "--peer-url",
         [nameof(ServerStoreOptions.PeerListen)] = "--peer-listen",
+        [nameof(ServerStoreOptions.PeerSecretFile)] = "--peer-secret-file",
         [nameof(ServerStoreOptions.Tokens)] = "--auth-token",
         [nameof(ServerStoreOptions.MetricsListen)] = "--metrics-listen",
         [nameof(ServerStoreOptions.Failpoints)] = "--failpoints",

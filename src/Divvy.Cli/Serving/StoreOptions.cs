@@ -57,6 +57,8 @@ internal sealed class StoreOptions
         TypedOption.Of<IReadOnlyList<ListenAddress>>(
             "--metrics-listen", "ADDR[,ADDR]", "Ports with only /metrics and the store's health, without TLS.",
             ListenAddress.TryParseAll);
+    private readonly Option<string?> peerSecret = TypedOption.Text(
+        "--peer-secret-file", "FILE", "A secret that all members share, instead of certificates.");
     private readonly Option<string?> peerCert = TypedOption.Text(
         "--peer-cert", "FILE", "This member's certificate (PEM).");
     private readonly Option<string?> peerKey = TypedOption.Text("--peer-key", "FILE", "Its private key (PEM).");
@@ -80,7 +82,7 @@ internal sealed class StoreOptions
     public IReadOnlyList<Option> All =>
     [
         folder, name, peers, join, peerUrl, peerListen, token, clientUrl, heartbeat, election, quota, snapshot, metrics,
-        metricsListen, peerCert, peerKey, peerAuthority, failpoints,
+        metricsListen, peerSecret, peerCert, peerKey, peerAuthority, failpoints,
     ];
 
     /// <summary>Everything that contradicts itself, one sentence each.</summary>
@@ -134,6 +136,7 @@ internal sealed class StoreOptions
         MetricsListen = parsed.GetValue(metricsListen) ?? [],
         Failpoints = parsed.GetValue(failpoints) ?? FailpointsFrom(variable),
         FailpointPresets = variable(PresetsVariable),
+        PeerSecretFile = parsed.GetValue(peerSecret),
         PeerTls = parsed.GetValue(peerCert) is { } certificate
             ? new PeerTlsOptions
             {

@@ -43,6 +43,12 @@ internal static partial class HostLog
         this ILogger logger, string instance, Uri address, Uri server, string setting);
 
     [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "While a peer of version 0.1.0 or earlier is connected, anyone who can reach {Address} can call"
+            + " handlers and entities. If there is none, set Divvy:AcceptOlderPeers to false")]
+    public static partial void AcceptsOlderPeers(this ILogger logger, Uri address);
+
+    [LoggerMessage(
         Level = LogLevel.Error, Message = "{Instance} has lost session {Session}, dropping its shards: {Reason}")]
     public static partial void SessionLost(this ILogger logger, string instance, SessionId session, string reason);
 

@@ -79,6 +79,8 @@ internal sealed class ShardHostService(IServiceProvider services) : IHostedLifec
             options.Address = ListeningAddress(options);
         if (options.TakesRequests && AddressChoice.FindServerElsewhere(options.Address!, options.Servers) is { } server)
             logger.AddressIsLoopback(options.InstanceId, options.Address!, server, AddressChoice.Setting);
+        if (options is { AcceptOlderPeers: true, Address.IsLoopback: false } && !TestEnvironment.IsTest(services))
+            logger.AcceptsOlderPeers(options.Address);
         return (warming.GetValueOrDefault(host) ?? new(host, services, logger))
             .RunAsync(OwnAddresses, cancellationToken);
     }

@@ -78,9 +78,6 @@ internal static partial class NodeLog
     [LoggerMessage(LogLevel.Warning, "Rejected a connection to the node port from {Remote}: {Cause}")]
     public static partial void Rejected(this ILogger logger, string remote, string cause);
 
-    [LoggerMessage(LogLevel.Error, "Failed to reload the secret file; the previous secret stays in use: {Cause}")]
-    public static partial void SecretNotReloaded(this ILogger logger, string cause);
-
     [LoggerMessage(
         LogLevel.Warning,
         "Anyone who can reach {Address} can join and read all data: set Divvy:Node:Secret or Divvy:Node:Tls")]

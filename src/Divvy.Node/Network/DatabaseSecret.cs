@@ -7,9 +7,9 @@ namespace Divvy.Node.Network;
 /// out. One writer, any readers.</summary>
 internal sealed class DatabaseSecret
 {
-    private string secret = RandomNumberGenerator.GetHexString(2 * NodeSecret.MinLength);
+    private string secret = RandomNumberGenerator.GetHexString(2 * SharedSecret.MinLength);
 
-    public DatabaseSecret(TimeProvider time) => Keys = new([], () => NodeSecret.Derive(secret), time);
+    public DatabaseSecret(TimeProvider time) => Keys = new([], () => SharedSecret.Derive(secret), time);
 
     public ReloadedFiles<TlsMaterial> Keys { get; }
 

@@ -22,7 +22,10 @@ internal sealed class GreetingClient(NodeSecurity security) : IDisposable
             var url = NodeConnections.UrlOf(address, security) + GreetingEndpoint.Path;
             using var response = await http.PostAsync(url, content, cancellationToken);
             if (response.StatusCode == HttpStatusCode.UpgradeRequired)
-                security.ReportOutbound(address, "it requires a secret or certificates, and this node has neither");
+            {
+                var lack = security.Tls is null ? "has neither" : "lists 'none' first";
+                security.ReportOutbound(address, $"it requires a secret or certificates, and this node {lack}");
+            }
             return NodeJson.ReadAnswer(await response.Content.ReadAsByteArrayAsync(cancellationToken));
         }
         catch (Exception failure)

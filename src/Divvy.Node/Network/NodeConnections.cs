@@ -14,7 +14,7 @@ internal static class NodeConnections
         $"{(security.Tls is null ? "http" : "https")}://{address}";
 
     public static HttpMessageHandler CreateHandler(NodeSecurity security) => security.Tls is { } tls
-        ? CredentialHandler.WithCertificates(tls, () => Connections(tls.Current))
+        ? new SchemeHandler(security, CredentialHandler.WithCertificates(tls, () => Connections(tls.Current)))
         : Connections(null);
 
     public static IRpcChannel CreateChannel(string address, NodeSecurity security) =>
@@ -46,5 +46,17 @@ internal static class NodeConnections
         return errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateNameMismatch
             ? null
             : $"its certificate of {shown?.Issuer} has expired, or was not issued by this node's authority";
+    }
+
+    /// <summary>Chooses the scheme for each request, because a channel outlives a change of the secret file.</summary>
+    private sealed class SchemeHandler(NodeSecurity security, HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
+        protected override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            if (security.SendsPlaintext)
+                request.RequestUri = new UriBuilder(request.RequestUri!) { Scheme = Uri.UriSchemeHttp }.Uri;
+            return base.SendAsync(request, cancellationToken);
+        }
     }
 }

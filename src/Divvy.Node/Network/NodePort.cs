@@ -84,14 +84,11 @@ internal sealed class NodePort : IAsyncDisposable
             // A session's stream is mostly idle. Pings find the connections of memberless nodes that are gone.
             kestrel.Limits.MinResponseDataRate = null;
             kestrel.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(10);
+            kestrel.Listen(listener.EndPoint, port => port.Protocols = HttpProtocols.Http1);
+            kestrel.Listen(listener.Http2EndPoint, port => port.Protocols = HttpProtocols.Http2);
             if (security.Tls is null)
-            {
-                kestrel.Listen(listener.EndPoint, port => port.Protocols = HttpProtocols.Http1);
-                kestrel.Listen(listener.Http2EndPoint, port => port.Protocols = HttpProtocols.Http2);
                 return;
-            }
-
-            kestrel.Listen(listener.EndPoint, port => port.UseHttps(new TlsHandshakeCallbackOptions
+            kestrel.Listen(listener.TlsEndPoint, port => port.UseHttps(new TlsHandshakeCallbackOptions
             {
                 OnConnection = context => new(security.ForServer(context.Connection.RemoteEndPoint)),
             }));

@@ -30,8 +30,12 @@ internal sealed class NodeSecurity(
     /// <summary>Null: the keys come from the node's own settings, or there are none.</summary>
     public DatabaseSecret? DatabaseSecret { get; init; }
 
+    public bool AcceptsPlaintext => tls?.Current.AcceptsPlaintext ?? true;
+
+    public bool SendsPlaintext => tls?.Current.SendsPlaintext ?? true;
+
     /// <summary>Whether anyone on the network can join at a port that is bound to this address.</summary>
-    public bool IsOpenAt(IPAddress address) => tls is null && !IPAddress.IsLoopback(address);
+    public bool IsOpenAt(IPAddress address) => AcceptsPlaintext && !IPAddress.IsLoopback(address);
 
     public SslServerAuthenticationOptions ForServer(EndPoint? remote)
     {

@@ -27,6 +27,7 @@ internal sealed class SharedListener(Socket socket, PeerDoor door, NodeSecurity 
 
     private readonly Channel<Socket> http = Channel.CreateBounded<Socket>(MaxWaiting);
     private readonly Channel<Socket> http2 = Channel.CreateBounded<Socket>(MaxWaiting);
+    private readonly Channel<Socket> https = Channel.CreateBounded<Socket>(MaxWaiting);
     private readonly SemaphoreSlim undecided = new(MaxWaiting);
     private readonly CancellationTokenSource closing = new();
     private Task? pump;
@@ -37,9 +38,14 @@ internal sealed class SharedListener(Socket socket, PeerDoor door, NodeSecurity 
     /// connections that begin with the HTTP/2 preface go to a second endpoint.</summary>
     public IPEndPoint Http2EndPoint => field ??= new(EndPoint.Address, EndPoint.Port);
 
+    /// <summary>The same address again, for connections that begin with a TLS handshake.</summary>
+    public IPEndPoint TlsEndPoint => field ??= new(EndPoint.Address, EndPoint.Port);
+
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         pump ??= DedicatedThread.Run("divvy node port", Pump);
+        if (ReferenceEquals(endpoint, TlsEndPoint))
+            return new(new Listener(this, https));
         return new(new Listener(this, ReferenceEquals(endpoint, Http2EndPoint) ? http2 : http));
     }
 
@@ -79,9 +85,9 @@ internal sealed class SharedListener(Socket socket, PeerDoor door, NodeSecurity 
                 connection.Dispose();
             else if (PeerDoor.IsPeer(first))
                 door.Accept(connection);
-            else if ((first[0] == TlsHandshake) != (security.Tls is not null))
+            else if (QueueOf(first) is not { } queue)
                 Reject(connection);
-            else if (!(first.AsSpan().SequenceEqual("PRI "u8) ? http2 : http).Writer.TryWrite(connection))
+            else if (!queue.Writer.TryWrite(connection))
                 connection.Dispose();
         }
         catch (Exception failure) when (failure is SocketException or IOException or TimeoutException)
@@ -92,6 +98,16 @@ internal sealed class SharedListener(Socket socket, PeerDoor door, NodeSecurity 
         {
             undecided.Release();
         }
+    }
+
+    /// <summary>Chooses the endpoint for a connection's first bytes. Null: the port rejects its kind.</summary>
+    private Channel<Socket>? QueueOf(ReadOnlySpan<byte> first)
+    {
+        if (first[0] == TlsHandshake)
+            return security.Tls is null ? null : https;
+        if (!security.AcceptsPlaintext)
+            return null;
+        return first.SequenceEqual("PRI "u8) ? http2 : http;
     }
 
     /// <summary>Null: the connection was closed, or its first bytes did not come in time.</summary>

@@ -14,6 +14,12 @@ public sealed record TlsMaterial(SslStreamCertificateContext? Certificate, X509C
     /// returns them. If set, the owner of the connection checks them instead of a chain.</summary>
     public IReadOnlySet<string>? PinnedKeys { get; init; }
 
+    /// <summary>Whether peers can also connect without TLS, as they do while a secret is being added.</summary>
+    internal bool AcceptsPlaintext { get; init; }
+
+    /// <summary>Whether this end still connects without TLS, because some peers may not have the secret yet.</summary>
+    internal bool SendsPlaintext { get; init; }
+
     /// <summary>From PEM files as they are whenever a connection is made.</summary>
     /// <exception cref="InvalidOperationException">A file cannot be read, or the key is another certificate's.
     /// </exception>

@@ -63,8 +63,8 @@ internal sealed class PeerDialer(PeerTls? tls, TimeSpan timeout)
         {
             using var aborting = cancellationToken.Register(raw.Abort);
             var socket = new PeerSocket(raw);
-            if (PeerUrls.IsTls(url) || tls is { IsBehindDoor: true })
-                socket.Stream = stream = tls!.SecureClient(raw, url.IdnHost);
+            if (tls?.SecuresOutbound(url) == true)
+                socket.Stream = stream = tls.SecureClient(raw, url.IdnHost);
             Handshake.Send(stream, FrameKind.Hello, hello.Encode());
             reader = new FrameReader(stream) { MaxPayload = Hello.MaxBytes };
             return new DialedPeer(socket, reader, Handshake.Receive(reader, FrameKind.HelloAnswer, HelloAnswer.Decode));

@@ -154,8 +154,8 @@ internal sealed class PeerListener : IAsyncDisposable
     {
         socket.Raw.Limit(context.Options.DialTimeout);
         using var aborting = stopped.Register(socket.Raw.Abort);
-        if (PeerUrls.IsTls(Url) || tls is { IsBehindDoor: true })
-            socket.Stream = tls!.SecureServer(socket.Stream);
+        if (tls?.SecuresInbound(Url, socket.Raw.Socket, context.Options.DialTimeout) == true)
+            socket.Stream = tls.SecureServer(socket.Stream);
         using var reader = new FrameReader(socket.Stream) { MaxPayload = Hello.MaxBytes };
         var hello = Handshake.Receive(reader, FrameKind.Hello, Hello.Decode);
         var answer = registry.Decide(hello, socket, stopped);

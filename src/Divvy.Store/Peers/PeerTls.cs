@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Divvy.Rpc.Tls;
@@ -21,13 +22,34 @@ internal sealed class PeerTls(PeerTlsOptions options, Action<string>? failed = n
     /// them; all their connections have TLS, after some zeros that tell them from HTTPS.</summary>
     public bool IsBehindDoor { get; init; }
 
+    /// <summary>Whether TLS begins with zeros, and does not depend on the scheme of a member's URL.</summary>
+    private bool HasPrefix => IsBehindDoor || files.Current.PinnedKeys is not null;
+
+    /// <summary>Whether a connection to this URL uses TLS.</summary>
+    public bool SecuresOutbound(Uri url) => PeerUrls.IsTls(url) || (HasPrefix && !files.Current.SendsPlaintext);
+
+    /// <summary>Whether a connection that was accepted at this URL must use TLS. It consumes no bytes.</summary>
+    /// <exception cref="TimeoutException">The other side has a choice, and has sent nothing.</exception>
+    public bool SecuresInbound(Uri url, Socket socket, TimeSpan timeout)
+    {
+        if (PeerUrls.IsTls(url))
+            return true;
+        if (!files.Current.AcceptsPlaintext)
+            return HasPrefix;
+        if (!socket.Poll(timeout, SelectMode.SelectRead))
+            throw new TimeoutException();
+        Span<byte> first = stackalloc byte[PeerDoor.FirstBytes];
+        var count = socket.Receive(first, SocketFlags.Peek);
+        return !first[..count].ContainsAnyExcept((byte)0);
+    }
+
     /// <summary>Secures a connection this member opened.
     /// <exception cref="AuthenticationException">The other side is not trusted; says why.</exception></summary>
     public Stream SecureClient(Stream stream, string host)
     {
         string? complaint = null;
         var excused = IsBehindDoor ? SslPolicyErrors.RemoteCertificateNameMismatch : SslPolicyErrors.None;
-        if (IsBehindDoor)
+        if (HasPrefix)
             stream.Write(new byte[PeerDoor.FirstBytes]);
         var secured = new SslStream(stream, leaveInnerStreamOpen: false);
         Authenticate(secured, () => complaint, () => secured.AuthenticateAsClient(
@@ -47,8 +69,8 @@ internal sealed class PeerTls(PeerTlsOptions options, Action<string>? failed = n
     {
         string? complaint = null;
         const SslPolicyErrors Excused = SslPolicyErrors.RemoteCertificateNameMismatch;
-        if (IsBehindDoor)
-            stream.ReadExactly(new byte[PeerDoor.FirstBytes]);
+        if (HasPrefix)
+            ReadPrefix(stream);
         var secured = new SslStream(stream, leaveInnerStreamOpen: false);
         Authenticate(secured, () => complaint, () => secured.AuthenticateAsServer(
             new SslServerAuthenticationOptions
@@ -59,6 +81,14 @@ internal sealed class PeerTls(PeerTlsOptions options, Action<string>? failed = n
                     (complaint = Complaint(shown, sent, errors & ~Excused, ClientUse)) is null,
             }));
         return secured;
+    }
+
+    private static void ReadPrefix(Stream stream)
+    {
+        Span<byte> prefix = stackalloc byte[PeerDoor.FirstBytes];
+        stream.ReadExactly(prefix);
+        if (prefix.ContainsAnyExcept((byte)0))
+            throw new AuthenticationException("it does not use this member's secret or certificates");
     }
 
     private static void Authenticate(SslStream secured, Func<string?> complaint, Action handshake)

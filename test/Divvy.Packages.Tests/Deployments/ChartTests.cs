@@ -38,8 +38,8 @@ public sealed class ChartTests
     {
         foreach (var (values, machines, policies) in new (string, int?, string)[]
         {
-            ("mode=nodes", 3, "changes rollout"), ("mode=servers,replicas=5", 3, "changes rollout"),
-            ("mode=servers,replicas=1", 1, "changes rollout"), ("nodes.discovery=database", null, "changes"),
+            ("mode=nodes", 3, "changes rollout cache"), ("mode=servers,replicas=5", 3, "changes rollout cache"),
+            ("mode=servers,replicas=1", 1, "changes rollout cache"), ("nodes.discovery=database", null, "changes"),
         })
         {
             var rendered = await RenderAsync("game", $"image=a,{values}");
@@ -71,11 +71,11 @@ public sealed class ChartTests
 
         rendered.OfType<V1StatefulSet>().ShouldBeEmpty();
         var pod = rendered.OfType<V1Deployment>().Single().Spec.Template.Spec;
-        pod.Volumes.Select(volume => volume.Name).ShouldBe(["secret", "tmp"]);
-        pod.Containers.Single().VolumeMounts.Select(mount => mount.Name).ShouldBe(["secret", "tmp"]);
+        pod.Volumes.Select(volume => volume.Name).ShouldBe(["database", "secret", "tmp"]);
+        pod.Containers.Single().VolumeMounts.Select(mount => mount.Name).ShouldBe(["database", "secret", "tmp"]);
         var variables = pod.Containers.Single().Env.ToDictionary(variable => variable.Name);
         variables.Keys.Where(name => name.StartsWith("Divvy__Node__")).Select(name => name["Divvy__Node__".Length..])
-            .ShouldBe(["Name", "Port", "Diskless", "Shards", "Admin", "Access__UsersFile"]);
+            .ShouldBe(["Name", "Port", "Diskless", "Shards", "Admin", "Access__UsersFile", "Access__StrictRoles"]);
         variables["Divvy__Store__ConnectionString"].ValueFrom.SecretKeyRef.Name.ShouldBe("game-database");
     }
 

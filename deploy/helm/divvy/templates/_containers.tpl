@@ -3,8 +3,40 @@
 {{- if and (eq .Values.mode "nodes") (eq .Values.nodes.discovery "database") }}true{{ end -}}
 {{- end -}}
 
-{{- define "divvy.hasNodeSecret" -}}
-{{- if and (eq .Values.mode "nodes") (or .Values.nodes.secret (not (include "divvy.diskless" .))) }}true{{ end -}}
+{{- define "divvy.strict" -}}
+{{- $installed := or (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name) (lookup "apps/v1" "Deployment" .Release.Namespace .Release.Name) -}}
+{{- if kindIs "bool" .Values.strict -}}
+  {{- if .Values.strict }}true{{ end -}}
+{{- else if or (not $installed) (contains ",strict=true" (dig "metadata" "annotations" "divvy/fixed" "" $installed)) -}}
+  true
+{{- end -}}
+{{- end -}}
+
+{{/* The name of the Secret that protects the port between the pods. Empty if there is none. */}}
+{{- define "divvy.peerSecret" -}}
+{{- $hasDefault := ternary (not (include "divvy.diskless" .)) (include "divvy.strict" .) (eq .Values.mode "nodes") -}}
+{{- with (get .Values .Values.mode).secret -}}
+  {{- . -}}
+{{- else -}}
+  {{- if $hasDefault }}{{ .Release.Name }}-{{ .Values.mode }}{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "divvy.databaseSecret" -}}
+{{- .Values.nodes.databaseSecret | default (printf "%s-database" .Release.Name) -}}
+{{- end -}}
+
+{{/* The variables of a strict release, which env can override. */}}
+{{- define "divvy.strictEnv" -}}
+{{- if eq .Values.mode "servers" }}
+DIVVY_STRICT_ROLES: "true"
+{{- else }}
+Divvy__AcceptOlderPeers: "false"
+Divvy__Node__Access__StrictRoles: "true"
+{{- end }}
+{{- if include "divvy.diskless" . }}
+Divvy__Store__ConnectionStringFile: /etc/divvy-database/connection
+{{- end }}
 {{- end -}}
 
 {{- define "divvy.backupEngine" -}}
@@ -27,7 +59,7 @@ env:
   - {name: Divvy__Node__Diskless, value: "true"}
   - name: Divvy__Store__ConnectionString
     valueFrom:
-      secretKeyRef: {name: {{ .Values.nodes.databaseSecret | default (printf "%s-database" .Release.Name) | quote }}, key: connection}
+      secretKeyRef: {name: {{ include "divvy.databaseSecret" . | quote }}, key: connection}
   {{- else if eq .Values.nodes.discovery "dns" }}
   - {name: Divvy__Node__Peers, value: "dns:{{ .Release.Name }}-peers"}
   {{- else }}
@@ -42,7 +74,7 @@ env:
   {{- end }}
   - {name: Divvy__Node__Admin, value: "[::]:2379"}
   - {name: Divvy__Node__Access__UsersFile, value: /etc/divvy/users.json}
-  {{- if include "divvy.hasNodeSecret" . }}
+  {{- if include "divvy.peerSecret" . }}
   - {name: Divvy__Node__SecretFile, value: /etc/divvy-nodes/secret}
   {{- end }}
 {{- end -}}
@@ -67,6 +99,9 @@ args:
   - --quota-bytes={{ int64 .Values.servers.quotaBytes }}
   - {{ printf "--namespace=%s" .Values.servers.namespace | quote }}
   - --shards={{ int .Values.shards }}
+  {{- if include "divvy.peerSecret" . }}
+  - --peer-secret-file=/etc/divvy-nodes/secret
+  {{- end }}
 ports:
   - {name: grpc, containerPort: 2379}
   - {name: raft, containerPort: 2380}

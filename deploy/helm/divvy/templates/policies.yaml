@@ -5,7 +5,7 @@
 {{- $hasVolumes := not (include "divvy.diskless" .) -}}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
-metadata: {name: changes.{{ $prefix }}}
+metadata: {name: changes.{{ $prefix }}, annotations: {argocd.argoproj.io/sync-wave: "-1"}}
 spec:
   matchConstraints:
     namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: {{ quote .Release.Namespace }}}}
@@ -19,7 +19,9 @@ spec:
     - {name: installed, expression: "oldObject.metadata.?annotations[?'divvy/fixed'].orValue('')"}
   validations:
     - expression: "variables.installed in ['', object.metadata.?annotations[?'divvy/fixed'].orValue('')]"
-      messageExpression: "'this release was installed with ' + variables.installed + ', which cannot be changed'"
+      messageExpression: >-
+        'this release was installed with ' + variables.installed + ', which cannot be changed'
+        + (variables.installed.contains('strict=') ? '' : '. It needs strict=false')
     {{- if and $hasVolumes (eq .Values.mode "nodes") }}
     - expression: object.spec.replicas >= oldObject.spec.replicas - 1
       message: "remove one node at a time, and wait for autopilot after each: see docs/operate/nodes.md"
@@ -27,7 +29,7 @@ spec:
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
-metadata: {name: changes.{{ $prefix }}}
+metadata: {name: changes.{{ $prefix }}, annotations: {argocd.argoproj.io/sync-wave: "-1"}}
 spec:
   policyName: changes.{{ $prefix }}
   validationActions: [Deny]
@@ -36,7 +38,7 @@ spec:
 # A StatefulSet whose pods start in parallel restarts its last pod even while another is down, and ignores the disruption budget.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
-metadata: {name: rollout.{{ $prefix }}}
+metadata: {name: rollout.{{ $prefix }}, annotations: {argocd.argoproj.io/sync-wave: "-1"}}
 spec:
   paramKind: {apiVersion: apps/v1, kind: StatefulSet}
   matchConstraints:
@@ -57,10 +59,33 @@ spec:
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
-metadata: {name: rollout.{{ $prefix }}}
+metadata: {name: rollout.{{ $prefix }}, annotations: {argocd.argoproj.io/sync-wave: "-1"}}
 spec:
   policyName: rollout.{{ $prefix }}
   paramRef: {name: {{ quote $name }}, namespace: {{ quote .Release.Namespace }}, parameterNotFoundAction: Allow}
   validationActions: [Deny]
+{{- $kept := `{helm.sh/resource-policy: keep, argocd.argoproj.io/sync-options: "Prune=false,Delete=false"}` }}
+---
+# An API server stops its cache of StatefulSets for good when no bound policy has them as parameters any more
+# (https://github.com/kubernetes/kubernetes/issues/130887). This policy matches nothing, and outlives the release.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: cache.{{ $prefix }}, annotations: {{ $kept }}}
+spec:
+  paramKind: {apiVersion: apps/v1, kind: StatefulSet}
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+      - {apiGroups: [divvy.invalid], apiVersions: [v1], operations: [CREATE], resources: [nothing]}
+  validations:
+    - expression: "true"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: cache.{{ $prefix }}, annotations: {{ $kept }}}
+spec:
+  policyName: cache.{{ $prefix }}
+  paramRef: {name: {{ quote $name }}, namespace: {{ quote .Release.Namespace }}, parameterNotFoundAction: Allow}
+  validationActions: [Audit]
 {{- end }}
 {{- end }}

@@ -1,7 +1,10 @@
 {{- include "divvy.check" . -}}
 {{- $name := .Release.Name -}}
 {{- $nodes := eq .Values.mode "nodes" -}}
-{{- $hasSecret := include "divvy.hasNodeSecret" . -}}
+{{- $secret := include "divvy.peerSecret" . -}}
+{{- $env := dict -}}
+{{- if include "divvy.strict" . }}{{ $env = include "divvy.strictEnv" . | fromYaml }}{{ end -}}
+{{- range $variable, $value := .Values.env }}{{ $env = set $env $variable $value }}{{ end -}}
 {{- $watchesPods := and $nodes (eq .Values.nodes.discovery "kubernetes") -}}
 {{- $diskless := include "divvy.diskless" . -}}
 apiVersion: apps/v1
@@ -61,7 +64,7 @@ spec:
         - name: {{ $name }}
           image: {{ quote .Values.image }}
           {{- include (printf "divvy.%s" .Values.mode) . | nindent 10 }}
-            {{- range $variable, $value := .Values.env }}
+            {{- range $variable, $value := $env }}
             {{- /* Helm reads a number in a file as a float, which it would print with an exponent. */}}
             - {name: {{ quote $variable }}, value: {{ ternary (int64 $value) $value (kindIs "float64" $value) | quote }}}
             {{- end }}
@@ -89,16 +92,21 @@ spec:
           volumeMounts:
             {{- if not $diskless }}
             - {name: data, mountPath: /var/lib/divvy}
+            {{- else }}
+            - {name: database, mountPath: /etc/divvy-database, readOnly: true}
             {{- end }}
             - {name: secret, mountPath: /etc/divvy, readOnly: true}
-            {{- if $hasSecret }}
+            {{- if $secret }}
             - {name: node-secret, mountPath: /etc/divvy-nodes, readOnly: true}
             {{- end }}
             - {name: tmp, mountPath: /tmp}
       volumes:
+        {{- if $diskless }}
+        - {name: database, secret: {secretName: {{ include "divvy.databaseSecret" . | quote }}}}
+        {{- end }}
         - {name: secret, secret: {secretName: {{ quote .Values.usersSecret }}}}
-        {{- if $hasSecret }}
-        - {name: node-secret, secret: {secretName: {{ .Values.nodes.secret | default (printf "%s-nodes" $name) | quote }}}}
+        {{- if $secret }}
+        - {name: node-secret, secret: {secretName: {{ quote $secret }}}}
         {{- end }}
         - {name: tmp, emptyDir: {}}
   {{- if not $diskless }}

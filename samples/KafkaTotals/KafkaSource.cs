@@ -6,18 +6,21 @@ namespace KafkaTotals;
 
 /// <summary>A Kafka topic as a source. It has run against librdkafka's mock cluster, but not against Apache Kafka.
 /// </summary>
-/// <remarks>Divvy assigns the partitions, so there is no consumer group, and nothing is committed to Kafka. Each
+/// <remarks>Divvy assigns the partitions, so no consumer group is joined, and nothing is committed to Kafka. Each
 /// partition has its own consumer and thread, so that one can wait for room without pausing. That suits up to a few
 /// dozen partitions in a process.</remarks>
-/// <param name="client">The brokers and credentials.</param>
+/// <param name="client">The brokers, the credentials and the <c>group.id</c>, which is <c>divvy</c> by default. The
+/// client looks up that group's coordinator, so ACLs must allow Describe on the group, besides Read on the topic.
+/// </param>
 /// <param name="topic">The topic.</param>
 /// <param name="isCompacted">Whether the topic's <c>cleanup.policy</c> includes <c>compact</c>.</param>
 public sealed class KafkaSource(ClientConfig client, string topic, bool isCompacted)
     : IRecordSource<Message<string?, byte[]?>>, IDisposable
 {
     private const int EpochShift = 48;
+    private const string GroupKey = "group.id";
 
-    private readonly IAdminClient admin = new AdminClientBuilder(client).Build();
+    private readonly IAdminClient admin = new AdminClientBuilder(client.Where(one => one.Key != GroupKey)).Build();
 
     public async Task<IReadOnlyList<string>> ListPartitionsAsync(CancellationToken cancellationToken)
     {
@@ -52,7 +55,7 @@ public sealed class KafkaSource(ClientConfig client, string topic, bool isCompac
         var config = new ConsumerConfig(client.ToDictionary())
         {
             // The client needs a name, although it joins no group.
-            GroupId = "divvy",
+            GroupId = client.Get(GroupKey) ?? "divvy",
             EnableAutoCommit = false,
             EnableAutoOffsetStore = false,
             // The default would jump to the newest record after a truncation, or when retention has passed the offset.

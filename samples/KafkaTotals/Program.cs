@@ -11,7 +11,8 @@ builder.AddShardNode("totals").Services.AddKafkaTotals(brokers);
 var app = builder.Build();
 app.MapGet("/brokers", () => brokers);
 app.MapPost("/orders/{customer}", async (string customer, long amount, IProducer<string?, byte[]?> producer) =>
-    (await producer.ProduceAsync("orders", new() { Key = customer, Value = BitConverter.GetBytes(amount) })).Status);
+    (await producer.ProduceAsync(
+        "orders", new() { Key = customer, Value = Serializers.Int64.Serialize(amount, default) })).Status);
 app.MapGet("/totals/{customer}", (string customer, EntityClient entities) =>
     entities.Get<Totals>(customer).ReadAsync());
 app.MapGet("/partitions/{name}", (string name, EntityClient entities) =>

@@ -14,9 +14,11 @@ public static class Registration
             EnableIdempotence = true,
             Partitioner = Partitioner.Murmur2Random,
         };
+        // With ACLs, name a group that the user may describe.
+        var consumer = new ConsumerConfig { BootstrapServers = brokers, GroupId = "totals" };
         return services
             .AddSingleton(_ => new ProducerBuilder<string?, byte[]?>(producer).Build())
-            .AddSingleton(_ => new KafkaSource(new() { BootstrapServers = brokers }, "orders", isCompacted: false))
+            .AddSingleton(_ => new KafkaSource(consumer, "orders", isCompacted: false))
             .AddEffect<TotalsTopic>(effect => effect.IsOrdered = true)
             .AddSourceToEntities<Totals, Message<string?, byte[]?>>(
                 "orders",
@@ -27,7 +29,7 @@ public static class Registration
                     if (record.Value is null)
                         totals.Reset();
                     else
-                        totals.Add(BitConverter.ToInt64(record.Value));
+                        totals.Add(Deserializers.Int64.Deserialize(record.Value, isNull: false, default));
                 });
     }
 }

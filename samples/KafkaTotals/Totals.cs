@@ -32,8 +32,8 @@ public sealed class TotalsTopic(IProducer<string?, byte[]?> producer) : Effect
         new()
         {
             Key = customer,
-            Value = BitConverter.GetBytes(total.Sum),
-            Headers = [new Header("version", BitConverter.GetBytes(total.Version))],
+            Value = Serializers.Int64.Serialize(total.Sum, default),
+            Headers = [new Header("version", Serializers.Int64.Serialize(total.Version, default))],
         },
         cancellationToken);
 }

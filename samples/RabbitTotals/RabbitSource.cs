@@ -44,62 +44,18 @@ public sealed class RabbitSource(StreamSystemConfig config, string superStream)
         }
     }
 
-    /// <summary>It uses the raw consumer, because the other one would reconnect to a recreated stream.</summary>
     public async Task ReadAsync(
         string partition, long offset, IRecordSink<Message> sink, CancellationToken cancellationToken)
     {
-        var ended = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var settings = new RawConsumerConfig(partition)
-        {
-            OffsetSpec = new OffsetTypeOffset((ulong)offset),
-            MessageHandler = (_, context, message) => ended.Task.IsCompleted
-                ? Task.CompletedTask
-                : sink.WriteAsync((long)context.Offset, context.Timestamp.Ticks, message).AsTask(),
-            ConnectionClosedHandler = reason => EndAsync($"The connection was closed: {reason}"),
-            MetadataHandler = _ => EndAsync("The stream was deleted or has moved."),
-        };
         var system = await ConnectAsync();
-        var consumer = await system.CreateRawConsumer(settings, new ErrorLog(ended));
-        try
-        {
-            throw new IOException(await ended.Task.WaitAsync(cancellationToken));
-        }
-        finally
-        {
-            await consumer.Close();
-        }
-
-        Task EndAsync(string reason)
-        {
-            ended.TrySetResult(reason);
-            return Task.CompletedTask;
-        }
+        var start = offset;
+        while (true)
+            start = await new Subscription(start, offset, sink).RunAsync(system, partition, cancellationToken);
     }
 
     public async ValueTask DisposeAsync()
     {
         if (connecting is { IsCompletedSuccessfully: true })
             await (await connecting).DisposeAsync();
-    }
-
-    /// <summary>The client only logs a message or chunk that it cannot parse, decompress or verify, and continues with
-    /// the next. That would look like the gap that a stored offset leaves, so an error ends the read.</summary>
-    private sealed class ErrorLog(TaskCompletionSource<string> ended) : ILogger
-    {
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error;
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public void Log<TState>(
-            LogLevel logLevel,
-            EventId eventId,
-            TState state,
-            Exception? exception,
-            Func<TState, Exception?, string> formatter)
-        {
-            if (IsEnabled(logLevel))
-                ended.TrySetResult($"{formatter(state, exception)} {exception?.Message}");
-        }
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Confluent.Kafka;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.TestKit;
@@ -43,8 +44,8 @@ public sealed class KafkaSampleTests : IAsyncLifetime
         consumer.Assign(Enumerable.Range(0, 4).Select(number => new TopicPartitionOffset("totals", number, Offset.Beginning)));
         using var patience = new CancellationTokenSource(Eventually.Patience);
         var published = Enumerable.Range(0, 100).Select(_ => consumer.Consume(patience.Token).Message);
-        published.DistinctBy(one => BitConverter.ToInt64(one.Headers.GetLastBytes("version"))).Take(5)
-            .Select(one => BitConverter.ToInt64(one.Value)).ShouldBe([1, 3, 0, 10, 30]);
+        published.DistinctBy(one => BinaryPrimitives.ReadInt64BigEndian(one.Headers.GetLastBytes("version"))).Take(5)
+            .Select(one => BinaryPrimitives.ReadInt64BigEndian(one.Value)).ShouldBe([1, 3, 0, 10, 30]);
     }
 
     [Fact]
@@ -73,6 +74,6 @@ public sealed class KafkaSampleTests : IAsyncLifetime
     private async Task ProduceAsync(params long?[] amounts)
     {
         foreach (var amount in amounts)
-            await producer.ProduceAsync(new TopicPartition("orders", 0), new() { Key = "ann", Value = amount is { } one ? BitConverter.GetBytes(one) : null });
+            await producer.ProduceAsync(new TopicPartition("orders", 0), new() { Key = "ann", Value = amount is { } one ? Serializers.Int64.Serialize(one, default) : null });
     }
 }

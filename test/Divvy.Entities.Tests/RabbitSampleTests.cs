@@ -45,6 +45,17 @@ public sealed class RabbitSampleTests
         await partition.ReplayAsync();
         await HasAsync(507);
 
+        // The second of three messages in one chunk cannot be parsed.
+        StreamCompressionCodecs.RegisterCodec<SpoilingCodec>(CompressionType.Snappy);
+        var batcher = await system.CreateRawProducer(new(name));
+        var order = new Message(BitConverter.GetBytes(10L)) { Properties = new() { Subject = "ann" } };
+        await batcher.Send(1, [order, order, order], CompressionType.Snappy);
+        await partition.StopsAsync(SourceProblem.Unavailable, "message at offset 6");
+        await batcher.Close();
+        await HasAsync(517);
+        await partition.SkipToAsync(7);
+        await HasAsync(527);
+
         // The client would log a chunk that it cannot decompress, and continue with the next.
         StreamCompressionCodecs.RegisterCodec<BrokenCodec>(CompressionType.Lz4);
         var producer = await system.CreateRawProducer(new(name));
@@ -53,9 +64,43 @@ public sealed class RabbitSampleTests
         await producer.Close();
         await system.PublishAsync("orders", [("ann", 1000)]);
         await partition.StopsAsync(SourceProblem.Unavailable, "Error while parsing chunk");
-        await HasAsync(507);
+        await HasAsync(527);
 
         Task HasAsync(long sum) => Eventually.HoldsAsync(async () => (await world.ClientFor("ann").Get<Totals>("ann").ReadAsync()).ShouldBe(sum));
+    }
+
+    /// <summary>It does not compress, and gives the second message an annotation with an AMQP array, as dead-lettering does.</summary>
+    private sealed class SpoilingCodec : ICompressionCodec
+    {
+        private readonly List<byte> bytes = [];
+
+        public int CompressedSize => bytes.Count;
+
+        public int UnCompressedSize => bytes.Count;
+
+        public int MessagesCount { get; private set; }
+
+        public CompressionType CompressionType => CompressionType.Snappy;
+
+        public int Write(Span<byte> span)
+        {
+            bytes.CopyTo(span);
+            return bytes.Count;
+        }
+
+        public void Compress(List<Message> messages)
+        {
+            foreach (var message in messages)
+            {
+                var encoded = new byte[message.Size];
+                message.Write(encoded);
+                if (++MessagesCount == 2)
+                    encoded = [0x00, 0x53, 0x72, 0xc1, 8, 2, 0xa3, 1, (byte)'x', 0xe0, 2, 0, 0x40, .. encoded];
+                bytes.AddRange([0, 0, 0, (byte)encoded.Length, .. encoded]);
+            }
+        }
+
+        public ReadOnlySequence<byte> UnCompress(ReadOnlySequence<byte> source, uint dataLen, uint unCompressedDataSize) => source;
     }
 
     /// <summary>It writes bytes that it cannot read.</summary>

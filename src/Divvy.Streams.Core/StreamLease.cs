@@ -53,4 +53,14 @@ public sealed record StreamLease(string Key)
 
     /// <summary>The worker that processes the shard now, as opposed to the one that is to have it next.</summary>
     public string? Holder => YieldingOwner ?? Owner;
+
+    /// <summary>The time that <see cref="Checkpoint.Latest"/> stands for, in Unix milliseconds by the service's clock.
+    /// Every holder starts there, so none skips what arrived before it. Null: the row does not record it.</summary>
+    internal long? LatestMs { get; init; }
+
+    /// <summary>Whether each holder would still start at the record that is then the newest.</summary>
+    internal bool NeedsLatestTime => Checkpoint == Checkpoint.Latest && LatestMs is null;
+
+    /// <summary>Returns the lease with this <see cref="LatestMs"/>, if it needs one.</summary>
+    internal StreamLease WithLatestTime(long timeMs) => NeedsLatestTime ? this with { LatestMs = timeMs } : this;
 }

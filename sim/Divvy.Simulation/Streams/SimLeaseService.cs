@@ -87,6 +87,14 @@ internal sealed class SimLeaseService(SimWorld world)
         return true;
     }
 
+    public bool MarkLatest(string key, long timeMs)
+    {
+        if (!leases.TryGetValue(key, out var row) || row.LatestMs is not null)
+            return false;
+        leases[key] = row with { LatestMs = timeMs };
+        return true;
+    }
+
     public bool Delete(StreamLease lease) =>
         leases.TryGetValue(lease.Key, out var row) && row.Counter == lease.Counter && leases.Remove(lease.Key)
         && Tell("deleted", lease);

@@ -45,6 +45,9 @@ internal sealed class SimLeaseTable(SimLeaseService service, SimProcess process)
     public Task MarkAsync(string key, long streamEpoch, CancellationToken cancellationToken) =>
         CallAsync(() => service.Mark(key, streamEpoch), cancellationToken);
 
+    public Task MarkLatestAsync(string key, long timeMs, CancellationToken cancellationToken) =>
+        CallAsync(() => service.MarkLatest(key, timeMs), cancellationToken);
+
     public Task DeleteAsync(StreamLease lease, CancellationToken cancellationToken) =>
         CallAsync(() => service.Delete(lease), cancellationToken);
 

@@ -4,12 +4,12 @@ namespace Divvy.Streams.Consuming;
 
 /// <summary>The worker's registrations for enhanced fan-out, one for each stream, shared by all workers of the
 /// application. Registered when first needed, and again when a stream was deleted and made anew. Thread-safe.</summary>
-/// <param name="name">The consumer's name.</param>
+/// <param name="consumers">The value of <see cref="StreamConsumerOptions.FanOutConsumer"/>.</param>
 /// <param name="kinesis">The service.</param>
 /// <param name="time">The clock.</param>
 /// <param name="missing">Told once of each stream whose service has no enhanced fan-out.</param>
 internal sealed class FanOutConsumers(
-    string name, IKinesisClient kinesis, TimeProvider time, Action<string, KinesisException> missing) : IDisposable
+    string consumers, IKinesisClient kinesis, TimeProvider time, Action<string, KinesisException> missing) : IDisposable
 {
     /// <summary>How often a consumer that is being made is looked at; the service takes some seconds.</summary>
     private static readonly TimeSpan probe = TimeSpan.FromSeconds(1);
@@ -17,6 +17,7 @@ internal sealed class FanOutConsumers(
     /// <summary>How long making one may take.</summary>
     private static readonly TimeSpan patience = TimeSpan.FromSeconds(60);
 
+    private readonly FanOutSetting setting = new(consumers);
     private readonly SemaphoreSlim one = new(1);
     private readonly Lock gate = new();
     private readonly Dictionary<string, string?> known = [];
@@ -25,6 +26,9 @@ internal sealed class FanOutConsumers(
     /// <exception cref="KinesisException">It cannot be registered.</exception>
     public async ValueTask<string?> FindAsync(string stream, CancellationToken cancellationToken)
     {
+        // Another account can neither register a consumer nor find one by its name.
+        if (setting.ArnFor(stream) is { } given)
+            return given;
         await one.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
@@ -63,6 +67,7 @@ internal sealed class FanOutConsumers(
 
     private async Task<string> RegisterAsync(string stream, CancellationToken cancellationToken)
     {
+        var name = setting.Names[0];
         var summary = await kinesis.DescribeStreamAsync(stream, cancellationToken).ConfigureAwait(false);
         var began = time.GetTimestamp();
         while (true)

@@ -10,18 +10,19 @@ namespace Divvy.Streams.Consuming;
 /// again, and what lies up to the checkpoint is left out.</para>
 /// <para>An iterator lives for five minutes. When it has expired, reading goes on behind the last record that was read.
 /// A reader at LATEST that has read nothing yet may not ask for LATEST again: what came since its first iterator would
-/// be left out. It asks for the time at which it first asked, by the service's clock.</para>
+/// be left out. It asks for the time at which it first asked, by the service's clock. If its lease records a time
+/// for LATEST, it asks for that from the start.</para>
 /// <para>The service refuses a time that it has not reached. Such a time is put back by what this machine's clock is
 /// ahead; if it is still to come, reading begins now and leaves out the records before it. No failure makes a reader
 /// begin at the oldest record.</para>
 /// </remarks>
-internal sealed class ReadCursor(Checkpoint start, DateTimeOffset? startTime)
+internal sealed class ReadCursor(Checkpoint start, DateTimeOffset? startTime, long? latestMs = null)
 {
     /// <summary>By how much the clocks of the service's machines may differ.</summary>
     public static readonly TimeSpan ClockMargin = TimeSpan.FromSeconds(5);
 
     private string? lastRead;
-    private DateTimeOffset? askedTime = start == Checkpoint.AtTimestamp ? startTime : null;
+    private DateTimeOffset? askedTime = start == Checkpoint.AtTimestamp ? startTime : LatestTime(start, latestMs);
     private DateTimeOffset? notBefore;
     private bool beyondStart;
 
@@ -82,4 +83,7 @@ internal sealed class ReadCursor(Checkpoint start, DateTimeOffset? startTime)
         beyondStart |= notBefore is null || record.ApproximateArrival >= notBefore;
         return beyondStart;
     }
+
+    private static DateTimeOffset? LatestTime(Checkpoint start, long? latestMs) =>
+        start == Checkpoint.Latest && latestMs is { } known ? DateTimeOffset.FromUnixTimeMilliseconds(known) : null;
 }

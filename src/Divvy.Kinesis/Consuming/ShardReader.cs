@@ -67,7 +67,7 @@ internal sealed class ShardReader
     {
         (this.term, this.kinesis, this.gate, this.options) = (term, kinesis, gate, options);
         (this.reports, this.time, this.logger) = (reports, time, logger);
-        cursor = new(term.Lease.Checkpoint, options.InitialTimestamp);
+        cursor = new(term.Lease.Checkpoint, options.InitialTimestamp, term.Lease.LatestMs);
         end = new(term.Shard);
         account = gate.Open();
         feed = new PolledFeed(term, kinesis, gate, account, cursor, options, time);

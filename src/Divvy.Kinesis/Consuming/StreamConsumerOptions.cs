@@ -67,7 +67,8 @@ public sealed class StreamConsumerOptions
     public int MaxReadsAtOnce { get; set; } = 8;
 
     /// <summary>The name of the enhanced fan-out consumer to which the service pushes records. It is registered on each
-    /// stream at first use, is never removed, and is billed by the hour. Use one name per application. Default: null
+    /// stream at first use, is never removed, and is billed by the hour. Use one name per application. For streams of
+    /// other accounts, list the ARNs of their consumers, separated by commas. Default: null
     /// (the worker polls, and shares the stream's read limits with all other polling readers).</summary>
     public string? FanOutConsumer { get; set; }
 

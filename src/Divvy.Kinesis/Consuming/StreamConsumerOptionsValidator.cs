@@ -52,7 +52,13 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
         if (options.OriginalStream is not null)
             errors.Check(options.OriginalStream, options.Streams.Contains(options.OriginalStream), "one of Streams");
         if (options.FanOutConsumer is not null)
-            errors.Check(options.FanOutConsumer, IsName(options.FanOutConsumer), NameRule);
+        {
+            var setting = new FanOutSetting(options.FanOutConsumer);
+            errors.Check(
+                options.FanOutConsumer,
+                setting.Names.All(IsName) && setting.Fits(options.Streams),
+                $"{NameRule}, or a consumer's ARN for each stream's ARN in Streams");
+        }
         errors.Require(
             options.InitialPosition != StreamStart.AtTimestamp || options.InitialTimestamp is not null,
             "InitialTimestamp",

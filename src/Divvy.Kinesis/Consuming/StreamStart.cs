@@ -6,8 +6,8 @@ public enum StreamStart
     /// <summary>At the oldest retained record.</summary>
     TrimHorizon,
 
-    /// <summary>After the newest record. Until the shard's first checkpoint, each new holder starts after the record
-    /// that is then the newest.</summary>
+    /// <summary>After the record that is the newest when the application first starts. The leases record that time,
+    /// so nothing is skipped when one moves.</summary>
     Latest,
 
     /// <summary>At the first record at or after a given time.</summary>

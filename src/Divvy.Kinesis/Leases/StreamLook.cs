@@ -13,6 +13,15 @@ internal sealed record StreamLook(
     long? Epoch,
     IReadOnlyList<StreamLease> Former)
 {
+    private long? latestMs;
+
+    /// <summary>The service's time before the shards were listed, in Unix milliseconds.</summary>
+    public long AtMs { get; init; }
+
+    /// <summary>The time for leases at <see cref="Checkpoint.Latest"/> that have none. It is that of the other leases,
+    /// because a worker can crash after it has created only some.</summary>
+    public long LatestMs => latestMs ??= Leases.Min(static lease => lease.LatestMs) ?? AtMs;
+
     /// <summary>Where shards begin that have no lease and no ancestor with one.</summary>
     /// <param name="initial">Where the application was told to begin.</param>
     /// <param name="hasNamesake">Whether it has leases of another stream of this name: of several streams, keys say

@@ -75,10 +75,13 @@ internal sealed partial class StreamWatcher(
         // In this order: when the time of creation is still the same afterwards (HasChangedAsync), the shards are of
         // that stream; and of a shard that came from one with a lease that lease is seen.
         var epoch = await EpochAsync(stream, epochAge, cancellationToken).ConfigureAwait(false);
+        var listedAt = time.GetUtcNow();
         var shards = await source.ListShardsAsync(stream, cancellationToken).ConfigureAwait(false);
         var leases = await read(cancellationToken).ConfigureAwait(false);
         var former = FormerStream.Find(shards, leases, epoch);
-        return (new StreamLook(shards, leases, epoch, former.Leases), former.IsCertain);
+        var clockOffset = (source as IKinesisClient)?.ClockOffset ?? TimeSpan.Zero;
+        var atMs = (listedAt + clockOffset).ToUnixTimeMilliseconds();
+        return (new StreamLook(shards, leases, epoch, former.Leases) { AtMs = atMs }, former.IsCertain);
     }
 
     private async Task<long?> EpochAsync(string stream, TimeSpan age, CancellationToken cancellationToken)

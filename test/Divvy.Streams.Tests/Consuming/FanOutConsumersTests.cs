@@ -1,3 +1,4 @@
+using Divvy.Streams.Consuming;
 using Divvy.Streams.Kinesis;
 using Divvy.Streams.Tests.Consuming.Fakes;
 
@@ -6,7 +7,33 @@ namespace Divvy.Streams.Tests.Consuming;
 /// <summary>How a worker comes by its registration for enhanced fan-out, in virtual time.</summary>
 public sealed class FanOutConsumersTests
 {
+    private const string Shared = "arn:aws:kinesis:us-east-1:111122223333:stream/orders";
+
     private static readonly string Shard = ConsumerWorld.Shard;
+
+    [Theory]
+    [InlineData(Shared, Shared + "/consumer/billing:1", true)]
+    [InlineData("orders", Shared + "/consumer/billing:1", false)]
+    [InlineData(Shared + " own", "billing, " + Shared + "/consumer/billing:1", true)]
+    [InlineData(Shared + " orders", Shared + "/consumer/billing:1", false)]
+    [InlineData("own", "billing," + Shared + "/consumer/billing:1", false)]
+    [InlineData(Shared, Shared + "/consumer/billing", false)]
+    [InlineData(Shared, "one,two", false)]
+    [InlineData(Shared, "", false)]
+    public void Options_NeedOneConsumerForEachStream(string streams, string consumers, bool isValid) =>
+        StreamConsumerOptionsValidator.Errors(new() { Streams = streams.Split(' '), FanOutConsumer = consumers })
+            .Any(error => error.Contains("FanOutConsumer")).ShouldBe(!isValid);
+
+    [Fact]
+    public async Task FindConsumer_ByItsArn_NeedsNoRequest()
+    {
+        await using var world = new ConsumerWorld();
+        using var consumers = new FanOutConsumers($"own,{Shared}/consumer/billing:1", world.Kinesis, TimeProvider.System, (_, _) => { });
+
+        (await consumers.FindAsync(Shared, default)).ShouldBe($"{Shared}/consumer/billing:1");
+        world.Kinesis.Calls.Events.ShouldBeEmpty();
+        (await consumers.FindAsync(ConsumerWorld.Stream, default)).ShouldEndWith("|own");
+    }
 
     [Fact]
     public async Task FindConsumer_ServiceLacksFanOut_IsReportedOnceAndTheRecordsAreAskedFor()

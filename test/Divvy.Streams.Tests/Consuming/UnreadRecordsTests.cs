@@ -10,6 +10,24 @@ namespace Divvy.Streams.Tests.Consuming;
 /// stores.</summary>
 public abstract class UnreadRecordsTests(EmulatorFixture emulators)
 {
+    [EmulatorTheory, Trait("Category", "Slow")]
+    [InlineData(LeaseStoreKind.Table, false), InlineData(LeaseStoreKind.Distributor, false)]
+    [InlineData(LeaseStoreKind.Table, true), InlineData(LeaseStoreKind.Distributor, true)]
+    public async Task Latest_FirstRecordArrivesBetweenTwoHolders_IsRead(LeaseStoreKind store, bool crashes)
+    {
+        await using var application = await StreamApplication.CreateAsync(emulators, store);
+        application.InitialPosition = StreamStart.Latest;
+        var first = await application.JoinAsync("w1");
+        await application.Log.WaitForAsync($"w1 begins {FakeKinesisClient.Id(0)}");
+        await (crashes ? first.DisposeAsync().AsTask() : first.StopAsync(default));
+        await application.PutAsync("between");
+
+        await application.JoinAsync(crashes ? "w1" : "w2");
+
+        await application.PutUntilDeliveredAsync("later");
+        application.Log.Events.ShouldContain("record between");
+    }
+
     [EmulatorTheory, InlineData(LeaseStoreKind.Table), InlineData(LeaseStoreKind.Distributor)]
     [Trait("Category", "Slow")]
     public async Task Latest_SplitBeforeTheFirstCheckpoint_ReadsTheChildrenFromTheirBeginning(LeaseStoreKind store)

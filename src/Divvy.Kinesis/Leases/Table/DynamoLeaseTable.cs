@@ -119,17 +119,11 @@ internal sealed class DynamoLeaseTable : ILeaseTable
     /// <inheritdoc/>
     /// <remarks>Does nothing if the lease is gone, or somebody else has noted it.</remarks>
     public Task MarkAsync(string key, long streamEpoch, CancellationToken cancellationToken) =>
-        WriteIfAsync($"note the stream's creation in lease {key} of", leases, () => client.UpdateItemAsync(
-            new UpdateItemRequest
-            {
-                TableName = leases,
-                Key = KeyOf(key),
-                UpdateExpression = $"SET {LeaseRow.StreamEpoch} = :epoch",
-                ConditionExpression =
-                    $"attribute_exists({LeaseRow.Key}) AND attribute_not_exists({LeaseRow.StreamEpoch})",
-                ExpressionAttributeValues = new() { [":epoch"] = LeaseRow.Of(streamEpoch) },
-            },
-            cancellationToken));
+        SetOnceAsync(key, LeaseRow.StreamEpoch, streamEpoch, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task MarkLatestAsync(string key, long timeMs, CancellationToken cancellationToken) =>
+        SetOnceAsync(key, LeaseRow.LatestTime, timeMs, cancellationToken);
 
     /// <inheritdoc/>
     /// <remarks>Does nothing if somebody has written the lease meanwhile, or it is gone already.</remarks>
@@ -305,4 +299,16 @@ internal sealed class DynamoLeaseTable : ILeaseTable
         failure is AmazonServiceException service
         && (throttles.Contains(service.ErrorCode, StringComparer.Ordinal)
             || (int)service.StatusCode is >= 400 and < 500);
+
+    private Task<bool> SetOnceAsync(string key, string attribute, long value, CancellationToken cancellationToken) =>
+        WriteIfAsync($"set {attribute} in lease {key} of", leases, () => client.UpdateItemAsync(
+            new UpdateItemRequest
+            {
+                TableName = leases,
+                Key = KeyOf(key),
+                UpdateExpression = $"SET {attribute} = :value",
+                ConditionExpression = $"attribute_exists({LeaseRow.Key}) AND attribute_not_exists({attribute})",
+                ExpressionAttributeValues = new() { [":value"] = LeaseRow.Of(value) },
+            },
+            cancellationToken));
 }

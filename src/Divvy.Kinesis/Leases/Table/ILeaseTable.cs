@@ -36,6 +36,9 @@ internal interface ILeaseTable
     /// <summary>Notes in a lease that does not say it when its stream was created. Disturbs no other write.</summary>
     Task MarkAsync(string key, long streamEpoch, CancellationToken cancellationToken);
 
+    /// <summary>Sets <see cref="StreamLease.LatestMs"/> in a lease that has none. Disturbs no other write.</summary>
+    Task MarkLatestAsync(string key, long timeMs, CancellationToken cancellationToken);
+
     /// <summary>Deletes a lease if nobody has written it since.</summary>
     Task DeleteAsync(StreamLease lease, CancellationToken cancellationToken);
 

@@ -5,7 +5,7 @@ using Divvy.Core.Streams;
 
 namespace Divvy.Streams.Leases.Table;
 
-/// <summary>A lease as an item of the Java KCL's table: its attributes' names and types, to the letter, and one more.
+/// <summary>A lease as an item of the Java KCL's table: its attributes' names and types, to the letter, and two more.
 /// What other versions write besides is left alone.</summary>
 internal static class LeaseRow
 {
@@ -30,6 +30,9 @@ internal static class LeaseRow
 
     /// <summary>Not the KCL's: it reads and writes the attributes that it knows, and leaves this one alone.</summary>
     public const string StreamEpoch = "streamCreationEpoch";
+
+    /// <inheritdoc cref="StreamEpoch"/>
+    public const string LatestTime = "latestTimestampMillis";
 
     private const string LeaseEntity = "LEASE";
 
@@ -59,6 +62,7 @@ internal static class LeaseRow
             Children = Shards(item, Children, key),
             HashKeys = Range(item),
             StreamEpoch = Number(item, StreamEpoch),
+            LatestMs = Number(item, LatestTime),
             HasThroughput = item.ContainsKey(Throughput),
         };
     }
@@ -92,6 +96,8 @@ internal static class LeaseRow
 
         if (lease.StreamEpoch is { } epoch)
             item[StreamEpoch] = Of(epoch);
+        if (lease.LatestMs is { } latestMs)
+            item[LatestTime] = Of(latestMs);
         if (lease.Key.LastIndexOf(':') is > 0 and var end)
         {
             item[StreamName] = new() { S = lease.Key[..end] };

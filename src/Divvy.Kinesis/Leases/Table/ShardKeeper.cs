@@ -111,7 +111,7 @@ internal sealed partial class ShardKeeper(
                 .. ShardSync.Missing(
                     look.Shards, leases, options.ParentsFirst, look.Beginning(options.InitialPosition, hasNamesake),
                     shard => options.Keys.KeyOf(stream, shard))
-                    .Select(lease => lease with { StreamEpoch = look.Epoch }),
+                    .Select(lease => lease.WithLatestTime(look.LatestMs) with { StreamEpoch = look.Epoch }),
             ];
         }
         while (missing.Count > 0
@@ -122,7 +122,7 @@ internal sealed partial class ShardKeeper(
             return;
         }
 
-        await MarkAsync(leases, look.Epoch, cancellationToken).ConfigureAwait(false);
+        await MarkAsync(leases, look, cancellationToken).ConfigureAwait(false);
         // Finished leases of a stream that was made again just now must not go: they say that the application had
         // begun.
         if (IsCleaningDue()
@@ -162,12 +162,18 @@ internal sealed partial class ShardKeeper(
         return await former.DeleteAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Notes when the stream was created in leases that do not say it: those of the Java KCL, and of versions
-    /// that did not keep it.</summary>
+    /// <summary>Adds the time of LATEST and that of the stream's creation to leases that lack them: those of the Java
+    /// KCL, and of earlier versions.</summary>
     private async Task MarkAsync(
-        IReadOnlyList<StreamLease> leases, long? epoch, CancellationToken cancellationToken)
+        IReadOnlyList<StreamLease> leases, StreamLook look, CancellationToken cancellationToken)
     {
-        if (epoch is not { } known)
+        foreach (var some in leases.Where(static lease => lease.NeedsLatestTime).Chunk(options.MaxWritesAtOnce))
+        {
+            await Task.WhenAll(some.Select(lease => table.MarkLatestAsync(lease.Key, look.LatestMs, cancellationToken)))
+                .ConfigureAwait(false);
+        }
+
+        if (look.Epoch is not { } known)
             return;
         foreach (var some in leases.Where(static lease => lease.StreamEpoch is null).Chunk(options.MaxWritesAtOnce))
         {

@@ -36,6 +36,9 @@ internal sealed record LeaseRow
     /// <summary><see cref="StreamLease.StreamEpoch"/>; older versions do not keep it.</summary>
     public long? StreamCreationEpoch { get; init; }
 
+    /// <summary><see cref="StreamLease.LatestMs"/>; older versions do not keep it.</summary>
+    public long? LatestTimestampMillis { get; init; }
+
     /// <summary>The shard's generation when this was written; 0: nobody had owned it.</summary>
     public long Generation { get; init; }
 
@@ -56,6 +59,7 @@ internal sealed record LeaseRow
             StartingHashKey = lease.HashKeys?.Start.ToString(CultureInfo.InvariantCulture),
             EndingHashKey = lease.HashKeys?.End.ToString(CultureInfo.InvariantCulture),
             StreamCreationEpoch = lease.StreamEpoch,
+            LatestTimestampMillis = lease.LatestMs,
             Generation = generation,
         };
         return JsonSerializer.SerializeToUtf8Bytes(row, LeaseJson.Default.LeaseRow);
@@ -100,5 +104,6 @@ internal sealed record LeaseRow
                 UInt128.Parse(start, CultureInfo.InvariantCulture), UInt128.Parse(end, CultureInfo.InvariantCulture))
             : null,
         StreamEpoch = StreamCreationEpoch,
+        LatestMs = LatestTimestampMillis,
     };
 }

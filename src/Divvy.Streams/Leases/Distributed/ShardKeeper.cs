@@ -100,7 +100,7 @@ internal sealed partial class ShardKeeper(
             ? own < now
             : look.Former.Any(former => former.Key == lease.Key && former.Checkpoint == lease.Checkpoint);
         if (!isFormer)
-            return lease.StreamEpoch is null ? lease with { StreamEpoch = look.Epoch } : lease;
+            return lease.WithLatestTime(look.LatestMs) with { StreamEpoch = lease.StreamEpoch ?? look.Epoch };
         return due.TryGetValue(lease.Key, out var next) ? FormerStream.Replace(lease, next) : null;
     }
 
@@ -202,7 +202,7 @@ internal sealed partial class ShardKeeper(
             look = await watcher.LookAsync(stream.Name, ReadAsync, cancellationToken).ConfigureAwait(false);
             leases = [.. look.Leases.Except(look.Former)];
             var due = Missing(stream, look.Shards, leases, look.Beginning(options.InitialPosition, hasNamesake))
-                .Select(lease => lease with { StreamEpoch = look.Epoch })
+                .Select(lease => lease.WithLatestTime(look.LatestMs) with { StreamEpoch = look.Epoch })
                 .ToDictionary(static lease => lease.Key, StringComparer.Ordinal);
             looks[stream.Name] = (look, due);
             missing = [.. WithoutKept(due.Values, look.Former)];

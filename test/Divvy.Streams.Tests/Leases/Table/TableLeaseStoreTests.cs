@@ -37,6 +37,22 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
     }
 
     [EmulatorFact]
+    public async Task Start_WithARowOfTheKclAtLatest_AddsItsTimeOnce()
+    {
+        const string Key = "shardId-000000000000";
+        await PutAsync(LeaseRow.Create(new(Key) { Checkpoint = Checkpoint.Latest }));
+
+        await StartAsync("a", 1);
+        var time = (await ItemAsync(Key))["latestTimestampMillis"].N;
+        await StartAsync("b", 1);
+
+        var item = await ItemAsync(Key);
+        item["latestTimestampMillis"].N.ShouldBe(time);
+        item["checkpoint"].S.ShouldBe("LATEST");
+        item["checkpointSubSequenceNumber"].N.ShouldBe("0");
+    }
+
+    [EmulatorFact]
     public async Task Start_TwoMoreWorkers_BalancesInTheFewestMoves()
     {
         foreach (var name in (string[])["a", "b", "c"])

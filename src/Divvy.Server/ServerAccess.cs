@@ -55,7 +55,7 @@ internal sealed class ServerAccess(AccessControl control, ShardServerOptions set
     }
 
     /// <summary>Says what is open, and who is kept out.</summary>
-    public void Describe(ILogger logger, bool hasPeerSecret)
+    public void Describe(ILogger logger, bool hasPeerSecret = false)
     {
         foreach (var clause in settings.Etcd is null ? OpenPorts.FindOfStore(settings.Store, hasPeerSecret) : [])
             logger.HasOpenPort(clause);

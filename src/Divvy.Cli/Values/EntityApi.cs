@@ -57,6 +57,16 @@ internal sealed class EntityApi(AdminCall call)
         return count;
     }
 
+    public Task<ValuesChanged> MoveCheckpointAsync(
+        string action, string source, string partition, long? offset, CancellationToken cancel)
+    {
+        var number = offset?.ToString(CultureInfo.InvariantCulture);
+        (string, string?)[] query =
+            [("source", source), ("partition", partition), ("action", action), ("offset", number)];
+        return RequireRouteAsync(
+            call.Client.PostAsync<ValuesChanged>(call.WithQuery("entities/checkpoint", query), null, cancel));
+    }
+
     public Task<ValuesChanged> ChangeTimerAsync(
         string action, string type, string key, string name, CancellationToken cancel) =>
         RequireRouteAsync(call.Client.PostAsync<ValuesChanged>(

@@ -2,12 +2,11 @@ using System.CommandLine;
 using Divvy.Cli.Admin;
 using Divvy.Commands.Output;
 using Divvy.Records;
-using Google.Protobuf;
 
 namespace Divvy.Cli.Values;
 
-/// <summary><c>divvy entities rewind</c>, <c>skip</c> and <c>replay</c>. They replace a partition's checkpoint, which
-/// its reader notices before its next batch.</summary>
+/// <summary><c>divvy entities rewind</c>, <c>skip</c> and <c>replay</c>. The owner checks the move again and
+/// stores the checkpoint, which its reader notices before its next batch.</summary>
 internal static class SourceCommands
 {
     private const string Done = "Reading continues from there. 'divvy entities status' shows its progress.";
@@ -22,7 +21,7 @@ internal static class SourceCommands
             var offset = call.Parsed.GetRequiredValue(target);
             var stored = await partition.ReadAsync(call, cancel);
             ThrowIfRejected(stored.RejectRewind(offset, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
-            await partition.WriteAsync(call, stored.MoveTo(offset), cancel);
+            await partition.MoveAsync(call, "rewind", offset, cancel);
         });
     }
 
@@ -38,7 +37,7 @@ internal static class SourceCommands
             var stored = await partition.ReadAsync(call, cancel);
             ThrowIfRejected(stored.RejectSkip(offset));
             RequireYes(call, yes, $"this leaves out {offset - stored.Next} offsets for good, from {stored.Next} on");
-            await partition.WriteAsync(call, stored.MoveTo(offset), cancel);
+            await partition.MoveAsync(call, "skip", offset, cancel);
         });
     }
 
@@ -54,7 +53,7 @@ internal static class SourceCommands
             ThrowIfRejected(offset < 0 ? "--from must not be negative" : null);
             var stored = await partition.ReadAsync(call, cancel);
             RequireYes(call, yes, $"the checkpoint is at offset {stored.Next}; records before it take effect again");
-            await partition.WriteAsync(call, SourceCheckpoint.Replay(Random.Shared.NextInt64(), offset), cancel);
+            await partition.MoveAsync(call, "replay", offset, cancel);
         });
     }
 
@@ -92,9 +91,12 @@ internal static class SourceCommands
                 : SourceCheckpoint.Parser.ParseFrom(stored.Bytes);
         }
 
-        public async Task WriteAsync(AdminCall call, SourceCheckpoint next, CancellationToken cancel) => call.Say(
-            await new ValueClient(call).SetAsync(KeyOf(call), SourceCheckpoint.Name, new(next.ToByteArray()), cancel),
-            Done);
+        public async Task MoveAsync(AdminCall call, string action, long? offset, CancellationToken cancel)
+        {
+            var moved = await new EntityApi(call).MoveCheckpointAsync(
+                action, call.Parsed.GetRequiredValue(source), call.Parsed.GetRequiredValue(partition), offset, cancel);
+            call.Say(moved, Done);
+        }
 
         private string KeyOf(AdminCall call) =>
             SourceCheckpoint.KeyOf(call.Parsed.GetRequiredValue(source), call.Parsed.GetRequiredValue(partition));

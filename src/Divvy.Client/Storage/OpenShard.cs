@@ -204,10 +204,13 @@ internal sealed class OpenShard
     /// <exception cref="ShardStoreException">An operator has paused the writes of the namespace.</exception>
     public void RejectIfWritesArePaused()
     {
-        if (services.Pause?.Writes == true)
+        if (services.Pause is { Writes: true } pause)
         {
             throw new ShardStoreException(
-                ShardStoreFailure.Unavailable, $"An operator has paused the writes of namespace {Shard.Namespace}.");
+                ShardStoreFailure.Unavailable, $"An operator has paused the writes of namespace {Shard.Namespace}.")
+            {
+                AwaitsResume = pause.WritesAwaitResume,
+            };
         }
     }
 

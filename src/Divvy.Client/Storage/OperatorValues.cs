@@ -37,6 +37,8 @@ internal sealed class OperatorValues(ShardHost host, RawValues values)
                     Release(admission, await ShowAsync(range, scan.Key, cancellationToken).ConfigureAwait(false)),
                 { Scan: { } scan } =>
                     Release(admission, await ScanAsync(range, scan, cancellationToken).ConfigureAwait(false)),
+                { Checkpoint: { } order } =>
+                    await OperatorCheckpoints.MoveAsync(values.Require(range), order).ConfigureAwait(false),
                 { Delete: { } delete } => await WriteAsync(admission, [delete], isDelete: true).ConfigureAwait(false),
                 { Write: { } write } => await WriteAsync(admission, write.Values, false).ConfigureAwait(false),
                 { Check: { } check } => Check(check.Values),

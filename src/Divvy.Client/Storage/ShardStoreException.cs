@@ -15,5 +15,8 @@ public sealed class ShardStoreException : Exception, IStoreFailure
 
     public ShardStoreFailure Failure { get; }
 
+    /// <summary>Whether nothing was written, and nothing will be until an operator resumes the namespace.</summary>
+    internal bool AwaitsResume { get; init; }
+
     byte IStoreFailure.StoreCode => (byte)(Failure + 1);
 }

@@ -81,6 +81,28 @@ internal sealed class EntityAdmin(AdminServices services)
             throw AdminException.NotFound($"{type} '{key}' has no timer '{name}'");
     }
 
+    public async Task MoveCheckpointAsync(
+        string space, string key, string action, long? offset, CancellationToken cancellationToken)
+    {
+        var order = new OperatorCheckpoint { Key = key, Epoch = Random.Shared.NextInt64() };
+        order.Action = action switch
+        {
+            "rewind" => OperatorCheckpoint.Types.Action.Rewind,
+            "skip" => OperatorCheckpoint.Types.Action.Skip,
+            "replay" => OperatorCheckpoint.Types.Action.Replay,
+            _ => throw AdminException.BadRequest($"'{action}' is not an action: use rewind, skip or replay"),
+        };
+        if (offset >= 0)
+            order.Offset = offset.Value;
+        else if (offset is not null || action != "replay")
+            throw AdminException.BadRequest("the query needs an offset= that is not negative");
+        using var call = new OwnerCall(services, space, cancellationToken);
+        var response = await call.SendAsync(KeyHash.Of(key), new() { Checkpoint = order }, isIdempotent: false)
+            .ConfigureAwait(false);
+        if (!response.Existed)
+            throw AdminException.NotFound($"{space} has never read the partition {key}");
+    }
+
     /// <summary>How much of the existing entities each projection has copied, from 0 to 1.</summary>
     public async Task<Dictionary<string, double>> ReadProgressAsync(string space, CancellationToken cancellationToken)
     {

@@ -33,6 +33,8 @@ internal sealed class EntityEndpoints(AdminServices services)
             .Describe<EntityView>(AdminRules.ShowEntity, Tag, "Gets the state and the work of one entity.");
         group.MapGet("/entities/work", ListAsync)
             .Describe<WorkPage>(AdminRules.ListWork, Tag, "Lists parked work, or that of another state=.");
+        group.MapPost("/entities/checkpoint", MoveCheckpointAsync).Describe<ValuesChanged>(
+            AdminRules.MoveCheckpoint, Tag, "Moves a partition's checkpoint, with action=rewind, skip or replay.");
         MapChange(group, "retry", AdminRules.RetryWork, "Runs the matching parked work once more");
         MapChange(group, "drop", AdminRules.DropWork, "Deletes the matching parked work");
         MapTimer(group, "fire", AdminRules.FireTimer, "Fires a timer now.");
@@ -68,6 +70,15 @@ internal sealed class EntityEndpoints(AdminServices services)
         var page = await entities.ListAsync(ns, filter, from, Number(limit, "limit") ?? DefaultLimit, cancel)
             .ConfigureAwait(false);
         return Results.Json(page, EntityJson.Default.WorkPage);
+    }
+
+    private async Task<IResult> MoveCheckpointAsync(
+        string ns, string? source, string? partition, string? action, string? offset, CancellationToken cancel)
+    {
+        var key = SourceCheckpoint.KeyOf(Required(source, "source"), Required(partition, "partition"));
+        await entities.MoveCheckpointAsync(ns, key, Required(action, "action"), Number(offset, "offset"), cancel)
+            .ConfigureAwait(false);
+        return Results.Json(new ValuesChanged(1), ValueJson.Default.ValuesChanged);
     }
 
     private void MapChange(RouteGroupBuilder group, string action, AccessRule rule, string summary) => group

@@ -83,6 +83,10 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         {
             reply = EntityReply.Of(failure);
             reply.MayHaveRun = turn?.Calls?.HasEffects == true;
+            // Work that may have had effects waits for the end of a pause instead, so that it can complete.
+            var isStart = request.Call is not null || request.Record?.Begin is not null;
+            reply.AwaitsResume = failure.AwaitsResume && isStart && turn?.Calls is null;
+            reply.HasNotBegun = reply.AwaitsResume;
         }
 
         if (request.Call is not null || request.Delivery is not null || request.HasEventsAfter)

@@ -158,7 +158,12 @@ internal sealed class SessionOutbox(SessionRef session, Registered registered)
 
     private Pause? PauseOf(NamespaceSnapshot space) =>
         space.Config is { Pauses: not null } config && config.PausesAt(Time.GetUtcNow()) is [_, ..] holds
-            ? new() { Id = holds.Max(hold => hold.Id), Writes = holds.Exists(hold => hold.Writes) }
+            ? new()
+            {
+                Id = holds.Max(hold => hold.Id),
+                Writes = holds.Exists(hold => hold.Writes),
+                WritesAwaitResume = holds.Exists(hold => hold is { Writes: true, UntilMs: null }),
+            }
             : null;
 
     private OutboxContent TakeFullSet(NamespaceSnapshot space, Revision revision)

@@ -50,6 +50,24 @@ public sealed class PauseTests
     }
 
     [Fact]
+    public async Task Pause_OfWrites_RejectsCallsAsNotRun()
+    {
+        await using var cluster = await StartAsync();
+        var purse = EntitiesOf(await cluster.AddInstanceAsync("a")).Get<Purse>("0");
+        await purse.TakeAsync(1);
+        await cluster.RunAsync("ns pause default --writes");
+
+        var failure = await Should.ThrowAsync<EntityException>(purse.TakeAsync(2));
+
+        failure.Reason.ShouldBe("An operator has paused the writes of namespace default.");
+        failure.Failure.ShouldBe(EntityFailure.Unavailable);
+        failure.MayHaveRun.ShouldBeFalse();
+        await cluster.RunAsync("ns resume default");
+        await Eventually.Until(async () => await Record.ExceptionAsync(() => purse.TakeAsync(2)) is null, "a retry that succeeds");
+        (await purse.CountAsync()).ShouldBe(3);
+    }
+
+    [Fact]
     public async Task Export_WhileMoneyMoves_WarnsOrIsConsistent()
     {
         await using var source = await StartAsync();

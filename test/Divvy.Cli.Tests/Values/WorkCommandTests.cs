@@ -106,6 +106,26 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
         await Eventually.Until(async () => await box.CountAsync() == 5, "the replayed letters");
     }
 
+    [Fact]
+    public async Task Skip_WhileTheCheckpointAdvances_DoesNotPutItBack()
+    {
+        await using var cluster = await StartAsync(null);
+        rules.HasRoom = true;
+        cluster.ConfigureServices += services => AddSource(services);
+        var partition = ClientOf(await cluster.AddInstanceAsync("a")).GetPartition("post", "0");
+        await SeeAsync(cluster, "entities status", "post +0 +1 +3 +unreadable");
+        var requests = 0;
+        // The command's first request reads the checkpoint, and its second one changes it.
+        cluster.Intercept = async (http, next) =>
+        {
+            if (++requests == 2)
+                await partition.SkipToAsync(4);
+            await next(http);
+        };
+
+        (await cluster.RunAsync("entities skip post 0 2 --yes", ExitCode.Failed)).ShouldContain("already at offset 4");
+    }
+
     [InstalledFact("initdb")]
     public async Task Database_IsInDoctorAndTheMetrics_WhichAlertsAndTheDashboardUse()
     {

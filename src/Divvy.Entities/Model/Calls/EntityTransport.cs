@@ -20,6 +20,9 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     private const int MaxBatchBytes = 512 * 1024;
     private const int MaxErasWithSlots = 32;
 
+    /// <summary>An owner learns of the end of a pause with its next heartbeat, which by default comes sooner.</summary>
+    private static readonly TimeSpan resumeWithin = TimeSpan.FromSeconds(2);
+
     private static readonly TimeSpan firstPause = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan longestPause = TimeSpan.FromMilliseconds(250);
 
@@ -313,6 +316,8 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         {
             for (var failures = 1; reply.Outcome == Outcome.Retry; failures++)
             {
+                if (reply.AwaitsResume && !request.IsRetry && Time.GetElapsedTime(start) >= resumeWithin)
+                    return new(EntityReply.Failed(Outcome.Unavailable, reply.Error)) { Protocol = reply.Protocol };
                 if (!reply.HasNotBegun)
                     request.NoteRetry();
                 await PauseAsync(failures, both.Token).ConfigureAwait(false);

@@ -1,5 +1,7 @@
 # Publishes the packages and the site for a tag such as v0.3.0. This workflow passes actionlint, but has never run.
-# It needs the secret NUGET_API_KEY, and GitHub Pages with the source "GitHub Actions".
+# It needs:
+# - GitHub Pages with the source "GitHub Actions", and a rule for the tags v* in the environment github-pages.
+# - A trusted publishing policy on nuget.org for release.yml and the environment nuget, and its user in the secret NUGET_USER.
 name: release
 
 on:
@@ -47,10 +49,13 @@ jobs:
         with:
           path: artifacts/site
 
+  # It is last, because a published package cannot be changed, and links to the site.
   packages:
-    needs: [test, build]
+    needs: site
     runs-on: ubuntu-latest
     environment: nuget
+    permissions:
+      id-token: write
     steps:
       - uses: actions/setup-dotnet@v4
         with:
@@ -58,12 +63,27 @@ jobs:
       - uses: actions/download-artifact@v4
         with:
           name: packages
-      - run: dotnet nuget push '*.nupkg' --source nuget.org --api-key "$NUGET_API_KEY" --skip-duplicate
+      - id: login
+        uses: NuGet/login@v1
+        with:
+          user: ${{ secrets.NUGET_USER }}
+      # --skip-duplicate would also hide the rejection of an ID, so a rerun passes it only for what is published.
+      - name: Push the packages
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          for package in *.nupkg; do
+            id=${package%".$version.nupkg"}
+            flags=()
+            if curl --fail --silent --output /dev/null "https://api.nuget.org/v3-flatcontainer/${id,,}/${version,,}/${id,,}.nuspec"; then
+              flags=(--skip-duplicate)
+            fi
+            dotnet nuget push "$package" --source nuget.org --api-key "$NUGET_API_KEY" "${flags[@]}"
+          done
         env:
-          NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
+          NUGET_API_KEY: ${{ steps.login.outputs.NUGET_API_KEY }}
 
   site:
-    needs: packages
+    needs: [test, build]
     runs-on: ubuntu-latest
     environment: github-pages
     permissions:

@@ -94,6 +94,9 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : 
         var (listen, http) = ($"127.0.0.1:{FreePort.Probe()}", $"127.0.0.1:{FreePort.Probe()}");
         var tools = feed.Place("tools");
         await feed.RunAsync("dotnet", "tool", "install", "divvy", "--tool-path", tools);
+        var notices = Directory.GetFiles(tools, "THIRD-PARTY-NOTICES.txt", SearchOption.AllDirectories).Single(path => Directory.GetParent(path)!.Name == "licenses");
+        var libraries = Directory.GetParent(notices)!.Parent!.GetFiles("*.dll").Where(file => !file.Name.StartsWith("divvy", StringComparison.OrdinalIgnoreCase));
+        File.ReadLines(notices).Skip(1).Count().ShouldBe(libraries.Count());
         Directory.CreateDirectory(feed.Place("elsewhere"));
         await using var up = ChildProcess.Start(
             Path.Combine(tools, "divvy"), ["up", "--listen", listen, "--http", http], feed.Environment,

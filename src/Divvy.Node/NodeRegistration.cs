@@ -1,6 +1,8 @@
 using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
+using Divvy.Configuration;
 using Divvy.Coordination.Layout;
+using Divvy.Rpc.InProcess;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -25,6 +27,8 @@ internal sealed class NodeRegistration(string service, HostedNamespaces hosted)
     /// <summary>A node under test is in memory, whatever its settings say.</summary>
     public ShardNode CreateNode(IServiceProvider provider)
     {
+        if (DesignTime.IsActive)
+            return new ShardNode(new InMemoryNode("design-time", new InProcessChannel(new())), leaveOnStop: false);
         var options = provider.GetRequiredService<IOptionsFactory<ShardNodeOptions>>().Create(service);
         LaterCallbacks.ForEach(configure => configure(options));
         if (provider.GetService<INodeRuntime>() is { } given)

@@ -5,6 +5,7 @@ using Divvy.Client.Registration;
 using Divvy.Client.Routing;
 using Divvy.Client.Servers;
 using Divvy.Client.Storage;
+using Divvy.Configuration;
 using Divvy.Node.Clustering;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -66,8 +67,10 @@ public static class ShardNodeBuilderExtensions
             var node = provider.GetRequiredService<ShardNode>();
             return new ServerChannelCache().With(ServerOf(node), new ServerChannels([node.Runtime.Channel]));
         });
-        // The node starts before the hosts, whichever was added first.
         services.AddNamespace(space);
+        if (DesignTime.IsActive)
+            return registration;
+        // The node starts before the hosts, whichever was added first.
         var hosts = services.First(service => service.ImplementationType == typeof(ShardHostService));
         services.Insert(services.IndexOf(hosts), ServiceDescriptor.Singleton<IHostedService, ShardNodeService>());
         services.AddOptions<ShardHostOptions>().Configure<ShardNode>((host, node) =>

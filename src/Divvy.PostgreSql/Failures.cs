@@ -60,6 +60,9 @@ internal static class Failures
             => (ShardStoreFailure.Refused, "The connection pooler rejected the user or password"),
         PostgresErrorCodes.ProtocolViolation when FindPoolerSetting(error) is { } setting =>
             (ShardStoreFailure.Refused, $"The connection pooler rejected the connection: {setting}"),
+        // Supabase's pooler reports a wrong user or host as an internal error.
+        PostgresErrorCodes.InternalError when error.MessageText is "Tenant or user not found" =>
+            (ShardStoreFailure.Refused, "The connection pooler does not know the tenant or user"),
         ['2', '8', ..] =>
             (ShardStoreFailure.Refused, "PostgreSQL does not let this user log in: check the role and pg_hba.conf"),
         PostgresErrorCodes.InvalidCatalogName => (ShardStoreFailure.Refused, "The PostgreSQL database does not exist"),

@@ -1,5 +1,6 @@
 using Divvy.Client.Storage;
 using Divvy.PostgreSql.Connections;
+using Divvy.Rpc.Tls;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -14,14 +15,19 @@ internal sealed class PostgreSqlEngineFactory : IStateEngineFactory
     private const string StoreName = "ShardStore";
 
     IStateEngine IStateEngineFactory.Create(IServiceProvider services, ShardStoreOptions options) =>
-        Create(services, options.ConnectionString, options.Schema);
+        Create(services, options);
 
     /// <exception cref="InvalidOperationException">There is no such database.</exception>
-    public static PostgreSqlEngine Create(IServiceProvider services, string? connection, string schema)
+    public static PostgreSqlEngine Create(IServiceProvider services, ShardStoreOptions options) => Create(
+        services, ConnectionOf(options), options.Schema, () => ConnectionOf(options.ReadAgain?.Invoke() ?? options));
+
+    /// <exception cref="InvalidOperationException">There is no such database.</exception>
+    public static PostgreSqlEngine Create(
+        IServiceProvider services, string? connection, string schema, Func<string?>? readAgain = null)
     {
         var logger = services.GetService<ILogger<ShardStore>>()?.Escaped() ?? (ILogger)NullLogger.Instance;
         var statements = new Statements(schema);
-        var source = FindSource(services, connection) ?? throw new InvalidOperationException(
+        var source = FindSource(services, connection, StoreName, readAgain) ?? throw new InvalidOperationException(
             "AddPostgreSqlShardStore has no database: pass a connection string, set Divvy:Store:ConnectionString,"
                 + " or register an NpgsqlDataSource.");
         return new(new Database(source), statements, logger);
@@ -30,15 +36,19 @@ internal sealed class PostgreSqlEngineFactory : IStateEngineFactory
     /// <summary>Finds a database by its connection string, or by the name of one or of a keyed data source. Without
     /// either it is the application's data source, or null if that has none.</summary>
     /// <exception cref="InvalidOperationException">The connection string is missing or invalid.</exception>
-    public static IPrimarySource? FindSource(IServiceProvider services, string? connection, string owner = StoreName)
+    public static IPrimarySource? FindSource(
+        IServiceProvider services, string? connection, string owner, Func<string?>? readAgain = null)
     {
         connection = connection?.Trim();
         if (string.IsNullOrEmpty(connection))
             return services.GetService<NpgsqlDataSource>() is { } only ? new SharedSource(only) : null;
         if (services.GetKeyedService<NpgsqlDataSource>(connection) is { } keyed)
             return new SharedSource(keyed);
-        var text = services.GetService<IConfiguration>()?.GetConnectionString(connection) ?? connection;
-        return new OwnSource(Parse(text, owner));
+        var configuration = services.GetService<IConfiguration>();
+        return new RotatingSource(Resolve(connection), () => Resolve(readAgain?.Invoke()?.Trim() ?? connection));
+
+        NpgsqlConnectionStringBuilder Resolve(string text) =>
+            Parse(configuration?.GetConnectionString(text) ?? text, owner);
     }
 
     /// <exception cref="InvalidOperationException">The connection string is invalid.</exception>
@@ -69,5 +79,15 @@ internal sealed class PostgreSqlEngineFactory : IStateEngineFactory
         {
             throw new InvalidOperationException($"The {owner}'s connection string is invalid. {failure.Message}");
         }
+    }
+
+    private static string? ConnectionOf(ShardStoreOptions options)
+    {
+        if (string.IsNullOrWhiteSpace(options.ConnectionStringFile))
+            return options.ConnectionString;
+        var text = SmallFile.ReadText(options.ConnectionStringFile);
+        return string.IsNullOrWhiteSpace(text)
+            ? throw new InvalidOperationException($"{options.ConnectionStringFile} contains no connection string.")
+            : text;
     }
 }

@@ -62,9 +62,11 @@ internal sealed partial class SchemaInstaller(Statements sql, ILogger logger)
     /// <summary>Returns the database's encoding.</summary>
     private async Task<string?> CheckSettingsAsync(NpgsqlConnection connection)
     {
+        // Neon always runs without fsync, because its own storage makes commits durable.
         var settings = await connection.QueryAsync(
             "SELECT name, setting FROM pg_catalog.pg_settings"
-                + " WHERE name IN ('server_encoding', 'fsync', 'synchronous_commit')",
+                + " WHERE name IN ('server_encoding', 'synchronous_commit')"
+                + " OR name = 'fsync' AND current_setting('neon.timeline_id', true) IS NULL",
             row => (Name: row.GetString(0), Value: row.GetString(1))).ConfigureAwait(false);
         var encoding = settings.Find(one => one.Name == "server_encoding").Value;
         if (encoding is not (null or "UTF8" or Unchecked))

@@ -31,7 +31,7 @@ public static class ShardServerServiceCollectionExtensions
         var options = settings.Bind(services.AddOptions<ShardServerOptions>());
         if (configure is not null)
             options.Configure(configure);
-        return services.AddHostedService<ShardServerService>();
+        return DesignTime.IsActive ? services : services.AddHostedService<ShardServerService>();
     }
 
     private static T Parse<T>(string text)

@@ -39,7 +39,7 @@ internal static class InstanceServices
     public static void ReplaceDatabase(this IServiceCollection services, IStateEngine engine) =>
         services.PostConfigureAll<ShardStoreOptions>(store =>
         {
-            if (store.Engine is not null || !string.IsNullOrWhiteSpace(store.ConnectionString))
+            if (store.Engine is not null || store.HasConnectionString)
                 store.Engine = _ => engine;
         });
 

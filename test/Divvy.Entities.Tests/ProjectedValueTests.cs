@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.TestKit;
 using Divvy.TestKit.Databases;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 
@@ -17,6 +18,26 @@ public sealed class ProjectedValueTests(Postgres postgres) : IClassFixture<Postg
     private static readonly string[] pieces = ["a", "'", "\"", "\\", "{", "}", ",", " ", "NULL", "é", "😀", "\n", "$1"];
 
     private readonly Random random = new(1);
+
+    [InstalledFact("initdb")]
+    public async Task NamedConnection_ThatGetsAnotherUser_KeepsItsDatabase()
+    {
+        await postgres.AskAsync("""
+            CREATE ROLE blue SUPERUSER LOGIN PASSWORD 'b'; CREATE ROLE green SUPERUSER LOGIN PASSWORD 'g';
+            CREATE TABLE rotated (id text PRIMARY KEY, note text)
+            """);
+        using var configuration = new ConfigurationManager { ["ConnectionStrings:shop"] = $"{postgres.Connection};Username=blue;Password=b" };
+        await using var target = new DirectTarget(projection => projection
+            .ToPostgreSql("rotated", (_, notes) => new { Note = notes[0] }, "shop").AddSingleton<IConfiguration>(configuration));
+        await target.ApplyAsync("ann=1");
+
+        configuration["ConnectionStrings:shop"] = $"{postgres.Connection};Username=green;Password=g;Database=other";
+        await postgres.AskAsync("ALTER ROLE blue NOLOGIN");
+        await postgres.AskAsync("SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE usename = 'blue'");
+
+        await Eventually.Until(async () => await Record.ExceptionAsync(() => target.ApplyAsync("ann=2")) is null, "a batch");
+        (await postgres.AskAsync("SELECT note FROM rotated")).ShouldBe("2");
+    }
 
     [InstalledFact("initdb")]
     public async Task RandomNumbers_InEachFittingColumn_ComeBackEqual()

@@ -96,6 +96,22 @@ public sealed class SchemaTests(Postgres postgres) : IClassFixture<Postgres>, IA
             (await Owners.FailsAsync(StartAsync(connection, schema), ShardStoreFailure.Refused, cause)).Message.ShouldNotContain("stranger");
     }
 
+    [Theory]
+    [InlineData("Tenant or user not found", ShardStoreFailure.Refused)]
+    [InlineData("could not read block", ShardStoreFailure.Unavailable)]
+    public void InternalError_IsAnOutage_UnlessSupabaseRejectsTheUser(string text, ShardStoreFailure expected) =>
+        Failures.Of(new Npgsql.PostgresException(text, "FATAL", "FATAL", "XX000"), isWriteSent: false).Failure.ShouldBe(expected);
+
+    [InstalledFact("initdb")]
+    public async Task Start_WithoutFsync_WarnsExceptOnNeon()
+    {
+        await StartAsync(postgres.Connection + ";Options=-c neon.timeline_id=1", schema);
+        owners.EngineLog.Lines.ShouldNotContain(line => line.Contains("fsync"));
+
+        await StartAsync(postgres.Connection, schema);
+        owners.EngineLog.Lines.ShouldContain(line => line.Contains("fsync"));
+    }
+
     [InstalledFact("initdb")]
     public async Task View_JsonValues_CanBeQueriedBesideThoseThatJsonbRejects()
     {

@@ -114,7 +114,8 @@ public static class ShardCallServiceCollectionExtensions
         section.BindAll<ShardCallOptions>(services);
         services.AddKeyedSingleton<CallEndpoint>(
             KeyedService.AnyKey, (provider, key) => EndpointOf(provider, (string)key!)!);
-        services.AddHostedService<CallHandlerService>();
+        if (!DesignTime.IsActive)
+            services.AddHostedService<CallHandlerService>();
         services.AddSingleton<PeerEndpointSource>(
             provider => host => provider.GetKeyedService<CallEndpoint>(host.Namespace));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IWarmUp, CallWarmUp>());

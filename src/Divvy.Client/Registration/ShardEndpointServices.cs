@@ -4,6 +4,7 @@ using Divvy.Client.AspNetCore.PeerRoutes;
 using Divvy.Client.Hosting;
 using Divvy.Client.Hosting.WarmUp;
 using Divvy.Client.Tunnels.Serving;
+using Divvy.Configuration;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Routing;
@@ -34,7 +35,8 @@ internal static class ShardEndpointServices
                 provider.GetRequiredKeyedService<HostRouting>(key)));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, ShardEndpointPolicy>());
         // Filters run in the order of their registration, and the host has added its own, such as AllowedHosts.
-        services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter, PeerStartupFilter>());
+        if (!DesignTime.IsActive)
+            services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter, PeerStartupFilter>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IWarmUp, RequestWarmUp>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IWarmUp, MoveWarmUp>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IAuthorizationHandler, AuthorizationObserver>());

@@ -32,6 +32,10 @@ public sealed class ShardStoreOptions
     /// <c>Divvy.PostgreSql</c>. Default: none; the servers keep the values.</summary>
     public string? ConnectionString { get; set; }
 
+    /// <summary>The path of a file that contains the <see cref="ConnectionString"/>, and overrides it. It is read again
+    /// when the database rejects a login, so a rotated password needs no restart. Default: none.</summary>
+    public string? ConnectionStringFile { get; set; }
+
     /// <summary>The schema in the database. Default: <c>divvy</c>.</summary>
     public string Schema { get; set; } = "divvy";
 
@@ -50,6 +54,12 @@ public sealed class ShardStoreOptions
     /// failure is <see cref="ShardStoreFailure.NotOwner"/>. Default: true under a test host; otherwise the access
     /// succeeds and logs a warning.</summary>
     public bool RejectForeignKeys { get; set; }
+
+    /// <summary>Creates these options again, from the configuration as it is now.</summary>
+    internal Func<ShardStoreOptions>? ReadAgain { get; set; }
+
+    internal bool HasConnectionString =>
+        !string.IsNullOrWhiteSpace(ConnectionString) || !string.IsNullOrWhiteSpace(ConnectionStringFile);
 
     /// <summary>A smaller shard is loaded again as quickly as its recent writes are.</summary>
     internal int MinValuesForNote { get; init; } = 500;

@@ -60,7 +60,8 @@ public static class ShardStoreServiceCollectionExtensions
             host.HasWritesInFlight = () => !Shards(provider).IsIdle;
             host.TakeStoreReport = () => Shards(provider).Monitor.Take(space);
         });
-        services.AddSingleton<IHostedService>(provider => new StoreService(provider, space));
+        if (!DesignTime.IsActive)
+            services.AddSingleton<IHostedService>(provider => new StoreService(provider, space));
         HostedNamespaces.Of(services).AddDefault<ShardStore>(services, space);
         OperatorEndpoint.AddTo(services, space);
         services.AddKeyedSingleton<HandlerDecorator>(space, (provider, _) => inner => new StoringHandler(

@@ -1,4 +1,5 @@
 using Divvy.Client.Hosting;
+using Divvy.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -18,13 +19,16 @@ internal sealed record StoreSetup(ShardStoreOptions Options, IStateEngine? Engin
         var options = provider.GetRequiredService<HostedNamespaces>().OptionsOf<ShardStoreOptions>(provider, space);
         if (options.Errors().ToList() is { Count: > 0 } errors)
             throw new OptionsValidationException(nameof(ShardStoreOptions), typeof(ShardStoreOptions), errors);
-        var engine = options.Engine?.Invoke(provider) ?? (string.IsNullOrWhiteSpace(options.ConnectionString)
-            ? null
-            : IStateEngineFactory.Find().Create(provider, options));
+        options.ReadAgain = () => provider.GetRequiredService<IOptionsFactory<ShardStoreOptions>>().Create(space);
+        var engine = DesignTime.IsActive ? null : CreateEngine(provider, options);
         var environment = provider.GetService<IHostEnvironment>();
         var name = string.IsNullOrWhiteSpace(options.ClusterName)
             ? $"{environment?.ApplicationName}/{environment?.EnvironmentName}"
             : options.ClusterName.Trim();
         return new(options, engine, name);
     }
+
+    private static IStateEngine? CreateEngine(IServiceProvider provider, ShardStoreOptions options) =>
+        options.Engine?.Invoke(provider)
+        ?? (options.HasConnectionString ? IStateEngineFactory.Find().Create(provider, options) : null);
 }

@@ -44,8 +44,11 @@ public static class ShardGatewayServiceCollectionExtensions
             provider.GetRequiredService<IHttpForwarder>(),
             logger: provider.GetService<ILogger<ShardGateway>>()?.Escaped()));
         services.TryAddSingleton(provider => provider.GetRequiredKeyedService<ShardGateway>(space));
-        services.AddSingleton<IHostedService>(
-            provider => new GatewayReporter(provider.GetRequiredKeyedService<ShardGateway>(space)));
+        if (!DesignTime.IsActive)
+        {
+            services.AddSingleton<IHostedService>(
+                provider => new GatewayReporter(provider.GetRequiredKeyedService<ShardGateway>(space)));
+        }
         return services;
     }
 }

@@ -47,9 +47,7 @@ public static class StreamConsumerServiceCollectionExtensions
         if (services.Any(service => service.ServiceType == typeof(StreamWorker) && Equals(service.ServiceKey, key)))
             throw new InvalidOperationException($"{key.Name} has a worker already: give all its streams to that one");
         var name = key.FullName ?? key.Name;
-        settings.Bind(services.AddOptions<StreamConsumerOptions>(name))
-            .Configure(configure ?? (_ => { }))
-            .ValidateOnStart();
+        var bound = settings.Bind(services.AddOptions<StreamConsumerOptions>(name)).Configure(configure ?? (_ => { }));
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IValidateOptions<StreamConsumerOptions>, StreamConsumerOptionsValidator>());
         services.TryAddSingleton(TimeProvider.System);
@@ -58,6 +56,9 @@ public static class StreamConsumerServiceCollectionExtensions
             key,
             (provider, _) => Options(provider).OwnKinesis?.Invoke() ?? new KinesisClient(Options(provider).Kinesis));
         services.AddKeyedSingleton(key, (provider, _) => CreateWorker(provider));
+        if (DesignTime.IsActive)
+            return services;
+        bound.ValidateOnStart();
         services.AddSingleton<IHostedService>(
             provider => new StreamWorkerService(provider.GetRequiredKeyedService<StreamWorker>(key)));
         return services;

@@ -45,7 +45,7 @@ internal sealed class KubernetesDiscovery(string selector, ServiceAccount accoun
 
     private static HttpClient ClientOf(ServiceAccount account)
     {
-        var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
+        var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false };
         handler.SslOptions.CertificateChainPolicy = Certificates.PolicyOf(account.Authorities);
         return new HttpClient(handler) { BaseAddress = account.Server };
     }

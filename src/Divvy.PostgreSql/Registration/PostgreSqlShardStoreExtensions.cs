@@ -14,6 +14,7 @@ public static class PostgreSqlShardStoreExtensions
     /// <see cref="NpgsqlDataSource"/>.</param>
     public static IServiceCollection AddPostgreSqlShardStore(
         this IServiceCollection services, string? connection = null) =>
-        services.Configure<ShardStoreOptions>(options => options.Engine = provider =>
-            PostgreSqlEngineFactory.Create(provider, connection ?? options.ConnectionString, options.Schema));
+        services.Configure<ShardStoreOptions>(options => options.Engine = provider => connection is null
+            ? PostgreSqlEngineFactory.Create(provider, options)
+            : PostgreSqlEngineFactory.Create(provider, connection, options.Schema));
 }

@@ -69,6 +69,55 @@ public sealed class DisklessNodeTests(Postgres postgres) : IClassFixture<Postgre
         NodeOf(production).Members.ShouldHaveSingleItem();
     }
 
+    [InstalledFact("initdb")]
+    public async Task Password_RotatedInTheConfiguration_NeedsNoRestart()
+    {
+        await postgres.AskAsync($"CREATE ROLE {schema} SUPERUSER LOGIN PASSWORD 'old'");
+        var node = await StartAsync($"Store:ConnectionString={ConnectionWith("old")}");
+        (await node.AddAsync()).ShouldBe(1);
+
+        node.Configuration["Divvy:Store:ConnectionString"] = ConnectionWith("new");
+        await RotateAsync();
+
+        (await node.AddAsync()).ShouldBe(2);
+        var joined = await StartAsync($"Store:ConnectionString={ConnectionWith("new")}");
+        NodeOf(joined).ClusterId.ShouldBe(NodeOf(node).ClusterId);
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Password_ThatReachesItsFileAfterTheLeaseHasEnded_NeedsNoRestart()
+    {
+        using var directory = new TempDirectory();
+        var file = directory.File("connection");
+        await postgres.AskAsync($"CREATE ROLE {schema} SUPERUSER LOGIN PASSWORD 'old'");
+        await File.WriteAllTextAsync(file, ConnectionWith("old"));
+        var node = await StartAsync("Store:ConnectionString=", $"Store:ConnectionStringFile={file}");
+        (await node.AddAsync()).ShouldBe(1);
+
+        File.Delete(file);
+        await RotateAsync();
+        await Eventually.Until(
+            async () => await postgres.AskAsync($"SELECT heartbeat < now() - interval '12 seconds' FROM {schema}.clusters") == "t", "the end of the lease");
+        await File.WriteAllTextAsync(file, ConnectionWith("new") + "\n");
+
+        await Eventually.HoldsAsync(async () => (await node.AddAsync()).ShouldBe(2));
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Nodes_WithSerializableAsTheDefaultIsolation_LoseNoWrite()
+    {
+        await postgres.AskAsync($"CREATE ROLE {schema} SUPERUSER LOGIN PASSWORD 'old'");
+        await postgres.AskAsync($"ALTER ROLE {schema} SET default_transaction_isolation = 'serializable'");
+        var setting = $"Store:ConnectionString={ConnectionWith("old")}";
+        var nodes = await Task.WhenAll(StartAsync(setting), StartAsync(setting));
+        await LocalCluster.SettledAsync(nodes, 6);
+
+        await Task.WhenAll(Enumerable.Range(0, 40).Select(number => nodes[number % 2].AddAsync()));
+        await nodes[0].StopAsync();
+
+        (await nodes[1].AddAsync()).ShouldBe(41);
+    }
+
     [Theory]
     [InlineData("Node:Peers=7400,7401", "excludes Peers")]
     [InlineData("Store:ConnectionString=", "would lose the values of namespace game")]
@@ -76,6 +125,14 @@ public sealed class DisklessNodeTests(Postgres postgres) : IClassFixture<Postgre
         (await Should.ThrowAsync<ShardServerException>(() => StartAsync("Node:Diskless=true", setting))).Message.ShouldContain(cause);
 
     private static ShardNode NodeOf(WebApplication node) => node.Services.GetRequiredService<ShardNode>();
+
+    private string ConnectionWith(string password) => $"{Postgres.ConnectionTo($"127.0.0.1:{postgres.Port}", schema)};Password={password}";
+
+    private async Task RotateAsync()
+    {
+        await postgres.AskAsync($"ALTER ROLE {schema} PASSWORD 'new'");
+        await postgres.AskAsync($"SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE usename = '{schema}'");
+    }
 
     private async Task<WebApplication> StartAsync(params string[] settings)
     {

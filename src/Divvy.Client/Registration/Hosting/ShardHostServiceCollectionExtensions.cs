@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Divvy.Client.Connections;
 using Divvy.Client.Registration;
 using Divvy.Client.Servers;
+using Divvy.Configuration;
 using Divvy.Rpc.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -80,7 +81,16 @@ public static class ShardHostServiceCollectionExtensions
         var namespaces = HostedNamespaces.Of(services);
         services.AddShardEndpoints(
             (provider, space) => new HostRouting(provider, namespaces.OptionsOf<ShardHostOptions>(provider, space)));
-        services.AddHostedService<ShardHostService>();
+        if (DesignTime.IsActive)
+            services.PostConfigure<ShardHostOptions>(Disconnect);
+        else
+            services.AddHostedService<ShardHostService>();
+    }
+
+    private static void Disconnect(ShardHostOptions options)
+    {
+        options.Servers = [DesignTime.Server];
+        options.Credentials = new();
     }
 
     private static ServerChannels ServersOf(IServiceProvider provider, ShardHostOptions options)

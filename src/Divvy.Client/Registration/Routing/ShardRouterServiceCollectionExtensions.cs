@@ -2,6 +2,7 @@ using Divvy.Client.Connections;
 using Divvy.Client.Hosting;
 using Divvy.Client.Registration;
 using Divvy.Client.Servers;
+using Divvy.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -45,8 +46,16 @@ public static class ShardRouterServiceCollectionExtensions
             };
         });
         services.TryAddSingleton(provider => provider.GetRequiredKeyedService<ShardRouter>(space));
+        if (DesignTime.IsActive)
+            return services.PostConfigure<ShardRouterOptions>(space, Disconnect);
         services.AddSingleton<IHostedService>(provider =>
             new ShardRouterService(provider.GetRequiredKeyedService<ShardRouter>(space)));
         return services;
+    }
+
+    private static void Disconnect(ShardRouterOptions options)
+    {
+        options.Servers = [DesignTime.Server];
+        options.Credentials = new();
     }
 }

@@ -148,6 +148,7 @@ internal sealed class InterpreterProcess
             Dates = Node.Process.Clock,
             HasSession = () => Node.HasSession,
             Cluster = () => Node.Host.Cluster,
+            Guard = Node.Host.Guard,
             EventFloor = () => Math.Max(Node.Host.EventFloor, Node.Shards.Client.Guard?.EventFloor ?? 0),
             Log = Node.Logs,
         };

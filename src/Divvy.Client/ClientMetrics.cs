@@ -41,5 +41,5 @@ internal static class ClientMetrics
         "divvy.client.overload.refusals", "{request}", "Requests and calls rejected before execution, by reason.");
 
     public static void Refused(string space, string reason) =>
-        Refusals.Add(1, new("namespace", space), new("reason", reason));
+        Refusals.Measure(1, new("namespace", space), new("reason", reason));
 }

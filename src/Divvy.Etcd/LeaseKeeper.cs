@@ -76,7 +76,7 @@ public sealed class LeaseKeeper : IAsyncDisposable
     /// not while somebody still relies on them. If the store cannot be reached the lease expires by itself.</summary>
     public async ValueTask DisposeAsync()
     {
-        await stopping.CancelAsync().ConfigureAwait(false);
+        await stopping.CancelSafelyAsync().ConfigureAwait(false);
         await renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var wasAlive = End();
         await deadlineTimer.DisposeAsync().ConfigureAwait(false);
@@ -159,7 +159,7 @@ public sealed class LeaseKeeper : IAsyncDisposable
                 return false;
             ended = true;
         }
-        lost.Cancel();
+        lost.CancelSafely();
         return true;
     }
 

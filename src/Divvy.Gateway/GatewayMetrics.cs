@@ -34,7 +34,7 @@ internal sealed class GatewayMetrics : IDisposable
     }
 
     public void Answered(bool fromMemory) =>
-        requests.Add(1, space, new KeyValuePair<string, object?>("answer", fromMemory ? "memory" : "owner"));
+        requests.Measure(1, space, new KeyValuePair<string, object?>("answer", fromMemory ? "memory" : "owner"));
 
     public void Dispose() => meter.Dispose();
 }

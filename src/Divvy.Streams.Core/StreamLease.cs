@@ -58,6 +58,9 @@ public sealed record StreamLease(string Key)
     /// Every holder starts there, so none skips what arrived before it. Null: the row does not record it.</summary>
     internal long? LatestMs { get; init; }
 
+    /// <summary>What a lease table's row says about recent crashes. Null: there were none.</summary>
+    internal string? CrashEvidence { get; init; }
+
     /// <summary>Whether each holder would still start at the record that is then the newest.</summary>
     internal bool NeedsLatestTime => Checkpoint == Checkpoint.Latest && LatestMs is null;
 

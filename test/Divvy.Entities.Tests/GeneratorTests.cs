@@ -186,6 +186,20 @@ public sealed class GeneratorTests
             .Select(one => $"{one.Severity} {one.Id}").ShouldBe(isReported ? ["Warning DIVVY011"] : []);
     }
 
+    [Theory]
+    [InlineData(1, "class A : Entity { public void M(List<int> all) => all.ForEach(async one => await Task.Delay(one)); }")]
+    [InlineData(1, "class A : Effect { private async void M() => await Task.Yield(); }")]
+    [InlineData(1, "class A : ITurnFilter { public Task InvokeAsync(TurnFilterContext t, Func<Task> run) { async void M() => await run(); return run(); } }")]
+    [InlineData(1, "class A : Entity; class B { void M(EntityBatch<A> all) => all.Add(\"\", default, async _ => await Task.Yield()); }")]
+    [InlineData(0, "class A : Entity { public Task M() => Task.Run(async () => await Task.Yield()); }")]
+    [InlineData(0, "class A { async void M() => await Task.Yield(); }")]
+    public async Task AsyncVoid_InCodeThatDivvyRuns_IsReported(int count, string source)
+    {
+        var found = await Generate(source, out _).WithAnalyzers([Load<DiagnosticAnalyzer>("AsyncVoidAnalyzer")]).GetAnalyzerDiagnosticsAsync();
+
+        found.Select(one => one.Id).ShouldBe(Enumerable.Repeat("DIVVY012", count));
+    }
+
     [Fact]
     public void EffectsAndDeclaredExceptions_AsPeopleWriteThem_Compile() => Compile(
         """

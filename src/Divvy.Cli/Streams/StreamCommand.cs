@@ -22,6 +22,7 @@ internal static class StreamCommand
             LookCommands.ViewDistribution(leases),
             LookCommands.Analyze(leases),
             LookCommands.Export(leases),
+            ReleaseCommand.Create(verb),
             SplitCommand.Create(verb),
             MergeCommand.Create(verb),
             VerifyCommand.Create(verb),

@@ -20,12 +20,12 @@ internal static class CallTelemetry
         "divvy.client.host.call.duration", "s", "Duration of call handlers.", advice: DurationBuckets.Seconds);
 
     public static Activity? StartCaller(string call, string? key) => Source.HasListeners()
-        ? Source.StartActivity(call, ActivityKind.Client)?.SetTag("key", key)
+        ? Source.StartSafely(call, ActivityKind.Client)?.SetTag("key", key)
         : null;
 
     public static Activity? StartOwner(string call, string? key, ShardAdmission admission, ActivityContext parent) =>
         Source.HasListeners()
-            ? Source.StartActivity(call, ActivityKind.Server, parent)
+            ? Source.StartSafely(call, ActivityKind.Server, parent: parent)
                 ?.SetTag("key", key).SetTag("shard.id", admission.Shard.Value)
             : null;
 
@@ -34,7 +34,7 @@ internal static class CallTelemetry
     {
         if (duration.Enabled && startedAt != 0)
         {
-            duration.Record(
+            duration.Measure(
                 Stopwatch.GetElapsedTime(startedAt).TotalSeconds, new("namespace", space), new("call", call),
                 new("outcome", outcome));
         }
@@ -42,6 +42,6 @@ internal static class CallTelemetry
             return;
         if (outcome != "ok")
             activity.SetStatus(ActivityStatusCode.Error, outcome);
-        activity.Dispose();
+        activity.StopSafely();
     }
 }

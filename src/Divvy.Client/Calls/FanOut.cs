@@ -47,7 +47,7 @@ internal sealed class FanOut<TReply>(
 
     private async Task<RoutingTable?> WaitForTableAsync(CancellationToken cancellationToken)
     {
-        using var late = new CancellationTokenSource(deadline, router.Time);
+        using var late = new SafeTimeout(deadline, router.Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         try
         {

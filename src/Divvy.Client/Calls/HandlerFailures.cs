@@ -12,7 +12,7 @@ internal static class HandlerFailures
 
     public static CallRefusal Describe<TRequest>(Exception failure, IShardCallSerializer serializer)
     {
-        var detail = $"{TypeNames.Of(failure.GetType())}: {failure.Message}";
+        var detail = $"{TypeNames.Of(failure.GetType())}: {failure.SafeMessage()}";
         if (failure is not ShardCallException { ErrorName: { } name })
             return new CallRefusal(detail) { StoreCode = (failure as IStoreFailure)?.StoreCode ?? 0 };
         using var scratch = Scratch.Rent();
@@ -21,13 +21,13 @@ internal static class HandlerFailures
             if (!CallContract<TRequest>.Errors.Any(error => error.TryWrite(failure, serializer, scratch)))
                 return new($"{detail} (add [ShardCallError<{name}>] to {TypeNames.Of(typeof(TRequest))})");
         }
-        catch (Exception unwritable) when (unwritable is not OutOfMemoryException)
+        catch (Exception unwritable)
         {
-            return new($"{detail} (the error cannot be written: {unwritable.Message})");
+            return new($"{detail} (the error cannot be written: {unwritable.SafeMessage()})");
         }
 
         return scratch.Written.Length > MaxErrorBytes
             ? new($"{name} has {scratch.Written.Length} bytes, and the limit for an error is {MaxErrorBytes}")
-            : new(failure.Message) { ErrorName = name, Error = scratch.Written.ToArray() };
+            : new(failure.SafeMessage()) { ErrorName = name, Error = scratch.Written.ToArray() };
     }
 }

@@ -98,14 +98,15 @@ internal static class LocalCall
             { Cause: null } => (
                 CallStatus.ReplyTooLarge,
                 $"it has {failure.Bytes} bytes, and the caller accepts {options.MaxMessageBytes}"),
-            { Bytes: null } => (CallStatus.HandlerFailed, $"its reply cannot be written: {failure.Cause.Message}"),
-            _ => (CallStatus.InvalidReply, failure.Cause.Message),
+            { Bytes: null } => (
+                CallStatus.HandlerFailed, $"its reply cannot be written: {failure.Cause.SafeMessage()}"),
+            _ => (CallStatus.InvalidReply, failure.Cause.SafeMessage()),
         };
         call.Refuse(new CallRefusal(detail));
         return status;
     }
 
-    private static void Cancel(object? source) => ((CancellationTokenSource)source!).Cancel();
+    private static void Cancel(object? source) => ((CancellationTokenSource)source!).CancelSafely();
 
     /// <summary>Stays in the shard until the handler has ended, whether or not somebody waits for it.</summary>
     private static async ValueTask<TReply> HandleAsync<TRequest, TReply>(
@@ -119,7 +120,7 @@ internal static class LocalCall
     {
         using (admission)
         {
-            using var ending = new CancellationTokenSource(left, door.Time);
+            using var ending = new SafeTimeout(left, door.Time, door.Log);
             using var whenLost = admission.OwnershipEnded.UnsafeRegister(Cancel, ending);
             using var whenCancelled = cancellationToken.UnsafeRegister(Cancel, ending);
             door.Host.EnterScope(ShardScope.Current, admission);

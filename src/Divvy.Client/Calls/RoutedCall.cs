@@ -61,7 +61,7 @@ internal sealed class RoutedCall(
         // That the time ran out while connecting says less than why the attempts before failed.
         if (Attempts == 1 || (status, failure) is not (CallStatus.NotSent, TimeoutException))
         {
-            LastReason = $"{entry.Address}: {refusal?.Detail ?? failure?.Message ?? status.ToString()}";
+            LastReason = $"{entry.Address}: {refusal?.Detail ?? failure?.SafeMessage() ?? status.ToString()}";
             LastFailure = failure;
         }
         if (status == CallStatus.HandlerFailed && refusal is not null)
@@ -85,7 +85,7 @@ internal sealed class RoutedCall(
 
     private async Task InTimeAsync(Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
     {
-        using var late = new CancellationTokenSource(Left, router.Time);
+        using var late = new SafeTimeout(Left, router.Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(
             late.Token, router.OwnersGone, cancellationToken);
         try
@@ -142,7 +142,7 @@ internal sealed class RoutedCall(
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             LastFailure = failure;
-            return Failure(ShardCallFailure.HandlerFailed, $"{LastReason} (unreadable: {failure.Message})");
+            return Failure(ShardCallFailure.HandlerFailed, $"{LastReason} (unreadable: {failure.SafeMessage()})");
         }
     }
 

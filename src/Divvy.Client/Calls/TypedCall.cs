@@ -37,7 +37,7 @@ internal sealed class TypedCall<TReply> : PendingCall
         {
             Reply = serializer!.Read<TReply>(body);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             Failure = failure;
         }

@@ -56,7 +56,7 @@ internal sealed class ConnectionPool<TConnection>(
     {
         try
         {
-            using var late = new CancellationTokenSource(timeout, time);
+            using var late = new SafeTimeout(timeout, time);
             promise.SetResult(await open(address, credential(), late.Token).ConfigureAwait(false));
             DiscardUnusable();
             return;
@@ -69,7 +69,7 @@ internal sealed class ConnectionPool<TConnection>(
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             promise.SetException(failure as HttpRequestException
-                ?? new HttpRequestException($"no connection to {address}: {failure.Message}", failure));
+                ?? new HttpRequestException($"no connection to {address}: {failure.SafeMessage()}", failure));
         }
         // Observed here, in case that nobody waits any more.
         _ = promise.Task.Exception;

@@ -42,7 +42,7 @@ internal sealed class Departure(TimeSpan grace, TimeProvider time, Action<Depart
         {
             if (timer is not null)
                 return;
-            _ = leaving.CancelAsync();
+            _ = leaving.CancelSafelyAsync();
             ITimer? own = null;
             timer = own = time.CreateTimer(_ => OnTimer(() => own), null, grace, Timeout.InfiniteTimeSpan);
         }
@@ -70,13 +70,13 @@ internal sealed class Departure(TimeSpan grace, TimeProvider time, Action<Depart
                 return;
             if (!IsOverdue)
             {
-                _ = overdue.CancelAsync();
+                _ = overdue.CancelSafelyAsync();
                 timer.Change(Unwinding, Timeout.InfiniteTimeSpan);
                 return;
             }
             timer.Dispose();
         }
         ended(this);
-        _ = evicted.CancelAsync();
+        _ = evicted.CancelSafelyAsync();
     }
 }

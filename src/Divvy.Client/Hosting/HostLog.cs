@@ -68,9 +68,6 @@ internal static partial class HostLog
         Level = LogLevel.Error, Message = "A callback on ownership changes failed at {Event} of shard {Shard}")]
     public static partial void JournalFailed(this ILogger logger, Exception failure, string @event, ShardId shard);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "A callback on a shard's token failed")]
-    public static partial void TokenCallbackFailed(this ILogger logger, Exception failure);
-
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "{Instance} still holds {Shards} shards after waiting {Waited} for them to move; leaving anyway")]

@@ -38,12 +38,7 @@ internal sealed class Tenures(ILogger logger)
     }
 
     /// <summary>Cancels at once, without waiting for what the application registered on the token.</summary>
-    public void Cancel(CancellationTokenSource source) =>
-        source.CancelAsync().ContinueWith(
-            task => logger.TokenCallbackFailed(task.Exception!),
-            CancellationToken.None,
-            TaskContinuationOptions.OnlyOnFaulted,
-            TaskScheduler.Default);
+    public void Cancel(CancellationTokenSource source) => _ = source.CancelSafelyAsync(logger);
 
     private sealed class TenureSource : CancellationTokenSource
     {

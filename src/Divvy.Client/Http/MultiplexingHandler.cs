@@ -58,7 +58,7 @@ internal sealed class MultiplexingHandler : DelegatingHandler
     protected override void Dispose(bool disposing)
     {
         if (disposing)
-            ended.Cancel();
+            ended.CancelSafely();
         base.Dispose(disposing);
     }
 }

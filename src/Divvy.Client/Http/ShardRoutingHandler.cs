@@ -66,7 +66,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
             routed.IsResendable = await TryBufferAsync(content, cancellationToken).ConfigureAwait(false);
         var deadlineMs = (long)deadline.TotalMilliseconds;
         var dueMs = time.NowMs() + deadlineMs;
-        using var late = new CancellationTokenSource(deadline, time);
+        using var late = new SafeTimeout(deadline, time);
         using var given = cancellationToken.UnsafeRegister(Cancel, late);
         var isAnswered = false;
         try
@@ -120,7 +120,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         var isLast = routed.Attempts + 1 >= options.MaxAttempts;
         using var enough = isLast || !routed.MayRetry(AttemptOutcome.Abandoned) ? null
             : options.AttemptShare >= 1 ? new CancellationTokenSource()
-            : new(TimeSpan.FromMilliseconds(options.AttemptShare * turn.Request.DeadlineMs), time);
+            : new SafeTimeout(TimeSpan.FromMilliseconds(options.AttemptShare * turn.Request.DeadlineMs), time);
         using var whenLate = enough is null ? default : late.UnsafeRegister(Cancel, enough);
         using var whenLost = enough is null ? default : instance.Requests.Abandoned.UnsafeRegister(Cancel, enough);
         var isAnswered = false;
@@ -143,7 +143,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         }
         catch (HttpRequestException failure) when (!isLast && routed.MayRetry(HttpAttempt.OutcomeOf(failure)))
         {
-            routed.Failed(HttpAttempt.OutcomeOf(failure), failure.Message);
+            routed.Failed(HttpAttempt.OutcomeOf(failure), failure.SafeMessage());
             routed.LastFailure = failure;
             return null;
         }
@@ -167,7 +167,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         return routed.Late("cannot complete", deadline);
     }
 
-    private static void Cancel(object? source) => ((CancellationTokenSource)source!).Cancel();
+    private static void Cancel(object? source) => ((CancellationTokenSource)source!).CancelSafely();
 
     /// <summary>Keeps the body for another attempt. False: it is too large, or its length is not known.</summary>
     private async Task<bool> TryBufferAsync(HttpContent content, CancellationToken cancellationToken)

@@ -191,7 +191,7 @@ public sealed class ListedShardClient
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
-        using var late = new CancellationTokenSource(options.Timeout, time);
+        using var late = new SafeTimeout(options.Timeout, time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         var call = new RpcCallOptions { Timeout = options.ServerTimeout };
         RpcException? last = null;

@@ -124,7 +124,7 @@ internal sealed class RequestLane(TimeProvider time)
                 Decide(oldest, LaneVerdict.Elsewhere, time.NowMs());
             var ended = abandoned;
             abandoned = new CancellationTokenSource();
-            _ = ended.CancelAsync();
+            _ = ended.CancelSafelyAsync();
         }
     }
 

@@ -62,7 +62,7 @@ internal sealed class ProbeLoop(ShardRouter router, ILogger logger)
         var others = listed.Instances.Where(peer => new InstanceId(peer.Instance) != router.LocalInstance);
         if (tracker.Plan(others, nowMs) is not [_, ..] targets)
             return;
-        using var late = new CancellationTokenSource(Interval, router.Time);
+        using var late = new SafeTimeout(Interval, router.Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         var probes = targets.ConvertAll(target => router.Probe(target.Address, both.Token));
         await Task.WhenAll((IEnumerable<Task>)probes).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

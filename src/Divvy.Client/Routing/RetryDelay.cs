@@ -14,7 +14,7 @@ internal readonly struct RetryDelay(ShardRouter router, TimeSpan least, TimeSpan
         RetryState request, RoutingTable seen, ShardId shard, RequestLane lane, CancellationToken cancellationToken)
     {
         var (attempts, reason) = (request.Attempts, RetryPolicy.ReasonOf(request.LastOutcome));
-        ClientMetrics.Retries.Add(1, new("namespace", router.Namespace), new("reason", reason));
+        ClientMetrics.Retries.Measure(1, new("namespace", router.Namespace), new("reason", reason));
         var known = seen.Find(shard)?.Revision;
         var mustPause = RetryPolicy.DelaysNewRoute(attempts) && router.Find(shard)?.Revision != known;
         do

@@ -150,7 +150,7 @@ public sealed class ShardRouter : IAsyncDisposable
     private async Task EndWaitsAsync()
     {
         await Task.Delay(lastWait, time, CancellationToken.None).ConfigureAwait(false);
-        await ownersGone.CancelAsync().ConfigureAwait(false);
+        await ownersGone.CancelSafelyAsync().ConfigureAwait(false);
     }
 
     /// <summary>Applies the route from a 421 response if it is newer than the known route.</summary>
@@ -207,7 +207,7 @@ public sealed class ShardRouter : IAsyncDisposable
                 return;
             disposed = true;
         }
-        await stopping.CancelAsync().ConfigureAwait(false);
+        await stopping.CancelSafelyAsync().ConfigureAwait(false);
         if (running is not null)
             await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         first.TrySetCanceled(CancellationToken.None);
@@ -259,7 +259,7 @@ public sealed class ShardRouter : IAsyncDisposable
         }
         finally
         {
-            await ended.CancelAsync().ConfigureAwait(false);
+            await ended.CancelSafelyAsync().ConfigureAwait(false);
             await (probing ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -282,7 +282,7 @@ public sealed class ShardRouter : IAsyncDisposable
         var updates = channel.ServerStreamAsync(ShardingMethods.WatchRouting, request, null, cancellationToken);
         await foreach (var update in updates.ConfigureAwait(false))
         {
-            ClientMetrics.RoutingUpdates.Add(1, new KeyValuePair<string, object?>("namespace", options.Namespace));
+            ClientMetrics.RoutingUpdates.Measure(1, new KeyValuePair<string, object?>("namespace", options.Namespace));
             rotation.Succeeded();
             LastFailure = null;
             Cluster = update.Cluster.Length > 0 ? update.Cluster : null;

@@ -81,7 +81,7 @@ internal sealed class TypeCatalog
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             // No value of the type can be written. That matters only if the application has stored some.
-            return new() { Form = failure.Message.TrimEnd('.') };
+            return new() { Form = failure.SafeMessage().TrimEnd('.') };
         }
     }
 

@@ -23,7 +23,7 @@ internal sealed class CommitMeter
         if (ClientMetrics.CommitDuration.Enabled)
         {
             var outcome = failure?.ToString() ?? "ok";
-            ClientMetrics.CommitDuration.Record(
+            ClientMetrics.CommitDuration.Measure(
                 duration.TotalSeconds, new("namespace", space), new("outcome", outcome));
         }
     }

@@ -173,7 +173,7 @@ internal sealed partial class DatabaseGuard(
 
     private async Task<bool> TryRenewAsync()
     {
-        using var late = new CancellationTokenSource(roundTimeout, time);
+        using var late = new SafeTimeout(roundTimeout, time);
         var hasResponded = false;
         try
         {

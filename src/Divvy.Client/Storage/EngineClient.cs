@@ -1,4 +1,5 @@
 using Divvy.Client.Hosting;
+using Divvy.Client.Storage.Leases;
 using Divvy.Rpc;
 using Microsoft.Extensions.Logging;
 
@@ -78,6 +79,10 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
                 if (Guard?.Health.GivesUp == true)
                     throw;
             }
+            catch (Exception thrown) when (IsUndeclared(thrown, cancellationToken))
+            {
+                status = Failed(Declare(thrown));
+            }
 
             await PauseAsync(tries, cancellationToken).ConfigureAwait(false);
         }
@@ -107,6 +112,12 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
                 Failed(failure);
                 if (!IsTransient(failure) || time.GetElapsedTime(start) >= RetryWindow)
                     throw;
+            }
+            catch (Exception thrown) when (IsUndeclared(thrown, cancellationToken))
+            {
+                var failure = Declare(thrown);
+                Failed(failure);
+                throw failure;
             }
 
             await PauseAsync(tries, cancellationToken).ConfigureAwait(false);
@@ -160,6 +171,16 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
     private static bool IsTransient(ShardStoreException failure) =>
         failure.Failure is ShardStoreFailure.Unavailable or ShardStoreFailure.OutcomeUnknown;
 
+    private static ShardStoreException Declare(Exception thrown) =>
+        new(ShardStoreFailure.Unavailable, $"The storage engine has thrown {thrown.GetType()}.", thrown);
+
+    /// <summary>The application's own engine can throw anything, but the store's loops expect only its failures.
+    /// </summary>
+    private bool IsUndeclared(Exception thrown, CancellationToken cancellationToken) =>
+        engine is not (ServerEngine or ILeasedEngine)
+        && thrown is not ShardStoreException
+        && !cancellationToken.IsCancellationRequested;
+
     private Task PauseAsync(int tries, CancellationToken cancellationToken) => Task.Delay(
         tries == 1 ? TimeSpan.Zero : tries <= QuickRetries || !IsDatabase ? quickPause : slowPause,
         time,
@@ -177,7 +198,7 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
         problem = new(failure.Message, time.GetTimestamp());
         // The session reports servers that are unavailable.
         if (IsDatabase && !IsOfGuard(failure) && IsDueForLog())
-            LogFailure(logger, failure.Message, failure.InnerException?.Message ?? "");
+            LogFailure(logger, failure.Message, failure.InnerException?.SafeMessage() ?? "");
         return failure.Message;
     }
 

@@ -257,7 +257,7 @@ internal sealed class OpenShard
     /// <param name="verdict">How the batch in flight has failed, if that is known.</param>
     public void Close(ShardStoreException? verdict = null)
     {
-        closed.Cancel();
+        closed.CancelSafely();
         lock (gate)
         {
             foreach (var batch in values.Abandon())

@@ -28,7 +28,7 @@ internal sealed class OperatorShapes(ShardHost host, OpenShards shards)
         }
         catch (Exception failure) when (failure is InvalidDataException or InvalidOperationException)
         {
-            return Failed(OperatorOutcome.Rejected, failure.Message);
+            return Failed(OperatorOutcome.Rejected, failure.SafeMessage());
         }
     }
 

@@ -41,7 +41,7 @@ internal sealed record ShapeDecision(byte[] Packed, ShapeRecord? Record = null, 
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             // Describing the build runs the application's serializer, which can throw anything.
-            return Rejected(failure.Message);
+            return Rejected(failure.SafeMessage());
         }
 
         ShapeDecision Rejected(string cause) => new(seen.Packed, Rejection: cause);

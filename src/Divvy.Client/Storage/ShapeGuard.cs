@@ -84,7 +84,7 @@ internal sealed partial class ShapeGuard
     public async Task RefreshAsync(CancellationToken cancellationToken)
     {
         if (await rounds.NextAsync().WaitAsync(cancellationToken).ConfigureAwait(false) is { } failure)
-            throw new ShardStoreException(failure.Failure, failure.Message, failure.InnerException);
+            throw new ShardStoreException(failure.Failure, failure.SafeMessage(), failure.InnerException);
     }
 
     /// <summary>Waits until the instance is admitted, which it usually is already.</summary>
@@ -127,7 +127,8 @@ internal sealed partial class ShapeGuard
                 return known;
             if (!host.Ended.IsCancellationRequested)
                 LogRoundFailed(logger, failure, host.Namespace);
-            return new(ShardStoreFailure.Refused, $"Failed to check the stored shapes: {failure.Message}", failure);
+            return new(
+                ShardStoreFailure.Refused, $"Failed to check the stored shapes: {failure.SafeMessage()}", failure);
         }
     }
 

@@ -106,7 +106,7 @@ internal sealed class ShapeStorage(ShardHost host, ServerEngine servers, EngineC
 
     private async Task<T> InTimeAsync<T>(Func<CancellationToken, Task<T>> attempt)
     {
-        using var late = new CancellationTokenSource(databaseTimeout, time);
+        using var late = new SafeTimeout(databaseTimeout, time);
         try
         {
             return await attempt(late.Token).ConfigureAwait(false);

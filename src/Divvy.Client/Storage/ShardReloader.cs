@@ -32,7 +32,7 @@ internal sealed partial class ShardReloader(
     public void Cancel(OpenShard fenced)
     {
         if (reloads.Remove(fenced, out var stop))
-            _ = stop.CancelAsync();
+            _ = stop.CancelSafelyAsync();
     }
 
     /// <summary>Retries until the shard is loaded, has another owner, or the reload is cancelled.</summary>

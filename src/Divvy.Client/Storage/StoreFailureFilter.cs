@@ -38,7 +38,7 @@ internal sealed class StoreFailureFilter : IStartupFilter
             when (StoreStatusPolicy.ResponseTo(exception) is var (status, title) && !context.Response.HasStarted)
         {
             context.Response.Clear();
-            await Results.Problem(exception.Message, statusCode: status, title: title)
+            await Results.Problem(exception.SafeMessage(), statusCode: status, title: title)
                 .ExecuteAsync(context).ConfigureAwait(false);
         }
     }

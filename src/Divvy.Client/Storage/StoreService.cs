@@ -24,7 +24,7 @@ internal sealed partial class StoreService(IServiceProvider services, string spa
         catch (ShardStoreException failure) when (failure.Failure != ShardStoreFailure.Refused)
         {
             if (services.GetService<ILogger<ShardStore>>()?.Escaped() is { } logger)
-                LogUnavailable(logger, failure.Message, failure.InnerException?.Message ?? "");
+                LogUnavailable(logger, failure.SafeMessage(), failure.InnerException?.SafeMessage() ?? "");
         }
 
         var name = services.GetRequiredKeyedService<StoreSetup>(space).ClusterName;

@@ -32,7 +32,7 @@ internal sealed partial class StoredClassScan(EngineClient client, ShapeSet buil
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             if (!cancellationToken.IsCancellationRequested)
-                LogFailed(logger, space, failure.Message);
+                LogFailed(logger, space, failure.SafeMessage());
         }
         names.ExceptWith(classes);
         if (classes.Count > 0)

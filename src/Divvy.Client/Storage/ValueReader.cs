@@ -36,8 +36,9 @@ internal static class ValueReader
         var name = TypeNames.Of(typeof(T));
         throw new ShardStoreException(
             ShardStoreFailure.Unreadable,
-            $"The stored value of '{key}' cannot be read as {name}. {cause.Message} If the type has changed, convert"
-            + $" the value with ShardStoreOptions.AddMigration<TOld, {name}>. If a member was removed, list it in"
+            $"The stored value of '{key}' cannot be read as {name}. {cause.SafeMessage()} If the type has changed,"
+            + $" convert the value with ShardStoreOptions.AddMigration<TOld, {name}>."
+            + " If a member was removed, list it in"
             + " [RemovedMembers].",
             cause);
     }

@@ -49,7 +49,8 @@ internal sealed class EffectAttempt
     public async Task<EntityReply> RunAsync(CancellationToken stop, CancellationToken closed)
     {
         var start = context.Transport.Time.GetTimestamp();
-        using var span = EffectTelemetry.Start(run, message);
+        var span = EffectTelemetry.Start(run, message);
+        using var traced = span.StopOnExit();
         var counter = context.Methods.Of(name.Class, name.Method);
         EntityReply reply;
         counter.AddRunning(1);
@@ -97,7 +98,7 @@ internal sealed class EffectAttempt
     private async Task<EntityReply> InvokeAsync(CancellationToken stop, CancellationToken closed)
     {
         var timeout = hosted!.Options.Timeout;
-        using var late = new CancellationTokenSource(timeout, context.Dates);
+        using var late = new SafeTimeout(timeout, context.Dates, context.Log);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
         // A cancelled attempt may still succeed, so it keeps all its time.
         using var over = CancellationTokenSource.CreateLinkedTokenSource(late.Token, closed);
@@ -148,7 +149,7 @@ internal sealed class EffectAttempt
     {
         if (run.ResultFailure is { } failure)
         {
-            var error = $"The effect has succeeded, but its result cannot be serialized. {failure.Message}";
+            var error = $"The effect has succeeded, but its result cannot be serialized. {failure.SafeMessage()}";
             return EntityReply.Failed(Outcome.TooLarge, error);
         }
 
@@ -159,7 +160,7 @@ internal sealed class EffectAttempt
     {
         if (run.UnreadableArgument is { } unreadable)
             return unreadable;
-        var reply = EntityReply.Failed(Outcome.MethodFailed, failure.Message);
+        var reply = EntityReply.Failed(Outcome.MethodFailed, failure.SafeMessage());
         reply.ErrorType = failure.GetType().ToString();
         Failures.Classify(failure, reply, context.Serializer, context.MaxExceptionBytes);
         return reply;

@@ -18,7 +18,7 @@ internal static partial class EffectTelemetry
         advice: new() { HistogramBucketBoundaries = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300] });
 
     public static Activity? Start(EffectRun run, Message effect) =>
-        source.StartActivity(effect.Invocation.Method, ActivityKind.Internal, effect.Trace is "" ? null : effect.Trace)
+        source.StartSafely(effect.Invocation.Method, ActivityKind.Internal, effect.Trace is "" ? null : effect.Trace)
             ?.SetTag("key", run.Entity.Key).SetTag("effect.id", run.Id).SetTag("attempt", run.Attempt);
 
     public static void End(EntityContext context, Activity? span, Message effect, Outcome outcome, long start)
@@ -33,7 +33,7 @@ internal static partial class EffectTelemetry
             new("namespace", context.Transport.Namespace), new("type", type), new("method", method),
             new("outcome", outcome.ToString()),
         ];
-        duration.Record(context.Transport.Time.GetElapsedTime(start).TotalSeconds, tags);
+        duration.Measure(context.Transport.Time.GetElapsedTime(start).TotalSeconds, tags);
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The effect {Effect} ({Id}) failed attempt {Attempt}. {Cause}")]

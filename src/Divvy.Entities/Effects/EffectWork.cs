@@ -53,7 +53,7 @@ internal sealed class EffectWork(
         var stop = new CancellationTokenSource();
 
         // Only a cancellation, an operator or the end of the shard changes the value now.
-        Action wake = () => _ = stop.CancelAsync();
+        Action wake = () => _ = stop.CancelSafelyAsync();
         var limiter = limiters.GetValueOrDefault(EffectNames.Split(effect.Invocation).Class);
         using var lost = shard.Shard.OwnershipEnded.Register(wake);
         shard.Watch(key, wake);

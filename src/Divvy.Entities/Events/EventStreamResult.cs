@@ -65,7 +65,7 @@ internal sealed class EventStreamResult(
         }
         finally
         {
-            await end.CancelAsync().ConfigureAwait(false);
+            await end.CancelSafelyAsync().ConfigureAwait(false);
         }
     }
 
@@ -106,7 +106,7 @@ internal sealed class EventStreamResult(
         finally
         {
             // An enumerator cannot be disposed of while it runs.
-            await end.CancelAsync().ConfigureAwait(false);
+            await end.CancelSafelyAsync().ConfigureAwait(false);
             await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await pages.DisposeAsync().ConfigureAwait(false);
         }
@@ -163,7 +163,7 @@ internal sealed class EventStreamResult(
             var status = end.IsCancellationRequested
                 ? WebSocketCloseStatus.EndpointUnavailable
                 : WebSocketCloseStatus.InternalServerError;
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+            using var patience = new SafeTimeout(TimeSpan.FromSeconds(1), TimeProvider.System);
             await socket.CloseOutputAsync(status, null, patience.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await closed.WaitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -76,7 +76,7 @@ internal sealed class HandlerClaim(
     {
         var attempt = Attempt!;
         if (attempt.NoteFailure(failure))
-            RequestTelemetry.LogReplayedFailure(homes.Log, EndpointName, LogText.Escape(failure.Message));
+            RequestTelemetry.LogReplayedFailure(homes.Log, EndpointName, LogText.Escape(failure.SafeMessage()));
         await ThrowIfIncompleteAsync(attempt).ConfigureAwait(false);
         await TryAsync(attempt.ReleaseAsync).ConfigureAwait(false);
         RequestTelemetry.Count(home.Namespace, "failed");
@@ -185,7 +185,7 @@ internal sealed class HandlerClaim(
             return;
         if (!attempt.HasEffects && !await HasWrittenAsync().ConfigureAwait(false))
             return;
-        var error = $"A part of the request has taken effect; repeat it with the same key. {failure.Message}";
+        var error = $"A part of the request has taken effect; repeat it with the same key. {failure.SafeMessage()}";
         throw new EntityException(error, EntityReply.Unknown(error), mayHaveRun: true, failure);
     }
 
@@ -200,7 +200,7 @@ internal sealed class HandlerClaim(
         }
         catch (Exception failure) when (failure is EntityException or ShardStoreException)
         {
-            RequestTelemetry.LogNotStored(homes.Log, EndpointName, failure.Message);
+            RequestTelemetry.LogNotStored(homes.Log, EndpointName, failure.SafeMessage());
         }
     }
 }

@@ -127,7 +127,8 @@ internal sealed class IdempotentExchange(HttpContext context, IdempotentEndpoint
         CancelWith(claim.Attempt?.Superseded ?? default);
     }
 
-    private void CancelWith(CancellationToken token) => links.Add(token.UnsafeRegister(_ => aborted.Cancel(), null));
+    private void CancelWith(CancellationToken token) =>
+        links.Add(token.UnsafeRegister(_ => aborted.CancelSafely(), null));
 
     private RecordSearch Search() => new(context, settings.Scope, fingerprint, home);
 }

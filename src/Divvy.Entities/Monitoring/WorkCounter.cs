@@ -35,7 +35,7 @@ internal sealed class WorkCounter(EntityContext context, OpenShard shard, Schedu
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             // Only the store's own messages are fit for every role.
-            Problem = failure is ShardStoreException ? failure.Message : $"counting throws {failure.GetType()}";
+            Problem = failure is ShardStoreException ? failure.SafeMessage() : $"counting throws {failure.GetType()}";
         }
     }
 

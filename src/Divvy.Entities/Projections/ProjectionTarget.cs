@@ -43,7 +43,7 @@ internal sealed partial class ProjectionTarget(EntityContext context, HostedProj
         run?.NoteFailure(failure);
         // A larger batch is split until one entity is left, and the message then names it.
         if (failure is not null && states is [var alone] && failureLog.IsDue(context.NowMs))
-            LogFailed(context.Log, failure, projection.Name, $"{projection.Type}/{alone.Key}", failure.Message);
+            LogFailed(context.Log, failure, projection.Name, $"{projection.Type}/{alone.Key}", failure.SafeMessage());
         var cause = failure?.GetBaseException();
         return (cause as DbException)?.SqlState ?? cause?.GetType().Name;
     }
@@ -98,18 +98,18 @@ internal sealed partial class ProjectionTarget(EntityContext context, HostedProj
     {
         Count(failure);
         if (failureLog.IsDue(context.NowMs))
-            LogFailed(context.Log, failure, projection.Name, $"{projection.Type}/{key}", failure.Message);
+            LogFailed(context.Log, failure, projection.Name, $"{projection.Type}/{key}", failure.SafeMessage());
     }
 
-    public void RecordLag(long lagMs) => lag.Record(lagMs / 1000.0, tags);
+    public void RecordLag(long lagMs) => lag.Measure(lagMs / 1000.0, tags);
 
     public void CountFailure(string cause)
     {
         LastError = cause;
-        failures.Add(1, tags);
+        failures.Measure(1, tags);
     }
 
-    private void Count(Exception failure) => CountFailure($"{failure.GetType()}: {failure.Message}");
+    private void Count(Exception failure) => CountFailure($"{failure.GetType()}: {failure.SafeMessage()}");
 
     /// <summary>Lists ever larger ranges, so that a large target does not return all its keys.</summary>
     private async Task<bool> HasKeysAsync(object target, CancellationToken cancellationToken)
@@ -127,14 +127,14 @@ internal sealed partial class ProjectionTarget(EntityContext context, HostedProj
     {
         var failure = await RunAsync(call).ConfigureAwait(false);
         if (failure is not null && failureLog.IsDue(context.NowMs))
-            LogFailed(context.Log, failure, projection.Name, subject, failure.Message);
+            LogFailed(context.Log, failure, projection.Name, subject, failure.SafeMessage());
         return failure is null;
     }
 
     private async Task<Exception?> RunAsync(Func<object, CancellationToken, Task> call, RecordedRun? run = null)
     {
         Exception? thrown = null;
-        using var late = new CancellationTokenSource(timeout, context.Dates);
+        using var late = new SafeTimeout(timeout, context.Dates, context.Log);
         var token = late.Token;
         var running = await TimeLimit.RunAsync(() => CallInScopeAsync(token), context.Transport.Time, token)
             .ConfigureAwait(false);

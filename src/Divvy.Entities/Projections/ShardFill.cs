@@ -66,7 +66,7 @@ internal sealed partial class ShardFill(EntityContext context, MarkedShard marks
         }
         catch (Exception failure)
         {
-            LogDelayed(context.Log, failure, projector.Projection.Name, Shard.Shard.ToString(), failure.Message);
+            LogDelayed(context.Log, failure, projector.Projection.Name, Shard.Shard.ToString(), failure.SafeMessage());
         }
 
         lock (gate)

@@ -77,7 +77,7 @@ internal sealed class ShardProjections
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
     public async Task<EntityReply> WaitAsync(string type, string key, TurnCaller caller)
     {
-        using var late = new CancellationTokenSource(context.Options.TurnTimeout, shard.Time);
+        using var late = new SafeTimeout(context.Options.TurnTimeout, shard.Time);
         using var any = CancellationTokenSource.CreateLinkedTokenSource(
             late.Token, caller.Token, caller.Shard!.Leaving);
         foreach (var link in links.Where(one => one.Projection.Type == type))

@@ -71,7 +71,7 @@ internal sealed partial class TargetGuard(EntityContext context, string projecti
         }
         catch (Exception failure)
         {
-            return EntityReply.Failed(Outcome.Unavailable, failure.Message);
+            return EntityReply.Failed(Outcome.Unavailable, failure.SafeMessage());
         }
     }
 

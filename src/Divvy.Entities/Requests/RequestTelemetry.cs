@@ -14,7 +14,7 @@ internal static partial class RequestTelemetry
         "divvy.entity.keyed_requests", description: "HTTP requests with an idempotency key, by outcome.");
 
     public static void Count(string space, string outcome) =>
-        requests.Add(1, new("namespace", space), new("outcome", outcome));
+        requests.Measure(1, new("namespace", space), new("outcome", outcome));
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Requests with a new idempotency key are rejected. {Cause}")]
     public static partial void LogNoRoom(ILogger logger, string cause);

@@ -28,6 +28,6 @@ internal sealed class PartitionException(SourceProblem problem, string message, 
     public static PartitionException Unreadable(long offset, Exception cause) => new(
         SourceProblem.Unreadable,
         $"The record at offset {offset} cannot be made a message. Fix the application, or skip to offset {offset + 1}."
-            + $" {cause.Message}",
+            + $" {cause.SafeMessage()}",
         cause);
 }

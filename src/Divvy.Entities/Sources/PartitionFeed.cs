@@ -191,6 +191,6 @@ internal sealed class PartitionFeed(
         }
 
         // The source's callbacks run on another thread.
-        _ = stop.CancelAsync();
+        _ = stop.CancelSafelyAsync();
     }
 }

@@ -35,7 +35,7 @@ internal sealed partial class PartitionHealth(EntityContext context, string sour
     {
         var before = trouble;
         var problem = (failure as PartitionException)?.Problem ?? SourceProblem.Unavailable;
-        var cause = failure.Message[..Math.Min(failure.Message.Length, MaxCauseLength)];
+        var cause = failure.SafeMessage()[..Math.Min(failure.SafeMessage().Length, MaxCauseLength)];
         trouble = new(problem, cause, before?.SinceMs ?? NowMs);
         if (!failureLog.IsDue(NowMs) && before?.Problem == problem)
             return;

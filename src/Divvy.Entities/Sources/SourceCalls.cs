@@ -9,7 +9,7 @@ internal static class SourceCalls
         EntityContext context, Func<CancellationToken, Task<T>> ask, CancellationToken cancellation)
     {
         var timeout = context.Options.CallTimeout;
-        using var late = new CancellationTokenSource(timeout, context.Transport.Time);
+        using var late = new SafeTimeout(timeout, context.Transport.Time, context.Log);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         try
         {

@@ -81,7 +81,7 @@ internal sealed class SourceHost(EntityContext context, HostedSource source)
     {
         readings.Remove(partition, out var reading);
         readerCount = Math.Max(1, readings.Count);
-        _ = reading!.Stop.CancelAsync();
+        _ = reading!.Stop.CancelSafelyAsync();
     }
 
     private void ListIfDue()

@@ -29,7 +29,7 @@ internal static partial class EntityTelemetry
             return null;
         // A parent that is given by its identifier passes on neither baggage nor tags, as that of a remote caller.
         var parent = turn.Source.Trace ?? Activity.Current?.Id;
-        return source.StartActivity($"{turn.Type}.{turn.Source.Invocation.Method}", ActivityKind.Internal, parent)
+        return source.StartSafely($"{turn.Type}.{turn.Source.Invocation.Method}", ActivityKind.Internal, parent)
             ?.SetTag("key", turn.Key);
     }
 
@@ -46,13 +46,13 @@ internal static partial class EntityTelemetry
             var tags = TagsOf(turn);
             tags.Add("method", turn.Source.Invocation.Method);
             tags.Add("outcome", outcome.ToString());
-            duration.Record(elapsed.TotalSeconds, tags);
+            duration.Measure(elapsed.TotalSeconds, tags);
         }
 
         Count(turn, reply, thrown, span, elapsed);
         if (outcome != Outcome.Done)
             span?.SetStatus(ActivityStatusCode.Error, outcome.ToString());
-        span?.Dispose();
+        span?.StopSafely();
     }
 
     /// <summary>Divvy has failed a turn, before its method or after it.</summary>
@@ -62,11 +62,11 @@ internal static partial class EntityTelemetry
         Count(turn, reply, null, null, TimeSpan.Zero);
     }
 
-    public static void Fires(EntityTurn turn, TimeSpan late) => lateness.Record(late.TotalSeconds, TagsOf(turn));
+    public static void Fires(EntityTurn turn, TimeSpan late) => lateness.Measure(late.TotalSeconds, TagsOf(turn));
 
     public static void Parks(EntityContext context, Address entity, string id, Message message)
     {
-        parked.Add(1, new("namespace", context.Transport.Namespace), new("type", entity.Type));
+        parked.Measure(1, new("namespace", context.Transport.Namespace), new("type", entity.Type));
         LogParked(context.Log, $"{entity.Text}.{message.Invocation.Method}", id, message.Attempts, message.Error);
     }
 

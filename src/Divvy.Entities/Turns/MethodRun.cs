@@ -234,7 +234,7 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
         var inner = (failure as EntityException)?.Reply;
         var reply = EntityReply.Failed(
             inner?.IsFault == true ? inner.Outcome : Outcome.MethodFailed,
-            inner?.Outcome == Outcome.MethodFailed ? inner.Error : failure.Message);
+            inner?.Outcome == Outcome.MethodFailed ? inner.Error : failure.SafeMessage());
         reply.ErrorType = inner?.IsFault == true ? inner.ErrorType : failure.GetType().ToString();
         return reply;
     }

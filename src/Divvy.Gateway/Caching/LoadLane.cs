@@ -52,7 +52,7 @@ internal sealed class PendingLoad<TValue>(Func<CancellationToken, Task<LoadedVal
     /// <summary>Whether it sends this reader's request.</summary>
     public bool IsOf(Delegate reader) => ReferenceEquals(load, reader);
 
-    public void Cancel() => abandoned.Cancel();
+    public void Cancel() => abandoned.CancelSafely();
 
     public void Complete(LoadedValue<TValue> loaded) => end.SetResult(loaded);
 }

@@ -36,7 +36,7 @@ internal sealed class ReadAheadStream : SequentialStream
         response.Content = new StreamContent(body);
         foreach (var (name, values) in content.Headers.NonValidated)
             response.Content.Headers.TryAddWithoutValidation(name, values);
-        using var late = new CancellationTokenSource(patience, time);
+        using var late = new SafeTimeout(patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         try
         {
@@ -71,7 +71,7 @@ internal sealed class ReadAheadStream : SequentialStream
     {
         if (disposing)
         {
-            closing.Cancel();
+            closing.CancelSafely();
             content.Dispose();
         }
         base.Dispose(disposing);

@@ -59,7 +59,7 @@ internal sealed class CopyAgent(
         return new CopyGrant(lease is not null, lease);
     }
 
-    public void Dispose() => stopping.Cancel();
+    public void Dispose() => stopping.CancelSafely();
 
     private CopyLine LineTo(string address)
     {

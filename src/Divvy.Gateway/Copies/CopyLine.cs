@@ -64,7 +64,7 @@ internal sealed class CopyLine(
     /// <returns>How long to wait until the next one.</returns>
     private async Task<TimeSpan> AskAsync(CancellationToken cancellationToken)
     {
-        using var late = new CancellationTokenSource(AnswerWithin, time);
+        using var late = new SafeTimeout(AnswerWithin, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         using var request = new HttpRequestMessage(HttpMethod.Get, question);
         request.Headers.TryAddWithoutValidation(CopyProtocol.Header, string.Create(

@@ -35,7 +35,7 @@ internal sealed class InstanceLine(DnsEndPoint target, int limit)
                 return null;
         }
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        using var patience = new CancellationTokenSource(ConnectTimeout);
+        using var patience = new SafeTimeout(ConnectTimeout, TimeProvider.System);
         try
         {
             await socket.ConnectAsync(target, patience.Token).ConfigureAwait(false);

@@ -38,7 +38,7 @@ internal static class GatewayProblems
         ShardDeadlineException late => LateAsync(context, Sentence(late.Message)),
         _ => WriteAsync(
             context, StatusCodes.Status502BadGateway, "Connection to the owner failed",
-            Sentence(failure?.Message ?? "the owner's response was interrupted")),
+            Sentence(failure?.SafeMessage() ?? "the owner's response was interrupted")),
     };
 
     private static Task WriteAsync(HttpContext context, int status, string title, string detail)

@@ -69,8 +69,4 @@ internal static partial class ConsumerLog
     [LoggerMessage(
         Level = LogLevel.Warning, Message = "Failed to checkpoint shard {Shard} of stream {Stream}; retrying later")]
     public static partial void CheckpointFailed(this ILogger logger, Exception failure, string shard, string stream);
-
-    [LoggerMessage(
-        Level = LogLevel.Error, Message = "A cancellation callback of shard {Shard} of stream {Stream} failed")]
-    public static partial void CallbackFailed(this ILogger logger, Exception failure, string shard, string stream);
 }

@@ -46,36 +46,36 @@ internal static class ConsumerMetrics
         "divvy.streams.misplaced", "{record}", "Records of aggregates that have keys of another shard, by stream.");
 
     public static void Misplaced(string stream, int records) =>
-        MisplacedRecords.Add(records, new KeyValuePair<string, object?>("stream", stream));
+        MisplacedRecords.Measure(records, new KeyValuePair<string, object?>("stream", stream));
 
     public static void Processed(string stream, string shard, int records, long bytes, TimeSpan took)
     {
-        Records.Add(records, new("stream", stream), new("shard", shard));
-        Bytes.Add(bytes, new("stream", stream), new("shard", shard));
-        ProcessDuration.Record(took.TotalSeconds, new("stream", stream), new("outcome", "ok"));
+        Records.Measure(records, new("stream", stream), new("shard", shard));
+        Bytes.Measure(bytes, new("stream", stream), new("shard", shard));
+        ProcessDuration.Measure(took.TotalSeconds, new("stream", stream), new("outcome", "ok"));
     }
 
     public static void ProcessFailed(string stream, TimeSpan took) =>
-        ProcessDuration.Record(took.TotalSeconds, new("stream", stream), new("outcome", "failed"));
+        ProcessDuration.Measure(took.TotalSeconds, new("stream", stream), new("outcome", "failed"));
 
     public static void Behind(string stream, string shard, TimeSpan behind) =>
-        BehindLatest.Record(behind.TotalMilliseconds, new("stream", stream), new("shard", shard));
+        BehindLatest.Measure(behind.TotalMilliseconds, new("stream", stream), new("shard", shard));
 
     public static void HandedOver(string stream, TimeSpan took) =>
-        HandoffDuration.Record(took.TotalSeconds, new KeyValuePair<string, object?>("stream", stream));
+        HandoffDuration.Measure(took.TotalSeconds, new KeyValuePair<string, object?>("stream", stream));
 
     public static void Checkpoint(string stream, string outcome) =>
-        Checkpoints.Add(1, new("stream", stream), new("outcome", outcome));
+        Checkpoints.Measure(1, new("stream", stream), new("outcome", outcome));
 
     public static void LeasesChanged(string stream, string worker, int by) =>
-        Leases.Add(by, new("stream", stream), new("worker", worker));
+        Leases.Measure(by, new("stream", stream), new("worker", worker));
 
     public static void BufferChanged(string stream, long by) =>
-        BufferedBytes.Add(by, new KeyValuePair<string, object?>("stream", stream));
+        BufferedBytes.Measure(by, new KeyValuePair<string, object?>("stream", stream));
 
     public static void Reported(string stream, ReportKind kind) =>
-        Reports.Add(1, new("stream", stream), new("kind", kind.ToString()));
+        Reports.Measure(1, new("stream", stream), new("kind", kind.ToString()));
 
     public static void ReadFailed(string stream, string error) =>
-        ReadFailures.Add(1, new("stream", stream), new("error", error));
+        ReadFailures.Measure(1, new("stream", stream), new("error", error));
 }

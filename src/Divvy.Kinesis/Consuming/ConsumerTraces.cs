@@ -22,7 +22,7 @@ internal static class ConsumerTraces
     public static Activity? Handover(LeaseTerm term) => Start($"handover {term.Stream}", ActivityKind.Internal, term);
 
     private static Activity? Start(string name, ActivityKind kind, LeaseTerm term) =>
-        Source.StartActivity(name, kind)
+        Source.StartSafely(name, kind)
             ?.SetTag("messaging.system", "aws_kinesis")
             .SetTag("messaging.destination.name", term.Stream)
             .SetTag("messaging.destination.partition.id", term.Shard);

@@ -9,7 +9,7 @@ public enum ReportKind
     /// <summary>A record was skipped.</summary>
     RecordSkipped,
 
-    /// <summary>The shard stopped at a record and waits for another holder.</summary>
+    /// <summary>The shard stopped at a record and waits for another holder, or for the end of a quarantine.</summary>
     ShardStopped,
 
     /// <summary>A processor call has run for longer than <see cref="StreamConsumerOptions.ProcessorLimit"/>.</summary>

@@ -18,6 +18,8 @@ namespace Divvy.Streams.Consuming;
 /// </remarks>
 internal sealed class ShardConsumer
 {
+    private static readonly TimeSpan releasePollInterval = TimeSpan.FromSeconds(2);
+
     private readonly LeaseTerm term;
     private readonly ILeaseStore leases;
     private readonly Func<IRecordProcessor> processors;
@@ -84,8 +86,8 @@ internal sealed class ShardConsumer
     public async Task YieldAsync(CancellationToken forced)
     {
         var began = time.GetTimestamp();
-        using var trace = ConsumerTraces.Handover(term);
-        leave.Cancel();
+        using var trace = ConsumerTraces.Handover(term).StopOnExit();
+        leave.CancelSafely();
         try
         {
             await given.Task.WaitAsync(forced).ConfigureAwait(false);
@@ -106,8 +108,8 @@ internal sealed class ShardConsumer
     public void Lose()
     {
         // The application's callbacks hang on this token: they run on another thread than the lease store's.
-        _ = CancelAsync();
-        leave.Cancel();
+        _ = stop.CancelSafelyAsync(logger);
+        leave.CancelSafely();
     }
 
     private async Task RunAsync(Task predecessor, Action<ShardConsumer> over)
@@ -129,7 +131,7 @@ internal sealed class ShardConsumer
         finally
         {
             given.TrySetResult();
-            leave.Cancel();
+            leave.CancelSafely();
             await reading.ConfigureAwait(false);
             reader.Close();
             await DisposeProcessorAsync().ConfigureAwait(false);
@@ -168,7 +170,8 @@ internal sealed class ShardConsumer
     {
         ShardStep.Initialize => InitializeAsync(),
         ShardStep.Receive => ReceiveAsync(),
-        ShardStep.Process => ProcessAsync(),
+        ShardStep.Process when term.Guard is { IsConcerned: true } guard => ProcessGuardedAsync(guard),
+        ShardStep.Process => ProcessAsync(permit: null),
         ShardStep.Pause => PauseAsync(),
         ShardStep.Skip => SkipAsync(),
         ShardStep.Park => WaitAsync(Timeout.InfiniteTimeSpan),
@@ -233,8 +236,32 @@ internal sealed class ShardConsumer
             machine.EndReached();
     }
 
-    private async Task ProcessAsync()
+    /// <summary>A quarantined record is never skipped, whatever the poison action is: the evidence is circumstantial,
+    /// and <see cref="PoisonOptions.OnSkip"/> could crash on the same data.</summary>
+    private async Task ProcessGuardedAsync(IRecordGuard guard)
     {
+        IRecordPermit permit;
+        try
+        {
+            permit = await guard.BeginAsync(machine.Pending, leave.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (leave.IsCancellationRequested)
+        {
+            return;
+        }
+        catch (RecordQuarantinedException quarantine)
+        {
+            if (machine.Quarantine())
+                reports.Report(ReportKind.ShardStopped, quarantine.Message, machine.Pending[0]);
+            await WaitAsync(releasePollInterval).ConfigureAwait(false);
+            return;
+        }
+        await ProcessAsync(permit).ConfigureAwait(false);
+    }
+
+    private async Task ProcessAsync(IRecordPermit? permit)
+    {
+        machine.Permit(permit?.Count ?? int.MaxValue);
         var pending = machine.Pending;
         var batch = new ProcessorBatch
         {
@@ -248,13 +275,12 @@ internal sealed class ShardConsumer
         underWay = pending[0];
         checkpointer.TakeStoreFailure();
         checkpointer.Deliver(pending[^1]);
-        using var trace = ConsumerTraces.Process(term, pending.Count, batch.Attempt);
+        var trace = ConsumerTraces.Process(term, pending.Count, batch.Attempt);
+        using var traced = trace.StopOnExit();
         var began = time.GetTimestamp();
         try
         {
-            await watch.RunAsync(
-                nameof(IRecordProcessor.ProcessAsync), token => processor!.ProcessAsync(batch, token), stop.Token)
-                .ConfigureAwait(false);
+            await watch.RunAsync(nameof(IRecordProcessor.ProcessAsync), DeliverAsync, stop.Token).ConfigureAwait(false);
             machine.Processed();
             Interlocked.Add(ref records, pending.Count);
             ConsumerMetrics.Processed(
@@ -266,7 +292,7 @@ internal sealed class ShardConsumer
         }
         catch (Exception failure)
         {
-            trace?.SetStatus(ActivityStatusCode.Error, failure.Message);
+            trace?.SetStatus(ActivityStatusCode.Error, failure.SafeMessage());
             ConsumerMetrics.ProcessFailed(term.Stream, time.GetElapsedTime(began));
             Failed(failure, pending.Count);
         }
@@ -275,6 +301,9 @@ internal sealed class ShardConsumer
         await AutoCheckpointAsync(onlyIfDue: true).ConfigureAwait(false);
         if (machine.IsIdle)
             ReleaseBatch();
+
+        Task DeliverAsync(CancellationToken token) =>
+            permit?.RunAsync(() => processor!.ProcessAsync(batch, stop.Token)) ?? processor!.ProcessAsync(batch, token);
     }
 
     private void Failed(Exception failure, int count)
@@ -395,7 +424,7 @@ internal sealed class ShardConsumer
     {
         given.TrySetResult();
         logger.LeaseLost(term.Shard, term.Stream, checkpointer.Written);
-        using var late = new CancellationTokenSource(options.CancellationGrace, time);
+        using var late = new SafeTimeout(options.CancellationGrace, time, logger);
         try
         {
             await watch.RunAsync(
@@ -495,16 +524,4 @@ internal sealed class ShardConsumer
             ? $"{call} has been running for {since.TotalSeconds:0.#} s"
             : $"{call} is still running although its token was cancelled, after {since.TotalSeconds:0.#} s",
         underWay);
-
-    private async Task CancelAsync()
-    {
-        try
-        {
-            await stop.CancelAsync().ConfigureAwait(false);
-        }
-        catch (AggregateException failure)
-        {
-            logger.CallbackFailed(failure, term.Shard, term.Stream);
-        }
-    }
 }

@@ -26,6 +26,8 @@ internal sealed class ShardMachine(PoisonOptions policy)
     private int failures;
     private int storeFailures;
     private int size = int.MaxValue;
+    private int permitted = int.MaxValue;
+    private bool quarantined;
     private bool paused;
     private bool skipping;
     private bool stopped;
@@ -66,7 +68,7 @@ internal sealed class ShardMachine(PoisonOptions policy)
     /// <summary>For people: what the holding is doing.</summary>
     public ShardPhase Phase => lost || leaving || done ? ShardPhase.Leaving
         : !initialized ? ShardPhase.Initializing
-        : IsStopped ? ShardPhase.Stopped
+        : IsStopped || quarantined ? ShardPhase.Stopped
         : endReached && first == batch.Count ? ShardPhase.Ending
         : ShardPhase.Processing;
 
@@ -89,7 +91,8 @@ internal sealed class ShardMachine(PoisonOptions policy)
     /// <summary>A record that is held back is pending alone, and others only up to it.</summary>
     private int PendingCount => IsHeldBack(first)
         ? 1
-        : Enumerable.Range(first, Math.Min(size, batch.Count - first)).TakeWhile(at => !IsHeldBack(at)).Count();
+        : Enumerable.Range(first, Math.Min(size, batch.Count - first)).Take(permitted)
+            .TakeWhile(at => !IsHeldBack(at)).Count();
 
     private bool IsStopped => stopped || (policy.MisplacedAction == PoisonAction.StopShard && IsHeldBack(first));
 
@@ -102,6 +105,21 @@ internal sealed class ShardMachine(PoisonOptions policy)
     }
 
     public void EndReached() => endReached = true;
+
+    /// <summary>The crash guard lets the processor have at most this many records in its next call.</summary>
+    public void Permit(int records)
+    {
+        permitted = records;
+        quarantined = false;
+    }
+
+    /// <summary>The crash guard withholds the first pending record. False: it did so before.</summary>
+    public bool Quarantine()
+    {
+        var isNews = !quarantined;
+        quarantined = true;
+        return isNews;
+    }
 
     /// <summary>The processor took <see cref="Pending"/>.</summary>
     public void Processed() => Complete(PendingCount);
@@ -168,6 +186,7 @@ internal sealed class ShardMachine(PoisonOptions policy)
     private void Complete(int records)
     {
         first += records;
+        permitted = int.MaxValue;
         (failures, storeFailures) = (0, 0);
         Completed = batch[first - 1];
         if (IsSearching)
@@ -192,6 +211,7 @@ internal sealed class ShardMachine(PoisonOptions policy)
         if (first == before)
             return;
         Completed = batch[first - 1];
+        permitted = int.MaxValue;
         failures = 0;
     }
 

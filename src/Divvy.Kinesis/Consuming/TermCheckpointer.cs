@@ -110,7 +110,7 @@ internal sealed class TermCheckpointer(LeaseTerm term, ILeaseStore leases) : ICh
         {
             if (!Written.IsBefore(checkpoint))
                 return;
-            using var trace = ConsumerTraces.Checkpoint(term, checkpoint);
+            using var trace = ConsumerTraces.Checkpoint(term, checkpoint).StopOnExit();
             await TryAsync(() => leases.CheckpointAsync(term, checkpoint, cancellationToken)).ConfigureAwait(false);
             lock (gate)
                 written = checkpoint;

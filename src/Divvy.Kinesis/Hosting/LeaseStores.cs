@@ -49,6 +49,16 @@ public static class LeaseStores
         }
     }
 
+    /// <summary>Ends the quarantine of a record in a lease table. False: the lease has none.</summary>
+    /// <exception cref="LeaseStoreException">The table cannot be used.</exception>
+    internal static async Task<bool> ReleaseRecordAsync(
+        StreamConsumerOptions options, string leaseKey, CancellationToken cancellationToken)
+    {
+        using var dynamo = CreateClient(options);
+        var table = new DynamoEvidenceTable(dynamo, options.ApplicationName);
+        return await table.ReleaseAsync(leaseKey, cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>Where applications without leases begin.</summary>
     private static Checkpoint Start(StreamConsumerOptions options) => options.InitialPosition switch
     {

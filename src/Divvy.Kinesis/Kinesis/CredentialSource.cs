@@ -28,7 +28,8 @@ internal sealed class CredentialSource
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
             throw new KinesisException(
-                $"no AWS credentials: {failure.Message} Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, choose a "
+                $"no AWS credentials: {failure.SafeMessage()}"
+                + " Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, choose a "
                 + "profile by AWS_PROFILE, or give credentials in the client's options.",
                 "CredentialsMissing",
                 failure);

@@ -57,7 +57,7 @@ internal sealed class RecordsParser(long? length)
         }
         catch (Exception failure) when (failure is FormatException or InvalidOperationException or OverflowException)
         {
-            throw new JsonException($"a value has an invalid format: {failure.Message}", failure);
+            throw new JsonException($"a value has an invalid format: {failure.SafeMessage()}", failure);
         }
         return place == Place.Behind ? json.Length : done;
     }

@@ -190,6 +190,6 @@ internal sealed class ServiceConnection : IDisposable
     private ServiceError NoAnswer(Exception failure) => ServiceError.NoAnswer(
         failure is OperationCanceledException
             ? $"no response from {endpoint.Address} within {timeout.TotalSeconds:0.###} s"
-            : $"no response from {endpoint.Address}: {failure.Message}",
+            : $"no response from {endpoint.Address}: {failure.SafeMessage()}",
         failure);
 }

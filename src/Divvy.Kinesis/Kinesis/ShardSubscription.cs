@@ -124,7 +124,7 @@ internal sealed class ShardSubscription(
         catch (Exception failure) when (failure is IOException or InvalidDataException or HttpRequestException
             or JsonException)
         {
-            return (null, ServiceError.NoAnswer(failure.Message, failure));
+            return (null, ServiceError.NoAnswer(failure.SafeMessage(), failure));
         }
     }
 

@@ -30,7 +30,7 @@ internal static partial class EachStream
         if (failed.Find(one => one.Failure is LeaseStoreException || failed.Count == streams.Count) is (_, { } first))
             ExceptionDispatchInfo.Throw(first);
         foreach (var (stream, failure) in failed)
-            LogFailed(logger, stream, failure.Message);
+            LogFailed(logger, stream, failure.SafeMessage());
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to list stream {Stream}; retrying: {Failure}")]

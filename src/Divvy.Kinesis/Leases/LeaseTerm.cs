@@ -26,4 +26,7 @@ public sealed class LeaseTerm(string stream, string shard, StreamLease lease, lo
 
     /// <summary>Cancelled when the term is over for any reason: yielded, finished, lost, worker stopped.</summary>
     public CancellationToken Ended { get; } = ended;
+
+    /// <summary>Null: the store keeps no evidence of crashes.</summary>
+    internal IRecordGuard? Guard { get; init; }
 }

@@ -33,7 +33,7 @@ internal static partial class StartRetries
             }
             catch (Exception failure) when (attempt < AttemptsFor(failure))
             {
-                LogRetrying(logger, failure.Message);
+                LogRetrying(logger, failure.SafeMessage());
             }
 
             var delay = ExponentialBackoff.Delay(attempt, firstDelay, longestDelay);

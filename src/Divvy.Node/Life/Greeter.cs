@@ -47,7 +47,7 @@ internal sealed class Greeter(NodeIdentity identity, INodeWorld world)
         IReadOnlyList<string> asked, CancellationToken cancellationToken)
     {
         hasNews = false;
-        using var late = new CancellationTokenSource(answerWithin, world.Time);
+        using var late = new SafeTimeout(answerWithin, world.Time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         var answers = await Task.WhenAll(asked.Select(address => GreetAsync(address, limit.Token)));
         cancellationToken.ThrowIfCancellationRequested();

@@ -68,7 +68,7 @@ internal sealed class LeaseLoop(
     {
         while (true)
         {
-            using var late = new CancellationTokenSource(roundTimeout, world.Time);
+            using var late = new SafeTimeout(roundTimeout, world.Time);
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
             try
             {
@@ -90,7 +90,7 @@ internal sealed class LeaseLoop(
     /// <summary>Lets the next cluster begin at once. Call it after the last node of this one has stopped.</summary>
     public async Task ReleaseAsync(string cluster)
     {
-        using var late = new CancellationTokenSource(renewEvery, world.Time);
+        using var late = new SafeTimeout(renewEvery, world.Time);
         await database.Table.ReleaseAsync(cluster, late.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -163,7 +163,7 @@ internal sealed class LeaseLoop(
         bootstrapSince = bootstraps ? world.Time.GetTimestamp() : null;
         current = new(row.Cluster, settings, bootstraps ? row.NowMicros : null, superseded.Token);
         found.TrySetResult();
-        await ended.CancelAsync();
+        await ended.CancelSafelyAsync();
     }
 
     private void LogWait(string reason)

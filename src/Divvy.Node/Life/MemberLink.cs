@@ -58,7 +58,7 @@ internal sealed class MemberLink(NodeConfig config, NodeIdentity identity, OwnCh
         using var source = stopping;
         if (source is null)
             return;
-        await source.CancelAsync();
+        await source.CancelSafelyAsync();
         await Task.WhenAll(running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Show(null);
         await channel.UseAsync(null);
@@ -118,7 +118,7 @@ internal sealed class MemberLink(NodeConfig config, NodeIdentity identity, OwnCh
     /// <summary>Null: no member of this cluster responds there.</summary>
     private async Task<NodeAnswer?> GreetAsync(string address, CancellationToken cancellationToken)
     {
-        using var late = new CancellationTokenSource(answerWithin, world.Time);
+        using var late = new SafeTimeout(answerWithin, world.Time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         try
         {

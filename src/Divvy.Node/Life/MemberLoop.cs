@@ -91,7 +91,7 @@ internal sealed class MemberLoop(
         if (!members.IsLeader)
             return;
         await ObserveAsync(CancellationToken.None);
-        using var late = new CancellationTokenSource(2 * config.ElectionTimeout, world.Time);
+        using var late = new SafeTimeout(2 * config.ElectionTimeout, world.Time);
         if (pilot.Successor is { } next)
             await TakeOneAsync([new PilotStep(PilotAction.MakeLeader, next, "the leader stops")], late.Token);
     }

@@ -115,7 +115,7 @@ internal sealed class NodeLoop
 
         var isLast = server?.Members.Count == 1 && greeter.Memberless.Find(card => card.Via is not null).Count == 0;
         var lease = identity.Record.Lease;
-        await stopping.CancelAsync();
+        await stopping.CancelSafelyAsync();
         await Running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (isLast && leases is not null && lease is not null)
             await leases.ReleaseAsync(lease);
@@ -133,7 +133,7 @@ internal sealed class NodeLoop
         }
         finally
         {
-            await stopping.CancelAsync();
+            await stopping.CancelSafelyAsync();
             await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await link.StopAsync();
             await discovering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -236,7 +236,7 @@ internal sealed class NodeLoop
         {
             identity.Enter(NodePhase.Starting);
             identity.ShowServes(false);
-            await ended.CancelAsync();
+            await ended.CancelSafelyAsync();
             await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             server = null;
             Channel.LeadTo(null);

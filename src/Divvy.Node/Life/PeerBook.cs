@@ -23,7 +23,7 @@ internal sealed class PeerBook(NodeConfig config, INodeDiscovery? discovery, INo
         string? problem = null;
         while (discovery is not null)
         {
-            using var late = new CancellationTokenSource(answerWithin, world.Time);
+            using var late = new SafeTimeout(answerWithin, world.Time, world.Logger);
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
             try
             {
@@ -31,8 +31,8 @@ internal sealed class PeerBook(NodeConfig config, INodeDiscovery? discovery, INo
             }
             catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
             {
-                if (problem != failure.Message)
-                    world.Logger.DiscoveryFails(problem = failure.Message);
+                if (problem != failure.SafeMessage())
+                    world.Logger.DiscoveryFails(problem = failure.SafeMessage());
             }
 
             var interval = config.Database is null ? askEvery : askMemoryEvery;

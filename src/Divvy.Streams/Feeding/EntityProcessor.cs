@@ -15,8 +15,9 @@ internal sealed class EntityProcessor<T>(RecordRoute<T> route) : IRecordProcesso
 
     public async Task ProcessAsync(ProcessorBatch batch, CancellationToken cancellationToken)
     {
-        // Until the first read, the stream could still have been replaced.
-        stream ??= await route.Names.FindAsync(batch.Stream, cancellationToken).ConfigureAwait(false);
+        // Until the first read, the stream could still have been replaced. The synchronization context is kept,
+        // because the crash guard follows a suspect through it to the routing functions.
+        stream ??= await route.Names.FindAsync(batch.Stream, cancellationToken).ConfigureAwait(true);
         var records = route.Entities.CreateBatch<T>($"{stream}/{batch.Shard}");
         var unreadable = batch.Records.Select(record => TryAdd(records, record)).FirstOrDefault(one => one is not null);
         await records.DeliverAsync(cancellationToken).ConfigureAwait(false);
@@ -43,7 +44,7 @@ internal sealed class EntityProcessor<T>(RecordRoute<T> route) : IRecordProcesso
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            return new(record, $"The record cannot be made a message. {failure.Message}", failure);
+            return new(record, $"The record cannot be made a message. {failure.SafeMessage()}", failure);
         }
     }
 }

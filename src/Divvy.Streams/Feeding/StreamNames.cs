@@ -1,8 +1,11 @@
+extern alias Consumer;
+
 using Divvy.Core.Streams;
 using Divvy.Entities;
 using Divvy.Entities.Protocol;
 using Divvy.Streams.Kinesis;
 using Microsoft.Extensions.Logging;
+using Backoff = Consumer::Divvy.ExponentialBackoff;
 
 namespace Divvy.Streams.Feeding;
 
@@ -28,7 +31,7 @@ internal sealed partial class StreamNames(EntityTransport transport, IKinesisCli
         {
             if (await JoinAttempt(stream).WaitAsync(cancellation).ConfigureAwait(false) is { } name)
                 return name;
-            var delay = ExponentialBackoff.Delay(failures, firstDelay, longestDelay);
+            var delay = Backoff.Delay(failures, firstDelay, longestDelay);
             await Task.Delay(delay, transport.Time, cancellation).ConfigureAwait(false);
         }
     }

@@ -35,6 +35,11 @@ public sealed class KestrelLikenessTests
             http.Response.OnCompleted(() => throw new InvalidDataException());
             return Task.CompletedTask;
         },
+        ["callback throws"] = (http, _) =>
+        {
+            http.Response.OnStarting(() => throw new InvalidDataException());
+            return Task.CompletedTask;
+        },
         ["started"] = async (http, note) =>
         {
             await http.Response.StartAsync();

@@ -242,6 +242,22 @@ public sealed class ShardMachineTests
         }
     }
 
+    [Fact]
+    public void Permit_AfterAQuarantine_LimitsOneCall()
+    {
+        var machine = Running("a", "b", "c");
+        machine.Quarantine().ShouldBeTrue();
+        machine.Quarantine().ShouldBeFalse();
+        machine.Phase.ShouldBe(ShardPhase.Stopped);
+
+        machine.Permit(1);
+        machine.Processed();
+
+        machine.Phase.ShouldBe(ShardPhase.Processing);
+        machine.Completed!.PartitionKey.ShouldBe("a");
+        machine.Pending.Count.ShouldBe(2);
+    }
+
     private static StreamRecord? Fail(ShardMachine machine) => machine.Failed(null, Checkpoint.TrimHorizon, true);
 
     private static ShardMachine Running(params string[] names)

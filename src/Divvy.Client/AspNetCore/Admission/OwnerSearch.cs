@@ -39,7 +39,7 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionM
     {
         var context = search.Context;
         var key = search.Key;
-        using var late = new CancellationTokenSource(timeLeft, host.Time);
+        using var late = new SafeTimeout(timeLeft, host.Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(
             late.Token, router.OwnersGone, context.RequestAborted);
         try

@@ -65,7 +65,7 @@ internal sealed class AttemptDeadlines(TimeProvider time)
         }
 
         foreach (var attempt in late)
-            attempt.Source.Cancel();
+            attempt.Source.CancelSafely();
     }
 
     /// <summary>One attempt. Dispose it after everything else that can cancel it.</summary>

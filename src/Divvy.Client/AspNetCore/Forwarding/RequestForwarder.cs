@@ -61,7 +61,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
         var isIdempotent = HttpAttempt.IsIdempotent(HttpMethod.Parse(context.Request.Method));
         if (!RetryPolicy.MayRetry(AttemptOutcome.Abandoned, isIdempotent))
             abandoned = default;
-        using var lost = abandoned.Register(silence.Cancel);
+        using var lost = abandoned.Register(() => silence.CancelSafely());
         using var relayed = new RelayedStream(context, host.Time, host.Ended);
         var responded = AttemptOutcome.Completed;
         var exchange = new ForwardExchange(target, host.Namespace, response =>
@@ -95,7 +95,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
             var (outcome, reason) = exchange.IsRefused ? (responded, "rejected it")
                 : silence.IsCancellationRequested ? (AttemptOutcome.Unanswered, "did not respond in time")
                 : (OutcomeOf(failure, exchange),
-                    $"cannot be reached ({failure?.Message ?? "the response was interrupted"})");
+                    $"cannot be reached ({failure?.SafeMessage() ?? "the response was interrupted"})");
             if (abandoned.IsCancellationRequested && !exchange.HasResponse && outcome != AttemptOutcome.NotSent)
                 outcome = AttemptOutcome.Abandoned;
             return new ForwardResult(

@@ -39,7 +39,7 @@ internal sealed class TunnelForwarder(ShardHost host)
         if (tunnel is null)
             return null;
         using var link = context.RequestAborted.UnsafeRegister(
-            static source => ((CancellationTokenSource)source!).Cancel(), attempt);
+            static source => ((CancellationTokenSource)source!).CancelSafely(), attempt);
         try
         {
             // One byte more shows a body that middleware has replaced with a longer one.

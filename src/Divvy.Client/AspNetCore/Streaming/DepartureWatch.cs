@@ -134,7 +134,7 @@ internal sealed class DepartureWatch : IHttpRequestLifetimeFeature
             return;
         isCancelled = true;
         // Elsewhere: the callbacks are the application's.
-        _ = aborted?.CancelAsync();
+        _ = aborted?.CancelSafelyAsync();
         CancelRead();
     }
 

@@ -53,7 +53,7 @@ internal sealed class RoundTripCheck(JsonTypeInfo info, Dictionary<JsonPropertyI
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             throw new JsonException(
-                $"{TypeNames.Of(info.Type)} cannot be read back: {failure.Message}", failure);
+                $"{TypeNames.Of(info.Type)} cannot be read back: {failure.SafeMessage()}", failure);
         }
     }
 

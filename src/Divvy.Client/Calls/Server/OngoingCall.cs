@@ -19,7 +19,7 @@ internal abstract class OngoingCall
     {
         isCancelled = true;
         // What the application registered runs elsewhere.
-        _ = cancellation.CancelAsync();
+        _ = cancellation.CancelSafelyAsync();
     }
 
     /// <summary>Whether the object may serve another call.</summary>

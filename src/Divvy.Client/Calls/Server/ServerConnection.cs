@@ -62,11 +62,11 @@ internal sealed class ServerConnection : InboundConnection, ITicked
         {
             IProtocolMessage.SerializerOf<TReply>(Door.Options.Serializer).Write(scratch, reply);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             Refuse(
                 number, CallStatus.HandlerFailed,
-                new CallRefusal($"its reply cannot be written: {failure.Message}"), admission);
+                new CallRefusal($"its reply cannot be written: {failure.SafeMessage()}"), admission);
             return;
         }
         if (scratch.Written.Length > maxReplyBytes)
@@ -178,7 +178,7 @@ internal sealed class ServerConnection : InboundConnection, ITicked
         }
     }
 
-    protected override void OnInvalidData(InvalidDataException failure) => Door.Log.LineRefused(failure.Message);
+    protected override void OnInvalidData(InvalidDataException failure) => Door.Log.LineRefused(failure.SafeMessage());
 
     private void Keep(uint number, OngoingCall call)
     {
@@ -253,9 +253,9 @@ internal sealed class ServerConnection : InboundConnection, ITicked
         {
             call = method.Read(payload, Door.Options.Serializer);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
-            Refuse(number, CallStatus.InvalidRequest, new CallRefusal(failure.Message), admission);
+            Refuse(number, CallStatus.InvalidRequest, new CallRefusal(failure.SafeMessage()), admission);
             return null;
         }
         (call.Line, call.Number, call.Admission, call.Place) = (this, number, admission, place);

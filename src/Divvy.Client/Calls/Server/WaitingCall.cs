@@ -96,7 +96,7 @@ internal sealed class WaitingCall : OngoingCall
         }
         catch (HttpRequestException failure)
         {
-            (status, reason) = (CallStatus.NotSent, failure.Message);
+            (status, reason) = (CallStatus.NotSent, failure.SafeMessage());
         }
         await call.Cancellation.DisposeAsync().ConfigureAwait(false);
         // A next owner that lags behind would send the caller back here (C12).

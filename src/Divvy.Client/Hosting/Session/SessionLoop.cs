@@ -265,7 +265,7 @@ internal sealed class SessionLoop(
     private string Lost(string reason)
     {
         logger.SessionLost(options.InstanceId, lastSession, reason);
-        ClientMetrics.SessionsLost.Add(1, new KeyValuePair<string, object?>("namespace", options.Namespace));
+        ClientMetrics.SessionsLost.Measure(1, new KeyValuePair<string, object?>("namespace", options.Namespace));
         return BeginSession();
     }
 

@@ -62,7 +62,7 @@ internal sealed class SessionStream(
     public async Task<Registered> OpenAsync(IRpcChannel channel, CancellationToken cancellationToken)
     {
         call = channel.Open(ShardingMethods.Session, null, cancellationToken);
-        using var late = new CancellationTokenSource(options.ServerTimeout, time);
+        using var late = new SafeTimeout(options.ServerTimeout, time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         try
         {
@@ -90,7 +90,7 @@ internal sealed class SessionStream(
         var reading = ReadAsync(stop.Token);
         Task[] loops = [reading, WriteAsync(stop.Token), BeatAsync(stop.Token), ReportAsync(stop.Token)];
         var first = await Task.WhenAny(loops).ConfigureAwait(false);
-        await stop.CancelAsync().ConfigureAwait(false);
+        await stop.CancelSafelyAsync().ConfigureAwait(false);
         await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (reading.IsCompletedSuccessfully)
             return await reading.ConfigureAwait(false);
@@ -106,7 +106,7 @@ internal sealed class SessionStream(
         Send(new InstanceMessage { Deregister = new Deregister { Session = leaving.Value } });
 
     /// <summary>Ends the stream, and leaves the session to expire.</summary>
-    public void Abort() => overflowed.Cancel();
+    public void Abort() => overflowed.CancelSafely();
 
     public async ValueTask DisposeAsync()
     {
@@ -319,7 +319,7 @@ internal sealed class SessionStream(
     {
         if (outgoing.Writer.TryWrite(message))
             return true;
-        overflowed.Cancel();
+        overflowed.CancelSafely();
         return false;
     }
 }

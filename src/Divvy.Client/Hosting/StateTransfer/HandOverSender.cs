@@ -19,7 +19,7 @@ internal sealed class HandOverSender(
             return $"it has {handOver.State.Length} bytes and MaxHandOverBytes is {options.MaxHandOverBytes}";
         try
         {
-            using var late = new CancellationTokenSource(options.HandOverTimeout, time);
+            using var late = new SafeTimeout(options.HandOverTimeout, time);
             var target = HandOverPath.For(address, options.Namespace, shard, suffix);
             using var response = await SendAsync(() => Request(target, yielding, next, handOver), late.Token)
                 .ConfigureAwait(false);
@@ -29,7 +29,7 @@ internal sealed class HandOverSender(
         }
         catch (Exception failure) when (failure is HttpRequestException or UriFormatException)
         {
-            return failure.Message;
+            return failure.SafeMessage();
         }
         catch (OperationCanceledException)
         {

@@ -24,7 +24,7 @@ internal sealed class WarmStart(ShardHost host, IServiceProvider services, ILogg
     {
         if (options.WarmUpTimeout == TimeSpan.Zero)
             return;
-        using var late = new CancellationTokenSource(options.WarmUpTimeout, host.Time);
+        using var late = new SafeTimeout(options.WarmUpTimeout, host.Time, logger);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         var token = both.Token;
         try

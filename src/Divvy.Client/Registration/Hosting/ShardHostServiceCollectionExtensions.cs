@@ -122,7 +122,7 @@ public static class ShardHostServiceCollectionExtensions
             // Whatever the application's constructor throws: the trace alone is all container and names no handler.
             throw new InvalidOperationException(
                 $"The shard handler of namespace {space} could not be created, so the application"
-                    + $" does not start. Its constructor, or a dependency, failed: {failure.Message}",
+                    + $" does not start. Its constructor, or a dependency, failed: {failure.SafeMessage()}",
                 failure);
         }
     }

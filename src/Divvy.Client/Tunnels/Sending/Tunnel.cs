@@ -94,7 +94,7 @@ internal sealed class Tunnel(Stream stream, TimeProvider time)
         updated.Clear();
     }
 
-    protected override void Fail(IncomingResponse request, Exception reason) => request.Fail(reason.Message);
+    protected override void Fail(IncomingResponse request, Exception reason) => request.Fail(reason.SafeMessage());
 
     protected override void OnEnded() =>
         updated.ForEach(response => response.Fail("the instance sent an invalid response"));

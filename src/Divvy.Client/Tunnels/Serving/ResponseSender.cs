@@ -101,7 +101,7 @@ internal sealed class ResponseSender(ServedTunnel connection, uint number)
         if (!connection.TryEnd(number, FrameKind.Cancel))
             return;
         // The token's callbacks are the application's, so they must not run on the tunnel's thread.
-        _ = aborted.CancelAsync();
+        _ = aborted.CancelSafelyAsync();
         Grant(0);
     }
 }

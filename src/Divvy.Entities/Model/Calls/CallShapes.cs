@@ -78,7 +78,7 @@ internal sealed class CallShapes(EntityTransport transport)
             }
             catch (Exception failure) when (failure is not OutOfMemoryException)
             {
-                throw Reject($"The argument '{parameters[index].Name}' cannot be sent. {failure.Message}");
+                throw Reject($"The argument '{parameters[index].Name}' cannot be sent. {failure.SafeMessage()}");
             }
         }
         return stored;

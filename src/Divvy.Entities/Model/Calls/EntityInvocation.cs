@@ -80,7 +80,8 @@ public readonly struct EntityInvocation
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            var unreadable = EntityReply.Failed(Outcome.Unreadable, $"The result cannot be read. {failure.Message}");
+            var unreadable = EntityReply.Failed(
+                Outcome.Unreadable, $"The result cannot be read. {failure.SafeMessage()}");
             throw new EntityException($"{call}: {unreadable.Error}", unreadable, mayHaveRun: true);
         }
     }

@@ -293,7 +293,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     /// <summary>Every version responds to a request for the page of keys after the last hash.</summary>
     private async Task GreetAsync(ShardId shard)
     {
-        using var patience = new CancellationTokenSource(greetFor, Time);
+        using var patience = new SafeTimeout(greetFor, Time);
         try
         {
             var request = new EntityRequest { ListFrom = $"{ulong.MaxValue:x16}", ListLimit = 1 };
@@ -310,7 +310,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         string key, EntityRequest request, EntityReply reply, long start, CancellationToken cancellation)
     {
         var left = options.CallTimeout - Time.GetElapsedTime(start);
-        using var late = new CancellationTokenSource(left > TimeSpan.Zero ? left : TimeSpan.Zero, Time);
+        using var late = new SafeTimeout(left > TimeSpan.Zero ? left : TimeSpan.Zero, Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         try
         {

@@ -43,7 +43,7 @@ internal static class Payloads
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            var error = $"The argument '{name}' cannot be read. {failure.Message}";
+            var error = $"The argument '{name}' cannot be read. {failure.SafeMessage()}";
             throw new EntityException(error, EntityReply.Failed(Outcome.Unreadable, error), mayHaveRun: false);
         }
     }

@@ -82,12 +82,12 @@ internal sealed class ExceptionLog
     /// <summary>Unlike <see cref="Exception.ToString"/>, a long message does not displace the frames.</summary>
     private static string StackTraceOf(Exception? thrown)
     {
-        var text = new StringBuilder(thrown?.StackTrace);
+        var text = new StringBuilder(thrown?.SafeStackTrace());
         var inner = thrown?.InnerException;
         for (var depth = 0; inner is not null && depth < MaxInnerExceptions; depth++)
         {
             text.Append('\n').Append("Caused by ").Append(inner.GetType()).Append(": ");
-            text.Append(Cut(inner.Message, MaxMessageLength)).Append('\n').Append(inner.StackTrace);
+            text.Append(Cut(inner.SafeMessage(), MaxMessageLength)).Append('\n').Append(inner.SafeStackTrace());
             inner = inner.InnerException;
         }
 

@@ -221,7 +221,7 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
         }
         catch (Exception lost) when (lost is EntityException or ObjectDisposedException)
         {
-            await superseded.CancelAsync().ConfigureAwait(false);
+            await superseded.CancelSafelyAsync().ConfigureAwait(false);
         }
     }
 }

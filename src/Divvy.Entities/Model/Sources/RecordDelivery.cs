@@ -43,7 +43,7 @@ internal sealed class RecordDelivery(EntityTransport transport, string type, str
     }
 
     private void Count(string outcome, int records) =>
-        counter.Add(records, new("namespace", transport.Namespace), new("type", type), new("outcome", outcome));
+        counter.Measure(records, new("namespace", transport.Namespace), new("type", type), new("outcome", outcome));
 
     private async Task WorkAsync(List<IGrouping<string, Message>> entities, CancellationToken cancellation)
     {

@@ -85,7 +85,7 @@ internal static class CronSchedule
     private static string? CauseOf(Exception failure) => failure switch
     {
         MissingSeedException => "H is not supported: use a number.",
-        CronFormatException or TimeZoneNotFoundException => failure.Message,
+        CronFormatException or TimeZoneNotFoundException => failure.SafeMessage(),
         // The name is that of another file or a directory among the system's time zones.
         InvalidTimeZoneException or SecurityException => "The time zone cannot be read.",
         _ => null,

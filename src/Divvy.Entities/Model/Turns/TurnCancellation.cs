@@ -12,7 +12,7 @@ internal sealed class TurnCancellation : IDisposable
     public TurnCancellation(EntityTurn turn)
     {
         this.turn = turn;
-        source = new(turn.Context.Options.TurnTimeout, turn.Shard.Time);
+        source = new SafeTimeout(turn.Context.Options.TurnTimeout, turn.Shard.Time, turn.Context.Log);
         Token = source.Token;
         whenCancelled = turn.Caller.Token.UnsafeRegister(CancelIfCalledOff, this);
         whenLost = turn.Caller.Shard?.OwnershipEnded.UnsafeRegister(CancelIfCalledOff, this) ?? default;
@@ -38,6 +38,6 @@ internal sealed class TurnCancellation : IDisposable
     {
         var self = (TurnCancellation)state!;
         if (self.turn.IsCalledOff)
-            self.source.Cancel();
+            self.source.CancelSafely(self.turn.Context.Log);
     }
 }

@@ -65,7 +65,7 @@ internal sealed record ServiceEndpoint(Uri Address, string Region)
         catch (Exception failure) when (failure is AmazonClientException or UriFormatException)
         {
             throw new ArgumentException(
-                $"the endpoint of Kinesis is not known: {failure.Message.TrimEnd('.')}. Check the region, "
+                $"the endpoint of Kinesis is not known: {failure.SafeMessage().TrimEnd('.')}. Check the region, "
                 + "AWS_ENDPOINT_URL, AWS_USE_FIPS_ENDPOINT, AWS_USE_DUALSTACK_ENDPOINT and the profile",
                 failure);
         }

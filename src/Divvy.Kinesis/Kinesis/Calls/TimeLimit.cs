@@ -4,23 +4,23 @@ namespace Divvy.Streams.Kinesis.Calls;
 internal sealed class TimeLimit : IDisposable
 {
     private readonly TimeSpan time;
-    private readonly CancellationTokenSource timer;
+    private readonly SafeTimeout timer;
     private readonly CancellationTokenSource linked;
 
     public TimeLimit(TimeSpan time, TimeProvider clock, CancellationToken cancellationToken)
     {
         this.time = time;
-        timer = new CancellationTokenSource(time, clock);
+        timer = new SafeTimeout(time, clock);
         linked = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken);
     }
 
     public CancellationToken Token => linked.Token;
 
     /// <summary>Does not run until <see cref="Restart"/>.</summary>
-    public void Pause() => timer.CancelAfter(Timeout.InfiniteTimeSpan);
+    public void Pause() => timer.Restart(Timeout.InfiniteTimeSpan);
 
     /// <summary>Begins anew.</summary>
-    public void Restart() => timer.CancelAfter(time);
+    public void Restart() => timer.Restart(time);
 
     public void Dispose()
     {

@@ -34,6 +34,9 @@ internal sealed class DynamoLeaseTable : ILeaseTable
     }
 
     /// <inheritdoc/>
+    public IEvidenceTable Evidence => new DynamoEvidenceTable(client, leases);
+
+    /// <inheritdoc/>
     public Task PrepareAsync(CancellationToken cancellationToken) => TryAsync("prepare", leases, async () =>
     {
         await schema.PrepareAsync(cancellationToken).ConfigureAwait(false);
@@ -192,7 +195,8 @@ internal sealed class DynamoLeaseTable : ILeaseTable
             },
             cancellationToken));
 
-    private static Dictionary<string, AttributeValue> KeyOf(string key) => new() { [LeaseRow.Key] = new() { S = key } };
+    internal static Dictionary<string, AttributeValue> KeyOf(string key) =>
+        new() { [LeaseRow.Key] = new() { S = key } };
 
     private async Task ReadBatchAsync(
         string[] keys, Dictionary<string, StreamLease?> rows, CancellationToken cancellationToken)
@@ -260,7 +264,7 @@ internal sealed class DynamoLeaseTable : ILeaseTable
         });
 
     /// <summary>Makes a conditional write. False: the condition did not hold.</summary>
-    private static Task<bool> WriteIfAsync(string what, string table, Func<Task> write) =>
+    internal static Task<bool> WriteIfAsync(string what, string table, Func<Task> write) =>
         TryAsync(what, table, async () =>
         {
             try
@@ -274,7 +278,7 @@ internal sealed class DynamoLeaseTable : ILeaseTable
             }
         });
 
-    private static async Task<T> TryAsync<T>(string what, string table, Func<Task<T>> work)
+    internal static async Task<T> TryAsync<T>(string what, string table, Func<Task<T>> work)
     {
         try
         {
@@ -285,7 +289,7 @@ internal sealed class DynamoLeaseTable : ILeaseTable
             var hint = failure is ResourceNotFoundException
                 ? "was it deleted? A worker creates it when it starts"
                 : "is the endpoint right, and are the credentials allowed to use the table?";
-            throw new LeaseStoreException($"could not {what} table {table}: {failure.Message} ({hint})", failure);
+            throw new LeaseStoreException($"could not {what} table {table}: {failure.SafeMessage()} ({hint})", failure);
         }
     }
 

@@ -31,11 +31,11 @@ internal sealed class HeldTerm
 
     public void End()
     {
-        ended.Cancel();
+        ended.CancelSafely();
         Signal();
     }
 
-    public void Force() => forced.Cancel();
+    public void Force() => forced.CancelSafely();
 
     private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

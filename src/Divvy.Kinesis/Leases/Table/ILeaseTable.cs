@@ -6,6 +6,9 @@ namespace Divvy.Streams.Leases.Table;
 /// call is one attempt. Thread-safe.</summary>
 internal interface ILeaseTable
 {
+    /// <summary>Null: the table keeps no evidence of crashes.</summary>
+    IEvidenceTable? Evidence => null;
+
     /// <summary>Creates what is missing and waits until it can be used.</summary>
     Task PrepareAsync(CancellationToken cancellationToken);
 

@@ -27,6 +27,11 @@ internal sealed partial class LeaseLoop : IDisposable
     private readonly Lock gate = new();
     private readonly LeaseMachine machine;
     private readonly Dictionary<string, HeldTerm> terms = new(StringComparer.Ordinal);
+
+    /// <summary>The leases that are being taken from a holder which has not given them up.</summary>
+    private readonly HashSet<string> abandoned = [];
+
+    private readonly TrialLock trials;
     private readonly SemaphoreSlim pulse = new(0);
     private readonly SemaphoreSlim slots;
     private readonly ITimer alarm;
@@ -48,6 +53,7 @@ internal sealed partial class LeaseLoop : IDisposable
         this.logger = logger;
         time = options.TimeProvider;
         began = time.GetTimestamp();
+        trials = new(time);
         slots = new SemaphoreSlim(options.MaxWritesAtOnce);
         machine = new LeaseMachine(options.Settings, TimeSpan.Zero);
         alarm = time.CreateTimer(
@@ -109,7 +115,7 @@ internal sealed partial class LeaseLoop : IDisposable
         }
         catch (Exception failure) when (failure is LeaseStoreException or OperationCanceledException)
         {
-            LogHeirsUnknown(failure.Message);
+            LogHeirsUnknown(failure.SafeMessage());
         }
 
         lock (gate)
@@ -124,7 +130,7 @@ internal sealed partial class LeaseLoop : IDisposable
     /// <summary>Ends the loop and every term that is left.</summary>
     public void Stop()
     {
-        stopped.Cancel();
+        stopped.CancelSafely();
         alarm.Dispose();
         HeldTerm[] left;
         lock (gate)
@@ -179,10 +185,14 @@ internal sealed partial class LeaseLoop : IDisposable
 
         metrics.Wrote(write.Purpose, answer.Outcome);
         if (answer.Failure is { } failure)
-            LogWriteFailed(write.Purpose, write.Key, failure.Message);
+            LogWriteFailed(write.Purpose, write.Key, failure.SafeMessage());
         HeldTerm? held;
         lock (gate)
         {
+            if (write is { Purpose: LeasePurpose.Take, Before.Holder: not null })
+                abandoned.Add(write.Key);
+            else if (write.Purpose is LeasePurpose.Take or LeasePurpose.Ask)
+                abandoned.Remove(write.Key);
             machine.Completed(write, answer.Outcome, answer.Row, sent, Now);
             metrics.Held(machine.Held);
             terms.TryGetValue(write.Key, out held);
@@ -230,12 +240,28 @@ internal sealed partial class LeaseLoop : IDisposable
         var row = grant.Row;
         var stream = options.Keys.StreamOf(row.Key) ?? options.Streams[0];
         var held = new HeldTerm(row.Key, grant.Term, ended => new LeaseTerm(
-            stream.Name, StreamIdentity.ShardOf(row.Key), row, row.Counter, ended));
+            stream.Name, StreamIdentity.ShardOf(row.Key), row, row.Counter, ended)
+        {
+            Guard = StartGuard(row),
+        });
         lock (gate)
             terms[row.Key] = held;
         LogGranted(row.Key, row.Counter);
         metrics.Granted();
         holder!.Granted(held.Term);
+    }
+
+    /// <summary>Null: no holder of the lease has crashed lately.</summary>
+    private TableRecordGuard? StartGuard(StreamLease row)
+    {
+        bool hasCrashed;
+        lock (gate)
+            hasCrashed = abandoned.Remove(row.Key);
+        if ((!hasCrashed && row.CrashEvidence is null) || table.Evidence is not { } evidence)
+            return null;
+        var guard = new TableRecordGuard(row.Key, evidence, trials, options, logger);
+        guard.Start(row.CrashEvidence, hasCrashed);
+        return guard;
     }
 
     private async Task YieldAsync(HeldTerm held)
@@ -284,8 +310,8 @@ internal sealed partial class LeaseLoop : IDisposable
         }
         catch (Exception failure) when (failure is LeaseStoreException or OperationCanceledException)
         {
-            if (reading.IsDue(failure.Message, Now))
-                LogReadFailed(failure.Message);
+            if (reading.IsDue(failure.SafeMessage(), Now))
+                LogReadFailed(failure.SafeMessage());
             lock (gate)
                 machine.ReadFailed(Now);
         }
@@ -305,8 +331,8 @@ internal sealed partial class LeaseLoop : IDisposable
         }
         catch (Exception failure) when (failure is LeaseStoreException or OperationCanceledException)
         {
-            if (reading.IsDue(failure.Message, Now))
-                LogReadFailed(failure.Message);
+            if (reading.IsDue(failure.SafeMessage(), Now))
+                LogReadFailed(failure.SafeMessage());
         }
 
         var concerned = new List<HeldTerm>();
@@ -348,8 +374,8 @@ internal sealed partial class LeaseLoop : IDisposable
         }
         catch (Exception failure) when (failure is LeaseStoreException or OperationCanceledException)
         {
-            if (beating.IsDue(failure.Message, Now))
-                LogBeatFailed(failure.Message);
+            if (beating.IsDue(failure.SafeMessage(), Now))
+                LogBeatFailed(failure.SafeMessage());
         }
     }
 
@@ -395,7 +421,7 @@ internal sealed partial class LeaseLoop : IDisposable
             pulse.Release();
     }
 
-    private CancellationTokenSource NewTimeout() => new(options.LeaseDuration / 4, time);
+    private SafeTimeout NewTimeout() => new(options.LeaseDuration / 4, time);
 
     /// <summary>Owns a piece of work that reports by itself: what it throws beyond that is a defect, and is said.
     /// </summary>

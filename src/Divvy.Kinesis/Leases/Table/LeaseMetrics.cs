@@ -53,19 +53,19 @@ internal sealed class LeaseMetrics : IDisposable
 
     public void Wrote(LeasePurpose purpose, LeaseOutcome outcome)
     {
-        writes.Add(1, new("purpose", purpose.ToString()), new("outcome", outcome.ToString()));
+        writes.Measure(1, new("purpose", purpose.ToString()), new("outcome", outcome.ToString()));
         Interlocked.Increment(ref written);
     }
 
-    public void Read(int rows) => reads.Add(rows);
+    public void Read(int rows) => reads.Measure(rows);
 
-    public void Beat() => writes.Add(1, new("purpose", "Beat"), new("outcome", nameof(LeaseOutcome.Applied)));
+    public void Beat() => writes.Measure(1, new("purpose", "Beat"), new("outcome", nameof(LeaseOutcome.Applied)));
 
-    public void Granted() => changes.Add(1, new KeyValuePair<string, object?>("change", "granted"));
+    public void Granted() => changes.Measure(1, new KeyValuePair<string, object?>("change", "granted"));
 
-    public void Lost() => changes.Add(1, new KeyValuePair<string, object?>("change", "lost"));
+    public void Lost() => changes.Measure(1, new KeyValuePair<string, object?>("change", "lost"));
 
-    public void Yielded(TimeSpan took) => handoffs.Record(took.TotalSeconds);
+    public void Yielded(TimeSpan took) => handoffs.Measure(took.TotalSeconds);
 
     public void Held(int leases)
     {

@@ -5,7 +5,7 @@ using Divvy.Core.Streams;
 
 namespace Divvy.Streams.Leases.Table;
 
-/// <summary>A lease as an item of the Java KCL's table: its attributes' names and types, to the letter, and two more.
+/// <summary>A lease as an item of the Java KCL's table: its attributes' names and types, to the letter, and our own.
 /// What other versions write besides is left alone.</summary>
 internal static class LeaseRow
 {
@@ -33,6 +33,9 @@ internal static class LeaseRow
 
     /// <inheritdoc cref="StreamEpoch"/>
     public const string LatestTime = "latestTimestampMillis";
+
+    /// <inheritdoc cref="StreamEpoch"/>
+    public const string Evidence = "crashEvidence";
 
     private const string LeaseEntity = "LEASE";
 
@@ -63,6 +66,7 @@ internal static class LeaseRow
             HashKeys = Range(item),
             StreamEpoch = Number(item, StreamEpoch),
             LatestMs = Number(item, LatestTime),
+            CrashEvidence = Text(item, Evidence),
             HasThroughput = item.ContainsKey(Throughput),
         };
     }

@@ -237,7 +237,7 @@ internal sealed partial class ShardKeeper(
             && (failure is not OperationCanceledException || !cancellationToken.IsCancellationRequested))
         {
             // Whatever it was: without this loop shards would come that nobody reads.
-            LogSyncFailed(failure.Message);
+            LogSyncFailed(failure.SafeMessage());
         }
     }
 

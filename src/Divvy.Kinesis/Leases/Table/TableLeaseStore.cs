@@ -182,7 +182,7 @@ public sealed class TableLeaseStore : ILeaseStore
 
     private async Task EndAsync()
     {
-        await ending.CancelAsync().ConfigureAwait(false);
+        await ending.CancelSafelyAsync().ConfigureAwait(false);
         loop.Stop();
         await running.ConfigureAwait(false);
     }

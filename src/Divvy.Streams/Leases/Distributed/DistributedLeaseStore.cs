@@ -110,7 +110,8 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
         catch (Exception failure) when (failure is ListedShardException or KinesisException or ShardHostException)
         {
             throw new LeaseStoreException(
-                $"worker {options.WorkerId} cannot take part in application {options.Namespace}: {failure.Message}",
+                $"worker {options.WorkerId} cannot take part in application {options.Namespace}: "
+                + failure.SafeMessage(),
                 failure);
         }
         running = keeper.RunAsync(ending.Token);
@@ -234,7 +235,7 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
 
     private async Task EndKeepingAsync()
     {
-        await ending.CancelAsync().ConfigureAwait(false);
+        await ending.CancelSafelyAsync().ConfigureAwait(false);
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -251,7 +252,7 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
             var before = leases.Yields;
             await Task.WhenAny(draining, Task.Delay(noTakerDelay, time, cancellationToken)).ConfigureAwait(false);
             if (leases.Yields == before && leases.Yielding == 0)
-                await enough.CancelAsync().ConfigureAwait(false);
+                await enough.CancelSafelyAsync().ConfigureAwait(false);
         }
         await ((Task)draining).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -259,7 +260,7 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
     /// <summary>Whether no other worker lives. Without an answer in time nobody can be given anything.</summary>
     private async Task<bool> IsAloneAsync(CancellationToken cancellationToken)
     {
-        using var late = new CancellationTokenSource(noTakerDelay, time);
+        using var late = new SafeTimeout(noTakerDelay, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         try
         {
@@ -358,5 +359,6 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
         $"lease {term.Lease.Key} (fence {term.Fence}) is not held any more: {reason}; nothing was written");
 
     private LeaseStoreException Unknown(LeaseTerm term, string what, Exception failure) => new(
-        $"lease {term.Lease.Key} of application {options.Namespace}: could not {what}: {failure.Message}", failure);
+        $"lease {term.Lease.Key} of application {options.Namespace}: could not {what}: {failure.SafeMessage()}",
+        failure);
 }

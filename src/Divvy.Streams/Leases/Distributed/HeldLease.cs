@@ -17,16 +17,20 @@ internal sealed class HeldLease
     private bool over;
 
     public HeldLease(
-        string stream, string shard, StreamLease row, long revision, SessionRef owner, Generation generation)
+        string stream, string shard, StreamLease row, long revision, SessionRef owner, ShardContext context)
     {
-        (Row, Revision, Owner, Generation) = (row, revision, owner, generation);
-        Term = new LeaseTerm(stream, shard, row, generation.Value, ended.Token);
+        (Row, Revision, Owner, Generation) = (row, revision, owner, context.Generation);
+        Context = context;
+        Term = new LeaseTerm(stream, shard, row, Generation.Value, ended.Token)
+        {
+            Guard = context.Guard is { } guard ? new HostRecordGuard(guard, context, $"{stream}/{shard}") : null,
+        };
     }
 
     public LeaseTerm Term { get; }
 
     /// <summary>The shard as the host of the session knows it.</summary>
-    public required ShardContext Context { get; init; }
+    public ShardContext Context { get; }
 
     public SessionRef Owner { get; }
 
@@ -91,7 +95,7 @@ internal sealed class HeldLease
             lost = ownershipEnded;
         }
         if (lost)
-            ended.Cancel();
+            ended.CancelSafely();
     }
 
     /// <summary>The term ends. False: it had ended before.</summary>
@@ -104,7 +108,7 @@ internal sealed class HeldLease
             over = true;
         }
         registration.Unregister();
-        ended.Cancel();
+        ended.CancelSafely();
         return true;
     }
 
@@ -116,6 +120,6 @@ internal sealed class HeldLease
             if (finishing || over)
                 return;
         }
-        ended.Cancel();
+        ended.CancelSafely();
     }
 }

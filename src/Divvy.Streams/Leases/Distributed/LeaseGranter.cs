@@ -195,11 +195,7 @@ internal sealed partial class LeaseGranter(
             if (write.Outcome == StateWriteOutcome.Written)
             {
                 return new HeldLease(
-                    stream.Name, StreamIdentity.ShardOf(claimed.Key), claimed, write.StateRevision, owner,
-                    shard.Generation)
-                {
-                    Context = shard,
-                };
+                    stream.Name, StreamIdentity.ShardOf(claimed.Key), claimed, write.StateRevision, owner, shard);
             }
             if (write.Outcome == StateWriteOutcome.Refused)
             {

@@ -81,7 +81,8 @@ internal sealed record LeaseRow
         catch (Exception failure) when (failure is JsonException or FormatException or OverflowException)
         {
             throw new LeaseStoreException(
-                $"the state of shard {key} is not a lease: {failure.Message}. Something else uses the namespace: give"
+                $"the state of shard {key} is not a lease: {failure.SafeMessage()}."
+                + " Something else uses the namespace: give"
                     + " the application one of its own.",
                 failure);
         }

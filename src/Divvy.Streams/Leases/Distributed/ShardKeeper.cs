@@ -61,7 +61,7 @@ internal sealed partial class ShardKeeper(
             catch (Exception failure) when (failure is not OutOfMemoryException)
             {
                 // Whatever it was: without this loop shards would come that nobody reads.
-                LogFailed(failure.Message);
+                LogFailed(failure.SafeMessage());
             }
         }
     }

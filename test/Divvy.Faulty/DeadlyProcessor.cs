@@ -46,6 +46,8 @@ public sealed class DeadlyProcessor : IRecordProcessor
     {
         if (how is "failfast")
             Environment.FailFast(how);
-        return 1 + (Crash(how) * how.Length);
+        // Large frames keep the stack trace from displacing the output that tests read.
+        Span<byte> frame = stackalloc byte[16_000];
+        return Crash(how) + frame[how.Length];
     }
 }

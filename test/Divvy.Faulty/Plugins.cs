@@ -5,7 +5,7 @@ using Divvy.Node.Discovery;
 namespace Divvy.Faulty;
 
 /// <summary>The interfaces through which Divvy calls an application.</summary>
-public sealed class Plugins(Fault fault)
+public sealed class Plugins(Fault fault, IConfiguration settings)
     : IShardHandler, IShardCallHandler<string, string>, IProjection<int>, IRecordSource<string>, INodeDiscovery, IShardCallSerializer
 {
     public ValueTask AddAsync(ShardContext shard, HandOver? state, CancellationToken cancellationToken)
@@ -45,7 +45,7 @@ public sealed class Plugins(Fault fault)
     public async ValueTask<IReadOnlyList<string>> FindAsync(CancellationToken cancellationToken)
     {
         await fault.PassAsync("discovery", cancellationToken);
-        return [];
+        return [settings["Divvy:Node:Address"]!];
     }
 
     public T Read<T>(ReadOnlySpan<byte> input)

@@ -24,9 +24,9 @@ public static class ThrowingApplication
 
     private static void Register(WebApplicationBuilder builder, Fault fault)
     {
-        var plugins = new Plugins(fault);
+        var plugins = new Plugins(fault, builder.Configuration);
         builder.AddShardNode<Plugins>(Space, node => node.Discovery = plugins);
-        builder.Services.AddSingleton(fault).AddEntity<Worker>().AddEffect<Outside>(effect => effect.Timeout = limit);
+        builder.Services.AddSingleton(fault).AddShardRouter(Space).AddEntity<Worker>().AddEffect<Outside>(effect => effect.Timeout = limit);
         builder.Services.AddShardCallHandler<Plugins>().AddShardCalls(Space, calls =>
         {
             calls.Deadline = limit;
@@ -42,8 +42,9 @@ public static class ThrowingApplication
         var entities = services.GetRequiredService<EntityClient>();
         var local = services.GetRequiredService<ShardCaller>();
         var router = services.GetRequiredService<ShardRouter>();
+        var plugins = new Plugins(fault, services.GetRequiredService<IConfiguration>());
         using var remote = new ShardCaller(
-            router, new() { Deadline = limit, Serializer = new Plugins(fault), PrepareConnection = _ => fault.Pass("connection") });
+            router, new() { Deadline = limit, Serializer = plugins, PrepareConnection = _ => fault.Pass("connection") });
         using var http = new HttpClient(new ShardRoutingHandler(router, new() { Deadline = limit, Host = "127.0.0.1" }) { InnerHandler = new Handler(fault) });
         await RetryAsync(() => entities.Get<Worker>("start").StartAsync());
         await Task.WhenAll(

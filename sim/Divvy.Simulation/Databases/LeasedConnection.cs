@@ -1,5 +1,6 @@
 using Divvy.Client.Storage;
 using Divvy.Client.Storage.Leases;
+using Divvy.Rpc;
 using Divvy.Simulation.Nodes;
 using Divvy.Simulation.World;
 
@@ -10,7 +11,7 @@ namespace Divvy.Simulation.Databases;
 /// <param name="link">The way there.</param>
 /// <param name="process">The process.</param>
 internal sealed class LeasedConnection(Func<LeasedDatabase> database, DatabaseLink link, SimProcess process)
-    : IStateEngine, ILeasedEngine, INodeTable, IShapeTable
+    : IStateEngine, ILeasedEngine, INodeTable, IShapeTable, ICrashBackup
 {
     private (long Epoch, TimeSpan Since) known;
 
@@ -78,6 +79,30 @@ internal sealed class LeasedConnection(Func<LeasedDatabase> database, DatabaseLi
 
     public Task<bool> SwapShapesAsync(string space, Tenancy tenancy, byte[] expected, byte[] next, CancellationToken cancellationToken) =>
         WriteAsync(() => database().SwapShapes(tenancy, expected, next), cancellationToken);
+
+    public ICrashBackup CrashBackupOf(string space) => this;
+
+    public Task TrySaveAsync(string key, byte[]? value, long revision) => TryAsync(late => ExecuteAsync(
+        () =>
+        {
+            if (database().Crashes.GetValueOrDefault(key).Revision < revision)
+                database().Crashes[key] = (value, revision);
+        },
+        late));
+
+    public async Task<List<(string Key, byte[] Value)>> TryLoadAsync()
+    {
+        List<(string, byte[])> copies = [];
+        await TryAsync(async late => copies = await QueryAsync(
+            () => database().Crashes.Where(one => one.Value.Value is not null).Select(one => (one.Key, one.Value.Value!)).ToList(), late));
+        return copies;
+    }
+
+    private async Task TryAsync(Func<CancellationToken, Task> attempt)
+    {
+        using var late = new CancellationTokenSource(TimeSpan.FromSeconds(1), process.Clock);
+        await attempt(late.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     private Task<T> QueryAsync<T>(Func<T> query, CancellationToken cancellationToken) =>
         link.CallAsync(() => new ValueTask<T>(query()), writes: false, cancellationToken).AsTask();

@@ -27,6 +27,9 @@ internal sealed class LeasedDatabase(SimWorld world, string space, string identi
 
     public LeaseRow Row => row with { NowMicros = FirstMicros + (long)world.Now.TotalMicroseconds, ServerStartMicros = startMicros };
 
+    /// <summary>The copies of the keys about crashes. A backup of the database has none.</summary>
+    public SortedDictionary<string, (byte[]? Value, long Revision)> Crashes { get; } = new(StringComparer.Ordinal);
+
     public byte[] Settings { get; private set; } = [];
 
     public byte[] Shapes { get; private set; } = [];

@@ -49,7 +49,7 @@ internal sealed record SimulationOptions
             // A lease of a database outlasts most faults of the other workloads.
             FaultLasts = random.Pick([0.05, 0.5, 2, 6]) * TimeSpan.FromSeconds(workload == WorkloadKind.Databases ? 3 : 1),
             Members = workload == WorkloadKind.Nodes ? random.Pick([1, 2, 3, 3, 3, 3, 3, 4, 5, 7])
-                : workload == WorkloadKind.Shapes ? random.Pick([3, 3, 4, 5])
+                : workload is WorkloadKind.Shapes or WorkloadKind.Crashes ? random.Pick([3, 3, 4, 5])
                 : store ? random.Pick([1, 3, 3, 3, 5, 5]) : random.Pick([1, 3, 3]),
             Clients = random.Between(1, store ? 10 : 6),
             Servers = random.Between(1, 3),
@@ -70,6 +70,7 @@ internal sealed record SimulationOptions
             WorkloadKind.Restores => $"restores, {Members} members, {Servers} servers, {Instances} instances",
             WorkloadKind.Chains => "chains",
             WorkloadKind.Databases => $"databases, {Members} nodes in the first cluster",
+            WorkloadKind.Crashes => $"crashes, {Members} nodes",
             WorkloadKind.Shapes => $"shapes, {Members} nodes",
             WorkloadKind.Nodes => $"nodes, {Members} of them",
             _ => $"distributor, {Members} members, {Clients} clients, {Servers} servers, {Instances} instances,"

@@ -29,4 +29,7 @@ internal enum WorkloadKind
 
     /// <summary>Nodes that restart with compatible and incompatible builds.</summary>
     Shapes,
+
+    /// <summary>Nodes with work that ends its process.</summary>
+    Crashes,
 }

@@ -1,3 +1,4 @@
+using Divvy.Simulation.Crashes;
 using Divvy.Simulation.Databases;
 using Divvy.Simulation.Distribution;
 using Divvy.Simulation.Interpreters;
@@ -23,6 +24,7 @@ internal static class Workloads
         WorkloadKind.Entities => new ProgramWorkload(),
         WorkloadKind.Databases => new DatabaseWorkload(),
         WorkloadKind.Shapes => new ShapeWorkload(),
+        WorkloadKind.Crashes => new CrashWorkload(),
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "there is no such workload"),
     };
 }

@@ -280,8 +280,8 @@ internal sealed class NodeLoop
     {
         try
         {
-            if (config.Database!.Table.CrashBackupOf(config.Service) is { } backup)
-                await opened.Coordination.AdminServices.Crashes.InheritAsync(backup, cancellationToken);
+            var backup = config.Database!.Table.CrashBackupOf(config.Service);
+            await opened.Coordination.AdminServices.Crashes.InheritAsync(backup, cancellationToken);
             await ClusterSettings.InheritAsync(
                 opened.Coordination.AdminServices.Store, cluster.Id, cluster.Settings,
                 config.Namespaces.ToDictionary(), cancellationToken);

@@ -64,7 +64,8 @@ internal static class CrashPolicy
     {
         var gapMs = nowMs - before.LastCrashMs;
         var continues = before.Crashes > 0 && (wasRecorded || nowMs < before.WatchUntilMs);
-        var added = Math.Abs(gapMs) < TogetherMs ? 0 : 1;
+        var isSecond = before.Crashes == 1 && wasRecorded;
+        var added = isSecond || Math.Abs(gapMs) >= TogetherMs ? 1 : 0;
 
         // A client that repeats its request slowly would otherwise always arrive after the watch.
         var lengthMs = gapMs < ShortMs ? Math.Max(watchMs, 2 * gapMs) : watchMs;

@@ -20,6 +20,25 @@ public sealed class DeadlyWorkTests(ITestOutputHelper output)
     [Fact]
     public Task Work_WithASeparateServer_IsQuarantined() => RunAsync("servers", round: 2);
 
+    /// <summary>In a container, .NET throws before the kernel kills. Any thread can get that exception.</summary>
+    [Fact]
+    public async Task Work_ThatFillsALimitedHeap_LeavesOtherKeysServed()
+    {
+        await using var cluster = new SupervisedCluster();
+        await cluster.StartAsync("embedded", heapLimit: "0x10000000");
+        cluster.SetBug("deadly-message", "memory");
+
+        await cluster.StartWorkAsync("message", "deadly-message");
+
+        await Eventually.Until(
+            () => Task.FromResult(cluster.Crashes + cluster.Lines.Count(line => line.Contains("deadly-message") && line.Contains("OutOfMemory")) >= RunLength.Pick(3, 6)),
+            () => $"the attempts. {cluster.Tails}");
+        await ServeAllAsync(cluster, _ => true);
+        output.WriteLine($"{cluster.Crashes} crashes");
+        cluster.Crashes.ShouldBeLessThanOrEqualTo(3);
+        (await ParkedKeysAsync(cluster)).ShouldBeSubsetOf(["deadly-message"]);
+    }
+
     [Fact]
     public async Task Kills_AtRandom_QuarantineNothing()
     {

@@ -17,8 +17,8 @@ internal interface INodeTable : ILeaseTable
     /// <summary>Does nothing if the cluster does not hold the lease.</summary>
     Task SaveSettingsAsync(string space, string cluster, byte[] settings, CancellationToken cancellationToken);
 
-    /// <summary>Null: what a cluster has learned from crashes ends with it.</summary>
-    ICrashBackup? CrashBackupOf(string space) => null;
+    /// <summary>Where the cluster of a namespace leaves what crashes have shown.</summary>
+    ICrashBackup CrashBackupOf(string space);
 
     /// <summary>Ends the leases of a cluster that has stopped, so that its successor need not wait.</summary>
     Task ReleaseAsync(string cluster, CancellationToken cancellationToken);

@@ -379,6 +379,7 @@ public sealed class ShardHostTests
         var stream = await fixture.StartAsync();
         await Eventually.Until(() => fixture.Host.HasSession, "a session");
         var draining = fixture.Host.DrainAsync();
+        await fixture.Time.WaitForTimerAsync(linger);
         await stream.SendAsync(Wire.Role("s1", 50, RoleKind.RoleActive));
         await stream.ReadAckAsync(Acknowledgement.Active);
 

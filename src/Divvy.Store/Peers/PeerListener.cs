@@ -158,21 +158,34 @@ internal sealed class PeerListener : IAsyncDisposable
             socket.Stream = tls!.SecureServer(socket.Stream);
         using var reader = new FrameReader(socket.Stream) { MaxPayload = Hello.MaxBytes };
         var hello = Handshake.Receive(reader, FrameKind.Hello, Hello.Decode);
-        var answer = registry.Decide(hello, socket, stopped);
-        Handshake.Send(socket.Stream, FrameKind.HelloAnswer, answer.Encode());
-        if (answer.Status != HelloStatus.Accepted)
-            return;
         if (!hello.AsksForInformation)
-            Run(socket, reader, hello.Sender);
-        else if (context.Options.RenewForGuest is { } renew)
+            ServeMember(socket, reader, hello);
+        else if (TryAccept(socket, hello) && context.Options.RenewForGuest is { } renew)
             GuestRenewal.Serve(socket, reader, renew);
     }
 
-    private void Run(PeerSocket socket, FrameReader reader, PeerAddress sender)
+    private bool TryAccept(PeerSocket socket, Hello hello)
     {
-        using var frames = new FrameConnection(socket, reader, context, context.CountersOf(sender.Id));
-        var connection = new InboundConnection(frames, sender, context);
-        registry.Enter(connection);
+        var answer = registry.Decide(hello, socket, stopped);
+        Handshake.Send(socket.Stream, FrameKind.HelloAnswer, answer.Encode());
+        return answer.Status == HelloStatus.Accepted;
+    }
+
+    private void ServeMember(PeerSocket socket, FrameReader reader, Hello hello)
+    {
+        var sender = hello.Sender;
+        FrameConnection frames;
+        InboundConnection connection;
+        lock (registry.AdmissionOf(hello))
+        {
+            if (!TryAccept(socket, hello))
+                return;
+            frames = new FrameConnection(socket, reader, context, context.CountersOf(sender.Id));
+            connection = new InboundConnection(frames, sender, context);
+            registry.Enter(connection);
+        }
+
+        using var owned = frames;
         context.Logger.Accepted(sender.Label, frames.Remote);
         try
         {

@@ -17,6 +17,7 @@ internal sealed class PeerRegistry(PeerLinkContext context) : IAsyncDisposable
     private readonly HashSet<NodeId> removed = [];
     private readonly HashSet<NodeId> strangers = [];
     private readonly Dictionary<NodeId, InboundConnection> inbound = [];
+    private readonly Dictionary<NodeId, Lock> admissions = [];
     private readonly Dictionary<string, string> refusals = [];
     private readonly List<Task> background = [];
     private Dictionary<NodeId, PeerLink> links = [];
@@ -70,6 +71,17 @@ internal sealed class PeerRegistry(PeerLinkContext context) : IAsyncDisposable
             background.RemoveAll(task => task.IsCompletedSuccessfully);
             background.Add(Task.Run(() => RefuseAsync(install.To, source)));
         }
+    }
+
+    /// <summary>The lock to hold from <see cref="Decide"/> to <see cref="Enter"/>. Without it, two processes that dial
+    /// as one member at the same time would not see each other, and would both be accepted.</summary>
+    public Lock AdmissionOf(Hello hello)
+    {
+        var admission = new Lock();
+        if (Admit(hello).Status != HelloStatus.Accepted)
+            return admission;
+        lock (gate)
+            return admissions.TryAdd(hello.From, admission) ? admission : admissions[hello.From];
     }
 
     /// <summary>Decides about a connection that another process opened.</summary>
@@ -185,6 +197,7 @@ internal sealed class PeerRegistry(PeerLinkContext context) : IAsyncDisposable
     private void Remove(NodeId id, PeerLink link)
     {
         removed.Add(id);
+        admissions.Remove(id);
         inbound.GetValueOrDefault(id)?.End("it was removed from the cluster");
         background.Add(Task.Run(() => link.DisposeAsync().AsTask()));
     }

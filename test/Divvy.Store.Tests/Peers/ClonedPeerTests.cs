@@ -9,8 +9,6 @@ public sealed class ClonedPeerTests : PeerPairs
     {
         var (original, other) = await PairAsync(options => options with { DialTimeout = TimeSpan.FromSeconds(20) });
         await using var clone = new PeerHost(1, options => options with { DialTimeout = TimeSpan.FromSeconds(20) });
-        // A connection is accepted before it is registered. Only a registered one responds to pings.
-        await original.Observer.NextRoundTripAsync();
 
         clone.Transport.SetPeers([other.Address]);
 
@@ -21,5 +19,23 @@ public sealed class ClonedPeerTests : PeerPairs
 
         original.Transport.SetPeers([]);
         (await clone.Observer.NextConnectedAsync()).ShouldBe(other.Id);
+    }
+
+    [Fact, Trait("Category", "Slow")]
+    public async Task TwoProcessesOfAMember_ThatDialTogether_AreNotBothAccepted()
+    {
+        await using var other = new PeerHost(2, options => options with { DialTimeout = TimeSpan.FromSeconds(20) });
+        await using var first = new PeerHost(1, options => options with { DialTimeout = TimeSpan.FromSeconds(20) });
+        await using var second = new PeerHost(1, options => options with { DialTimeout = TimeSpan.FromSeconds(20) });
+        // Both wait for this connection to end by its silence, and are then decided at the same moment.
+        using var silent = await RawPeer.IntroduceAsync(other, first.Id);
+        Task[] connected = [first.Observer.NextConnectedAsync(), second.Observer.NextConnectedAsync()];
+
+        first.Transport.SetPeers([other.Address]);
+        second.Transport.SetPeers([other.Address]);
+
+        await Task.WhenAny(first.Observer.Duplicate.Task, second.Observer.Duplicate.Task).Within("a rejection");
+        await Task.WhenAny(connected);
+        connected.Count(one => one.IsCompletedSuccessfully).ShouldBe(1);
     }
 }

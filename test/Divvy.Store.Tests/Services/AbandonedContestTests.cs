@@ -65,6 +65,21 @@ public sealed class AbandonedContestTests : IAsyncLifetime, IDisposable
         await ShouldHaveItsFirstKeyAsync(leader);
     }
 
+    [Fact]
+    public async Task Campaign_WaiterLosesItsKey_IsNotToldThatItLeads()
+    {
+        var leader = await api.GrantAsync(100);
+        var waiter = await api.GrantAsync(100);
+        await CampaignAsync(leader.ID, CancellationToken.None);
+        var waiting = CampaignAsync(waiter.ID, CancellationToken.None);
+        await Eventually.Until(async () => await api.GetAsync($"{Name}/{waiter.ID:x}") is not null, "the waiter's key");
+
+        await host.Channel.UnaryAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = waiter.ID });
+        await host.Channel.UnaryAsync(EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = leader.ID });
+
+        (await Should.ThrowAsync<RpcException>(waiting)).Message.ShouldContain("election: not leader");
+    }
+
     private async Task OwnerShouldStayAsync(Func<long, CancellationToken, Task> contend)
     {
         var owner = await api.GrantAsync(100);

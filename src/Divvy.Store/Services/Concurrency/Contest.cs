@@ -82,6 +82,15 @@ internal sealed class Contest(StoreCalls calls, ByteString name)
         }
     }
 
+    /// <summary>Reads a contender's key after its wait. Returns the header of that read, or null if the key was lost.
+    /// </summary>
+    public async ValueTask<ResponseHeader?> ConfirmAsync(ByteString key, long createRevision)
+    {
+        var own = await calls.CallAsync(EtcdMethods.Range, new RangeRequest { Key = key }, calls.CancellationToken)
+            .ConfigureAwait(false);
+        return own.Kvs.Count == 1 && own.Kvs[0].CreateRevision == createRevision ? own.Header : null;
+    }
+
     public static Compare IsCreatedAt(ByteString key, long revision) => new()
     {
         Key = key,

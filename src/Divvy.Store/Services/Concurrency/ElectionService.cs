@@ -35,6 +35,9 @@ internal sealed class ElectionService(IRpcChannel channel, TimeProvider timeProv
         {
             session.KeepAlive();
             await contest.WaitForTurnAsync(leader.Key, leader.Rev, calls.CancellationToken).ConfigureAwait(false);
+            // etcd omits this check, and tells a contender whose lease has ended that it leads.
+            if (await contest.ConfirmAsync(leader.Key, leader.Rev).ConfigureAwait(false) is null)
+                throw new RpcException(RpcStatusCode.Unknown, "election: not leader");
         }
         return new CampaignResponse { Header = entered.Header, Leader = leader };
     }

@@ -28,10 +28,8 @@ internal sealed class LockService(IRpcChannel channel, TimeProvider timeProvider
             return new LockResponse { Header = entered.Header, Key = key };
         session.KeepAlive();
         await contest.WaitForTurnAsync(key, createRevision, calls.CancellationToken).ConfigureAwait(false);
-        var own = await calls.CallAsync(EtcdMethods.Range, new RangeRequest { Key = key }, calls.CancellationToken)
-            .ConfigureAwait(false);
-        return own.Kvs.Count == 1 && own.Kvs[0].CreateRevision == createRevision
-            ? new LockResponse { Header = own.Header, Key = key }
+        return await contest.ConfirmAsync(key, createRevision).ConfigureAwait(false) is { } header
+            ? new LockResponse { Header = header, Key = key }
             : throw new RpcException(RpcStatusCode.Unknown, "mutex: session is expired");
     }
 

@@ -150,6 +150,41 @@ public sealed class ValueTableTests : IDisposable
         rejected.ShouldBeInRange(100, 4900);
     }
 
+    [Fact]
+    public async Task RevisionsOfValues_InAFilterOrACompare_AreRejected()
+    {
+        await using var host = await OpenAsync("data");
+        var api = new Api(host.Channel);
+        await PutValuesAsync(api);
+        await MoveAllAsync(host.Store.CreateValueTables());
+        var changed = Api.NewPrefix("/");
+        changed.MinModRevision = 2;
+        var compare = new Compare { Key = Api.Bytes(PathOf(1)), Target = Compare.Types.CompareTarget.Mod, ModRevision = 1 };
+        var txn = new TxnRequest { Success = { new RequestOp { RequestTxn = new TxnRequest { Compare = { compare } } } } };
+
+        (await Eventually.Failure(host.Channel.UnaryAsync(EtcdMethods.Range, changed), "a filter")).Message.ShouldContain("no revisions");
+        (await Eventually.Failure(host.Channel.UnaryAsync(EtcdMethods.Txn, txn), "a compare")).Message.ShouldContain("no revisions");
+
+        compare.ModRevision = 0;
+        (await host.Channel.UnaryAsync(EtcdMethods.Txn, txn)).Responses[0].ResponseTxn.Succeeded.ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Watch_WhenValuesInItsRangeMoveIntoATable_EndsWithoutSeeingDeletions()
+    {
+        await using var host = await OpenAsync("data");
+        await PutValuesAsync(new Api(host.Channel));
+        await using var call = host.Channel.Open(EtcdMethods.Watch, null, default);
+        await call.WriteAsync(new WatchRequest { CreateRequest = new() { Key = Api.Bytes("/"), RangeEnd = Api.Bytes("0") } }, default);
+        (await call.ReadAsync(default))!.Canceled.ShouldBeFalse();
+
+        await MoveAllAsync(host.Store.CreateValueTables());
+
+        var response = await call.ReadAsync(default).AsTask().Within("the end of the watch");
+        response!.Events.ShouldBeEmpty();
+        response.CompactRevision.ShouldBePositive();
+    }
+
     private static string PathOf(int number) => $"{Space}{number:x16}/key/";
 
     private static int FormatOf(string snapshot) => File.ReadAllBytes(snapshot)[SectionWriter.HeadSize];

@@ -46,6 +46,9 @@ public sealed record RangeOperation(KeyRange Keys) : MvccOperation
     public long MinCreateRevision { get; init; }
 
     public long MaxCreateRevision { get; init; }
+
+    internal bool FiltersByRevision =>
+        this is not { MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };
 }
 
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -60,15 +60,6 @@ internal sealed class TableKeys(byte[] prefix)
         return end is null || first.AsSpan().SequenceCompareTo(end) < 0 ? (first, end) : null;
     }
 
-    /// <summary>Whether a range has only keys that begin with the prefix.</summary>
-    public bool Encloses(KeyRange range)
-    {
-        if (!range.Start.Span.StartsWith(prefix) || range.Kind == KeyRangeKind.From)
-            return false;
-        byte[] afterPrefix = [.. prefix[..^1], (byte)(prefix[^1] + 1)];
-        return range.Kind == KeyRangeKind.Single || range.End.Span.SequenceCompareTo(afterPrefix) <= 0;
-    }
-
     private static byte[]? KeyOf(UInt128 hash, ReadOnlySpan<byte> path)
     {
         if (hash > ulong.MaxValue)

@@ -100,6 +100,27 @@ internal sealed class ValueTables
         return false;
     }
 
-    /// <summary>Whether a range lies wholly below the prefix of a table.</summary>
-    public bool Enclose(KeyRange range) => tables.Exists(table => table.Keys.Encloses(range));
+    /// <summary>Whether a range can have values of a table.</summary>
+    public bool Overlap(KeyRange range)
+    {
+        foreach (var table in tables)
+        {
+            if (table.Keys.BoundsOf(range) is not null)
+                return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Whether an operation filters or compares values by revision or version, which they do not have. A
+    /// compare with 0 only asks whether a value exists.</summary>
+    public bool LackRevisionsFor(MvccOperation operation) => tables.Count > 0 && operation switch
+    {
+        RangeOperation range => range.FiltersByRevision && Overlap(range.Keys),
+        TxnOperation txn => txn.Compares.Any(LackRevisionsFor) || txn.Success.Concat(txn.Failure).Any(LackRevisionsFor),
+        _ => false,
+    };
+
+    private bool LackRevisionsFor(TxnCompare compare) =>
+        compare is { Target: not (CompareTarget.Value or CompareTarget.Lease), Number: not 0 } && Overlap(compare.Keys);
 }

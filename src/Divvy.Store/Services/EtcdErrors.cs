@@ -29,7 +29,8 @@ internal static partial class EtcdErrors
         WatchRefusal.OldAuthRevision =>
             "rpc error: code = InvalidArgument desc = etcdserver: revision of auth store is old",
         WatchRefusal.PermissionDenied => "rpc error: code = PermissionDenied desc = etcdserver: permission denied",
-        WatchRefusal.ValuesOnly => "mvcc: the values of a namespace have no history and cannot be watched",
+        WatchRefusal.ValuesOnly => "mvcc: the values of a namespace have no history and cannot be watched:"
+            + " choose a range without /values/, and copy values with 'divvy values export' or a snapshot",
         _ => "etcdserver: too many requests",
     };
 
@@ -54,4 +55,9 @@ internal static partial class EtcdErrors
         };
         return new RpcException(code, $"etcdserver: {text}");
     }
+
+    public static RpcException ValuesLackRevisions() => new(
+        RpcStatusCode.InvalidArgument,
+        "mvcc: the values of a namespace have no revisions or versions to filter or compare by: use keys outside"
+            + " /values/");
 }

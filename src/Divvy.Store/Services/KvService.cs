@@ -36,7 +36,7 @@ internal sealed class KvService(
         Check(operation);
         if (operation is not ({ Order: SortOrder.None } or { Order: SortOrder.Ascend, Target: SortTarget.Key }))
             throw new RpcException(RpcStatusCode.Unimplemented, "RangeStream does not support custom sort orders");
-        if (operation is not { MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 })
+        if (operation.FiltersByRevision)
             throw new RpcException(RpcStatusCode.Unimplemented, "RangeStream does not support revision filters");
         var result = await ReadRangeAsync(operation, request.Serializable, context).ConfigureAwait(false);
         var (chunk, bytes) = (new RangeResponse(), 0);
@@ -153,6 +153,16 @@ internal sealed class KvService(
         return result;
     }
 
-    private void Check(MvccOperation operation) =>
+    /// <summary>Values are checked before the log, which members of all versions must apply alike.</summary>
+    private void Check(MvccOperation operation)
+    {
         EtcdErrors.ThrowIfRefused(RequestRules.Check(operation, limits.MaxTxnOperations));
+        if (operation is not (TxnOperation or RangeOperation { FiltersByRevision: true }))
+            return;
+        lock (node.State.Gate)
+        {
+            if (node.State.Machine.Mvcc.Tables.LackRevisionsFor(operation))
+                throw EtcdErrors.ValuesLackRevisions();
+        }
+    }
 }

@@ -103,8 +103,9 @@ public sealed class ValueTableTests
     [InlineData(Space, true)]
     [InlineData(Space + "0", true)]
     [InlineData("/values/other/", false)]
-    [InlineData("/", false)]
-    public void Watch_OfNothingButValues_IsRejected(string prefix, bool isRejected)
+    [InlineData("/shards/", false)]
+    [InlineData("/", true)]
+    public void Watch_ThatReachesValues_IsRejected(string prefix, bool isRejected)
     {
         Move();
         var hub = new WatchHub(driver.Store, new WatchLimits());

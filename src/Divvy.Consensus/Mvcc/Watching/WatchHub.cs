@@ -27,6 +27,7 @@ public sealed class WatchHub
     private readonly FanOut fanOut;
     private long lastStreamId;
     private long published;
+    private int knownTables;
 
     public WatchHub(MvccStore store, WatchLimits limits)
     {
@@ -64,6 +65,7 @@ public sealed class WatchHub
     /// something.</exception></summary>
     public void Publish()
     {
+        NoteNewTables();
         var unheard = Store.Revision - published;
         published = Store.Revision;
         if (unheard == 0 || streams.Count == 0)
@@ -99,6 +101,7 @@ public sealed class WatchHub
         }
         Store = store;
         published = store.Revision;
+        NoteNewTables();
         foreach (var stream in streams.Values)
             stream.Resume(heardUpTo);
     }
@@ -135,6 +138,16 @@ public sealed class WatchHub
     internal void MarkUnsynced(Watcher watcher) => synced.Remove(watcher);
 
     internal void Forget(WatchStream stream) => streams.Remove(stream.Id);
+
+    /// <summary>It runs before events are sent, because the move into a table would look like deletions.</summary>
+    private void NoteNewTables()
+    {
+        if (knownTables == Store.Tables.All.Count)
+            return;
+        knownTables = Store.Tables.All.Count;
+        foreach (var stream in streams.Values)
+            stream.EndWatchesOfValues();
+    }
 
     /// <summary>A revision with several changes goes to each watcher as one message, with the changes that concern
     /// it.</summary>

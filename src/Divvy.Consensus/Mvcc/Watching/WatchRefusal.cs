@@ -20,6 +20,6 @@ public enum WatchRefusal
 
     PermissionDenied,
 
-    /// <summary>The range has only the values of a namespace, whose changes no watch sees.</summary>
+    /// <summary>The range includes values of a namespace, whose changes no watch sees.</summary>
     ValuesOnly,
 }

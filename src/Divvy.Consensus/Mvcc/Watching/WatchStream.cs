@@ -135,6 +135,18 @@ public sealed class WatchStream
         CatchUp();
     }
 
+    /// <summary>Ends the watches that reach a value table, because they would miss its changes. They end as compacted,
+    /// which every client handles, and its next attempt is rejected with the cause.</summary>
+    internal void EndWatchesOfValues()
+    {
+        var store = hub.Store;
+        foreach (var watcher in watchers.Values.Where(one => store.Tables.Overlap(one.Spec.Keys)).ToArray())
+        {
+            Remove(watcher);
+            Enqueue(new WatchCompacted(watcher.Id, store.Revision, store.Revision));
+        }
+    }
+
     internal void Poll(TimeSpan now)
     {
         CatchUp();
@@ -166,7 +178,7 @@ public sealed class WatchStream
             return WatchRefusal.EmptyRange;
         if (spec.WatchId != 0 && watchers.ContainsKey(spec.WatchId))
             return WatchRefusal.DuplicateId;
-        if (hub.Store.Tables.Enclose(spec.Keys))
+        if (hub.Store.Tables.Overlap(spec.Keys))
             return WatchRefusal.ValuesOnly;
         return watchers.Count >= hub.Limits.MaxWatchersPerStream ? WatchRefusal.TooManyWatchers : WatchRefusal.None;
     }

@@ -26,6 +26,9 @@ internal sealed class Database(IPrimarySource source) : IDisposable
         }
     }
 
+    /// <inheritdoc cref="IPrimarySource.OpenBlocking"/>
+    public NpgsqlConnection? OpenBlocking() => source.OpenBlocking();
+
     /// <inheritdoc cref="IPrimarySource.ReturnAsync"/>
     public ValueTask ReturnAsync(NpgsqlConnection connection) => source.ReturnAsync(connection);
 

@@ -6,7 +6,7 @@ namespace Divvy.PostgreSql;
 
 /// <summary>The tables <c>clusters</c> and <c>nodes</c> (docs/design/database.md). It has a connection of its own, so
 /// that a heartbeat never waits behind values. Thread-safe.</summary>
-internal sealed class LeaseTable(Database database, string schema) : INodeTable
+internal sealed class LeaseTable(Database database, string schema) : INodeTable, IBlockingLeaseTable
 {
     private readonly RoundTrips<Func<NpgsqlConnection, Task<object?>>, object?> trips =
         new(database, new SingleTrip<object?>(), maxLanes: 1);
@@ -48,6 +48,21 @@ internal sealed class LeaseTable(Database database, string schema) : INodeTable
             Of(renewal.Name), Of(renewal.KnownBeat ?? 0), Of(renewal.KnownBeat is null ? 0L : 1L),
             Of(renewal.HasLostWrites)).ConfigureAwait(false);
         return beats is [var beat] ? beat : null;
+    }
+
+    public void RenewBlocking(string cluster)
+    {
+        var sql = $"""
+            UPDATE {schema}.clusters SET heartbeat = clock_timestamp()
+            WHERE cluster = $1 AND heartbeat > clock_timestamp() - $2 * interval '1 second'
+            """;
+        using var connection = database.OpenBlocking();
+        if (connection is null)
+            return;
+        using var command = new NpgsqlCommand(sql, connection) { CommandTimeout = (int)LeaseRow.Ttl.TotalSeconds };
+        command.Parameters.Add(Of(cluster));
+        command.Parameters.Add(Of(LeaseRow.Ttl.TotalSeconds));
+        command.ExecuteNonQuery();
     }
 
     public Task BeginEpochAsync(LeaseRow seen, LeaseRow next, CancellationToken cancellationToken) => ExecuteAsync(

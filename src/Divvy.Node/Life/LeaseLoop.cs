@@ -66,6 +66,9 @@ internal sealed class LeaseLoop(
     /// <exception cref="ShardServerException">The database belongs to a cluster with another name.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        var spare = new SpareLeaseRenewal(() => Leads ? current?.Id : null, world.Time);
+        if (database.Table is IBlockingLeaseTable blocking)
+            spare.Start(blocking, cancellationToken);
         while (true)
         {
             using var late = new CancellationTokenSource(roundTimeout, world.Time);
@@ -73,6 +76,7 @@ internal sealed class LeaseLoop(
             try
             {
                 await RunRoundAsync(limit.Token);
+                spare.NoteRound();
             }
             catch (Exception failure) when (failure is ShardStoreException or OperationCanceledException)
             {

@@ -8,6 +8,9 @@ internal interface IPrimarySource : IDisposable
     /// <summary>Returns a connection that has just responded.</summary>
     Task<NpgsqlConnection> OpenAsync();
 
+    /// <summary>Opens a connection without the thread pool. Null: the primary is not known.</summary>
+    NpgsqlConnection? OpenBlocking();
+
     /// <summary>Takes back a connection that works.</summary>
     ValueTask ReturnAsync(NpgsqlConnection connection) => connection.DisposeAsync();
 

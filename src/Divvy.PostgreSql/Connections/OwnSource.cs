@@ -39,6 +39,8 @@ internal sealed class OwnSource : IPrimarySource
         }
     }
 
+    public NpgsqlConnection? OpenBlocking() => (hosts is [var only] ? only : primary)?.OpenConnection();
+
     public void Reset()
     {
         primary = null;

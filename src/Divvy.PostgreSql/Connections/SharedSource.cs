@@ -33,6 +33,9 @@ internal sealed class SharedSource(NpgsqlDataSource source) : IPrimarySource
         }
     }
 
+    public NpgsqlConnection OpenBlocking() =>
+        hosts?.OpenConnection(TargetSessionAttributes.Primary) ?? source.OpenConnection();
+
     public ValueTask ReturnAsync(NpgsqlConnection connection)
     {
         if (hosts is null || isDisposed)

@@ -80,6 +80,9 @@ internal sealed class MemberlessOperations(NodeRun run)
     {
         var members = run.Members;
         await Task.WhenAll(members.Select(machine => machine.Running!.StopAsync(leaves: false)));
+        // Listed nodes keep the votes that no other node can take.
+        if (run.KeepsVotes && run.Eligible.Count - members.Count <= Autopilot.MaxVoters / 2)
+            return true;
         var begun = run.Writes.Begun;
         return await run.RequireAsync(
             "graceful stops", "a key cannot be written", patience, () => run.Writes.AllWrittenSince(begun));

@@ -45,9 +45,27 @@ internal sealed class NodeOperations(NodeRun run)
     private async Task<bool> StopOneByOneAsync()
     {
         var order = Shuffled();
+        if (run.KeepsVotes && run.Random.Chance(0.7))
+            return await StopAllInTurnAsync(order);
         foreach (var machine in order.Except(order.Where(one => !one.NeverMember).Take(run.Random.Between(1, 2))))
-            await machine.Running!.StopAsync(leaves: false);
+            await machine.Running!.StopAsync(leaves: run.KeepsVotes);
         return await RequireWritesAsync("graceful stops", patience);
+    }
+
+    /// <summary>Votes pass to the nodes that stop last, while there are more nodes than votes.</summary>
+    private async Task<bool> StopAllInTurnAsync(List<NodeMachine> order)
+    {
+        var allVote = run.Members[0].Running!.Loop.Server!.Members.Count(one => one.IsVoter) == run.Eligible.Count;
+        var pace = TimeSpan.FromSeconds(run.Random.Pick([0, 3, 8]));
+        foreach (var machine in order)
+        {
+            await machine.Running!.StopAsync(leaves: false);
+            await run.World.Delay(pace);
+        }
+
+        var withDisks = order.FindAll(machine => !machine.NeverMember);
+        withDisks[..(allVote ? (withDisks.Count / 2) + 1 : withDisks.Count - 1)].ForEach(machine => machine.Start());
+        return await RequireWritesAsync("votes are kept", patience);
     }
 
     private async Task<bool> StopTogetherAsync()

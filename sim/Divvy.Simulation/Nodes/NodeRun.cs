@@ -103,6 +103,10 @@ internal sealed class NodeRun
 
     public int MaxMembers { get; }
 
+    /// <summary>Whether the nodes have a fixed list of peers, with enough voters to keep their votes when they stop.
+    /// </summary>
+    public bool KeepsVotes => !isPartlyListed && Eligible.Count >= 3;
+
     /// <summary>The machines whose nodes can take a member.</summary>
     public List<NodeMachine> Eligible => Machines.FindAll(machine => !machine.NeverMember);
 

@@ -8,6 +8,9 @@ namespace Divvy.Node.Clustering;
 /// room for a learner, makes the quorum smaller, or is the only way for the running nodes to keep a quorum. In the
 /// last case the stopping voter waits for it (<see cref="MayStop"/>). When no node keeps running, nothing changes.
 /// </para>
+/// <para>A node cannot tell a scale-down from a slow stop of all nodes. If a minority went on writing, the majority
+/// could not restart without it. So nodes that share a fixed list of peers keep their votes when they stop, unless a
+/// running node can take one (<see cref="KeepsVotes"/>).</para>
 /// <para>Nodes beyond the member limit run without a member. One is added when a member has been removed, so a restart
 /// copies no data. Only when fewer than five members remain is one added at once, even above the limit; learners are
 /// then removed until the limit holds again.</para>
@@ -37,7 +40,14 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
     private Dictionary<ulong, TimeSpan> absentSince = [];
     private ZoneSpread zones = new([]);
     private Dictionary<ulong, string?> zoneOf = [];
+    private Dictionary<ulong, NodeCard?> lastCards = [];
     private TimeSpan now;
+
+    /// <summary>Tells of a node that has stopped between two rounds, by the last card that a round has shown.</summary>
+    public Func<NodeCard, bool> HasAnnouncedStop { get; init; } = static _ => false;
+
+    /// <summary>Whether nodes keep running that have no quorum, because the others stop with their votes.</summary>
+    public bool KeptVotesEndQuorum => KeepsVotes && members.Any(IsReady) && !IsQuorum(members, IsReady);
 
     /// <summary>A voter that could lead instead; null: none.</summary>
     public ClusterMember? Successor =>
@@ -49,7 +59,7 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
     {
         get
         {
-            if (members.FirstOrDefault(member => member.Id == self) is not { } own
+            if (members.FirstOrDefault(member => member.Id == self) is not { } own || KeepsVotes
                 || !(members.Any(member => CardOf(member) is { Stops: false }) || HasReplacement)
                 || !IsQuorum(members, member => CardOf(member) is not null))
                 return true;
@@ -69,6 +79,14 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
     private bool HasVacantVote =>
         Voters < MaxVoters && members.Count(member => member.IsVoter && !IsAbsent(member)) < zones.VoterLimit;
 
+    /// <summary>Lists that differ mean that the operator is changing the members. A failed voter loses its vote as
+    /// usual, because the others must keep serving.</summary>
+    private bool KeepsVotes =>
+        lastCards.GetValueOrDefault(self)?.Peers is { } list && Voters >= KeptVoters && Voters <= list.Count
+        && lastCards.Values.All(card => card is null || card.Peers == list)
+        && members.All(member => !member.IsVoter || IsReady(member) || IsStopped(member))
+        && !members.Any(member => !member.IsVoter && CardOf(member) is { Stops: false }) && !HasReplacement;
+
     private bool AreVotersReady => members.All(member => !member.IsVoter || IsReady(member));
 
     private bool HasReplacement => Newcomers.Any(card => card.Via is not null);
@@ -85,6 +103,7 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
     public void Observe(IReadOnlyList<ClusterMember> known, IReadOnlyList<NodeCard> answered, TimeSpan at)
     {
         (members, cards, now) = (known, answered, at);
+        lastCards = members.ToDictionary(one => one.Id, one => CardOf(one) ?? lastCards.GetValueOrDefault(one.Id));
         // When most are silent, it says more of this node's network than of them.
         silentSince = members.Where(member => CardOf(member) is null && HaveQuorum(members))
             .ToDictionary(member => member.Id, member => silentSince.GetValueOrDefault(member.Id, at));
@@ -185,7 +204,7 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
 
     private IEnumerable<PilotStep> Demotions()
     {
-        if (WhyDemote() is not { } reason)
+        if (KeepsVotes || WhyDemote() is not { } reason)
             yield break;
         // Those that still respond go last: their votes commit the steps before.
         var absent = members.Where(member => member.IsVoter && IsAbsent(member));
@@ -224,7 +243,7 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
             return "it is silent, and a new node needs its place";
         if (!member.IsVoter && members.Count > memberLimit && (silence >= supersededAfter || CanRunWithout(member)))
             return $"the cluster has more than {memberLimit} members";
-        return silence >= deadAfter && (!member.IsVoter || Voters > KeptVoters)
+        return silence >= deadAfter && (!member.IsVoter || (Voters > KeptVoters && !KeepsVotes))
             ? $"it has been silent for {(long)silence.TotalSeconds} s"
             : null;
     }
@@ -241,6 +260,10 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
     private bool Responds(ClusterMember member) => CardOf(member)?.Phase is NodePhase.Ready or NodePhase.Leaving;
 
     private bool IsReady(ClusterMember member) => CardOf(member) is { Phase: NodePhase.Ready, Stops: false };
+
+    /// <summary>Also a member that this node has never seen, as after the restart of a majority.</summary>
+    private bool IsStopped(ClusterMember member) =>
+        lastCards[member.Id] is not { Stops: false } last || HasAnnouncedStop(last);
 
     private bool IsAbsent(ClusterMember member) => now - absentSince.GetValueOrDefault(member.Id, now) >= absentAfter;
 

@@ -22,6 +22,10 @@ internal sealed record NodeCard(string Name, string Address, long BootMs, NodeRe
     /// <summary>Its member limit. Null: an earlier version, which cannot run without a member.</summary>
     public int? MaxMembers { get; init; }
 
+    /// <summary>Identifies its fixed list of peers. Null: it discovers its peers, or is of an earlier version.
+    /// </summary>
+    public PeerList? Peers { get; init; }
+
     /// <summary>It has no disk, never becomes a member, and has no vote in a bootstrap.</summary>
     public bool NeverMember { get; init; }
 

@@ -12,6 +12,7 @@ internal sealed class Greeter(NodeIdentity identity, INodeWorld world)
 
     private readonly Lock gate = new();
     private readonly SortedDictionary<string, long> callers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, NodeCard> stopping = [];
     private readonly HashSet<string> reported = [];
     private volatile bool hasNews;
 
@@ -30,11 +31,20 @@ internal sealed class Greeter(NodeIdentity identity, INodeWorld world)
         Memberless.Note(caller.Address, caller);
         lock (gate)
         {
+            if (caller.Stops && stopping.Count < PeerBook.MaxAddresses)
+                stopping[caller.Address] = caller;
             if (caller.Via is not null)
                 callers.Remove(caller.Address);
             else if (callers.Count < PeerBook.MaxAddresses)
                 callers[caller.Address] = world.Time.GetTimestamp();
         }
+    }
+
+    /// <summary>Whether the process that has shown this card has since greeted as stopping. Thread-safe.</summary>
+    public bool HasAnnouncedStop(NodeCard card)
+    {
+        lock (gate)
+            return stopping.GetValueOrDefault(card.Address)?.BootMs == card.BootMs;
     }
 
     /// <summary>The answers of nodes that are, or may come to be, in this one's cluster.</summary>

@@ -21,7 +21,11 @@ internal sealed class MemberLoop(
 
     private static readonly TimeSpan greetEvery = TimeSpan.FromMilliseconds(400);
 
-    private readonly Autopilot pilot = new(server.Store.MemberId, config.DeadAfter, config.MaxMembers);
+    private readonly Autopilot pilot = new(server.Store.MemberId, config.DeadAfter, config.MaxMembers)
+    {
+        HasAnnouncedStop = greeter.HasAnnouncedStop,
+    };
+
     private readonly StoreMembers members = server.Store.Members;
     private readonly long began = world.Time.GetTimestamp();
     private volatile bool mayStop;
@@ -62,6 +66,8 @@ internal sealed class MemberLoop(
                 return;
             }
 
+            if (stops && !mayStop && !isLeaving() && pilot.KeptVotesEndQuorum)
+                world.Logger.EndsQuorum(config.Name);
             mayStop = stops && pilot.MayStop;
             identity.ShowServes(channel.IsLocal && identity.Card.Phase != NodePhase.Starting
                 && answers.Exists(answer => answer.Card.Id == members.LeaderId));

@@ -1,4 +1,5 @@
 using Divvy.Node.Clustering;
+using Divvy.Node.Discovery;
 using Divvy.Server;
 using Divvy.Store.Disk;
 
@@ -34,6 +35,7 @@ internal sealed class NodeIdentity
             Zone = config.Zone,
             MaxMembers = config.MaxMembers,
             NeverMember = config.NeverMember,
+            Peers = config is { Database: null, Discovery: StaticDiscovery list } ? PeerList.Of(list.Addresses) : null,
         };
         Save(record);
         if (record.Member != 0 && !world.HoldsMember)

@@ -49,6 +49,12 @@ internal static partial class NodeLog
         "Node {Node} stops although it could not hand over its vote: the others may lack a quorum until it returns")]
     public static partial void KeepsVote(this ILogger logger, string node);
 
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Node {Node} stops and keeps its vote, because Peers lists it. The other nodes serve again when a majority"
+        + " runs. To scale down instead, start it again and stop it with LeaveOnStop, or shorten Peers on the others")]
+    public static partial void EndsQuorum(this ILogger logger, string node);
+
     [LoggerMessage(LogLevel.Warning, "Node {Node} stays a member and keeps its data: the others cannot do without it")]
     public static partial void Stays(this ILogger logger, string node);
 

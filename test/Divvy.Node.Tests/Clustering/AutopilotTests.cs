@@ -155,6 +155,42 @@ public sealed class AutopilotTests
         pilot.MayStop.ShouldBe(expected);
     }
 
+    [Theory]
+    [InlineData("VVQ", "VQD", 3, true)]
+    [InlineData("VVD", "VQD", 3, true)]
+    [InlineData("VVVQQ", "VVVDD", 5, true)]
+    [InlineData("VVV", "VQD", 3, false)]
+    [InlineData("VVVVV", "VVVDD", 5, false)]
+    [InlineData("VVVQQ", "VVVDD", 3, false)]
+    [InlineData("VVVVQv", "VVVVDv", 6, false)]
+    [InlineData("VV", "VQ", 2, false)]
+    public void Steps_WithAFixedList_KeepOnlyTheVotesOfNodesThatStopped(string before, string after, int listed, bool keeps)
+    {
+        var pilot = new Autopilot(1, TimeSpan.FromSeconds(30));
+
+        foreach (var (minute, nodes) in new[] { before, after, after }.Index())
+        {
+            var (members, cards) = Cluster(nodes);
+            pilot.Observe(members, cards.ConvertAll(card => card with { Peers = new(listed, 1) }), TimeSpan.FromMinutes(minute));
+        }
+
+        pilot.Steps().Any().ShouldBe(!keeps);
+    }
+
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(1, false)]
+    public void MayStop_WhenTheRemainingNodeHasAShorterList_WaitsToGiveUpItsVote(int listedThere, bool expected)
+    {
+        var (members, cards) = Cluster("QVD");
+        var pilot = new Autopilot(1, TimeSpan.FromSeconds(30));
+
+        pilot.Observe(members, [cards[0] with { Peers = new(3, 1) }, cards[1] with { Peers = new(listedThere, 1) }], TimeSpan.Zero);
+
+        pilot.MayStop.ShouldBe(expected);
+        pilot.KeptVotesEndQuorum.ShouldBe(expected);
+    }
+
     [Fact]
     public void Steps_AfterItWasCutOffItself_CountsSilenceAnew()
     {

@@ -25,6 +25,7 @@ internal static class DisklessNode
         app.MapHealthChecks("/ready");
         app.MapPost("/counters/{id}", (string id, EntityClient entities) => entities.Get<Counter>(id).AddAsync()).WithIdempotencyKey();
         app.MapGet("/counters/{id}", (string id, EntityClient entities) => entities.Get<Counter>(id).ReadAsync());
+        app.MapPost("/starve", StarvedRun.BlockPool);
         await app.RunAsync();
         return 0;
     }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using Divvy.Client.Hosting;
 using Divvy.Core.Identity;
+using Divvy.Core.Keys;
 
 namespace Counter;
 
@@ -19,6 +20,16 @@ internal sealed class CounterShards : IShardHandler
         shards[shard.Shard] = state is null
             ? []
             : JsonSerializer.Deserialize<ConcurrentDictionary<string, long>>(state.State.Span)!;
+        return default;
+    }
+
+    // When the number of shards grows, each new shard takes its keys from the one that was split.
+    public ValueTask InheritAsync(
+        ShardContext shard, IReadOnlyList<FormerShard> former, CancellationToken cancellationToken)
+    {
+        shards[shard.Shard] = new(former.Where(one => one.State is not null)
+            .SelectMany(one => JsonSerializer.Deserialize<Dictionary<string, long>>(one.State!.State.Span)!)
+            .Where(counter => shard.Range.Contains(KeyHash.Of(counter.Key))));
         return default;
     }
 

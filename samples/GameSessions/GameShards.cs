@@ -24,6 +24,11 @@ internal sealed class GameShards(ShardStore store, ILogger<GameShards> logger) :
         }
     }
 
+    // Games are stored by key, so a part of a split shard starts like any other shard.
+    public ValueTask InheritAsync(
+        ShardContext shard, IReadOnlyList<FormerShard> former, CancellationToken cancellationToken) =>
+        AddAsync(shard, null, cancellationToken);
+
     public async ValueTask<HandOver?> PrepareDropAsync(ShardContext shard, CancellationToken cancellationToken)
     {
         await DropAsync(shard, cancellationToken);

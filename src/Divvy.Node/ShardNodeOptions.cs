@@ -102,7 +102,8 @@ public sealed class ShardNodeOptions
     /// pauses the process once. Default: true.</summary>
     public bool ReturnMemory { get; set; } = true;
 
-    /// <summary>The number of shards in a new namespace. Maximum: 500. Default: 20.</summary>
+    /// <summary>The number of shards. If you raise it, the namespace grows while it serves. It never shrinks.
+    /// Maximum: 500. Default: 20.</summary>
     public int Shards { get; set; } = NamespaceConfig.DefaultShards;
 
     /// <summary>Whether a new cluster splits hot shards and merges cold ones, as well as moving them. Default: false.

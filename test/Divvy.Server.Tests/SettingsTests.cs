@@ -119,7 +119,7 @@ public sealed class SettingsTests
     {
         using var directory = new TempDirectory();
         using var loggers = LoggerFactory.Create(logging => logging.AddProvider(log));
-        foreach (var shards in new[] { 2, 2, 60 })
+        foreach (var shards in new[] { 2, 2, 60, 2 })
         {
             await using var server = await ShardServer.StartAsync(
                 new()
@@ -136,10 +136,20 @@ public sealed class SettingsTests
 
         log.Problems.Where(entry => entry.Contains("is ignored")).ShouldBe(
         [
-            "Warning: Shards=60 is ignored: namespace game already exists with 2. It cannot change: use a new namespace or, in development, delete the data directory.",
             "Warning: Standbys=1 is ignored: namespace game already exists with 0. Change it with 'divvy ns change game'.",
+            "Warning: Shards=2 is ignored: namespace game already exists with 60. The number of shards can only grow.",
         ]);
     }
+
+    [Theory]
+    [InlineData(4, 60, 60)]
+    [InlineData(null, 60, 4)]
+    [InlineData(60, 60, 4)]
+    [InlineData(60, 61, 61)]
+    [InlineData(4, 20, 4)]
+    [InlineData(2, 3, 4)]
+    public void ShardsSetting_OnlyWhenRaisedOnPurpose_LetsTheNamespaceGrow(int? recorded, int setting, int expected) =>
+        ShardsSetting.Apply(new() { Shards = 4, ShardsSetting = recorded }, setting).TargetShards.ShouldBe(expected);
 
     private static T Get<T>(IServiceProvider services, string name = "")
         where T : class => services.GetRequiredService<IOptionsMonitor<T>>().Get(name);

@@ -26,6 +26,7 @@ internal sealed class Operators(SimWorld world, DistributionCluster cluster, Run
     private readonly SimRandom random = world.Fork("operators");
     private readonly SimRandom patience = world.Fork("operators' patience");
     private readonly SimRandom shapes = world.Fork("operators' shapes");
+    private readonly SimRandom growth = world.Fork("operators' growth");
     private int lastInstance = cluster.Instances.Count;
     private Meddler? meddler;
     private bool mayFail;
@@ -103,9 +104,18 @@ internal sealed class Operators(SimWorld world, DistributionCluster cluster, Run
         $"move {shard} to {name}",
         (admin, stop) => new ShardAdmin(admin).MoveAsync(DistributionSettings.Space, shard, name, stop));
 
-    /// <summary>Splits some shards, and merges some with a neighbour if that has the same owner.</summary>
+    /// <summary>Sometimes raises the number of shards. Splits some, and merges some with a neighbour of the same owner.</summary>
     private async Task ReshapeAsync()
     {
+        if (growth.Chance(0.1))
+        {
+            var change = new NamespaceChange { Shards = cluster.Records.Shards.Count + growth.Between(1, 8) };
+            await AskAsync(
+                $"grow to {change.Shards} shards",
+                (admin, stop) => new NamespaceAdmin(admin).ChangeAsync(DistributionSettings.Space, change, stop))
+                .ConfigureAwait(false);
+        }
+
         for (var times = shapes.Below(4); times > 0; times--)
         {
             if (cluster.Records.Shards.Count == 0)

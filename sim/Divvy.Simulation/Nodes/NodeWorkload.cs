@@ -7,7 +7,7 @@ using Divvy.Simulation.World;
 namespace Divvy.Simulation.Nodes;
 
 /// <summary>One to seven nodes, or as many as <c>--members</c> says, start in any order on empty disks,
-/// with faults from the first moment on, and write values while an operator moves, splits and merges shards. Once all
+/// with faults from the first moment on, and write values while an operator moves, splits, merges and adds shards. Once all
 /// has healed they have to be one cluster with all its voters, in which every key can be written. Then one of the
 /// <see cref="NodeOperations"/> follows.</summary>
 internal sealed class NodeWorkload : IWorkload
@@ -32,15 +32,18 @@ internal sealed class NodeWorkload : IWorkload
         }
 
         FaultInjector.Arm(world, faults, target);
+        var growth = new Growth(run);
         while (world.Now <= options.Faulty)
         {
             await world.Delay(TimeSpan.FromSeconds(1));
             if (run.Random.Pick(run.Machines).Running is { } node)
                 node.Watch(node.RunAsync(() => MeddleAsync(run, node)));
+            growth.AskSometimes();
         }
 
         world.Trace.Add(TraceKind.Phase, "run", "heals");
-        if (await RequireServiceAsync(run, options.HealWithin) && await new NodeOperations(run).RunOneAsync())
+        if (await RequireServiceAsync(run, options.HealWithin) && await growth.RequireAsync(options.HealWithin)
+            && await new NodeOperations(run).RunOneAsync())
             await RequireServiceAsync(run, options.HealWithin);
         run.Writes.Judge();
     }

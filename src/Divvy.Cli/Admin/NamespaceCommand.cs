@@ -115,7 +115,7 @@ internal static class NamespaceCommand
         .Add("layout", space.Layout)
         .Add("mode", space.Mode)
         .Add("strategy", space.Strategy)
-        .Add("shards", Text(space.Shards))
+        .Add("shards", Shards(space))
         .AddAll(Settings(space), row => [row.Key, string.Concat(row) is { Length: > 0 } text ? text : null])
         .Add("leader", space.Leader)
         .Add("instances", Text(space.Instances))
@@ -123,6 +123,13 @@ internal static class NamespaceCommand
         .Add("shards moving", Text(space.ShardsMoving))
         .Add("paused", space.Paused ?? "no")
         .Add("being deleted", space.Deleting ? "yes" : "no");
+
+    private static string Shards(NamespaceView space) => space switch
+    {
+        { GrowsTo: null } => Text(space.Shards),
+        { GrowthWait: null } => $"{space.Shards}, growing to {space.GrowsTo}",
+        _ => $"{space.Shards}, waiting to grow to {space.GrowsTo}, because {space.GrowthWait}",
+    };
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 

@@ -14,7 +14,7 @@ namespace Divvy.Cli.Admin;
 internal sealed class NamespaceOptions
 {
     private readonly Option<int?> shards = TypedOption.OptionalNumber(
-        "--shards", 1, 1_000_000, "The number of shards. Can't be changed later.");
+        "--shards", 1, 1_000_000, "The number of shards. It can grow while the service runs, but not shrink.");
     private readonly Option<string?> layout = Word(
         "--layout",
         ["fixed", "ranges", "listed"],
@@ -37,10 +37,10 @@ internal sealed class NamespaceOptions
     ];
 
     /// <summary>Options of what may be set when a namespace comes to be.</summary>
-    public IEnumerable<Option> ForCreation => [layout, shards, mode, .. ForChange];
+    public IEnumerable<Option> ForCreation => [layout, shards, mode, .. ForChange.Except([shards])];
 
     /// <summary>Options of what may change later.</summary>
-    public IEnumerable<Option> ForChange => [strategy, .. numbers.Select(one => one.Option)];
+    public IEnumerable<Option> ForChange => [shards, strategy, .. numbers.Select(one => one.Option)];
 
     /// <summary>As <see cref="ForCreation"/>, without what a server has for all.</summary>
     public IEnumerable<Option> ForServer =>
@@ -69,7 +69,8 @@ internal sealed class NamespaceOptions
             Mode = parsed.GetValue(mode),
         };
 
-    public NamespaceChange Change(ParseResult parsed) => Body(parsed).Deserialize(AdminJson.Default.NamespaceChange)!;
+    public NamespaceChange Change(ParseResult parsed) =>
+        Body(parsed).Deserialize(AdminJson.Default.NamespaceChange)! with { Shards = parsed.GetValue(shards) };
 
     private JsonObject Body(ParseResult parsed)
     {

@@ -6,9 +6,11 @@ namespace Divvy.Client.Hosting;
 /// <remarks>When one handler fails, the call is retried or called off as a whole. So the handlers that had succeeded
 /// are first taken back to where they were, with calls that the contract of <see cref="IShardHandler"/> allows.
 /// </remarks>
-internal sealed class CompositeHandler(IReadOnlyList<IShardHandler> handlers) : IShardHandler
+internal sealed class CompositeHandler(IReadOnlyList<IShardHandler> handlers) : IHandlerWrapper
 {
     private readonly string[] names = [.. handlers.Select(handler => handler.GetType().ToString())];
+
+    public IReadOnlyList<IShardHandler> Wrapped => handlers;
 
     public async ValueTask PrepareAddAsync(ShardContext shard, CancellationToken cancellationToken)
     {

@@ -21,6 +21,8 @@ internal sealed class HandlerRunner(
 {
     private const int MaxErrorLength = 500;
 
+    public StandingLoads? Loads { get; init; }
+
     public HostReporter Reporter { get; } = new(new ProgressTracker(time, logger));
 
     /// <summary>Never throws: what the handler throws is its result.</summary>
@@ -122,6 +124,7 @@ internal sealed class HandlerRunner(
         Attempt = call.Attempt,
         Reason = call.Reason,
         OwnershipEnded = ownershipEnded,
+        Loads = Loads,
         Progress = status => Reporter.Progress.Report(call, status),
         SendStoreNote = call is { Kind: HandlerKind.PrepareDrop, Next: { } next, NextAddress: [_, ..] address }
             ? note => sender.SendAsync(call.Shard, call.Revision, next, address, new(note), HandOverPath.StoreNote)

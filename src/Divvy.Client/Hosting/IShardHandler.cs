@@ -26,8 +26,9 @@ public interface IShardHandler
         ValueTask.CompletedTask;
 
     /// <summary>Activates a shard that was split or merged from shards that this instance served. Called instead of
-    /// <see cref="AddAsync"/>, and only in namespaces with the <c>ranges</c> layout. <see cref="PrepareDropAsync"/> has
-    /// run for each former shard, which is dropped after all of its successors are activated.</summary>
+    /// <see cref="AddAsync"/>, when the number of shards grows, and in namespaces with the <c>ranges</c> layout.
+    /// <see cref="PrepareDropAsync"/> has run for each former shard, which is dropped after all of its successors are
+    /// activated. A <c>fixed</c> namespace grows only if its handlers implement this method.</summary>
     /// <param name="shard">The new shard. Take over the state that belongs to its range.</param>
     /// <param name="former">The shards that it inherits keys from.</param>
     /// <param name="cancellationToken">Cancelled when the call times out or the shard is lost.</param>

@@ -8,7 +8,7 @@ namespace Divvy.Client.Hosting;
 /// <summary>Measures what each shard is asked for, for the load reports. Thread-safe; one reader.</summary>
 /// <remarks>It measures time inside the shard and not processor time: what an asynchronous handler costs the processor
 /// is spread over threads that serve others as well, and cannot be told apart without the application's help.</remarks>
-internal sealed class LoadMeter(TimeProvider time, Func<ShardId, HashRange?> rangeOf)
+internal sealed class LoadMeter(TimeProvider time, Func<ShardId, HashRange?> rangeOf, StandingLoads? standing = null)
 {
     /// <summary>From here on it is worth knowing which keys a shard is busy with.</summary>
     public const double BusyRequestsPerSecond = 20;
@@ -31,19 +31,24 @@ internal sealed class LoadMeter(TimeProvider time, Func<ShardId, HashRange?> ran
         if (seconds < ShortestSeconds)
             return null;
         since = now;
-        var loads = new List<ShardLoad>();
+        var loads = new SortedDictionary<ShardId, ShardLoad>();
         foreach (var (shard, meter) in meters)
         {
             var load = meter.Take(seconds, rangeOf(shard), BusyRequestsPerSecond);
             if (load.IsNothing)
                 meters.TryRemove(KeyValuePair.Create(shard, meter));
             else
-                loads.Add(ToMessage(shard, load));
+                loads[shard] = ToMessage(shard, load);
         }
-        loads.Sort(static (one, other) => string.CompareOrdinal(one.Shard, other.Shard));
+        foreach (var (shard, metric, value) in standing?.Read() ?? [])
+        {
+            if (!loads.TryGetValue(shard, out var load))
+                loads[shard] = load = new ShardLoad { Shard = shard.Value };
+            load.Metrics[metric] = value;
+        }
         var isNews = toldSomething || loads.Count > 0;
         toldSomething = loads.Count > 0;
-        return isNews ? loads : null;
+        return isNews ? [.. loads.Values] : null;
     }
 
     private static ShardLoad ToMessage(ShardId shard, in MeteredLoad load)

@@ -31,6 +31,8 @@ public sealed class ShardContext
     /// token is used from preparation until release.</summary>
     public required CancellationToken OwnershipEnded { get; init; }
 
+    internal StandingLoads? Loads { get; init; }
+
     internal Action<string?>? Progress { get; init; }
 
     /// <summary>Sends the ShardStore's note to the next owner, and never fails; null: there is no next owner.</summary>
@@ -41,6 +43,19 @@ public sealed class ShardContext
     /// if it stalls. Inexpensive and thread-safe. It has no effect in other methods.</summary>
     /// <param name="status">Progress text for the log, the health check and the shard list.</param>
     public void ReportProgress(string? status = null) => Progress?.Invoke(status);
+
+    /// <summary>Reports load that requests do not show, such as background work or memory, so that the planner balances
+    /// it too. The value applies until the next call, or until this instance releases the shard. Inexpensive and
+    /// thread-safe, and you can keep the context to call it later.</summary>
+    /// <param name="load">0 to one billion, in a unit that is the same for all shards of the namespace. Less than 1 for
+    /// a whole instance counts as little.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The load is outside that range, or not a number.</exception>
+    public void ReportLoad(double load)
+    {
+        if (load is not (>= 0 and <= 1e9))
+            throw new ArgumentOutOfRangeException(nameof(load), load, "A load must be 0 to one billion.");
+        Loads?.Report(Shard, load, OwnershipEnded);
+    }
 
     public override string ToString() => $"{Namespace}/{Shard} generation {Generation}";
 }

@@ -32,6 +32,8 @@ public sealed class ShardHost : IAsyncDisposable
     private readonly HostShell shell;
     private readonly RoleDirectory directory;
     private readonly LoadMeter loads;
+    private readonly StandingLoads standing;
+    private readonly bool allowsGrowth;
     private readonly TrafficReporter traffic;
     private readonly HandOverInbox inbox;
     private readonly CancellationTokenSource stopping = new();
@@ -69,7 +71,9 @@ public sealed class ShardHost : IAsyncDisposable
         Ended = stopping.Token;
         clock = new HostClock(time ?? BootTimeProvider.Instance);
         directory = new RoleDirectory(options.MoveGracePeriod, clock.Time);
-        loads = new LoadMeter(clock.Time, shard => directory.Find(shard)?.Range);
+        allowsGrowth = SplitSupport.IsDeclaredBy(handler);
+        standing = new StandingLoads(options, shard => directory.Find(shard)?.Role == ShardRole.Active);
+        loads = new LoadMeter(clock.Time, shard => directory.Find(shard)?.Range, standing);
         traffic = new TrafficReporter(options.Namespace, options.InstanceId, servers, clock.Time)
         {
             TakeStoreReport = options.TakeStoreReport,
@@ -81,7 +85,10 @@ public sealed class ShardHost : IAsyncDisposable
         Verifier = new PeerVerifier(options.AcceptOlderPeers, clock.Time);
         HandOvers = new HandOverSender(options, Peers, Verifier, clock.Time);
         var runner = new HandlerRunner(
-            options, handler, inbox, new HandOverInbox(long.MaxValue), HandOvers, clock.Time, this.logger);
+            options, handler, inbox, new HandOverInbox(long.MaxValue), HandOvers, clock.Time, this.logger)
+        {
+            Loads = standing,
+        };
         Reporter = runner.Reporter;
         Reporter.HistoryOffered = traffic.Enable;
         shell = new HostShell(options, clock, this.logger)
@@ -219,6 +226,7 @@ public sealed class ShardHost : IAsyncDisposable
             session = new SessionLoop(options, shell, directory, loads, Reporter, servers, clock.Time, dice, logger)
             {
                 Verifier = Verifier,
+            AllowsGrowth = allowsGrowth,
             };
             running = session.RunAsync(stopping.Token);
             if ((options.CreateRenewer?.Invoke() ?? HttpRenewer.For(servers)) is { } renewer)
@@ -440,6 +448,7 @@ public sealed class ShardHost : IAsyncDisposable
             Attempt = 1,
             Reason = role?.Reason ?? "",
             OwnershipEnded = admission.TenureEnded,
+            Loads = standing,
         };
     }
 

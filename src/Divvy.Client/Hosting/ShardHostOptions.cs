@@ -140,6 +140,9 @@ public sealed class ShardHostOptions
     /// <summary>Whether a key of a shard that is served here has stored values; null: there is no store.</summary>
     internal Func<string, ValueTask<bool>>? HasValues { get; set; }
 
+    /// <summary>The size of the values of each shard that is served here; null: there is no store.</summary>
+    internal Func<IEnumerable<(Core.Identity.ShardId Shard, long Bytes)>>? StoredBytes { get; set; }
+
     /// <summary>Takes the note that a shard's former owner has left for its ShardStore.</summary>
     internal Action<Core.Identity.ShardId, byte[]>? ReceiveStoreNote { get; set; }
 

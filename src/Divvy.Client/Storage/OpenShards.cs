@@ -1,6 +1,7 @@
 using Divvy.Client.Hosting;
 using Divvy.Client.Servers;
 using Divvy.Client.Storage.Leases;
+using Divvy.Core.Identity;
 using Divvy.Rpc.Sharding;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -211,6 +212,11 @@ internal sealed class OpenShards : IShardServices, IDisposable
         Close(_ => true);
         (Client.Engine as IDisposable)?.Dispose();
     }
+
+    /// <summary>Values that are loaded on demand are left out: only their cache is here, and a move empties it.
+    /// </summary>
+    public IEnumerable<(ShardId Shard, long Bytes)> ListResidentBytes() =>
+        Budget is null ? All.Select(open => (open.Shard.Shard, open.Bytes)) : [];
 
     private long CountResidentBytes() => Budget is null ? All.Sum(shard => shard.Bytes) : 0;
 

@@ -52,6 +52,7 @@ public static class ShardStoreServiceCollectionExtensions
         services.AddOptions<ShardHostOptions>(space).Configure<IServiceProvider>((host, provider) =>
         {
             host.HasValues = key => HasValuesAsync(Shards(provider), key);
+            host.StoredBytes = () => Shards(provider).ListResidentBytes();
             host.ReceiveStoreNote = (shard, note) => Shards(provider).Lifecycle.Receive(shard, note);
             host.DatabaseProblem = () => Shards(provider).Client is { IsDatabase: true } client ? client.Problem : null;
             host.DatabaseRejection = () => Shards(provider).Client.Guard?.Health is { } health

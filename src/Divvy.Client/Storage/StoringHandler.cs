@@ -4,8 +4,10 @@ namespace Divvy.Client.Storage;
 
 /// <summary>Has a shard's values there from before the application's handler takes it up until after it has given it
 /// away.</summary>
-internal sealed class StoringHandler(IShardHandler inner, OpenShards shards, Func<bool> isListed) : IShardHandler
+internal sealed class StoringHandler(IShardHandler inner, OpenShards shards, Func<bool> isListed) : IHandlerWrapper
 {
+    public IReadOnlyList<IShardHandler> Wrapped => [inner];
+
     public async ValueTask PrepareAddAsync(ShardContext shard, CancellationToken cancellationToken)
     {
         if (isListed())

@@ -35,13 +35,13 @@ internal sealed class NamespaceAdmin(AdminServices services)
     }
 
     /// <exception cref="AdminException">400: bad settings; 404: it does not exist; 409: it is being
-    /// deleted.</exception>
+    /// deleted, or cannot grow now.</exception>
     public Task<NamespaceView> ChangeAsync(string name, NamespaceChange change, CancellationToken cancellationToken) =>
         UpdateAsync(
             name,
             config => config.Deleting
                 ? throw AdminException.Conflict($"the namespace {name} is being deleted")
-                : NamespaceSettings.Change(config, change),
+                : NamespaceSettings.Change(services.Find(name) with { Config = config }, change),
             cancellationToken);
 
     /// <summary>Begins the removal: its shards close one by one, then everything of it goes.</summary>

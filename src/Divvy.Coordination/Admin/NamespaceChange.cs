@@ -3,13 +3,14 @@ using Divvy.Coordination.Layout;
 
 namespace Divvy.Coordination.Admin;
 
-/// <summary>Body of <c>PATCH /api/v1/namespaces/{ns}</c>. Omitted values are unchanged. Layout, shards and mode are
+/// <summary>Body of <c>PATCH /api/v1/namespaces/{ns}</c>. Omitted values are unchanged. Layout and mode are
 /// immutable; changes to them are rejected (R10).</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NamespaceChange : NamespaceTuning
 {
     public string? Layout { get; init; }
 
+    /// <summary>The number of shards to grow to. It cannot be below the present number.</summary>
     public int? Shards { get; init; }
 
     public string? Mode { get; init; }

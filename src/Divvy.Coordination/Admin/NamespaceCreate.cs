@@ -14,7 +14,7 @@ public sealed record NamespaceCreate : NamespaceTuning
     /// by name. Never changes.</summary>
     public string? Layout { get; init; }
 
-    /// <summary>Number of shards, 1 to 1,000,000; never changes. Not for a listed namespace.</summary>
+    /// <summary>Number of shards, 1 to 1,000,000; it can grow later. Not for a listed namespace.</summary>
     public int? Shards { get; init; }
 
     /// <summary><c>exclusive</c> (default) or <c>affinity</c>; never changes.</summary>

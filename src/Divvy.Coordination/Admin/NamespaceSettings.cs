@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Divvy.Coordination.Layout;
+using Divvy.Coordination.Mirror;
 using Divvy.Core.Assignment;
 using Divvy.Core.Keys;
 
@@ -35,14 +36,23 @@ internal static partial class NamespaceSettings
         return Apply(config, JsonSerializer.SerializeToNode(request, AdminJson.Default.NamespaceCreate)!, errors);
     }
 
+    /// <exception cref="AdminException">400: everything that is wrong; 409: the namespace cannot grow now.</exception>
+    public static NamespaceConfig Change(NamespaceSnapshot space, NamespaceChange change)
+    {
+        var changed = Change(space.Config!, change, space.Shards.Count);
+        if (changed.TargetShards > space.Config!.TargetShards && GrowthView.ObstacleIn(space) is { } obstacle)
+            throw AdminException.Conflict($"the namespace {space.Name} cannot grow, because {obstacle}");
+        return changed;
+    }
+
     /// <exception cref="AdminException">400: everything that is wrong.</exception>
-    public static NamespaceConfig Change(NamespaceConfig config, NamespaceChange change)
+    public static NamespaceConfig Change(NamespaceConfig config, NamespaceChange change, int present = 0)
     {
         var errors = new List<string>();
         if (change.Layout is not null && Word(errors, "layout", change.Layout, config.Layout) != config.Layout)
             errors.Add($"layout is {ToWord(config.Layout)} and never changes: create another namespace");
-        if (change.Shards is { } shards && shards != config.Shards)
-            errors.Add($"shards is {config.Shards} and never changes: create another namespace");
+        if (change.Shards is { } shards && shards != config.TargetShards)
+            config = Grow(config, shards, present, errors);
         if (change.Mode is not null && Word(errors, "mode", change.Mode, config.Mode) != config.Mode)
             errors.Add(
                 "mode never changes: servers that disagree about it could make two owners; create another namespace");
@@ -59,6 +69,19 @@ internal static partial class NamespaceSettings
 
     public static string[] WordsOf<T>()
         where T : struct, Enum => [.. Enum.GetValues<T>().Select(ToWord)];
+
+    /// <summary>A target that has not been reached can be lowered, down to the shards that are present.</summary>
+    private static NamespaceConfig Grow(NamespaceConfig config, int shards, int present, List<string> errors)
+    {
+        var least = Math.Max(config.Shards, Math.Min(present, config.TargetShards));
+        if (config.Layout == NamespaceLayout.Listed)
+            errors.Add("shards cannot be set in a listed namespace: add shards by name, with 'divvy shards add'");
+        else if (shards < least)
+            errors.Add($"shards is {shards}, but the namespace has {least}, and their number can only grow");
+        else
+            Range(errors, "shards", shards, least, FixedLayout.MaxShards);
+        return config with { GrowsTo = shards };
+    }
 
     private static NamespaceConfig Apply(NamespaceConfig config, JsonNode body, List<string> errors)
     {

@@ -9,8 +9,14 @@ public sealed record NamespaceView
     /// <summary><c>fixed</c> or <c>listed</c>.</summary>
     public required string Layout { get; init; }
 
-    /// <summary>Of a listed namespace those there are now.</summary>
+    /// <summary>The present number of shards.</summary>
     public required int Shards { get; init; }
+
+    /// <summary>The number of shards that the namespace is growing to, or null if it is not growing.</summary>
+    public int? GrowsTo { get; init; }
+
+    /// <summary>Why the growth waits, or null.</summary>
+    public string? GrowthWait { get; init; }
 
     public required string Mode { get; init; }
 

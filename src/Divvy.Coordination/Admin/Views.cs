@@ -24,7 +24,9 @@ internal static class Views
         {
             ["name"] = space.Name,
             ["layout"] = NamespaceSettings.ToWord(config.Layout),
-            ["shards"] = config.Layout == NamespaceLayout.Fixed ? config.Shards : space.Shards.Count,
+            ["shards"] = Math.Max(config.Layout == NamespaceLayout.Fixed ? config.Shards : 0, space.Shards.Count),
+            ["growsTo"] = GrowthView.IsGrowing(space) ? config.GrowsTo : null,
+            ["growthWait"] = GrowthView.IsGrowing(space) ? GrowthView.WaitOf(space) : null,
             ["mode"] = NamespaceSettings.ToWord(config.Mode),
             ["strategy"] = NamespaceSettings.ToWord(config.Strategy),
             ["approval"] = config.NeedsApproval,

@@ -269,13 +269,14 @@ internal static class Diagnosis
         (from one in facts.Namespaces
          let instances = one.Facts.Takers
          where one.Config is { Layout: NamespaceLayout.Fixed, Deleting: false }
-         where instances > 1 && one.Config.Shards < instances * MinShardsPerInstance
+         let shards = one.Config.TargetShards
+         where instances > 1 && shards < instances * MinShardsPerInstance
          select Problem(
              $"namespace {one.Facts.Name}",
-             $"It has {one.Config.Shards} shard{(one.Config.Shards == 1 ? "" : "s")} for {instances} instances, too few"
+             $"It has {shards} shard{(shards == 1 ? "" : "s")} for {instances} instances, too few"
                 + " to balance their load.",
-             $"Move to a namespace with at least {instances * AdvisedShardsPerInstance} shards, or with the ranges"
-                + " layout: docs/operate/sizing.md#how-many-shards."))
+             $"Let it grow to at least {instances * AdvisedShardsPerInstance} shards, with 'divvy ns change"
+                + $" {one.Facts.Name} --shards N': docs/operate/sizing.md#how-many-shards."))
         .Concat(SkipNamespaces(facts));
 
     private static IEnumerable<CheckResult> Entities(DoctorFacts facts) =>

@@ -4,7 +4,7 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Core.Keys;
 
-/// <summary>The layout <c>fixed</c>: a number of equal ranges that never changes, named "0" to "N-1".</summary>
+/// <summary>The shards that a namespace starts with: equal ranges, named "0" to "N-1".</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class FixedLayout
 {

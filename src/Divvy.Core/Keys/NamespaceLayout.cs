@@ -3,8 +3,8 @@ namespace Divvy.Core.Keys;
 /// <summary>How a namespace is divided into shards. It cannot change after the namespace is created.</summary>
 public enum NamespaceLayout
 {
-    /// <summary>A fixed number of equal ranges of the key space (<see cref="FixedLayout"/>). The shards always exist,
-    /// and each key maps to one.</summary>
+    /// <summary>Ranges of the key space that start equal (<see cref="FixedLayout"/>), and are split only when you raise
+    /// their number. The shards always exist, and each key maps to one.</summary>
     Fixed,
 
     /// <summary>Shards are added and finished by name at run time. Keys do not map to them, and any ranges are

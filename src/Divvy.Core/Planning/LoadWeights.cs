@@ -11,6 +11,10 @@ internal static class LoadWeights
     /// 3 s.</summary>
     private const double CountedSeconds = 8.7;
 
+    /// <summary>So much of each metric on one instance weighs as much as all its shards do when idle.</summary>
+    private static readonly ShardDemand idleInstance =
+        new(PlannerPolicy.IdleRequests, PlannerPolicy.IdleBusy) { StoredMiB = 32, Reported = 1 };
+
     /// <summary>By shard; null: nothing is known of loads.</summary>
     public static double[]? Of(PlannerPolicy policy, PlanningShard[] shards, int instances) =>
         Of(policy, WithoutChance(Array.ConvertAll(shards, shard => shard.Demand)), instances);
@@ -22,17 +26,22 @@ internal static class LoadWeights
     {
         var total = default(ShardDemand);
         foreach (var demand in demands) total += demand;
-        var little = new ShardDemand(PlannerPolicy.IdleRequests, PlannerPolicy.IdleBusy) * Math.Max(1, instances ?? 1);
+        var little = idleInstance * Math.Max(1, instances ?? 1);
         // By its share of the whole, its weight, and how much of it there is: next to nothing is mostly chance.
         var byRequests = policy.RequestWeight / (total.Requests + little.Requests);
         var byBusy = policy.BusyWeight / (total.Busy + little.Busy);
-        var all = (byRequests * total.Requests) + (byBusy * total.Busy);
+        var meanWeight = (policy.RequestWeight + policy.BusyWeight) / 2;
+        var byStored = meanWeight / (total.StoredMiB + little.StoredMiB);
+        var byReported = meanWeight / (total.Reported + little.Reported);
+        var all = Weigh(total);
         if (all <= 0) return null;
-        var idle = instances is null
-            ? 0
-            : 1 / Math.Max(total.Requests / little.Requests, total.Busy / little.Busy) / demands.Length;
-        return Array.ConvertAll(
-            demands, demand => idle + (((byRequests * demand.Requests) + (byBusy * demand.Busy)) / all));
+        var traffic = Math.Max(total.Requests / little.Requests, total.Busy / little.Busy);
+        var standing = Math.Max(total.StoredMiB / little.StoredMiB, total.Reported / little.Reported);
+        var idle = instances is null ? 0 : 1 / Math.Max(traffic, standing) / demands.Length;
+        return Array.ConvertAll(demands, demand => idle + (Weigh(demand) / all));
+
+        double Weigh(ShardDemand demand) => (byRequests * demand.Requests) + (byBusy * demand.Busy)
+            + (byStored * demand.StoredMiB) + (byReported * demand.Reported);
     }
 
     /// <summary>Takes away what is chance in the differences between shards. Where each is asked for twice a second,
@@ -55,9 +64,11 @@ internal static class LoadWeights
         var ofRequests = Own(requests, mean.Requests, chance);
         // Their times differ as well: by their mean, if nothing else is known.
         var ofBusy = Own(busy, mean.Busy, 2 * chance);
-        return Array.ConvertAll(demands, demand => new ShardDemand(
-            mean.Requests + (ofRequests * (demand.Requests - mean.Requests)),
-            mean.Busy + (ofBusy * (demand.Busy - mean.Busy))));
+        return Array.ConvertAll(demands, demand => demand with
+        {
+            Requests = mean.Requests + (ofRequests * (demand.Requests - mean.Requests)),
+            Busy = mean.Busy + (ofBusy * (demand.Busy - mean.Busy)),
+        });
     }
 
     /// <summary>Which part of the variance is no chance.</summary>

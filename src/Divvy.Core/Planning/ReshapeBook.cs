@@ -61,7 +61,9 @@ public sealed class ReshapeBook
     /// <summary>By shard: its load, relative to that of a shard on average.</summary>
     private static double[] Weigh(IReadOnlyList<RangedShard> shards, ReshapePolicy policy)
     {
-        if (LoadWeights.Of(policy.Weights, [.. shards.Select(shard => shard.Demand)], null) is not { } weights)
+        // Only of requests is it known where in a range they fall.
+        var demands = shards.Select(shard => new ShardDemand(shard.Demand.Requests, shard.Demand.Busy));
+        if (LoadWeights.Of(policy.Weights, [.. demands], null) is not { } weights)
         {
             return new double[shards.Count];
         }
@@ -76,7 +78,7 @@ public sealed class ReshapeBook
     private static ImmutableArray<PlannedSplit> Splits(
         IReadOnlyList<RangedShard> shards, double[] weights, int instances, ReshapePolicy policy)
     {
-        var room = Math.Min(MaxAtOnce, (MostTimes * policy.LeastShards) - shards.Count);
+        var room = Math.Min(MaxAtOnce, (MostTimes * (policy.GrowsTo ?? policy.LeastShards)) - shards.Count);
         var splits = ImmutableArray.CreateBuilder<PlannedSplit>();
         var least = Math.Max(policy.SplitAt, InTheWay * shards.Count / instances);
         foreach (var i in Enumerable.Range(0, weights.Length).Where(i => weights[i] > least)
@@ -137,7 +139,8 @@ public sealed class ReshapeBook
             var weight = weights[ordered[n - 1]] + weights[ordered[n]];
             var isCold = weight <= policy.SplitAt / 2 || !MayBeHot(low.Demand + high.Demand);
             if (!isCold || low.IsPinned || high.IsPinned || low.Range.End != high.Range.Start
-                || !AreOfOneFirst(low.Range, high.Range, policy.LeastShards))
+                || !AreOfOneFirst(low.Range, high.Range, policy.LeastShards)
+                || UndoesGrowth(low.Range.Width + high.Range.Width, policy))
             {
                 continue;
             }
@@ -157,7 +160,7 @@ public sealed class ReshapeBook
         }
 
         var ripe = cold.Where(pair => nowMs - coldSinceMs[(pair.Low.Shard, pair.High.Shard)] >= policy.MergeAfterMs);
-        var chosen = Choose(ripe, MaxAtOnce);
+        var chosen = Choose(ripe, Math.Clamp(shards.Count - (policy.GrowsTo ?? 0), 0, MaxAtOnce));
         lastJoins = chosen.Joins;
         return chosen;
     }
@@ -166,6 +169,11 @@ public sealed class ReshapeBook
     /// the layout is what it was.</summary>
     private static bool AreOfOneFirst(HashRange low, HashRange high, int count) =>
         HashRange.IndexOf(low.Start, count) == HashRange.IndexOf(high.Last, count);
+
+    /// <summary>Whether a range is wider than those that growth makes, with a margin for rounded boundaries.</summary>
+    private static bool UndoesGrowth(UInt128 width, ReshapePolicy policy) =>
+        policy.GrowsTo is { } target
+        && (double)width * (target - (target % policy.LeastShards)) > 1.01 * (double)HashRange.Full.Width;
 
     /// <summary>What was split is put together again before others, and narrow ranges before wide ones, so that the
     /// ranges stay alike.</summary>

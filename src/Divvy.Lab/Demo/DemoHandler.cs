@@ -17,4 +17,7 @@ internal sealed class DemoHandler(TimeSpan prepareDelay, TimeSpan yieldDelay) : 
             await Task.Delay(yieldDelay, cancellationToken);
         return null;
     }
+
+    public ValueTask InheritAsync(
+        ShardContext shard, IReadOnlyList<FormerShard> former, CancellationToken cancellationToken) => default;
 }

@@ -71,4 +71,7 @@ internal static partial class ControlLog
 
     [LoggerMessage(LogLevel.Warning, "Failed to delete {Key}, which has no lease; retrying: {Reason}")]
     public static partial void LeaselessKeyStays(this ILogger logger, string key, string reason);
+
+    [LoggerMessage(LogLevel.Warning, "Namespace {Namespace} waits to grow, because {Obstacle}")]
+    public static partial void GrowthWaits(this ILogger logger, string @namespace, string obstacle);
 }

@@ -202,12 +202,10 @@ internal static class ControllerRound
         }
     }
 
-    /// <summary>Where shards are split later, one of the first must not come once the first layout is there: its keys
+    /// <summary>Shards can be split later, so one of the first must not come once the first layout is there: its keys
     /// may have others by then (R25).</summary>
     private static RecordStep OfFirstLayout(RecordStep create, NamespaceSnapshot space) =>
-        space.Config!.Layout == NamespaceLayout.Ranges
-            ? create with { NamespaceRevision = space.ConfigRevision }
-            : create;
+        create with { NamespaceRevision = space.ConfigRevision };
 
     private static void Close(NamespaceSnapshot space, SortedDictionary<ShardId, RecordStep> steps)
     {

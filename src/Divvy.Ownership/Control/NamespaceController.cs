@@ -67,7 +67,8 @@ internal sealed class NamespaceController(string space, ControllerServices servi
         var election = new LeaderElection(services.Store, services.Layout.Election(space));
         try
         {
-            var value = StoreCodec.Encode(new LeaderRecord(services.Options.ServerId) { IssuesCredentials = true });
+            var value = StoreCodec.Encode(
+                new LeaderRecord(services.Options.ServerId) { IssuesCredentials = true, KnowsGrowth = true });
             var key = await election.CampaignAsync(value, lease.LeaseId, reliable.Token).ConfigureAwait(false);
             services.Logger.BecameLeader(space, services.Options.ServerId, key.Key);
             leads = true;

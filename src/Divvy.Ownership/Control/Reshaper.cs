@@ -10,12 +10,14 @@ using Divvy.Core.Planning;
 
 namespace Divvy.Coordination.Control;
 
-/// <summary>For the leader of a <c>ranges</c> namespace: splits hot shards and merges cold ones (R25).</summary>
+/// <summary>For the leader of a namespace: splits shards until it has grown to its target (R34). In the layout
+/// <c>ranges</c>, it also splits hot shards and merges cold ones (R25).</summary>
 /// <remarks>Each split and each merge is a transaction of its own: all of its steps are done, or none. One that is
 /// refused is decided anew the next time.</remarks>
 internal sealed class Reshaper(string space, ControllerServices services)
 {
     private readonly ReshapeBook book = new();
+    private string? loggedObstacle;
 
     /// <summary>Instances that shards move to, to be merged with a neighbour there.</summary>
     public IReadOnlyDictionary<ShardId, InstanceId> Joins { get; private set; } = Reshapings.None.Joins;
@@ -26,28 +28,44 @@ internal sealed class Reshaper(string space, ControllerServices services)
         NamespaceSnapshot now, LeaderKey key, long nowMs, CancellationToken cancellationToken)
     {
         Joins = Reshapings.None.Joins;
-        if (now.Config is not { Layout: NamespaceLayout.Ranges, Deleting: false } config)
+        var isGrowing = GrowthView.IsGrowing(now);
+        LogObstacle(isGrowing ? GrowthView.ObstacleIn(now) : null);
+        if (now.Config is not { Deleting: false } config || !(isGrowing || config.Layout == NamespaceLayout.Ranges))
             return false;
         if (!config.LaidOut)
             return await FinishLayoutAsync(now, config, key, cancellationToken).ConfigureAwait(false);
         if (!IsWell(now))
             return false;
-        var decided = book.Decide(
-            RangesView.Of(now), RangesView.TakersIn(now), config.ToReshaping(), nowMs);
+        var decided = Decide(now, config, nowMs);
         Joins = decided.Joins;
         var reshaped = Revision.None;
         foreach (var split in decided.Splits)
         {
             var outcome = Succession.Split(now.Shards[split.Shard], split.Boundary, split.Reason);
-            reshaped = Later(reshaped, await CommitAsync(outcome, key, cancellationToken).ConfigureAwait(false));
+            reshaped = Later(reshaped, await CommitAsync(outcome, now, key, cancellationToken).ConfigureAwait(false));
         }
         foreach (var merge in decided.Merges)
         {
             var outcome = Succession.Merge(now.Shards[merge.Low], now.Shards[merge.High], merge.Reason);
-            reshaped = Later(reshaped, await CommitAsync(outcome, key, cancellationToken).ConfigureAwait(false));
+            reshaped = Later(reshaped, await CommitAsync(outcome, now, key, cancellationToken).ConfigureAwait(false));
         }
         await services.Mirror.WaitForAsync(reshaped, cancellationToken).ConfigureAwait(false);
         return reshaped != Revision.None;
+    }
+
+    private Reshapings Decide(NamespaceSnapshot now, NamespaceConfig config, long nowMs)
+    {
+        var growth = GrowthView.Splits(now);
+        return growth.Count > 0 || config.Layout != NamespaceLayout.Ranges
+            ? Reshapings.None with { Splits = [.. growth] }
+            : book.Decide(RangesView.Of(now), RangesView.TakersIn(now), config.ToReshaping(), nowMs);
+    }
+
+    private void LogObstacle(string? obstacle)
+    {
+        if (obstacle is not null && obstacle != loggedObstacle)
+            services.Logger.GrowthWaits(space, obstacle);
+        loggedObstacle = obstacle;
     }
 
     /// <summary>What is split or merged has to be taken up anew, and where handlers fail nobody would serve it: it can
@@ -62,11 +80,13 @@ internal sealed class Reshaper(string space, ControllerServices services)
     private static Revision Later(Revision one, Revision other) => one > other ? one : other;
 
     private async Task<Revision> CommitAsync(
-        SuccessionOutcome outcome, LeaderKey key, CancellationToken cancellationToken)
+        SuccessionOutcome outcome, NamespaceSnapshot now, LeaderKey key, CancellationToken cancellationToken)
     {
         if (!outcome.IsStep)
             return Revision.None;
-        var result = await services.Committer.CommitTogetherAsync(space, outcome.Steps, key, cancellationToken)
+        // The target may have been lowered meanwhile.
+        var steps = outcome.Steps.Select(step => step with { NamespaceRevision = now.ConfigRevision }).ToList();
+        var result = await services.Committer.CommitTogetherAsync(space, steps, key, cancellationToken)
             .ConfigureAwait(false);
         return result.Verdict == StepVerdict.Committed ? result.Revision : Revision.None;
     }

@@ -13,7 +13,7 @@ internal static class ClusterSettings
     public static byte[] Capture(StoreSnapshot state)
     {
         var configs = state.Names.Select(state.Get).Where(space => !space.Config!.Deleting)
-            .ToDictionary(space => space.Name, space => space.Config! with { LaidOut = false, Approved = null });
+            .ToDictionary(space => space.Name, ToLeave);
         return JsonSerializer.SerializeToUtf8Bytes(configs, StoreJson.Default.DictionaryStringNamespaceConfig);
     }
 
@@ -22,8 +22,8 @@ internal static class ClusterSettings
     /// <param name="store">The store.</param>
     /// <param name="cluster">The ID under which the cluster holds its database.</param>
     /// <param name="settings">What <see cref="Capture"/> has returned in the former cluster; empty: nothing.</param>
-    /// <param name="hosted">The namespaces of the application. Their shards and layout override the former ones.
-    /// </param>
+    /// <param name="hosted">The namespaces of the application. Their shards and layout override the former ones,
+    /// except that a namespace which has grown does not shrink.</param>
     /// <param name="cancellationToken">Cancels the writes.</param>
     /// <exception cref="EtcdException">The store did not respond.</exception>
     public static async Task InheritAsync(
@@ -40,6 +40,12 @@ internal static class ClusterSettings
             var config = hosted.GetValueOrDefault(name) is { } own
                 ? stored with { Shards = own.Shards, Layout = own.Layout }
                 : stored;
+            if (config.GrowsTo is { } grown)
+            {
+                var shards = Math.Max(config.Shards, grown);
+                config = config with { Shards = shards, GrowsTo = shards };
+            }
+
             var key = layout.Namespace(name);
             var create = EtcdTxn.If(isNew, EtcdCompare.Missing(key)).Then(EtcdOp.Put(key, StoreCodec.Encode(config)));
             await store.TxnAsync(create, cancellationToken).ConfigureAwait(false);
@@ -47,6 +53,14 @@ internal static class ClusterSettings
 
         var naming = EtcdTxn.If(isNew).Then(EtcdOp.Put(layout.ClusterId, cluster));
         await store.TxnAsync(naming, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>A successor starts with the grown number, so a growth that could not begin is left out.</summary>
+    private static NamespaceConfig ToLeave(NamespaceSnapshot space)
+    {
+        var config = space.Config!;
+        var isPending = config.GrowsTo > config.Shards && space.Shards.Count <= config.Shards;
+        return config with { LaidOut = false, Approved = null, GrowsTo = isPending ? config.Shards : config.GrowsTo };
     }
 
     /// <summary>Settings that were damaged by hand must not keep every cluster from starting.</summary>

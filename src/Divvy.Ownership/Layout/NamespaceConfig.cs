@@ -16,13 +16,25 @@ public sealed record NamespaceConfig : NamespaceTuning
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public NamespaceLayout Layout { get; init; }
 
-    /// <summary>Whether all initial shards of a <c>ranges</c> namespace exist. Later shards come only from splits and
-    /// merges.</summary>
+    /// <summary>Whether all initial shards of a <c>ranges</c> namespace, or of one that grows, exist. Later shards come
+    /// only from splits and merges.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool LaidOut { get; init; }
 
     /// <summary>The initial number of equal key ranges, or 0 in a listed namespace.</summary>
     public int Shards { get; init; } = DefaultShards;
+
+    /// <summary>The number of shards that splits are to reach, or have reached; null: it was never raised.</summary>
+    [JsonInclude]
+    internal int? GrowsTo { get; init; }
+
+    /// <summary>The highest number of shards that a node or server has been started with. Only a higher setting makes
+    /// the namespace grow. Null: none has recorded its setting, as earlier versions do not.</summary>
+    [JsonInclude]
+    internal int? ShardsSetting { get; init; }
+
+    /// <summary>The number of shards that the namespace should have, apart from splits by load.</summary>
+    internal int TargetShards => GrowsTo ?? Shards;
 
     /// <summary>Whether a shard can briefly have two owners.</summary>
     public OwnershipMode Mode { get; init; } = OwnershipMode.Exclusive;
@@ -98,7 +110,7 @@ public sealed record NamespaceConfig : NamespaceTuning
     /// <summary>When shards are split and merged.</summary>
     public ReshapePolicy ToReshaping()
     {
-        var defaults = new ReshapePolicy { LeastShards = Shards };
+        var defaults = new ReshapePolicy { LeastShards = Shards, GrowsTo = GrowsTo };
         return defaults with
         {
             SplitAt = SplitAt ?? defaults.SplitAt,

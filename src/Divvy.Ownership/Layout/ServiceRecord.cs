@@ -33,6 +33,11 @@ public sealed record ServiceRecord
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Inherits { get; init; }
 
+    /// <summary>The instance's handlers keep their state when a shard is split (R34).</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool AllowsGrowth { get; init; }
+
     /// <summary>The instance serves reads as a standby, where the namespace has read replicas.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AnswersReads { get; init; }

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Divvy.Core.Planning;
 
 namespace Divvy.Coordination.Layout;
 
@@ -11,4 +12,16 @@ public sealed record ShardLoadRecord(double RequestsPerSecond, double Busy)
     /// <summary>Percent of the requests in each of as many equal parts of the shard's range; null: not known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<int>? Parts { get; init; }
+
+    /// <inheritdoc cref="ShardDemand.StoredMiB"/>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal double StoredMiB { get; init; }
+
+    /// <inheritdoc cref="ShardDemand.Reported"/>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal double Reported { get; init; }
+
+    internal ShardDemand ToDemand() => new(RequestsPerSecond, Busy) { StoredMiB = StoredMiB, Reported = Reported };
 }

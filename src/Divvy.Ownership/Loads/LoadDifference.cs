@@ -1,4 +1,5 @@
 using Divvy.Coordination.Layout;
+using Divvy.Core.Planning;
 
 namespace Divvy.Coordination.Loads;
 
@@ -17,35 +18,37 @@ internal static class LoadDifference
         var now = Loads(after);
         if (old.Keys.Any(key => key.Shard.Length == 0 && !now.ContainsKey(key)))
             return true;
-        var requests = Material * now.Values.Sum(load => load.RequestsPerSecond) / 2 / after.Sessions.Count;
-        var busy = Material * now.Values.Sum(load => load.Busy) / 2 / after.Sessions.Count;
+        var total = now.Values.Aggregate(default(ShardDemand), (sum, load) => sum + load);
+        var material = total * (Material / 2 / after.Sessions.Count);
         return old.Keys.Union(now.Keys).Any(key =>
         {
-            var (was, isNow) = (old.GetValueOrDefault(key), now.GetValueOrDefault(key));
-            return was is null != isNow is null && key.Shard.Length == 0
-                || Math.Abs((was?.RequestsPerSecond ?? 0) - (isNow?.RequestsPerSecond ?? 0)) > requests
-                || Math.Abs((was?.Busy ?? 0) - (isNow?.Busy ?? 0)) > busy;
+            var change = now.GetValueOrDefault(key) + (old.GetValueOrDefault(key) * -1);
+            return (key.Shard.Length == 0 && !old.ContainsKey(key))
+                || Math.Abs(change.Requests) > material.Requests
+                || Math.Abs(change.Busy) > material.Busy
+                || Math.Abs(change.StoredMiB) > material.StoredMiB
+                || Math.Abs(change.Reported) > material.Reported;
         });
     }
 
     /// <summary>By session and shard; without a shard the session's total, so that the sum counts everything
     /// twice.</summary>
-    private static Dictionary<(string Session, string Shard), ShardLoadRecord> Loads(LoadRecord record)
+    private static Dictionary<(string Session, string Shard), ShardDemand> Loads(LoadRecord record)
     {
-        var loads = new Dictionary<(string, string), ShardLoadRecord>();
+        var loads = new Dictionary<(string, string), ShardDemand>();
         foreach (var session in record.Sessions)
         {
-            var (requests, busy) = (session.Others.RequestsPerSecond, session.Others.Busy);
-            loads[(session.Session, "(others)")] = session.Others;
+            var total = session.Others.ToDemand();
+            loads[(session.Session, "(others)")] = total;
             foreach (var (shard, load) in session.Heaviest ?? new Dictionary<string, ShardLoadRecord>())
             {
-                loads[(session.Session, shard)] = load;
-                (requests, busy) = (requests + load.RequestsPerSecond, busy + load.Busy);
+                loads[(session.Session, shard)] = load.ToDemand();
+                total += load.ToDemand();
             }
-            loads[(session.Session, "")] = new ShardLoadRecord(requests, busy);
+            loads[(session.Session, "")] = total;
         }
         foreach (var (instance, load) in record.MovedTo ?? new Dictionary<string, ShardLoadRecord>())
-            loads[(instance, "(moved)")] = load;
+            loads[(instance, "(moved)")] = load.ToDemand();
         return loads;
     }
 }

@@ -22,14 +22,22 @@ internal sealed class LoadSummary(
         return records.Count > 0 ? new LoadRecord { Sessions = records, MovedTo = movedTo } : null;
     }
 
-    private static Dictionary<(SessionRef, string), int> RankHeaviest(Dictionary<SessionRef, SessionLoads> sessions) =>
-        sessions
+    private static Dictionary<(SessionRef, string), int> RankHeaviest(Dictionary<SessionRef, SessionLoads> sessions)
+    {
+        var total = sessions.Values.SelectMany(session => session.Shards.Values)
+            .Aggregate(default(ShardDemand), (sum, load) => sum + load.Demand);
+        return sessions
             .SelectMany(session => session.Value.Shards.Select(
                 shard => (Session: session.Key, Shard: shard.Key, shard.Value.Demand)))
-            .OrderByDescending(load => load.Demand.Requests).ThenByDescending(load => load.Demand.Busy)
+            .OrderByDescending(load => ShareOf(load.Demand, total)).ThenByDescending(load => load.Demand.Busy)
             .ThenBy(load => load.Shard, StringComparer.Ordinal)
             .Take(LoadRegistry.MaxNamed).Index()
             .ToDictionary(load => (load.Item.Session, load.Item.Shard), load => load.Index);
+    }
+
+    /// <summary>A shard can be heavy by any metric. Adding 1 keeps one that is absent from dividing by zero.</summary>
+    private static double ShareOf(ShardDemand demand, ShardDemand total) => (demand.Requests / (total.Requests + 1))
+        + (demand.StoredMiB / (total.StoredMiB + 1)) + (demand.Reported / (total.Reported + 1));
 
     private SessionLoadRecord Summarize(SessionRef session, SessionLoads loads)
     {
@@ -66,7 +74,11 @@ internal sealed class LoadSummary(
     }
 
     private static ShardLoadRecord Round(ShardDemand demand) =>
-        new(Math.Round(demand.Requests, 2), Math.Round(demand.Busy, 3));
+        new(Math.Round(demand.Requests, 2), Math.Round(demand.Busy, 3))
+        {
+            StoredMiB = Math.Round(demand.StoredMiB, 2),
+            Reported = Math.Round(demand.Reported, 2),
+        };
 
     private static int[]? Percent(double[] parts)
     {

@@ -1,4 +1,5 @@
 using Divvy.Core.Planning;
+using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 
 namespace Divvy.Coordination.Loads;
@@ -21,7 +22,7 @@ internal sealed class SessionLoads(bool isNew, long nowMs, ShardDemand usual = d
     /// <summary>Shards of one report that are kept.</summary>
     public const int MaxShards = 100_000;
 
-    /// <summary>Less than this is nothing: requests a second, or requests inside at a time.</summary>
+    /// <summary>Less than this is nothing, in each metric.</summary>
     private const double Least = 0.01;
 
     private readonly Dictionary<string, SmoothedLoad> shards = new(StringComparer.Ordinal);
@@ -68,18 +69,25 @@ internal sealed class SessionLoads(bool isNew, long nowMs, ShardDemand usual = d
         var counted = stalls.Take(total);
         foreach (var (shard, load) in reported)
         {
-            var demand = new ShardDemand(load.RequestsPerSecond, counted * load.Busy);
+            var demand = new ShardDemand(load.RequestsPerSecond, counted * load.Busy)
+            {
+                StoredMiB = MetricOf(load, LoadMetrics.StoredMiB),
+                Reported = MetricOf(load, LoadMetrics.Reported),
+            };
             last[shard] = demand;
             Set(shard, (shards.TryGetValue(shard, out var known) ? known : SmoothedLoad.None)
                 .Towards(demand, load.Parts, keep));
         }
     }
 
+    private static double MetricOf(ShardLoad load, string name) =>
+        load.Metrics.TryGetValue(name, out var value) && IsSane(value) ? value : 0;
+
     private static bool IsSane(double value) => double.IsFinite(value) && value is >= 0 and < 1e12;
 
     private void Set(string shard, in SmoothedLoad load)
     {
-        if (load.Demand.Requests < Least && load.Demand.Busy < Least)
+        if (load.Demand is { Requests: < Least, Busy: < Least, StoredMiB: < Least, Reported: < Least })
             shards.Remove(shard);
         else
             shards[shard] = load;

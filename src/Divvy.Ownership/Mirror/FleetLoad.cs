@@ -84,7 +84,7 @@ internal sealed class FleetLoad
         foreach (var (name, load) in heaviest)
         {
             var shard = new ShardId(name);
-            var demand = new ShardDemand(load.RequestsPerSecond, load.Busy);
+            var demand = load.ToDemand();
             if (space.Shards.ContainsKey(shard))
             {
                 Add(shard, demand);
@@ -118,7 +118,7 @@ internal sealed class FleetLoad
     private void Spread(ShardLoadRecord load, List<ShardId> shards)
     {
         foreach (var shard in shards)
-            Add(shard, new ShardDemand(load.RequestsPerSecond, load.Busy) * (1.0 / shards.Count));
+            Add(shard, load.ToDemand() * (1.0 / shards.Count));
     }
 
     private static IEnumerable<ShardId> OwnedBy(SessionRef owner, NamespaceSnapshot space) =>

@@ -8,4 +8,7 @@ public sealed record MirroredCandidate(string Server, Revision Created)
 {
     /// <inheritdoc cref="Layout.LeaderRecord.IssuesCredentials"/>
     internal bool IssuesCredentials { get; init; }
+
+    /// <inheritdoc cref="Layout.LeaderRecord.KnowsGrowth"/>
+    internal bool KnowsGrowth { get; init; }
 }

@@ -187,7 +187,11 @@ internal sealed class NamespaceEditor(NamespaceSnapshot before, Action<string, s
         if (Read(kv, StoreCodec.TryDecode(kv.Value.Span, out LeaderRecord? leader, out var error), error)
             && kv.Lease != 0)
         {
-            candidates[name] = new(leader!.Server, created) { IssuesCredentials = leader.IssuesCredentials };
+            candidates[name] = new(leader!.Server, created)
+            {
+                IssuesCredentials = leader.IssuesCredentials,
+                KnowsGrowth = leader.KnowsGrowth,
+            };
             foreign = foreign.Remove(name);
         }
         else

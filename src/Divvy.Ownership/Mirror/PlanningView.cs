@@ -58,7 +58,8 @@ internal static class PlanningView
     public static IEnumerable<ShardLayout> Missing(NamespaceSnapshot space) => space.Config switch
     {
         { Layout: NamespaceLayout.Ranges, LaidOut: false } config => MissingRanges(space, config.Shards),
-        { Layout: NamespaceLayout.Fixed } config when space.Shards.Count + space.Unreadable.Count < config.Shards =>
+        { Layout: NamespaceLayout.Fixed, LaidOut: false } config
+            when space.Shards.Count + space.Unreadable.Count < config.Shards =>
             FixedLayout.Shards(config.Shards)
                 .Where(layout => !space.Shards.ContainsKey(layout.Shard) && !space.Unreadable.Contains(layout.Shard)),
         _ => [],

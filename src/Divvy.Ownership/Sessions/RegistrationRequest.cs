@@ -56,6 +56,7 @@ internal sealed record RegistrationRequest
                 Nonce = register.Nonce,
                 WaitsToServe = register.WaitsToServe,
                 Inherits = register.Inherits,
+                AllowsGrowth = register.AllowsGrowth,
                 AnswersReads = register.AnswersReads,
                 ChecksShapes = register.ChecksShapes,
                 ShapeRejection = register.ShapeRejection is "" ? null : register.ShapeRejection,

@@ -1,3 +1,5 @@
+using Divvy.Rpc.Client;
+
 namespace Divvy.Coordination.Timing;
 
 /// <summary>How long to wait before trying again: doubling from <see cref="First"/> to <see cref="Longest"/>, from the
@@ -12,5 +14,5 @@ internal sealed class Backoff(TimeProvider time)
     public void Reset() => failures = 0;
 
     public Task WaitAsync(CancellationToken cancellationToken) =>
-        Task.Delay(ExponentialBackoff.Delay(++failures, First, Longest), time, cancellationToken);
+        Task.Delay(RetryBackoff.Pause(++failures, First, Longest, dice: 1), time, cancellationToken);
 }

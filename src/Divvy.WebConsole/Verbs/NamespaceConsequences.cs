@@ -16,14 +16,14 @@ internal static class NamespaceConsequences
         return new Outlook(
             $"{name} starts with {Show.Count(config.Shards, "shard")}. Instances can register at once.",
             $"Its layout ({NamespaceSettings.ToWord(config.Layout)}) and mode ({NamespaceSettings.ToWord(config.Mode)})"
-                + $" never change{(config.Layout == NamespaceLayout.Fixed ? ", nor does the number of shards" : "")}.");
+                + " never change.");
     }
 
     public static Outlook Change(Scene scene)
     {
         var before = scene.Space.Config!;
         var after = NamespaceSettings.Change(
-            before, SettingFields.Read(scene.Order, AdminJson.Default.NamespaceChange));
+            scene.Space, SettingFields.Read(scene.Order, AdminJson.Default.NamespaceChange));
         if (after == before)
             return Outlook.Blocked("change a setting");
         var plan = scene.Plan(scene.Space with { Config = after });
@@ -32,6 +32,8 @@ internal static class NamespaceConsequences
             .. scene.Order.Values.Select(one => $"{SettingFields.LabelOf(one.Key)} becomes {one.Value}."),
             .. Scene.Describe(plan),
         ];
+        if (after.TargetShards > before.TargetShards)
+            lines.Add("Shards are split while they serve, and get new IDs. Their number cannot be lowered again.");
         if (plan.StandbyChanges > 0)
             lines.Add($"The standbys of {Show.Count(plan.StandbyChanges, "shard")} change.");
         return new Outlook(lines)

@@ -22,6 +22,7 @@ internal static class SettingFields
 
     private static readonly IReadOnlyList<Field> changeable =
     [
+        new("shards", "Shards"),
         new("strategy", "Strategy", Choices: NamespaceSettings.WordsOf<PlacementStrategy>()),
         new("approval", "Approval of moves", Choices: ["true", "false"]),
         .. NamespaceSettings.Numbers.Select(setting => new Field(setting.Name, setting.Label)),
@@ -34,7 +35,7 @@ internal static class SettingFields
         return
         [
             .. from one in changeable
-               where values[one.Name] is not null
+               where values[one.Name] is not null && !(one.Name == "shards" && view.Layout == "listed")
                select one with { Hint = values[one.Name]!.ToString() },
         ];
     }

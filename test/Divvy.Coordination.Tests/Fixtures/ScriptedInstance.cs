@@ -36,6 +36,8 @@ internal sealed class ScriptedInstance(string id) : IAsyncDisposable
     /// <summary>Whether it serves once it is told to. Those of the first released version do not wait.</summary>
     public bool WaitsToServe { get; set; } = true;
 
+    public bool AllowsGrowth { get; set; } = true;
+
     public Registered Registered { get; private set; } = new();
 
     public long Session => Registered.Session;
@@ -93,6 +95,7 @@ internal sealed class ScriptedInstance(string id) : IAsyncDisposable
                 SeenRevision = resume ? SeenRevision : 0,
                 WaitsToServe = WaitsToServe,
                 Inherits = WaitsToServe,
+                AllowsGrowth = AllowsGrowth,
             },
         });
         var first = await call.ReadAsync().AsTask().Within($"the registration of {id}");

@@ -33,4 +33,26 @@ public sealed class PublishedLoadTests(StoreFixture stores) : IClassFixture<Stor
 
         cluster.Now.Loads.Values.Single().MovedTo!.Keys.ShouldBe(["next"]);
     }
+
+    [Theory, Trait("Category", "Slow")]
+    [InlineData("stored_mib")]
+    [InlineData("reported")]
+    public async Task Load_WithoutAnyRequest_SeparatesTheHeavyShards(string metric)
+    {
+        await using var cluster = await TestCluster.StartAsync(stores, StoreKind.Embedded, new() { Shards = 8, MoveCooldownMs = 0 });
+        ScriptedInstance[] instances = [await cluster.JoinAsync("a"), await cluster.JoinAsync("b")];
+        await Task.WhenAll(instances.Select(one => one.UntilAsync(self => self.Active == 4, "half of the shards")));
+        var heavy = instances[0].Owned;
+
+        await Eventually.Until(
+            async () =>
+            {
+                foreach (var instance in instances)
+                    await instance.SendHeartbeatAsync(load: [.. instance.Owned.Select(LoadOf)]);
+                return instances.All(instance => instance.Owned.Count(heavy.Contains) == 2);
+            },
+            "two heavy shards on each instance");
+
+        ShardLoad LoadOf(string shard) => new() { Shard = shard, Metrics = { [metric] = heavy.Contains(shard) ? 500 : double.NaN } };
+    }
 }

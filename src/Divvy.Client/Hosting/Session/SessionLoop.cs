@@ -47,6 +47,9 @@ internal sealed class SessionLoop(
 
     public required PeerVerifier Verifier { get; init; }
 
+    /// <summary>See <see cref="SplitSupport"/>.</summary>
+    public bool AllowsGrowth { get; init; }
+
     /// <summary>Completes with the first session; fails when no server will ever accept the registration.</summary>
     public Task Granted => granted.Task;
 
@@ -91,6 +94,7 @@ internal sealed class SessionLoop(
                 OutlookChanged = nobodyTakes => outlook.Say(nobodyTakes),
                 Reporter = reporter,
                 Verifier = Verifier,
+                AllowsGrowth = AllowsGrowth,
             };
             try
             {

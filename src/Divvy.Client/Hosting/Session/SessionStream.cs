@@ -44,6 +44,9 @@ internal sealed class SessionStream(
 
     public required PeerVerifier Verifier { get; init; }
 
+    /// <summary>See <see cref="SplitSupport"/>.</summary>
+    public bool AllowsGrowth { get; init; }
+
     /// <summary>The registration named a session to carry on.</summary>
     public bool Resumes { get; private set; }
 
@@ -136,6 +139,7 @@ internal sealed class SessionStream(
             SeenRevision = seen.Value,
             WaitsToServe = true,
             Inherits = true,
+            AllowsGrowth = AllowsGrowth,
             AnswersReads = true,
             UsesCredentials = true,
             ChecksShapes = true,

@@ -258,6 +258,23 @@ public sealed class ShardNodeTests : IAsyncLifetime
         await RefusedAsync(Node("a", FreePort.Probe()), "node.json is damaged");
     }
 
+    [Fact, Trait("Category", "Slow")]
+    public async Task StoredBytesAndReportedLoad_OfAShard_ReachThePlanner()
+    {
+        var node = Build(
+            [$"Divvy:Node:Address={FreePort.Probe()}", $"Divvy:Node:DataDirectory={folder.File("a")}", "Divvy:Node:Shards=1"],
+            builder => builder.AddShardNode<Reporting>("game"));
+        await node.StartAsync().WaitAsync(Eventually.Patience);
+        await ScoreAsync(node);
+        for (var key = 0; key < 8; key++)
+            await node.Services.GetRequiredService<ShardStore>().UpdateAsync<string>($"{key}", _ => new string('x', 50_000));
+
+        await ((ClusterNode)NodeOf(node).Runtime).Loop.Server!.Coordination.Mirror.WaitUntilAsync(
+            state => state.Get("game").Loads.Values.Any(
+                load => load.Sessions[0].Heaviest!["0"] is { StoredMiB: > 0.1 and < 0.5, Reported: > 3 and <= 7 }),
+            default).Within("both loads in the store");
+    }
+
     private static ShardNode NodeOf(WebApplication application) => application.Services.GetRequiredService<ShardNode>();
 
     private static async Task RefusedAsync(WebApplication node, string expected) =>
@@ -312,5 +329,14 @@ public sealed class ShardNodeTests : IAsyncLifetime
     {
         public ValueTask<long> HandleAsync(Shard shard, int request, CancellationToken cancellationToken) =>
             new(store.UpdateAsync<long>(shard.Key!, score => score + request, null, cancellationToken));
+    }
+
+    private sealed class Reporting : IShardHandler
+    {
+        public ValueTask AddAsync(ShardContext shard, HandOver? state, CancellationToken cancellationToken)
+        {
+            shard.ReportLoad(7);
+            return default;
+        }
     }
 }

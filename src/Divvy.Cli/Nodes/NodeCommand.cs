@@ -65,7 +65,7 @@ internal sealed class NodeCommand(CommandConsole console)
         "--admin", "ADDRESS", "Serve the admin API, /metrics and etcd's API here; a port alone is on loopback.");
 
     private readonly Option<int> shards = TypedOption.Number(
-        "--shards", defaults.Shards, 1, 500, "How many shards a new cluster has.");
+        "--shards", defaults.Shards, 1, 500, "The number of shards; it can grow.");
 
     private readonly Option<Duration> ttl = TypedOption.Duration(
         "--session-ttl", new(defaults.SessionTtl), "How long a node may be silent before its shards go to others.");

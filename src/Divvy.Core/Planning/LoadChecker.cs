@@ -21,8 +21,10 @@ internal static class LoadChecker
     /// <summary>Whether the input says anything about loads.</summary>
     public static bool Knows(PlanningInput input)
     {
-        var (requests, busy) = Totals(input);
-        return (requests * input.Policy.RequestWeight) + (busy * input.Policy.BusyWeight) > 0;
+        var totals = Totals(input);
+        var standing = totals.StoredMiB + totals.Reported;
+        return ((totals.Requests + standing) * input.Policy.RequestWeight)
+            + ((totals.Busy + standing) * input.Policy.BusyWeight) > 0;
     }
 
     public static void Check(
@@ -63,21 +65,13 @@ internal static class LoadChecker
         }
     }
 
-    private static (double Requests, double Busy) Totals(PlanningInput input)
-    {
-        var (requests, busy) = (0.0, 0.0);
-        foreach (var shard in input.Shards)
-        {
-            requests += shard.Demand.Requests;
-            busy += shard.Demand.Busy;
-        }
-        return (requests, busy);
-    }
+    private static ShardDemand Totals(PlanningInput input) =>
+        input.Shards.Aggregate(default(ShardDemand), (sum, shard) => sum + shard.Demand);
 
     /// <summary>What instances carry, relative to what those that take shards carry on average.</summary>
     private sealed class Loads(CheckedCluster cluster)
     {
-        private readonly (double Requests, double Busy) totals = Totals(cluster.Input);
+        private readonly ShardDemand totals = Totals(cluster.Input);
         private readonly int takers = Math.Max(1, cluster.Input.Instances.Count(cluster.MayTake));
         private readonly double idle = Idle(cluster);
         private readonly double certainRequests = Certain(cluster, demand => demand.Requests, 1);
@@ -109,12 +103,14 @@ internal static class LoadChecker
         /// <summary>Idle shards weigh as much together as a few requests would on each instance.</summary>
         private static double Idle(CheckedCluster cluster)
         {
-            var (requests, busy) = Totals(cluster.Input);
+            var totals = Totals(cluster.Input);
             var takers = Math.Max(1, cluster.Input.Instances.Count(cluster.MayTake));
-            var few = Math.Min(
-                requests > 0 ? PlannerPolicy.IdleRequests * takers / requests : double.MaxValue,
-                busy > 0 ? PlannerPolicy.IdleBusy * takers / busy : double.MaxValue);
-            return few / cluster.Input.Shards.Length;
+            double[] amounts =
+            [
+                totals.Requests / PlannerPolicy.IdleRequests, totals.Busy / PlannerPolicy.IdleBusy,
+                totals.StoredMiB / PlannerPolicy.IdleStoredMiB, totals.Reported / PlannerPolicy.IdleReported,
+            ];
+            return takers / amounts.Max() / cluster.Input.Shards.Length;
         }
 
         /// <summary>Requests come at random: which part of what tells shards apart is more than that.</summary>
@@ -153,9 +149,14 @@ internal static class LoadChecker
             var policy = cluster.Input.Policy;
             var requests = policy.RequestWeight / (totals.Requests + (PlannerPolicy.IdleRequests * takers));
             var busy = policy.BusyWeight / (totals.Busy + (PlannerPolicy.IdleBusy * takers));
+            var meanWeight = (policy.RequestWeight + policy.BusyWeight) / 2;
+            var stored = meanWeight / (totals.StoredMiB + (PlannerPolicy.IdleStoredMiB * takers));
+            var reported = meanWeight / (totals.Reported + (PlannerPolicy.IdleReported * takers));
             var weight = (requests * Told(shard.Demand.Requests, totals.Requests, certainRequests))
-                + (busy * Told(shard.Demand.Busy, totals.Busy, certainBusy));
-            var metrics = (requests * totals.Requests) + (busy * totals.Busy);
+                + (busy * Told(shard.Demand.Busy, totals.Busy, certainBusy))
+                + (stored * shard.Demand.StoredMiB) + (reported * shard.Demand.Reported);
+            var metrics = (requests * totals.Requests) + (busy * totals.Busy)
+                + (stored * totals.StoredMiB) + (reported * totals.Reported);
             return (weight / metrics) + idle;
         }
     }

@@ -12,8 +12,11 @@ internal static class LoadWeights
     private const double CountedSeconds = 8.7;
 
     /// <summary>So much of each metric on one instance weighs as much as all its shards do when idle.</summary>
-    private static readonly ShardDemand idleInstance =
-        new(PlannerPolicy.IdleRequests, PlannerPolicy.IdleBusy) { StoredMiB = 32, Reported = 1 };
+    private static readonly ShardDemand idleInstance = new(PlannerPolicy.IdleRequests, PlannerPolicy.IdleBusy)
+    {
+        StoredMiB = PlannerPolicy.IdleStoredMiB,
+        Reported = PlannerPolicy.IdleReported,
+    };
 
     /// <summary>By shard; null: nothing is known of loads.</summary>
     public static double[]? Of(PlannerPolicy policy, PlanningShard[] shards, int instances) =>

@@ -61,7 +61,7 @@ internal sealed class PlanReasons(ClusterModel model, PlacementDraft draft, int[
         var carries = loads[to] < loads[from] / 2 && loads[from] <= 1 + (2 * model.Policy.LoadTolerance)
             ? $"{model.NameOf(to)} carries {Number(loads[to])}"
             : $"{model.NameOf(from)} carries {Number(loads[from])}";
-        return $"{carries} x the mean: shard {shard.Shard} ({Number(shard.Demand.Requests)} req/s) moves to"
+        return $"{carries} x the mean: shard {shard.Shard} ({Describe(shard.Demand)}) moves to"
             + $" {model.NameOf(to)}";
     }
 
@@ -80,4 +80,8 @@ internal sealed class PlanReasons(ClusterModel model, PlacementDraft draft, int[
             : model.IsFrozen ? $"every instance fails: it stays at {model.NameOf(owner)}, which drains"
             : $"no instance takes shards: it stays at {model.NameOf(owner)}, which drains";
     }
+
+    private static string Describe(ShardDemand demand) => $"{Number(demand.Requests)} req/s"
+        + (demand.StoredMiB > 0 ? $", {Number(demand.StoredMiB)} MiB" : "")
+        + (demand.Reported > 0 ? $", reported load {Number(demand.Reported)}" : "");
 }

@@ -13,6 +13,12 @@ public sealed record PlannerPolicy
     /// <summary>The same for requests inside at a time.</summary>
     internal const double IdleBusy = 0.1;
 
+    /// <summary>The same for stored values, in mebibytes.</summary>
+    internal const double IdleStoredMiB = 32;
+
+    /// <summary>The same for the load that the application reports.</summary>
+    internal const double IdleReported = 1;
+
     /// <summary>How owners are chosen. Default: <see cref="PlacementStrategy.Balanced"/>.</summary>
     public PlacementStrategy Strategy { get; init; } = PlacementStrategy.Balanced;
 

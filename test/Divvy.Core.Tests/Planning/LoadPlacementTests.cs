@@ -214,6 +214,33 @@ public sealed class LoadPlacementTests(ITestOutputHelper output)
         }
     }
 
+    [Fact]
+    public void Plan_WithStoredBytesAndReportedLoads_KeepsTheRulesAndComesToRest()
+    {
+        for (var seed = 0; seed < 300; seed++)
+        {
+            var dice = new Random(seed);
+            var instances = 2 + dice.Next(6);
+            var scales = dice.GetItems([0, 0.3, 5, 500], 3);
+            var input = Workloads.Of(instances, [.. Enumerable.Range(0, 20 + dice.Next(100)).Select(s => (s % instances, Draw(0)))]);
+            input = input with
+            {
+                Shards = [.. input.Shards.Select(shard => shard with { Demand = shard.Demand with { StoredMiB = Draw(1), Reported = Draw(2) } })],
+            };
+
+            PlanChecker.Check(input, Planner.Plan(input).Plan).ShouldBeEmpty($"seed {seed}");
+            for (var cooldown = 0; cooldown < 3; cooldown++)
+            {
+                input = Workloads.Settle(input).State;
+                input = input with { Shards = [.. input.Shards.Select(shard => shard with { MovedOfLate = false })] };
+            }
+
+            Planner.Plan(input).Plan.Changes.ShouldBeEmpty($"seed {seed}");
+
+            double Draw(int metric) => scales[metric] * Math.Pow(dice.NextDouble(), 6);
+        }
+    }
+
     /// <summary><c>PlannerBench.Loaded</c> measures how long such a plan takes.</summary>
     [Fact]
     [Trait("Category", "Slow")]

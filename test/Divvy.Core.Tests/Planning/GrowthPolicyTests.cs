@@ -2,7 +2,7 @@ using Divvy.Core.Identity;
 using Divvy.Core.Keys;
 using Divvy.Core.Planning;
 
-namespace Divvy.Coordination.Tests.Control;
+namespace Divvy.Core.Tests.Planning;
 
 public sealed class GrowthPolicyTests
 {

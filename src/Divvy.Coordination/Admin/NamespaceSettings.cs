@@ -73,7 +73,9 @@ internal static partial class NamespaceSettings
     /// <summary>A target that has not been reached can be lowered, down to the shards that are present.</summary>
     private static NamespaceConfig Grow(NamespaceConfig config, int shards, int present, List<string> errors)
     {
-        var least = Math.Max(config.Shards, Math.Min(present, config.TargetShards));
+        // Splits by load are not lasting.
+        var lasting = config.Layout == NamespaceLayout.Ranges ? Math.Min(present, config.TargetShards) : present;
+        var least = Math.Max(config.Shards, lasting);
         if (config.Layout == NamespaceLayout.Listed)
             errors.Add("shards cannot be set in a listed namespace: add shards by name, with 'divvy shards add'");
         else if (shards < least)

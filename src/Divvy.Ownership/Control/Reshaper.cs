@@ -29,8 +29,10 @@ internal sealed class Reshaper(string space, ControllerServices services)
     {
         Joins = Reshapings.None.Joins;
         var isGrowing = GrowthView.IsGrowing(now);
-        LogObstacle(isGrowing ? GrowthView.ObstacleIn(now) : null);
-        if (now.Config is not { Deleting: false } config || !(isGrowing || config.Layout == NamespaceLayout.Ranges))
+        var obstacle = isGrowing ? GrowthView.ObstacleIn(now) : null;
+        LogObstacle(obstacle);
+        var grows = isGrowing && obstacle is null;
+        if (now.Config is not { Deleting: false } config || !(grows || config.Layout == NamespaceLayout.Ranges))
             return false;
         if (!config.LaidOut)
             return await FinishLayoutAsync(now, config, key, cancellationToken).ConfigureAwait(false);

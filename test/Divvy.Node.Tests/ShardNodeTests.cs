@@ -80,9 +80,27 @@ public sealed class ShardNodeTests : IAsyncLifetime
     }
 
     [Fact, Trait("Category", "Slow")]
-    public async Task ThreeNodes_TwoStoppedOneByOne_TheLastServes()
+    public async Task ThreeListedNodes_StoppedOneByOne_RestartWithoutTheLast()
     {
         var nodes = await StartThreeAsync();
+        var ports = Array.ConvertAll(nodes, node => IPEndPoint.Parse(NodeOf(node).Address).Port);
+        (await ScoreAsync(nodes[0])).ShouldBe("1");
+        // While there is a store to give the sessions back to.
+        foreach (var node in nodes)
+            await node.Services.GetRequiredService<ShardHost>().StopAsync();
+
+        foreach (var node in nodes)
+            await node.StopAsync();
+        WebApplication[] two = [.. ports[..2].Select((port, index) => Node($"n{index}", port, $"Peers={string.Join(',', ports)}"))];
+        await Task.WhenAll(two.Select(node => node.StartAsync())).Within("the start of a majority");
+
+        (await ScoreAsync(two[0])).ShouldBe("2");
+    }
+
+    [Fact, Trait("Category", "Slow")]
+    public async Task ThreeNodes_TwoLeaveOneByOne_TheLastServes()
+    {
+        var nodes = await StartThreeAsync("LeaveOnStop=true");
         (await ScoreAsync(nodes[0])).ShouldBe("1");
 
         await nodes[0].StopAsync();

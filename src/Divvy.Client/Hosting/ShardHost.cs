@@ -226,7 +226,7 @@ public sealed class ShardHost : IAsyncDisposable
             session = new SessionLoop(options, shell, directory, loads, Reporter, servers, clock.Time, dice, logger)
             {
                 Verifier = Verifier,
-            AllowsGrowth = allowsGrowth,
+                AllowsGrowth = allowsGrowth,
             };
             running = session.RunAsync(stopping.Token);
             if ((options.CreateRenewer?.Invoke() ?? HttpRenewer.For(servers)) is { } renewer)

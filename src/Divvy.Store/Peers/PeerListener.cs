@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Divvy.Rpc.Sockets;
 using Divvy.Rpc.Threading;
-using Divvy.Store.Replication;
 
 namespace Divvy.Store.Peers;
 

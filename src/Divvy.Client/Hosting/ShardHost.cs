@@ -33,6 +33,8 @@ public sealed class ShardHost : IAsyncDisposable
     private readonly HostShell shell;
     private readonly RoleDirectory directory;
     private readonly LoadMeter loads;
+    private readonly StandingLoads standing;
+    private readonly bool allowsGrowth;
     private readonly TrafficReporter traffic;
     private readonly HandOverInbox inbox;
     private readonly CancellationTokenSource stopping = new();
@@ -70,7 +72,9 @@ public sealed class ShardHost : IAsyncDisposable
         Ended = stopping.Token;
         clock = new HostClock(time ?? BootTimeProvider.Instance);
         directory = new RoleDirectory(options.MoveGracePeriod, clock.Time);
-        loads = new LoadMeter(clock.Time, shard => directory.Find(shard)?.Range);
+        allowsGrowth = SplitSupport.IsDeclaredBy(handler);
+        standing = new StandingLoads(options, shard => directory.Find(shard)?.Role == ShardRole.Active);
+        loads = new LoadMeter(clock.Time, shard => directory.Find(shard)?.Range, standing);
         traffic = new TrafficReporter(options.Namespace, options.InstanceId, servers, clock.Time)
         {
             TakeStoreReport = options.TakeStoreReport,
@@ -222,6 +226,7 @@ public sealed class ShardHost : IAsyncDisposable
             session = new SessionLoop(options, shell, directory, loads, Reporter, servers, clock.Time, dice, logger)
             {
                 Verifier = Verifier,
+                AllowsGrowth = allowsGrowth,
             };
             Guard.Start();
             running = session.RunAsync(stopping.Token);
@@ -444,6 +449,7 @@ public sealed class ShardHost : IAsyncDisposable
             Attempt = 1,
             Reason = role?.Reason ?? "",
             OwnershipEnded = admission.TenureEnded,
+            Loads = standing,
         };
     }
 
@@ -461,10 +467,9 @@ public sealed class ShardHost : IAsyncDisposable
     private HandlerRunner CreateRunner(IShardHandler handler)
     {
         // Divvy's own handlers wrap those of the application, which are guarded already.
-        var isOwn = handler.GetType().Assembly == typeof(ShardHost).Assembly;
-        var guarded = isOwn ? handler : new GuardedHandler(handler);
+        var guarded = handler is IHandlerWrapper ? handler : new GuardedHandler(handler);
         var kept = new HandOverInbox(long.MaxValue);
-        return new(options, guarded, inbox, kept, HandOvers, clock.Time, logger) { Guard = Guard };
+        return new(options, guarded, inbox, kept, HandOvers, clock.Time, logger) { Guard = Guard, Loads = standing };
     }
 
     private async ValueTask<ShardAdmission> EnterSlowlyAsync(ShardRequest request, CancellationToken cancellationToken)

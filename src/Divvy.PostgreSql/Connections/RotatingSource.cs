@@ -34,6 +34,8 @@ internal sealed class RotatingSource(
         return await current.OpenAsync().ConfigureAwait(false);
     }
 
+    public NpgsqlConnection? OpenBlocking() => current.OpenBlocking();
+
     public void Reset()
     {
         lock (gate)

@@ -108,17 +108,9 @@ public sealed class DeadlyWorkTests(ITestOutputHelper output)
     {
         await using var cluster = new SupervisedCluster();
         await cluster.StartAsync(setup);
-        var only = Environment.GetEnvironmentVariable("DIVVY_DEADLY")?.Split(',') ?? RunLength.Pick([kinds[round]], kinds);
         List<int> counts = [];
-        try
-        {
-            foreach (var kind in only)
-                counts.Add(await CountCrashesAsync(cluster, kind, bugs[(Array.IndexOf(kinds, kind) + round) % bugs.Length]));
-        }
-        finally
-        {
-            await File.WriteAllLinesAsync($"/tmp/w/deadly.{setup}.log", cluster.Lines); // DEBUG
-        }
+        foreach (var kind in RunLength.Pick([kinds[round]], kinds))
+            counts.Add(await CountCrashesAsync(cluster, kind, bugs[(Array.IndexOf(kinds, kind) + round) % bugs.Length]));
 
         counts.ShouldAllBe(count => count <= 3);
     }
@@ -142,7 +134,7 @@ public sealed class DeadlyWorkTests(ITestOutputHelper output)
         if (kind is not "activation")
             await Eventually.HoldsAsync(async () => (await ParkedKeysAsync(cluster)).ShouldBe(kind is "message" or "timer" or "effect" ? [key] : []));
         await ReleaseAsync(cluster, kind, key, listedKey);
-        output.WriteLine($"{DateTime.UtcNow:T} {kind}, {bug}: {cluster.Crashes - before} crashes");
+        output.WriteLine($"{kind}, {bug}: {cluster.Crashes - before} crashes");
         return cluster.Crashes - before;
     }
 }

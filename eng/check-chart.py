@@ -22,7 +22,7 @@ STEPS = [
     ("game", "", None),
     ("game", "replicas=5,image=game:2", None),
     ("game", "replicas=3", "one node at a time"),
-    ("game", "replicas=5,shards=61", "shards=60,strict=true, which cannot be changed"),
+    ("game", "replicas=5,shards=61", None),
     ("carts", "nodes.discovery=kubernetes,storage.className=ssd,env.Divvy__DrainTimeout=20,imagePullSecrets={pull}", None),
     ("stock", "spreadOver={kubernetes.io/hostname,topology.kubernetes.io/zone},networkPolicy.enabled=false", None),
     ("divvy", "mode=servers", None),

@@ -46,7 +46,7 @@ spec:
             - {name: Divvy__Node__Peers, value: "dns:game-peers"}
             # The number of nodes at the first start.
             - {name: Divvy__Node__BootstrapExpect, value: "3"}
-            # Cannot be changed later: see docs/operate/sizing.md.
+            # It can grow later, but not shrink: see docs/operate/sizing.md.
             - {name: Divvy__Node__Shards, value: "60"}
             - {name: Divvy__Node__DataDirectory, value: /var/lib/divvy/node}
             - {name: Divvy__Node__Admin, value: "[::]:2379"}

@@ -10,7 +10,7 @@ imagePullSecrets: []
 # The number of servers is fixed at the installation.
 replicas: 3
 
-# Fixed at the installation: see docs/operate/sizing.md.
+# It can grow later, but not shrink: see docs/operate/sizing.md.
 shards: 60
 
 # A Secret with the key users.json.

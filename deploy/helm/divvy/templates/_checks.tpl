@@ -12,7 +12,8 @@
 {{- with or $set (lookup "apps/v1" "Deployment" .Release.Namespace .Release.Name) -}}
   {{- $installed := dig "metadata" "annotations" "divvy/fixed" "" . -}}
   {{- if and $installed (ne $installed (include "divvy.fixed" $)) -}}
-    {{- fail (printf "this release was installed with %s, which cannot be changed" $installed) -}}
+    {{- $hint := ternary ". To add shards, run 'divvy ns change'" "" (contains "shards=" $installed) -}}
+    {{- fail (printf "this release was installed with %s, which cannot be changed%s" $installed $hint) -}}
   {{- end -}}
   {{- if and $set (eq $.Values.mode "nodes") (lt $replicas (sub (int .spec.replicas) 1)) -}}
     {{- fail "remove one node at a time, and wait for autopilot after each: see docs/operate/nodes.md" -}}
@@ -27,9 +28,10 @@
 {{- end -}}
 {{- end -}}
 
-{{/* What the data of a release depends on. */}}
+{{/* What the data of a release depends on. The policy of an earlier chart compares the whole text, with its shards. */}}
 {{- define "divvy.fixed" -}}
-mode={{ .Values.mode }},shards={{ int .Values.shards }}
+mode={{ .Values.mode }}
+{{- if not (include "divvy.strict" .) }},shards={{ int .Values.shards }}{{ end -}}
 {{- if include "divvy.diskless" . }},nodes.discovery=database{{ end -}}
 {{- if eq .Values.mode "servers" }},replicas={{ int .Values.replicas }}{{ end -}}
 {{- if include "divvy.strict" . }},strict=true{{ end -}}

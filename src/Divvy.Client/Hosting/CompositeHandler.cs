@@ -6,10 +6,12 @@ namespace Divvy.Client.Hosting;
 /// <remarks>When one handler fails, the call is retried or called off as a whole. So the handlers that had succeeded
 /// are first taken back to where they were, with calls that the contract of <see cref="IShardHandler"/> allows.
 /// </remarks>
-internal sealed class CompositeHandler(IReadOnlyList<IShardHandler> registered) : IShardHandler
+internal sealed class CompositeHandler(IReadOnlyList<IShardHandler> registered) : IHandlerWrapper
 {
     private readonly string[] names = [.. registered.Select(handler => handler.GetType().ToString())];
     private readonly List<GuardedHandler> handlers = [.. registered.Select(handler => new GuardedHandler(handler))];
+
+    public IReadOnlyList<IShardHandler> Wrapped => registered;
 
     public async ValueTask PrepareAddAsync(ShardContext shard, CancellationToken cancellationToken)
     {

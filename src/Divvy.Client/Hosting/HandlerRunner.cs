@@ -22,6 +22,8 @@ internal sealed class HandlerRunner(
 {
     private const int MaxErrorLength = 500;
 
+    public StandingLoads? Loads { get; init; }
+
     public HostReporter Reporter { get; } = new(new ProgressTracker(time, logger));
 
     public CrashGuard? Guard { get; init; }
@@ -129,6 +131,7 @@ internal sealed class HandlerRunner(
         Reason = call.Reason,
         OwnershipEnded = ownershipEnded,
         Guard = Guard,
+        Loads = Loads,
         Progress = status => Reporter.Progress.Report(call, status),
         SendStoreNote = call is { Kind: HandlerKind.PrepareDrop, Next: { } next, NextAddress: [_, ..] address }
             ? note => sender.SendAsync(call.Shard, call.Revision, next, address, new(note), HandOverPath.StoreNote)

@@ -20,6 +20,25 @@ public sealed class DeadlyWorkTests(ITestOutputHelper output)
     [Fact]
     public Task Work_WithASeparateServer_IsQuarantined() => RunAsync("servers", round: 2);
 
+    /// <summary>In a container, .NET throws before the kernel kills. Any thread can get that exception.</summary>
+    [Fact]
+    public async Task Work_ThatFillsALimitedHeap_LeavesOtherKeysServed()
+    {
+        await using var cluster = new SupervisedCluster();
+        await cluster.StartAsync("embedded", heapLimit: "0x10000000");
+        cluster.SetBug("deadly-message", "memory");
+
+        await cluster.StartWorkAsync("message", "deadly-message");
+
+        await Eventually.Until(
+            () => Task.FromResult(cluster.Crashes + cluster.Lines.Count(line => line.Contains("deadly-message") && line.Contains("OutOfMemory")) >= RunLength.Pick(3, 6)),
+            () => $"the attempts. {cluster.Tails}");
+        await ServeAllAsync(cluster, _ => true);
+        output.WriteLine($"{cluster.Crashes} crashes");
+        cluster.Crashes.ShouldBeLessThanOrEqualTo(3);
+        (await ParkedKeysAsync(cluster)).ShouldBeSubsetOf(["deadly-message"]);
+    }
+
     [Fact]
     public async Task Kills_AtRandom_QuarantineNothing()
     {
@@ -89,17 +108,9 @@ public sealed class DeadlyWorkTests(ITestOutputHelper output)
     {
         await using var cluster = new SupervisedCluster();
         await cluster.StartAsync(setup);
-        var only = Environment.GetEnvironmentVariable("DIVVY_DEADLY")?.Split(',') ?? RunLength.Pick([kinds[round]], kinds);
         List<int> counts = [];
-        try
-        {
-            foreach (var kind in only)
-                counts.Add(await CountCrashesAsync(cluster, kind, bugs[(Array.IndexOf(kinds, kind) + round) % bugs.Length]));
-        }
-        finally
-        {
-            await File.WriteAllLinesAsync($"/tmp/w/deadly.{setup}.log", cluster.Lines); // DEBUG
-        }
+        foreach (var kind in RunLength.Pick([kinds[round]], kinds))
+            counts.Add(await CountCrashesAsync(cluster, kind, bugs[(Array.IndexOf(kinds, kind) + round) % bugs.Length]));
 
         counts.ShouldAllBe(count => count <= 3);
     }
@@ -123,7 +134,7 @@ public sealed class DeadlyWorkTests(ITestOutputHelper output)
         if (kind is not "activation")
             await Eventually.HoldsAsync(async () => (await ParkedKeysAsync(cluster)).ShouldBe(kind is "message" or "timer" or "effect" ? [key] : []));
         await ReleaseAsync(cluster, kind, key, listedKey);
-        output.WriteLine($"{DateTime.UtcNow:T} {kind}, {bug}: {cluster.Crashes - before} crashes");
+        output.WriteLine($"{kind}, {bug}: {cluster.Crashes - before} crashes");
         return cluster.Crashes - before;
     }
 }

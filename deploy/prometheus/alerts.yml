@@ -191,4 +191,4 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The {{ $labels.kind }} {{ $labels.method }} of {{ $labels.key }} has crashed instances of {{ $labels.namespace }}, and is not run."
-          runbook: "Fix the cause, and run `divvy quarantine release`, see docs/operate/quarantine.md"
+          runbook: "Fix the cause, and run `divvy quarantine release`, see docs/operate/quarantine.md#what-a-quarantine-does"

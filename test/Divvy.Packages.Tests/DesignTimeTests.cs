@@ -63,7 +63,9 @@ public sealed class DesignTimeTests(PackageFeed feed)
         await feed.RunAsync("dotnet", "build", directory);
         await feed.RunAsync(feed.Place("ef/dotnet-ef"), "migrations", "add", "First", "--no-build", "--project", directory);
 
-        File.ReadAllText(Path.Combine(directory, "obj/app.json")).ShouldContain("/orders/{id}");
+        var document = await File.ReadAllTextAsync(Path.Combine(directory, "obj/app.json"));
+        document.ShouldContain("/orders/{id}");
+        document.ShouldContain("Idempotency-Key");
         Directory.GetDirectories(directory, "divvy-data", SearchOption.AllDirectories).ShouldBeEmpty();
     }
 }

@@ -52,7 +52,7 @@ public sealed class ReferenceTests
 
     /// <summary>Divvy.Sdk, samples that need no using for a package, and the tests that compile the manual.</summary>
     private static readonly string[] UseByImplicitUsings =
-        ["Divvy.Sdk", "Bank", "Scores", "Entities", "Shop", "StreamTotals", "DocumentCache", "Divvy.Packages.Tests", "KafkaTotals", "RabbitTotals"];
+        ["Divvy.Sdk", "Bank", "Scores", "Entities", "Shop", "StreamTotals", "DocumentCache", "Divvy.Packages.Tests", "KafkaTotals", "RabbitTotals", "Divvy.Deadly"];
 
     [Fact]
     public void ShippedProjects_References_PointOneWay()

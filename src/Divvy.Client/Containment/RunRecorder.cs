@@ -167,7 +167,7 @@ internal sealed partial class RunRecorder(GuardConfig config, RunQueue queue, Su
 
     private async Task<SyncCrashesResponse> SendAsync(IRpcChannel server, SyncCrashesRequest request)
     {
-        using var late = new CancellationTokenSource(attemptTimeout, config.Time);
+        using var late = new SafeTimeout(attemptTimeout, config.Time);
         return await server.UnaryAsync(ValueMethods.SyncCrashes, request, null, late.Token).ConfigureAwait(false);
     }
 
@@ -175,7 +175,7 @@ internal sealed partial class RunRecorder(GuardConfig config, RunQueue queue, Su
     {
         Volatile.Write(ref failedUntilMs, queue.NowMs + FailedForMs);
         if (!isFailing && !config.Ended.IsCancellationRequested)
-            LogNotRecorded(config.Logger, config.Namespace, failure.Message);
+            LogNotRecorded(config.Logger, config.Namespace, failure.SafeMessage());
         isFailing = true;
     }
 

@@ -53,7 +53,7 @@ internal sealed class HandlerRunner(
         Reporter.Progress.End(call);
         var took = time.GetElapsedTime(start);
         Reporter.Note(call.Kind, took, result.Succeeded ? null : result.Error);
-        ClientMetrics.HandlerDuration.Record(
+        ClientMetrics.HandlerDuration.Measure(
             took.TotalSeconds,
             new("namespace", options.Namespace),
             new("operation", call.Kind.ToString()),
@@ -113,7 +113,7 @@ internal sealed class HandlerRunner(
         if (handOver is null || call.Next is not { } next || call.NextAddress is not { Length: > 0 } address)
             return HandlerResult.Success;
         var reason = await sender.SendAsync(call.Shard, call.Revision, next, address, handOver).ConfigureAwait(false);
-        ClientMetrics.HandOvers.Add(
+        ClientMetrics.HandOvers.Measure(
             1, new("namespace", options.Namespace), new("outcome", reason is null ? "ok" : "failed"));
         if (reason is null)
             return HandlerResult.SuccessWithHandOver;
@@ -141,7 +141,7 @@ internal sealed class HandlerRunner(
 
     private static string Describe(Exception failure)
     {
-        var text = $"{failure.GetType().Name}: {failure.Message}";
+        var text = $"{failure.GetType().Name}: {failure.SafeMessage()}";
         return text.Length <= MaxErrorLength ? text : text[..MaxErrorLength];
     }
 }

@@ -306,7 +306,7 @@ public sealed class ShardHost : IAsyncDisposable
         }
         finally
         {
-            await enough.CancelAsync().ConfigureAwait(false);
+            await enough.CancelSafelyAsync(logger).ConfigureAwait(false);
         }
     }
 
@@ -345,7 +345,7 @@ public sealed class ShardHost : IAsyncDisposable
     {
         if (!TryEnd(out _))
             return;
-        stopping.Cancel();
+        stopping.CancelSafely(logger);
         shell.AckSink = null;
         shell.Drive((machine, now) => machine.EndSession(now));
         shell.Dispose();
@@ -487,7 +487,7 @@ public sealed class ShardHost : IAsyncDisposable
     {
         if (ClientMetrics.Admissions.Enabled)
         {
-            ClientMetrics.Admissions.Add(
+            ClientMetrics.Admissions.Measure(
                 1, new("namespace", options.Namespace), new("decision", result.Kind.ToString()));
         }
         if (result.Kind != AdmitKind.Serve)
@@ -508,7 +508,7 @@ public sealed class ShardHost : IAsyncDisposable
 
     private async Task EndAsync()
     {
-        await stopping.CancelAsync().ConfigureAwait(false);
+        await stopping.CancelSafelyAsync(logger).ConfigureAwait(false);
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         inbox.Clear();
         shell.Dispose();

@@ -37,7 +37,14 @@ internal sealed class KeyHeaderDescriptionProvider(IServiceProvider services) : 
         const string Name = IdempotentEndpoint.Header;
         if (parameters.FirstOrDefault(one => Name.Equals(one.Name, StringComparison.OrdinalIgnoreCase)) is { } known)
             return known;
-        parameters.Add(new() { Name = Name, Source = BindingSource.Header, Type = typeof(string) });
+        parameters.Add(new()
+        {
+            Name = Name,
+            Source = BindingSource.Header,
+            Type = typeof(string),
+            ModelMetadata = new EmptyModelMetadataProvider().GetMetadataForType(typeof(string)),
+            ParameterDescriptor = new() { Name = Name, ParameterType = typeof(string) },
+        });
         return parameters[^1];
     }
 }

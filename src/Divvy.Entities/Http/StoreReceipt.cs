@@ -61,7 +61,7 @@ internal sealed class StoreReceipt(ShardStore store, OpenShards shards, RequestK
             return Read(transaction, noteName) ?? new() { RequestHash = search.Detailed, Record = record };
         }).ConfigureAwait(false);
         callerNote = (noteName, note.ToByteArray());
-        search.Name = search.Name with { Record = note.Record };
+        search.Name = new(note.Record, search.Name.Former);
         return search.Compare(note.RequestHash);
     }
 
@@ -71,7 +71,7 @@ internal sealed class StoreReceipt(ShardStore store, OpenShards shards, RequestK
     /// <param name="home">The namespace of its record.</param>
     public Task<StoredResponse?> FindAsync(RequestName request, ByteString fingerprint, EntityTransport home)
     {
-        receipt = new() { RequestHash = fingerprint, Record = request.Record, HasCallerNote = callerNote is not null };
+        receipt = new() { RequestHash = fingerprint, Record = request.Scoped, HasCallerNote = callerNote is not null };
         var life = RecordOperation.UnfinishedLife(home.Options.IdempotencyRetention);
         expiresMs = (shards.Time.GetUtcNow() + life).ToUnixTimeMilliseconds();
         var own = NameOf(request.Record);
@@ -80,9 +80,11 @@ internal sealed class StoreReceipt(ShardStore store, OpenShards shards, RequestK
         return store.TransactAsync(key, transaction =>
         {
             var shared = Read(transaction, former);
-            var isOfAnotherCaller = shared is { Record: not "" } && shared.Record != request.Record;
+            var isOfAnotherCaller = shared is { Record: not "" } && shared.Record != request.Scoped;
             name = home.OlderInstances.MayBePresent && !isOfAnotherCaller ? former : own;
-            return Read(transaction, own) ?? (isOfAnotherCaller ? null : shared);
+            return Read(transaction, own)
+                ?? Read(transaction, NameOf(request.Scoped))
+                ?? (isOfAnotherCaller ? null : shared);
         });
     }
 

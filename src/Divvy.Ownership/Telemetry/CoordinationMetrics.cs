@@ -56,30 +56,30 @@ public sealed class CoordinationMetrics : IDisposable
     public Meter Meter { get; }
 
     public void Step(string space, StepKind kind) =>
-        steps.Add(1, Tag("namespace", space), Tag("kind", kind.ToString().ToLowerInvariant()));
+        steps.Measure(1, Tag("namespace", space), Tag("kind", kind.ToString().ToLowerInvariant()));
 
-    public void Conflicts(string space, int count) => conflicts.Add(count, Tag("namespace", space));
+    public void Conflicts(string space, int count) => conflicts.Measure(count, Tag("namespace", space));
 
-    public void StoreError(string operation) => storeErrors.Add(1, Tag("operation", operation));
+    public void StoreError(string operation) => storeErrors.Measure(1, Tag("operation", operation));
 
     public void Registration(string space, string outcome) =>
-        registrations.Add(1, Tag("namespace", space), Tag("outcome", outcome));
+        registrations.Measure(1, Tag("namespace", space), Tag("outcome", outcome));
 
-    public void RoleResend(string space) => resends.Add(1, Tag("namespace", space));
+    public void RoleResend(string space) => resends.Measure(1, Tag("namespace", space));
 
     public void HandlerFailed(string space, TroubleKind kind) =>
-        failures.Add(1, Tag("namespace", space), Tag("kind", kind.ToString().ToLowerInvariant()));
+        failures.Measure(1, Tag("namespace", space), Tag("kind", kind.ToString().ToLowerInvariant()));
 
     public void MoveEnded(string space, string outcome, TimeSpan duration) =>
-        moveDuration.Record(duration.TotalSeconds, Tag("namespace", space), Tag("outcome", outcome));
+        moveDuration.Measure(duration.TotalSeconds, Tag("namespace", space), Tag("outcome", outcome));
 
     public void Redistributed(string space, bool planned, TimeSpan duration) =>
-        redistribution.Record(duration.TotalSeconds, Tag("namespace", space), Tag("planned", planned ? "yes" : "no"));
+        redistribution.Measure(duration.TotalSeconds, Tag("namespace", space), Tag("planned", planned ? "yes" : "no"));
 
     public void Planned(string space, TimeSpan duration) =>
-        planDuration.Record(duration.TotalSeconds, Tag("namespace", space));
+        planDuration.Measure(duration.TotalSeconds, Tag("namespace", space));
 
-    public void Renewed(TimeSpan duration) => renewal.Record(duration.TotalSeconds);
+    public void Renewed(TimeSpan duration) => renewal.Measure(duration.TotalSeconds);
 
     /// <summary>Adds a gauge that is read when metrics are collected.</summary>
     public void Gauge(string name, string description, Func<IEnumerable<Measurement<long>>> read) =>

@@ -20,6 +20,21 @@ public sealed class DeadlyWorkTests(ITestOutputHelper output)
     [Fact]
     public Task Work_WithASeparateServer_IsQuarantined() => RunAsync("servers", round: 2);
 
+    [InstalledFact("initdb")]
+    public async Task Quarantine_AfterAllNodesWithoutDisksHaveDied_StillHolds()
+    {
+        await using var cluster = new SupervisedCluster();
+        await cluster.StartAsync("postgresql");
+        cluster.SetBug("deadly-call", "failfast");
+        await TriggerAsync(cluster, "call", "deadly-call");
+        await cluster.WaitUntilWholeAsync();
+
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(cluster.KillAsync));
+
+        await ServeAllAsync(cluster, _ => true);
+        await Eventually.Until(async () => (await cluster.ReadAsync("quarantine"))?.AsArray().Count == 1, "the inherited quarantine");
+    }
+
     /// <summary>In a container, .NET throws before the kernel kills. Any thread can get that exception.</summary>
     [Fact]
     public async Task Work_ThatFillsALimitedHeap_LeavesOtherKeysServed()

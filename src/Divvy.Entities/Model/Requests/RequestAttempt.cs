@@ -134,7 +134,7 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
         var once = call.Call.Once ?? new()
         {
             Name = NextReceiptName(call, name.Former),
-            Record = name.Record,
+            Record = name.Scoped,
             Cause = NextCause(call, record is null ? null : Id),
             IsOptional = !NeedsReceipts && !call.Transport.OlderInstances.MayBePresent,
         };

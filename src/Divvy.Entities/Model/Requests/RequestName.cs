@@ -8,6 +8,10 @@ namespace Divvy.Entities;
 /// callers apart only by their user name.</param>
 internal sealed record RequestName(string Record, string Former)
 {
+    /// <summary>The key of its record in version 0.3.0. Receipts have this one, because they stand in for a record
+    /// that could not be kept, and a repeat must find them whichever name it has chosen.</summary>
+    public string Scoped { get; } = Record;
+
     public static RequestName Of(string caller, string key, string former) =>
         new(ValueNames.Digest($"{caller.Length}/{caller}/{key}"), former);
 }

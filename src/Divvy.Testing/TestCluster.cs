@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using System.Runtime.ExceptionServices;
 using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
 using Divvy.Core.Assignment;
@@ -206,12 +207,23 @@ public sealed class TestCluster : IAsyncDisposable
         where TProgram : class
     {
         WebApplicationFactory<TProgram> own;
+        Exception? cause = null;
         // The factory keeps a list of those derived from it.
         lock (factory)
-            own = factory.WithWebHostBuilder(instance.Configure);
+            own = factory.WithWebHostBuilder(builder => instance.Configure(builder.ConfigureServices(Observe)));
         own.UseKestrel();
-        own.StartServer();
+        try
+        {
+            own.StartServer();
+        }
+        catch (ObjectDisposedException) when (cause is not null)
+        {
+            ExceptionDispatchInfo.Throw(cause);
+        }
+
         instance.Attach(own, own.Services);
+
+        void Observe(IServiceCollection services) => ObservedHost.Install(services, failure => cause = failure);
     }
 
     private async Task AddAsync(int count)

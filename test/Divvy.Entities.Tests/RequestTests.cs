@@ -336,6 +336,7 @@ public sealed class RequestTests
     }
 }
 
+[ApiController]
 public sealed class AppendController(EntityClient entities, Script script) : Controller
 {
     [HttpPost("/controller")]

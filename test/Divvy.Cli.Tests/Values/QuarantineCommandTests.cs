@@ -11,7 +11,7 @@ public sealed class QuarantineCommandTests
     {
         await using var cluster = await ValueCluster.StartAsync("--shards 2", "a");
 
-        (await cluster.RunAsync("quarantine list")).ShouldBe("Nothing is quarantined.");
+        (await cluster.RunAsync("quarantine list")).ShouldBe("KEY  KIND  METHOD  SINCE  UNTIL\nNothing is quarantined.");
         (await cluster.RunAsync("quarantine release a/b&c", ExitCode.NotFound)).ShouldContain("a/b&c");
         await cluster.RunAsync("quarantine release k --token operate", ExitCode.Denied);
     }

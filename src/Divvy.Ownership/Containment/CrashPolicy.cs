@@ -17,6 +17,7 @@ internal static class CrashPolicy
     /// <summary>Sessions that end within this time have one cause.</summary>
     private const long TogetherMs = 1500;
 
+    private const long RetrialMs = 15_000;
     private const long ShortMs = 10 * 60_000;
     private const long DayMs = 24 * 60 * 60_000;
 
@@ -26,7 +27,7 @@ internal static class CrashPolicy
     /// <param name="nowMs">The Unix time.</param>
     public static CrashRecord Judge(CrashRecord before, IReadOnlyList<RunList> crashed, long watchMs, long nowMs)
     {
-        var record = Watch(before, crashed.Any(list => list.Running.Count > 0), watchMs, nowMs);
+        var record = Watch(before, crashed, watchMs, nowMs);
         var suspects = LiveSuspects(before, nowMs);
         var unexplained = 0;
         foreach (var list in crashed)
@@ -40,6 +41,8 @@ internal static class CrashPolicy
                 suspects.TryAdd(id, new() { Id = id, Points = points, ExpiresMs = expiresMs });
         }
 
+        if (crashed.Count > 1 || record.EndedSessions > QuarantinePoints / CrashPoints)
+            GrantRetrials(suspects.Values, nowMs);
         return With(unexplained > 0 ? record : new(), suspects.Values);
     }
 
@@ -60,8 +63,9 @@ internal static class CrashPolicy
         return With(before, suspects);
     }
 
-    private static CrashRecord Watch(CrashRecord before, bool wasRecorded, long watchMs, long nowMs)
+    private static CrashRecord Watch(CrashRecord before, IReadOnlyList<RunList> crashed, long watchMs, long nowMs)
     {
+        var wasRecorded = crashed.Any(list => list.Running.Count > 0);
         var gapMs = nowMs - before.LastCrashMs;
         var continues = before.Crashes > 0 && (wasRecorded || nowMs < before.WatchUntilMs);
         var isSecond = before.Crashes == 1 && wasRecorded;
@@ -72,6 +76,7 @@ internal static class CrashPolicy
         return new()
         {
             Crashes = continues ? before.Crashes + added : 1,
+            EndedSessions = (continues ? before.EndedSessions : 0) + crashed.Count,
             LastCrashMs = nowMs,
             WatchUntilMs = Math.Max(before.WatchUntilMs, nowMs + lengthMs),
         };
@@ -103,6 +108,17 @@ internal static class CrashPolicy
         return true;
     }
 
+    /// <summary>More sessions have ended than one culprit explains, so the cause may be an outage. Activations follow
+    /// every outage, and a wrong verdict on one stops a whole shard. So their first quarantine is brief.</summary>
+    private static void GrantRetrials(IEnumerable<Suspect> suspects, long nowMs)
+    {
+        foreach (var suspect in suspects.Where(suspect => suspect.QuarantinedMs == nowMs))
+        {
+            if (suspect is { Quarantines: 1, Work.Kind: RunKind.Activation })
+                suspect.QuarantinedUntilMs = nowMs + RetrialMs;
+        }
+    }
+
     private static Suspect Find(Dictionary<ulong, Suspect> suspects, ulong id, long nowMs)
     {
         suspects.TryAdd(id, new() { Id = id });
@@ -130,6 +146,7 @@ internal static class CrashPolicy
     {
         WatchUntilMs = watch.WatchUntilMs,
         Crashes = watch.Crashes,
+        EndedSessions = watch.EndedSessions,
         LastCrashMs = watch.LastCrashMs,
         Suspects =
         {

@@ -43,6 +43,24 @@ public sealed class CrashPolicyTests
         Quarantined.ShouldBe([deadly.Id.Exact]);
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(2, false)]
+    public void Judge_AnActivation_IsTriedAgainSoonIfOtherSessionsHaveEndedToo(int others, bool staysQuarantined)
+    {
+        var activation = new WorkName { Kind = RunKind.Activation, Key = "7", Method = "AddAsync" };
+        Crash(new());
+        Crash(Running(activation));
+
+        record = CrashPolicy.Judge(record, [Executing(activation), .. Enumerable.Repeat(new RunList(), others)], MinuteMs, nowMs);
+        nowMs += 15_000;
+
+        Quarantined.Contains(activation.Id.Exact).ShouldBe(staysQuarantined);
+        record = CrashPolicy.Judge(record, [Executing(activation), new()], MinuteMs, nowMs);
+        nowMs += 9 * MinuteMs;
+        Quarantined.ShouldContain(activation.Id.Exact);
+    }
+
     [Fact]
     public void Judge_ABusyKeyThatIsRunningAtEveryKill_IsNeverQuarantined()
     {

@@ -89,7 +89,9 @@ internal sealed partial class CrashService(CrashStore store, StoreMirror mirror,
         while (await store.FindCrashedAsync(space, cancellationToken).ConfigureAwait(false) is [_, ..] crashed)
         {
             var left = survivorsReportWithin - time.GetElapsedTime(startedAt);
-            if (store.Backup is not null && left > TimeSpan.Zero && crashed.Exists(one => one.Runs.Trials.Count > 0))
+            // A delay of less than a millisecond completes at once.
+            var isEarly = left.TotalMilliseconds >= 1;
+            if (store.Backup is not null && isEarly && crashed.Exists(one => one.Runs.Trials.Count > 0))
                 await Task.Delay(left, time, cancellationToken).ConfigureAwait(false);
             else
                 await TryJudgeAsync(request, crashed, cancellationToken).ConfigureAwait(false);

@@ -149,7 +149,8 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
         item["ownerSwitchesSinceCheckpoint"].N.ShouldBe("0");
         item["throughputKBps"].N.ShouldBe("12.5");
         item["parentShardId"].SS.ShouldBe(written["parentShardId"].SS);
-        item.Keys.Except(written.Keys).ShouldBeEmpty();
+        // The KCL reads attributes by name, so it ignores the one that a takeover from a dead worker adds.
+        item.Keys.Except(written.Keys).ShouldBe(["crashEvidence"]);
         written.Keys.Except(item.Keys).Order().ShouldBe(
             ["checkpointOwner", "pendingCheckpoint", "pendingCheckpointState", "pendingCheckpointSubSequenceNumber"]);
         LeaseRowTests.Shape(await ItemAsync("Leader")).ShouldBe(LeaseRowTests.Shape(foreign));

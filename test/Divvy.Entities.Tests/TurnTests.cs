@@ -94,6 +94,22 @@ public sealed class TurnTests
     }
 
     [Fact]
+    public async Task Turn_AfterLargeWritesThatAFullStoreHasRejected_DoesNotGetTheirFailure()
+    {
+        await using var world = await World.StartAsync(1);
+
+        // The writes add up to the amount at which a turn waits for those before it.
+        for (var round = 1; round <= 8; round++)
+        {
+            await world.Cluster.WaitForEntitiesAsync();
+            world.Cluster.FailNextWrite(ShardStoreFailure.Full);
+            (await Should.ThrowAsync<EntityException>(world["k"].GrowAsync(200_000))).Failure.ShouldBe(EntityFailure.Full);
+
+            (await world["k"].AppendAsync("kept")).ShouldBe(round);
+        }
+    }
+
+    [Fact]
     public async Task Repair_DuringATurn_IsNotOverwritten()
     {
         await using var world = await World.StartAsync();

@@ -72,7 +72,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
             if (!turn.IsReadOnly && activation is { PendingBytes: > MaxPendingBytes, Pending: { } backlog })
             {
                 activation.PendingBytes = 0;
-                await shard.ConfirmAsync(backlog, turn.Key, cancellationToken).ConfigureAwait(false);
+                await WaitForBacklogAsync(backlog, turn.Key, cancellationToken).ConfigureAwait(false);
             }
 
             StoredValue? stored;
@@ -112,6 +112,18 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
     {
         lock (activation)
             activation.Retire();
+    }
+
+    private async Task WaitForBacklogAsync(WriteBatch backlog, string key, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await shard.ConfirmAsync(backlog, key, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ShardStoreException rejection) when (rejection.Failure != ShardStoreFailure.OutcomeUnknown)
+        {
+            // That is the failure of earlier turns. This one starts from the stored state, and may free space.
+        }
     }
 
     /// <summary>False: a deletion of the entity is incomplete.</summary>

@@ -100,6 +100,9 @@ public sealed class CoordinationServer : IAsyncDisposable
     /// <summary>Starts the loops and returns; it does not wait for the store, which may be down.</summary>
     public Task StartAsync(CancellationToken cancellationToken = default)
     {
+        var disproved = new DisprovedQuarantines(AdminServices);
+        ownership.Crashes.Disproved = disproved.Add;
+        loops.Start("disproved quarantines", disproved.RunAsync);
         ownership.Start(loops);
         if (options.TakesReports)
         {

@@ -51,11 +51,6 @@ public abstract class DeadlyRecordTests(EmulatorFixture emulator, string store) 
             var target = Math.Min(4 * Each, workers.Processed + random.Next(1, 800));
             await workers.RunUntilAsync(() => workers.Processed >= target, "progress");
             await workers.KillAsync(random);
-            if (store is "Table" || kills > 2)
-                continue;
-            // Servers blame the suspect that is executing at the third crash of a series, so that kill waits for the suspects.
-            var passed = keys.ToDictionary(key => key, key => Math.Min(Each, workers.ProcessedOf(key) + 100));
-            await workers.RunUntilAsync(() => keys.All(key => workers.ProcessedOf(key) >= passed[key]), "end of the trials");
         }
 
         await workers.RunUntilAsync(() => workers.Processed == 4 * Each || workers.Stops.Any(), "end of the stream");

@@ -16,8 +16,6 @@ internal sealed class SupervisedConsumers(TempDirectory home, string[] settings)
 
     public int Processed => Lines.Where(IsRecord).Distinct().Count();
 
-    public int ProcessedOf(string key) => Lines.Where(line => line.StartsWith($"processed {key}-", StringComparison.Ordinal)).Distinct().Count();
-
     public async Task RunUntilAsync(Func<bool> condition, string what)
     {
         using var late = new CancellationTokenSource(Programs.Patience);

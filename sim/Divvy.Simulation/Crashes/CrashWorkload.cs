@@ -17,7 +17,6 @@ internal sealed class CrashWorkload : IWorkload
     private const string DeadlyKey = "key-0";
     private const int Keys = 12;
 
-    private bool isDeadly;
     private bool isFound;
     private int crashes;
 
@@ -33,7 +32,7 @@ internal sealed class CrashWorkload : IWorkload
         run.Machines.ForEach(machine => machine.Start());
         await run.RequireAsync("liveness", "no cluster", options.HealWithin, () => run.IsSettled && run.Writes.AllWrittenSince(0));
 
-        isDeadly = true;
+        report.HasDeadlyWork = true;
         var restartChance = random.Pick([0.02, 0.2, 1]);
         await run.RequireAsync("containment", "no quarantine", TimeSpan.FromMinutes(5), () => Restart() && (isFound || crashes > 3));
         var begun = run.Writes.Begun;
@@ -62,7 +61,7 @@ internal sealed class CrashWorkload : IWorkload
             {
                 await node.Host.Guard.RunAsync(shard.Shard, work, _ => ExecuteAsync(run, node, key, shard.OwnershipEnded), default);
             }
-            catch (QuarantineException) when (key == DeadlyKey && isDeadly)
+            catch (QuarantineException) when (key == DeadlyKey && run.Report.HasDeadlyWork)
             {
                 isFound = true;
             }
@@ -81,7 +80,7 @@ internal sealed class CrashWorkload : IWorkload
     {
         await Task.Delay(TimeSpan.FromMilliseconds(run.Random.Pick([0, 0, 10, 200, 1500])), node.Process.Clock, CancellationToken.None);
         ownershipEnded.ThrowIfCancellationRequested();
-        if (key != DeadlyKey || !isDeadly || !node.IsUp)
+        if (key != DeadlyKey || !run.Report.HasDeadlyWork || !node.IsUp)
             return;
         crashes++;
         node.Process.Crash();

@@ -37,6 +37,8 @@ internal sealed class ProcessLogs(SimProcess process, RunReport report) : ILogge
             return;
         if (never.Contains(eventId.Name))
             report.Violated("no failure of the code", $"{process.Name}: {formatter(state, exception)} {exception}");
+        if (eventId.Name is "LogQuarantined" && !report.HasDeadlyWork)
+            report.Violated("innocent work", $"{process.Name}: {formatter(state, exception)}");
         process.World.Trace.Add(
             TraceKind.Decision, process.Name, eventId.Id, () => $"{logLevel}: {formatter(state, exception)}");
     }

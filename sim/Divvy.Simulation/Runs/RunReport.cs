@@ -12,6 +12,9 @@ internal sealed class RunReport(SimWorld world)
 
     public IReadOnlyList<Violation> Violations => violations;
 
+    /// <summary>False: no work ends its process, so none may be quarantined.</summary>
+    public bool HasDeadlyWork { get; set; }
+
     /// <summary>What happened how often: a run that counts no acknowledged write proves nothing.</summary>
     public IReadOnlyDictionary<string, long> Counters => counters;
 

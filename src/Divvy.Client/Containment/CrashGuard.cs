@@ -12,6 +12,7 @@ internal sealed class CrashGuard
 {
     private const int MaxRemembered = 100_000;
     private const long Loading = long.MaxValue;
+    private const long SinglyForMs = 5000;
 
     private readonly GuardConfig config;
     private readonly SuspectIndex suspects;
@@ -20,6 +21,9 @@ internal sealed class CrashGuard
 
     /// <summary>Until when each shard records its work.</summary>
     private readonly ConcurrentDictionary<ShardId, long> watched = [];
+
+    /// <summary>When each stream of batches has begun in a watched shard.</summary>
+    private readonly ConcurrentDictionary<ShardId, ConcurrentDictionary<string, long>> streams = [];
 
     /// <summary>Requests that have run to their end during the watch, and need no second record.</summary>
     private readonly HashSet<ulong> harmless = [];
@@ -36,6 +40,9 @@ internal sealed class CrashGuard
 
     public void Start() => _ = recorder.RunAsync(Review);
 
+    /// <inheritdoc cref="RunRecorder.NoteRegistration"/>
+    public void NoteRegistration() => recorder.NoteRegistration();
+
     /// <summary>Call it before a shard is prepared or activated, and <see cref="EndLoad"/> afterwards.</summary>
     public async Task BeginLoadAsync(ShardId shard, Revision role, CancellationToken cancellationToken)
     {
@@ -45,6 +52,7 @@ internal sealed class CrashGuard
         if (suspects.WatchLeftMs <= 0)
             return;
         watched[shard] = Loading;
+        streams.TryRemove(shard, out _);
         // The shard may have been here before, with other states.
         lock (harmless)
             harmless.Clear();
@@ -64,6 +72,18 @@ internal sealed class CrashGuard
 
     /// <summary>Whether the work is a suspect or in quarantine, so that it must not be part of a batch.</summary>
     public bool IsSuspect(WorkName work) => suspects.Has(work);
+
+    /// <summary>How much work of a watched shard may run together. What the crashed owner was running comes first. So
+    /// a stream begins one piece at a time, and the next crash makes only one of them a suspect.</summary>
+    /// <param name="shard">The shard.</param>
+    /// <param name="stream">Names a partition or a projection.</param>
+    /// <param name="most">The size of its later batches.</param>
+    public int GetBatchSize(ShardId shard, string stream, int most)
+    {
+        var nowMs = config.NowMs();
+        var beganMs = streams.GetOrAdd(shard, _ => []).GetOrAdd(stream, nowMs);
+        return nowMs - beganMs < SinglyForMs ? 1 : most;
+    }
 
     /// <summary>Waits until work may run. Enter the result, and dispose it afterwards.</summary>
     /// <returns>Null: the work needs no record.</returns>
@@ -159,6 +179,7 @@ internal sealed class CrashGuard
         if (!isWatching && !watched.IsEmpty)
         {
             watched.Clear();
+            streams.Clear();
             lock (harmless)
             {
                 harmless.Clear();

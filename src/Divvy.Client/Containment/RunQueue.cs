@@ -22,7 +22,12 @@ internal sealed class RunQueue(Func<long> nowMs, Func<WorkName, bool> isSuspect)
     /// <summary>A suspect that awaits something holds up the next one for its share of this time.</summary>
     private const long AllTrialsMs = 4000;
 
+    /// <summary>How long the end of other work can wait for the next write. Until then, a kill makes it a suspect.
+    /// </summary>
+    private const long TidyMs = 50;
+
     private const int MaxListedTrials = 64;
+    private const int MaxListedOthers = CrashRecord.MaxSuspects / 2;
 
     private readonly Lock gate = new();
     private readonly List<RecordedRun> waiting = [];
@@ -37,7 +42,9 @@ internal sealed class RunQueue(Func<long> nowMs, Func<WorkName, bool> isSuspect)
     private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool isWritten = true;
     private bool hasTrialEnded;
+    private bool hasOtherEnded;
     private bool wasTrialLast;
+    private long listedAtMs;
     private long othersSinceMs;
     private long executingSinceMs;
     private long trialSinceMs;
@@ -53,7 +60,7 @@ internal sealed class RunQueue(Func<long> nowMs, Func<WorkName, bool> isSuspect)
         get
         {
             lock (gate)
-                return waiting.Count + suspects.Count + continuations.Count + executing.Count > 0;
+                return hasOtherEnded || waiting.Count + suspects.Count + continuations.Count + executing.Count > 0;
         }
     }
 
@@ -90,14 +97,14 @@ internal sealed class RunQueue(Func<long> nowMs, Func<WorkName, bool> isSuspect)
         lock (gate)
         {
             hasTrialEnded |= trials.Remove(run);
-            if (hasTrialEnded || suspects.Count > 0)
+            if (hasTrialEnded || suspects.Count > 0 || !hasOtherEnded)
                 Signal();
+            hasOtherEnded = true;
         }
     }
 
     /// <summary>The list to write, and what to do once it is written; null: nothing is to be written now.</summary>
-    /// <param name="tidies">Whether the end of other work is reason enough for a write.</param>
-    public (RunList List, Action Release)? Next(bool tidies)
+    public (RunList List, Action Release)? Next()
     {
         lock (gate)
         {
@@ -109,11 +116,13 @@ internal sealed class RunQueue(Func<long> nowMs, Func<WorkName, bool> isSuspect)
                 executingSinceMs = now;
             var starts = Choose(busy, now);
             var hasChanged = hasTrialEnded || !busy.SequenceEqual(executing);
-            if (starts.Count == 0 && !hasChanged && !(tidies && running.Exists(run => run.HasEnded)))
+            if (starts.Count == 0 && !hasChanged && !(hasOtherEnded && now - listedAtMs >= TidyMs))
                 return null;
             running.RemoveAll(run => run.HasEnded);
             executing = busy;
             hasTrialEnded = false;
+            hasOtherEnded = false;
+            listedAtMs = now;
             isWritten = false;
             return (List(), () => Release(starts));
         }
@@ -123,11 +132,14 @@ internal sealed class RunQueue(Func<long> nowMs, Func<WorkName, bool> isSuspect)
     {
         lock (gate)
         {
-            var others = running.SelectMany(run => run.Work).TakeLast(CrashRecord.MaxSuspects / 2);
+            var others = running.Where(run => !run.HasEnded).SelectMany(IdsOf).TakeLast(MaxListedOthers);
             var tried = trials.Select(run => new Trial { Work = run.Work[0], IsExecuting = executing.Contains(run) });
-            return new() { Running = { others.Select(work => work.Id) }, Trials = { tried.TakeLast(MaxListedTrials) } };
+            return new() { Running = { others }, Trials = { tried.TakeLast(MaxListedTrials) } };
         }
     }
+
+    private static IEnumerable<WorkId> IdsOf(RecordedRun run) =>
+        run.Work.Select(work => run.Work.Count == 1 ? work.Id : new(work.Id) { IsInBatch = true });
 
     private bool IsSuspect(RecordedRun run) => run.Work is [var only] && isSuspect(only);
 

@@ -57,6 +57,16 @@ internal sealed partial class RunRecorder(GuardConfig config, RunQueue queue, Su
         }
     }
 
+    /// <summary>If the host has a new session, reports that the end of the former one was no crash.</summary>
+    public void NoteRegistration()
+    {
+        var listed = Volatile.Read(ref listedSession);
+        if (listed == 0 || listed == config.Session())
+            return;
+        lock (gate)
+            _ = Ask();
+    }
+
     /// <summary>It never ends, because a suspect can continue after its host has stopped. When idle, it holds no timer.
     /// </summary>
     /// <param name="review">Called after each response. Returns whether the host is on alert.</param>
@@ -66,7 +76,7 @@ internal sealed partial class RunRecorder(GuardConfig config, RunQueue queue, Su
         while (true)
         {
             var isPollDue = isAlert && queue.NowMs >= pollAtMs;
-            var step = queue.Next(tidies: isPollDue);
+            var step = queue.Next();
             var request = new SyncCrashesRequest { Runs = step?.List };
             var askers = TakeAsked(request);
             if (step is null && askers is null && !isPollDue)
@@ -115,7 +125,7 @@ internal sealed partial class RunRecorder(GuardConfig config, RunQueue queue, Su
         isListStale = response is null;
         if (response is null)
             return;
-        listedSession = request.Session;
+        Volatile.Write(ref listedSession, request.Session);
         suspects.Apply(request, response);
         lock (gate)
             judged = response.JudgedRevision > 0 ? (request.Session, response.JudgedRevision) : judged;

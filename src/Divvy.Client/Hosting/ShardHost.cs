@@ -226,6 +226,7 @@ public sealed class ShardHost : IAsyncDisposable
             session = new SessionLoop(options, shell, directory, loads, Reporter, servers, clock.Time, dice, logger)
             {
                 Verifier = Verifier,
+                Guard = Guard,
                 AllowsGrowth = allowsGrowth,
             };
             Guard.Start();

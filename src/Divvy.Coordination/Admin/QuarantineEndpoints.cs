@@ -1,6 +1,5 @@
 using Divvy.Access.Roles;
 using Divvy.Coordination.Containment;
-using Divvy.Records;
 using Divvy.Rpc.Sharding;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -38,32 +37,11 @@ internal sealed class QuarantineEndpoints(AdminServices services)
             throw AdminException.NotFound($"nothing of '{key}' is quarantined in {ns}");
 
         // Listed first, so that an owner which is unavailable leaves the quarantine in place.
-        var mayBeParked = work.Exists(one => one is { IsTransient: false, EntityClass: not "" });
-        var parked = mayBeParked ? await ListParkedAsync(ns, key, cancel).ConfigureAwait(false) : [];
+        var held = new QuarantinedWork(services, ns, key);
+        var parked = work.Exists(one => one.CanBeParked) ? await held.ListAsync(cancel).ConfigureAwait(false) : [];
         await services.Crashes.ChangeAsync(ns, record => CrashPolicy.Release(record, key, NowMs), cancel)
             .ConfigureAwait(false);
-        foreach (var item in parked)
-        {
-            var (name, expiresMs) = EntityItem.RetryOrder(item.Type, item.Id);
-            await new ValueAdmin(services).SetAsync(ns, new(key, [], name, expiresMs), cancel).ConfigureAwait(false);
-        }
-
+        await held.RetryAsync(parked, cancel).ConfigureAwait(false);
         return Results.Json(new WorkChanged(parked.Count, null), EntityJson.Default.WorkChanged);
-    }
-
-    private async Task<List<EntityItem>> ListParkedAsync(string space, string key, CancellationToken cancel)
-    {
-        List<EntityItem> items = [];
-        string? next = null;
-        do
-        {
-            var page = await new ValueAdmin(services).ListAsync(space, key, next, ValueBatch.MaxValues, cancel)
-                .ConfigureAwait(false);
-            items.AddRange(page.Values.Select(EntityView.ItemOf).OfType<EntityItem>()
-                .Where(item => item.IsParked && WorkGroup.CauseOf(item.Error) == WorkName.ParkedCause));
-            next = page.Next;
-        }
-        while (next is not null);
-        return [.. items.OrderBy(item => item.At)];
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Divvy.Records;
+using Divvy.Rpc.Sharding;
 
 namespace Divvy.Coordination.Monitoring;
 
@@ -18,10 +19,14 @@ internal static class EntityCheck
         {
             var kinds = view.Work.Where(one => one.State == WorkGroup.Parked).GroupBy(one => one.Kind)
                 .Select(same => Count(same.Sum(one => one.Count), same.Key));
+            // A retry would only park quarantined work again.
+            var release = view.Work.Any(one => one.Cause == WorkName.ParkedCause)
+                ? $" release the keys in 'divvy quarantine list -n {space}',"
+                : "";
             yield return new(
                 EntityProblem.Parked,
                 $"{string.Join(" and ", kinds)} in {space} {(parked.Count == 1 ? "is" : "are")} parked",
-                $"fix the cause that 'divvy entities status -n {space}' names, and run"
+                $"fix the cause that 'divvy entities status -n {space}' names,{release} and run"
                     + $" 'divvy entities retry-all -n {space} --yes'");
         }
 

@@ -1,4 +1,5 @@
 using Divvy.Client.Containment;
+using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
 using Divvy.Rpc.Sharding;
@@ -15,29 +16,41 @@ internal sealed class GuardedBatch(CrashGuard guard, HostedProjection projection
     /// <inheritdoc cref="ProjectionTarget.ApplyAsync"/>
     public Task<string?> ApplyAsync(List<EntityChange<StoredValue?>> changes, IEnumerable<MarkedShard> shards)
     {
-        var ids = shards.Select(marked => marked.Shard.Shard.Shard).ToList();
-        var isWatched = ids.Exists(guard.IsWatched);
-        return isWatched || changes.Exists(change => guard.Concerns(ids[0], change.Key))
-            ? ApplyInPartsAsync(changes, isWatched)
+        var all = shards.Select(marked => marked.Shard.Shard).ToList();
+        var watched = all.FindAll(one => guard.IsWatched(one.Shard));
+        return watched.Count > 0 || changes.Exists(change => guard.Concerns(all[0].Shard, change.Key))
+            ? ApplyInPartsAsync(changes, watched)
             : target.ApplyAsync(changes);
     }
 
-    private async Task<string?> ApplyInPartsAsync(List<EntityChange<StoredValue?>> changes, bool isWatched)
+    private async Task<string?> ApplyInPartsAsync(List<EntityChange<StoredValue?>> changes, List<ShardContext> watched)
     {
-        var all = changes.Select(change => (Change: change, Work: NameOf(change)))
-            .ToLookup(one => guard.IsSuspect(one.Work));
-        foreach (var (change, work) in all[true])
+        List<EntityChange<StoredValue?>> recorded = [];
+        List<EntityChange<StoredValue?>> others = [];
+        foreach (var change in changes)
         {
-            if (await ApplySuspectAsync(change, work).ConfigureAwait(false) is { } failure)
+            var work = NameOf(change);
+            var hash = KeyHash.Of(change.Key);
+            if (!guard.IsSuspect(work))
+                (watched.Exists(shard => shard.Range.Contains(hash)) ? recorded : others).Add(change);
+            else if (await ApplySuspectAsync(change, work).ConfigureAwait(false) is { } failure)
                 return failure;
         }
 
-        foreach (var part in all[false].Chunk(isWatched ? MaxRecorded : changes.Count))
+        return await ApplyRecordedAsync(recorded, watched).ConfigureAwait(false)
+            ?? (others.Count > 0 ? await target.ApplyAsync(others).ConfigureAwait(false) : null);
+    }
+
+    private async Task<string?> ApplyRecordedAsync(List<EntityChange<StoredValue?>> changes, List<ShardContext> watched)
+    {
+        for (var sent = 0; sent < changes.Count;)
         {
-            var names = Array.ConvertAll(part, one => one.Work);
-            using var run = isWatched ? await guard.BeginBatchAsync(names, default).ConfigureAwait(false) : null;
-            if (await target.ApplyAsync([.. part.Select(one => one.Change)], run).ConfigureAwait(false) is { } failure)
+            var size = watched.Min(shard => guard.GetBatchSize(shard.Shard, projection.Name, MaxRecorded));
+            var part = changes.GetRange(sent, Math.Min(size, changes.Count - sent));
+            using var run = await guard.BeginBatchAsync(part.ConvertAll(NameOf), default).ConfigureAwait(false);
+            if (await target.ApplyAsync(part, run).ConfigureAwait(false) is { } failure)
                 return failure;
+            sent += part.Count;
         }
 
         return null;

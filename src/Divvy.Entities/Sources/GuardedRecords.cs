@@ -20,10 +20,18 @@ internal sealed class GuardedRecords(CrashGuard guard, ShardId shard, string sou
     /// <exception cref="QuarantineException">The functions were not run.</exception>
     public async Task<T> RunAsync<T>(long offset, Func<T> convert, CancellationToken cancellationToken)
     {
-        if (NameOf(offset) is var work && guard.IsSuspect(work))
+        var work = NameOf(offset);
+        if (guard.IsSuspect(work))
         {
             using var trial = await guard.BeginSuspectAsync(work, cancellationToken).ConfigureAwait(false);
             trial.Enter();
+            return convert();
+        }
+
+        if (guard.IsWatched(shard) && guard.GetBatchSize(shard, key, BlockSize) == 1)
+        {
+            using var single = await guard.BeginBatchAsync([work], cancellationToken).ConfigureAwait(false);
+            single?.Enter();
             return convert();
         }
 

@@ -6,44 +6,65 @@ namespace Divvy.Coordination.Containment;
 /// <remarks><para>A process that dies reports nothing, so the only evidence is what it has recorded before. The first
 /// crash starts a watch, in which work is recorded. All work that was running at the second becomes a suspect. Suspects
 /// execute one at a time, and the one that was executing at the third is quarantined.</para>
-/// <para>Processes also die for other reasons, so evidence is weighed. The first crash counts only against the suspects
-/// of the next one, and a suspect that was merely waiting gets a quarter of the points.</para></remarks>
+/// <para>Processes also die for other reasons, so evidence is weighed. The first crash has no record, and counts only
+/// if one culprit explains the whole series. A suspect that was merely waiting gets a quarter of the points.</para>
+/// </remarks>
 internal static class CrashPolicy
 {
     private const int CrashPoints = 4;
     private const int WaitingPoints = 1;
     private const int QuarantinePoints = 3 * CrashPoints;
+    private const int MaxSessions = 32;
 
-    /// <summary>Sessions that end within this time have one cause.</summary>
-    private const long TogetherMs = 1500;
-
-    private const long RetrialMs = 15_000;
     private const long ShortMs = 10 * 60_000;
     private const long DayMs = 24 * 60 * 60_000;
 
     /// <param name="before">The record so far.</param>
-    /// <param name="crashed">What each session was running that has ended without being closed.</param>
+    /// <param name="crashes">Those that have happened since.</param>
     /// <param name="watchMs">The least length of the watch.</param>
     /// <param name="nowMs">The Unix time.</param>
-    public static CrashRecord Judge(CrashRecord before, IReadOnlyList<RunList> crashed, long watchMs, long nowMs)
+    public static CrashRecord Judge(CrashRecord before, IReadOnlyList<Crash> crashes, long watchMs, long nowMs)
     {
-        var record = Watch(before, crashed, watchMs, nowMs);
+        var record = Watch(before, crashes, watchMs, nowMs);
         var suspects = LiveSuspects(before, nowMs);
         var unexplained = 0;
-        foreach (var list in crashed)
+        foreach (var crash in crashes)
         {
-            if (Blame(suspects, list.Trials, nowMs))
+            // One crash can end such a cluster, so it explains the other sessions.
+            var explained = crashes.Where(other => other.IsInherited && other.Session != crash.Session);
+            var series = record.Sessions.Except(explained.Select(other => other.Session)).ToList();
+            if (Blame(suspects, crash, series, nowMs))
                 continue;
             unexplained++;
-            var points = record.Crashes == 2 ? 2 * CrashPoints : CrashPoints;
-            var expiresMs = Math.Max(record.WatchUntilMs, nowMs + ShortMs);
-            foreach (var id in list.Running.SelectMany(work => new[] { work.Exact, work.Group }))
-                suspects.TryAdd(id, new() { Id = id, Points = points, ExpiresMs = expiresMs });
+            AddSuspects(suspects, crash, expiresMs: Math.Max(record.WatchUntilMs, nowMs + ShortMs));
         }
 
-        if (crashed.Count > 1 || record.EndedSessions > QuarantinePoints / CrashPoints)
-            GrantRetrials(suspects.Values, nowMs);
         return With(unexplained > 0 ? record : new(), suspects.Values);
+    }
+
+    /// <summary>Takes back what has followed from the end of a session, because its process is alive.</summary>
+    /// <param name="before">The record so far.</param>
+    /// <param name="session">The session.</param>
+    /// <param name="unfinished">What the process is still running. That may yet end it, and keeps its points.</param>
+    /// <param name="nowMs">The Unix time.</param>
+    public static CrashRecord Withdraw(CrashRecord before, long session, RunList unfinished, long nowMs)
+    {
+        var suspects = LiveSuspects(before, nowMs).Values;
+        var kept = unfinished.Trials.Select(trial => trial.Work?.Id).OfType<WorkId>().Concat(unfinished.Running);
+        var charged = suspects.Where(suspect => suspect.LastSession == session);
+        foreach (var suspect in charged.ExceptBy(kept.SelectMany(PartsOf), suspect => suspect.Id))
+        {
+            suspect.Points -= suspect.LastPoints;
+            suspect.LastSession = 0;
+            if (suspect.QuarantinedUntilMs <= nowMs)
+                continue;
+            suspect.Quarantines--;
+            EndQuarantine(suspect, nowMs);
+        }
+
+        var record = With(before, suspects.Where(suspect => suspect.Points > 0));
+        record.Sessions.Remove(session);
+        return record;
     }
 
     /// <summary>Forgets suspects that have run to their end.</summary>
@@ -55,44 +76,56 @@ internal static class CrashPolicy
     {
         var suspects = LiveSuspects(before, nowMs).Values;
         foreach (var suspect in suspects.Where(suspect => suspect.Work?.Key == key))
-        {
-            suspect.QuarantinedUntilMs = 0;
-            suspect.ExpiresMs = nowMs + DayMs;
-        }
-
+            EndQuarantine(suspect, nowMs);
         return With(before, suspects);
     }
 
-    private static CrashRecord Watch(CrashRecord before, IReadOnlyList<RunList> crashed, long watchMs, long nowMs)
+    private static CrashRecord Watch(CrashRecord before, IReadOnlyList<Crash> crashes, long watchMs, long nowMs)
     {
-        var wasRecorded = crashed.Any(list => list.Running.Count > 0);
-        var gapMs = nowMs - before.LastCrashMs;
-        var continues = before.Crashes > 0 && (wasRecorded || nowMs < before.WatchUntilMs);
-        var isSecond = before.Crashes == 1 && wasRecorded;
-        var added = isSecond || Math.Abs(gapMs) >= TogetherMs ? 1 : 0;
+        var wasRecorded = crashes.Any(crash => crash.Runs.Running.Count + crash.Runs.Trials.Count > 0);
+        var earlier = wasRecorded || nowMs < before.WatchUntilMs ? before.Sessions : [];
 
         // A client that repeats its request slowly would otherwise always arrive after the watch.
+        var gapMs = nowMs - before.LastCrashMs;
         var lengthMs = gapMs < ShortMs ? Math.Max(watchMs, 2 * gapMs) : watchMs;
         return new()
         {
-            Crashes = continues ? before.Crashes + added : 1,
-            EndedSessions = (continues ? before.EndedSessions : 0) + crashed.Count,
+            Sessions = { earlier.Concat(crashes.Select(crash => crash.Session)).TakeLast(MaxSessions) },
             LastCrashMs = nowMs,
             WatchUntilMs = Math.Max(before.WatchUntilMs, nowMs + lengthMs),
         };
     }
 
-    /// <summary>Counts a crash against the suspect that has executed last. True: that is now quarantined.</summary>
-    private static bool Blame(Dictionary<ulong, Suspect> suspects, IList<Trial> trials, long nowMs)
+    private static void AddSuspects(Dictionary<ulong, Suspect> suspects, Crash crash, long expiresMs)
     {
+        foreach (var work in crash.Runs.Running)
+        {
+            foreach (var id in PartsOf(work).Where(id => !suspects.ContainsKey(id)))
+            {
+                suspects[id] = new() { Id = id, ExpiresMs = expiresMs, WasInBatch = work.IsInBatch };
+                Charge(suspects[id], crash, CrashPoints);
+            }
+        }
+    }
+
+    /// <summary>Counts a crash against the suspect that has executed last. True: that is now quarantined.</summary>
+    private static bool Blame(Dictionary<ulong, Suspect> suspects, Crash crash, List<long> series, long nowMs)
+    {
+        var trials = crash.Runs.Trials;
         var executing = trials.Where(trial => trial.IsExecuting).ToList();
         if ((executing.LastOrDefault() ?? trials.LastOrDefault())?.Work is not { } work)
             return false;
         var points = executing.Count == 1 ? CrashPoints : WaitingPoints;
         var group = Find(suspects, work.Id.Group, nowMs);
         var exact = Find(suspects, work.Id.Exact, nowMs);
-        exact.Points = Math.Max(exact.Points, Math.Min(group.Points, QuarantinePoints - CrashPoints)) + points;
-        group.Points += points;
+        // A host had not heard of the quarantine. Withdrawing its crash must not end that.
+        if (exact.QuarantinedUntilMs > nowMs || group.QuarantinedUntilMs > nowMs)
+            return true;
+        if (ExplainsFirstCrash(exact, series) || ExplainsFirstCrash(group, series))
+            points += CrashPoints;
+        exact.Points = Math.Max(exact.Points, Math.Min(group.Points, QuarantinePoints - CrashPoints));
+        Charge(exact, crash, points);
+        Charge(group, crash, points);
         if (exact.Points < QuarantinePoints)
             return false;
 
@@ -108,15 +141,24 @@ internal static class CrashPolicy
         return true;
     }
 
-    /// <summary>More sessions have ended than one culprit explains, so the cause may be an outage. Activations follow
-    /// every outage, and a wrong verdict on one stops a whole shard. So their first quarantine is brief.</summary>
-    private static void GrantRetrials(IEnumerable<Suspect> suspects, long nowMs)
+    /// <summary>If more than three sessions have ended, something else ends them too. And one of the many suspects
+    /// from a batch is too likely to be executing at an unrelated kill.</summary>
+    private static bool ExplainsFirstCrash(Suspect suspect, List<long> series) =>
+        series is [_, var second, _] && suspect.LastSession == second && !suspect.WasInBatch;
+
+    private static void Charge(Suspect suspect, Crash crash, int points)
     {
-        foreach (var suspect in suspects.Where(suspect => suspect.QuarantinedMs == nowMs))
-        {
-            if (suspect is { Quarantines: 1, Work.Kind: RunKind.Activation })
-                suspect.QuarantinedUntilMs = nowMs + RetrialMs;
-        }
+        suspect.Points += points;
+        suspect.LastPoints = points;
+        suspect.LastSession = crash.Session;
+    }
+
+    private static ulong[] PartsOf(WorkId work) => [work.Exact, work.Group];
+
+    private static void EndQuarantine(Suspect suspect, long nowMs)
+    {
+        suspect.QuarantinedUntilMs = 0;
+        suspect.ExpiresMs = nowMs + DayMs;
     }
 
     private static Suspect Find(Dictionary<ulong, Suspect> suspects, ulong id, long nowMs)
@@ -145,8 +187,7 @@ internal static class CrashPolicy
     private static CrashRecord With(CrashRecord watch, IEnumerable<Suspect> suspects) => new()
     {
         WatchUntilMs = watch.WatchUntilMs,
-        Crashes = watch.Crashes,
-        EndedSessions = watch.EndedSessions,
+        Sessions = { watch.Sessions },
         LastCrashMs = watch.LastCrashMs,
         Suspects =
         {

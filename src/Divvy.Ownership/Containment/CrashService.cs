@@ -60,19 +60,52 @@ internal sealed partial class CrashService(CrashStore store, StoreMirror mirror,
         var space = request.Namespace;
         var session = new SessionRef(new(request.Instance), new(request.Session));
         if (request.FormerSession != 0)
-            await store.DeleteRunsAsync(space, new(request.FormerSession), cancellationToken).ConfigureAwait(false);
+            await WithdrawAsync(request, request.FormerSession, cancellationToken).ConfigureAwait(false);
         if (request.Runs is { } runs)
         {
             var isLive = await store.WriteRunsAsync(space, session, runs, cancellationToken).ConfigureAwait(false);
             // The process has outlived its session, and its suspects.
             if (!isLive && !runs.Trials.Any(trial => trial.IsExecuting))
-                await store.DeleteRunsAsync(space, session.Session, cancellationToken).ConfigureAwait(false);
+                await WithdrawAsync(request, request.Session, cancellationToken).ConfigureAwait(false);
         }
 
         if (request.Cleared.Count > 0 || request.NeedsLatest)
         {
-            await store.ChangeAsync(space, all => CrashPolicy.Clear(all, request.Cleared, NowMs), cancellationToken)
+            await DisproveAsync(space, all => CrashPolicy.Clear(all, request.Cleared, NowMs), cancellationToken)
                 .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The end of a session was no crash, whether or not it has been judged as one.</summary>
+    private async Task WithdrawAsync(SyncCrashesRequest request, long session, CancellationToken cancellationToken)
+    {
+        var space = request.Namespace;
+        var unfinished = request.Runs ?? new();
+        await store.DeleteRunsAsync(space, new(session), cancellationToken).ConfigureAwait(false);
+        await DisproveAsync(space, all => CrashPolicy.Withdraw(all, session, unfinished, NowMs), cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Stores evidence in favor of suspects, and reports the quarantines that it ends.</summary>
+    private async Task DisproveAsync(
+        string space, Func<CrashRecord, CrashRecord> change, CancellationToken cancellationToken)
+    {
+        List<WorkName> freed = [];
+        await store.ChangeAsync(space, Change, cancellationToken).ConfigureAwait(false);
+        foreach (var work in freed)
+        {
+            LogDisproved(logger, space, work.Text);
+            if (work.CanBeParked)
+                store.Disproved?.Invoke(space, work.Key);
+        }
+
+        CrashRecord Change(CrashRecord before)
+        {
+            var after = change(before);
+            var nowMs = NowMs;
+            var remaining = after.QuarantinedAt(nowMs).Select(suspect => suspect.Work);
+            freed = [.. before.QuarantinedAt(nowMs).Select(suspect => suspect.Work).Except(remaining)];
+            return after;
         }
     }
 
@@ -91,7 +124,7 @@ internal sealed partial class CrashService(CrashStore store, StoreMirror mirror,
             var left = survivorsReportWithin - time.GetElapsedTime(startedAt);
             // A delay of less than a millisecond completes at once.
             var isEarly = left.TotalMilliseconds >= 1;
-            if (store.Backup is not null && isEarly && crashed.Exists(one => one.Runs.Trials.Count > 0))
+            if (store.Backup is not null && isEarly && crashed.Exists(one => one.Crash.Runs.Trials.Count > 0))
                 await Task.Delay(left, time, cancellationToken).ConfigureAwait(false);
             else
                 await TryJudgeAsync(request, crashed, cancellationToken).ConfigureAwait(false);
@@ -104,17 +137,17 @@ internal sealed partial class CrashService(CrashStore store, StoreMirror mirror,
     }
 
     private async Task TryJudgeAsync(
-        SyncCrashesRequest request, List<(string Key, RunList Runs)> crashed, CancellationToken cancellationToken)
+        SyncCrashesRequest request, List<(string Key, Crash Crash)> crashed, CancellationToken cancellationToken)
     {
         var space = request.Namespace;
         var watchMs = Math.Clamp(request.WatchMs, 0, MaxWatchMs);
         foreach (var batch in crashed.Chunk(MaxJudgedAtOnce))
         {
             var nowMs = NowMs;
-            var lists = Array.ConvertAll(batch, one => one.Runs);
+            var crashes = Array.ConvertAll(batch, one => one.Crash);
             var keys = Array.ConvertAll(batch, one => one.Key);
             var isJudged = await store.TryChangeAsync(
-                space, record => CrashPolicy.Judge(record, lists, watchMs, nowMs), keys, cancellationToken)
+                space, record => CrashPolicy.Judge(record, crashes, watchMs, nowMs), keys, cancellationToken)
                 .ConfigureAwait(false);
             if (!isJudged)
                 return;
@@ -134,6 +167,9 @@ internal sealed partial class CrashService(CrashStore store, StoreMirror mirror,
         LogLevel.Error,
         "Instances of {Namespace} keep crashing in {Work}, so it is quarantined. See 'divvy quarantine'.")]
     private static partial void LogQuarantined(ILogger logger, string @namespace, string work);
+
+    [LoggerMessage(LogLevel.Warning, "An instance of {Namespace} has survived {Work}, so its quarantine has ended.")]
+    private static partial void LogDisproved(ILogger logger, string @namespace, string work);
 
     [LoggerMessage(
         LogLevel.Information,

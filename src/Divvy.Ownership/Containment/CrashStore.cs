@@ -17,6 +17,10 @@ internal sealed class CrashStore(IEtcdClient store, StoreLayout layout, StoreMir
     /// <summary>Null: the store is durable.</summary>
     public ICrashBackup? Backup { get; private set; }
 
+    /// <summary>Called with a namespace and a key when a host has disproved the quarantine of that key's stored work.
+    /// </summary>
+    public Action<string, string>? Disproved { get; set; }
+
     /// <summary>Keeps a copy from now on. A cluster that has no ID yet begins with the copy of its predecessor.
     /// </summary>
     public async Task InheritAsync(ICrashBackup backup, CancellationToken cancellationToken)
@@ -55,19 +59,22 @@ internal sealed class CrashStore(IEtcdClient store, StoreLayout layout, StoreMir
     }
 
     /// <summary>The lists whose sessions have ended, by their keys.</summary>
-    public async Task<List<(string Key, RunList Runs)>> FindCrashedAsync(
+    public async Task<List<(string Key, Crash Crash)>> FindCrashedAsync(
         string space, CancellationToken cancellationToken)
     {
         var txn = EtcdTxn.If().Then(
             EtcdOp.Get(EtcdRange.Prefix(layout.RunPrefix(space))),
-            EtcdOp.Get(EtcdRange.Prefix(layout.ServicePrefix(space))));
+            EtcdOp.Get(EtcdRange.Prefix(layout.ServicePrefix(space))),
+            EtcdOp.Get(EtcdRange.Key(layout.ClusterId)));
         var result = await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
         var live = result.Range(1).Items.Select(service => KeyOf(space, new(service.Lease))).ToHashSet();
+        var foundedAt = Backup is null ? 0 : result.Range(2).First?.CreateRevision ?? long.MaxValue;
         return
         [
             .. from list in result.Range(0).Items
                where !live.Contains(list.Key)
-               select (list.Key, StoreCodec.ParseOrEmpty(RunList.Parser, list.Value)),
+               let runs = StoreCodec.ParseOrEmpty(RunList.Parser, list.Value)
+               select (list.Key, new Crash(SessionOf(list.Key), runs, IsInherited: list.ModRevision < foundedAt)),
         ];
     }
 
@@ -111,6 +118,9 @@ internal sealed class CrashStore(IEtcdClient store, StoreLayout layout, StoreMir
         while (!await TryChangeAsync(space, change, [], cancellationToken).ConfigureAwait(false))
             cancellationToken.ThrowIfCancellationRequested();
     }
+
+    private static long SessionOf(string key) =>
+        long.TryParse(key.AsSpan(key.LastIndexOf('/') + 1), NumberStyles.HexNumber, null, out var id) ? id : -1;
 
     private string KeyOf(string space, SessionId session) =>
         layout.RunPrefix(space) + session.Value.ToString("x", CultureInfo.InvariantCulture);

@@ -15,6 +15,9 @@ internal sealed partial class WorkName
     /// <summary>Whether its quarantine ends by itself. Nothing stores such work for an operator to retry.</summary>
     public bool IsTransient => Kind is RunKind.Request or RunKind.Activation;
 
+    /// <summary>Whether its quarantine parks it at an entity.</summary>
+    public bool CanBeParked => !IsTransient && EntityClass is not "";
+
     /// <summary>Another run with this name can have other arguments.</summary>
     public bool HasUnknownInput { get; set; }
 

@@ -29,6 +29,8 @@ internal sealed class ValueCluster() : LocalCluster(Space)
 
     public TempDirectory Folder { get; } = new("values");
 
+    public ShardServer Running { get; private set; } = null!;
+
     /// <summary>What the server has logged.</summary>
     public CollectedLog Log { get; } = new(LogLevel.Information);
 
@@ -59,7 +61,7 @@ internal sealed class ValueCluster() : LocalCluster(Space)
             SessionTtl = TimeSpan.FromMinutes(2),
             Access = { UsersFile = users },
         };
-        cluster.Own(await ShardServer.StartAsync(options, cluster.Log, default));
+        cluster.Running = cluster.Own(await ShardServer.StartAsync(options, cluster.Log, default));
         cluster.Address = new Uri($"http://{options.Http}");
         cluster.storeAddress = new Uri($"http://{options.Listen}");
         await cluster.RunAsync($"ns create {Space} {settings}");

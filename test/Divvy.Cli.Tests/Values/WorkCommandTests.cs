@@ -279,6 +279,8 @@ public sealed class Mailbox(PostRules rules) : Entity<int, string>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public void Open(bool isDeclared) => throw (isDeclared ? new TimeoutException() : new FormatException(new string('x', 1 << 20)));
 
+    public void Close() => DeleteEntity();
+
     public void Remind(string name, DateTimeOffset at) => Schedule<Mailbox>(name, at).Ring();
 
     public async Task Ring()

@@ -16,12 +16,36 @@ public sealed class RunQueueTests
     {
         RecordedRun[] runs = [Add("a"), Add("b")];
 
-        var (list, release) = queue.Next(tidies: false)!.Value;
+        var (list, release) = queue.Next()!.Value;
 
         list.Running.Count.ShouldBe(2);
         runs.ShouldAllBe(run => !run.Permitted.IsCompleted);
         release();
         runs.ShouldAllBe(run => run.Permitted.IsCompleted);
+    }
+
+    [Fact]
+    public void Next_AfterOtherWorkHasEnded_RemovesItSoon()
+    {
+        var run = Add("a");
+        Step();
+
+        run.Dispose();
+
+        Step().ShouldBeNull();
+        queue.DependsOnTime.ShouldBeTrue();
+        Step(afterMs: 50).ShouldBe("0 others");
+        queue.DependsOnTime.ShouldBeFalse();
+    }
+
+    [Fact]
+    public void List_MarksWorkThatRunsInOneCall()
+    {
+        Add("a");
+        queue.Add(new(queue, [new WorkName { Key = "b" }, new WorkName { Key = "c" }]));
+        Step();
+
+        queue.List().Running.Select(work => work.IsInBatch).ShouldBe([false, true, true]);
     }
 
     [Fact]
@@ -94,7 +118,7 @@ public sealed class RunQueueTests
     private string? Step(long afterMs = 0)
     {
         nowMs += afterMs;
-        if (queue.Next(tidies: false) is not var (list, release))
+        if (queue.Next() is not var (list, release))
             return null;
         release();
         return $"{list.Running.Count} others" + string.Concat(list.Trials.Select(one => $", {one.Work.Key} {(one.IsExecuting ? "executes" : "waits")}"));

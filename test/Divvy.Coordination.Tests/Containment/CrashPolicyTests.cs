@@ -12,6 +12,7 @@ public sealed class CrashPolicyTests
 
     private CrashRecord record = new();
     private long nowMs = 1_800_000_000_000;
+    private long session;
 
     private IEnumerable<ulong> Quarantined => record.Suspects.Where(one => one.QuarantinedUntilMs > nowMs).Select(one => one.Id);
 
@@ -44,21 +45,71 @@ public sealed class CrashPolicyTests
     }
 
     [Theory]
-    [InlineData(0, true)]
-    [InlineData(2, false)]
-    public void Judge_AnActivation_IsTriedAgainSoonIfOtherSessionsHaveEndedToo(int others, bool staysQuarantined)
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Judge_AfterSessionsHaveEndedTogether_NeedsThreeCrashesOfTheWorkItself(int outage)
     {
-        var activation = new WorkName { Kind = RunKind.Activation, Key = "7", Method = "AddAsync" };
+        RunList[] series = [new(), Running(deadly), Executing(deadly)];
+        foreach (var (index, runs) in series.Index())
+            CrashTogether(index == outage ? [runs, new()] : [runs]);
+        Quarantined.ShouldBeEmpty();
+
+        Crash(Executing(deadly));
+
+        Quarantined.ShouldBe([deadly.Id.Exact]);
+    }
+
+    [Fact]
+    public void Judge_ASuspectFromABatch_NeedsThreeCrashesOfItsOwn()
+    {
         Crash(new());
-        Crash(Running(activation));
+        Crash(new() { Running = { new WorkId(deadly.Id) { IsInBatch = true } } });
+        Crash(Executing(deadly));
+        Quarantined.ShouldBeEmpty();
 
-        record = CrashPolicy.Judge(record, [Executing(activation), .. Enumerable.Repeat(new RunList(), others)], MinuteMs, nowMs);
-        nowMs += 15_000;
+        Crash(Executing(deadly));
 
-        Quarantined.Contains(activation.Id.Exact).ShouldBe(staysQuarantined);
-        record = CrashPolicy.Judge(record, [Executing(activation), new()], MinuteMs, nowMs);
-        nowMs += 9 * MinuteMs;
-        Quarantined.ShouldContain(activation.Id.Exact);
+        Quarantined.ShouldBe([deadly.Id.Exact]);
+    }
+
+    [Fact]
+    public void Withdraw_ALostSessionBetweenTheCrashes_CostsNoFurtherCrash()
+    {
+        Crash(new());
+        Crash(Running(innocent));
+
+        record = CrashPolicy.Withdraw(record, session, new(), nowMs);
+
+        record.Suspects.ShouldBeEmpty();
+        Crash(Running(deadly));
+        Crash(Executing(deadly));
+        Quarantined.ShouldBe([deadly.Id.Exact]);
+    }
+
+    [Fact]
+    public void Withdraw_TheDecidingSession_EndsTheQuarantine_OnceTheWorkHasEnded()
+    {
+        Convict(deadly);
+        Convict(innocent);
+
+        record = CrashPolicy.Withdraw(record, session, Executing(innocent), nowMs);
+        Quarantined.ShouldContain(innocent.Id.Exact);
+        record = CrashPolicy.Withdraw(record, session, new(), nowMs);
+
+        Quarantined.ShouldBe([deadly.Id.Exact]);
+        CrashPolicy.Withdraw(record, session, new(), nowMs).ShouldBe(record);
+    }
+
+    [Fact]
+    public void Withdraw_ASessionThatEndedAfterTheVerdict_KeepsTheQuarantine()
+    {
+        Convict(deadly);
+        Crash(Executing(deadly));
+
+        record = CrashPolicy.Withdraw(record, session, new(), nowMs);
+
+        Quarantined.ShouldBe([deadly.Id.Exact]);
     }
 
     [Fact]
@@ -176,9 +227,12 @@ public sealed class CrashPolicyTests
     private void Crash(RunList runs, int times = 1)
     {
         for (; times > 0; times--)
-        {
-            nowMs += 5000;
-            record = CrashPolicy.Judge(record, [runs], MinuteMs, nowMs);
-        }
+            CrashTogether([runs]);
+    }
+
+    private void CrashTogether(RunList[] lists)
+    {
+        nowMs += 5000;
+        record = CrashPolicy.Judge(record, Array.ConvertAll(lists, runs => new Crash(++session, runs)), MinuteMs, nowMs);
     }
 }

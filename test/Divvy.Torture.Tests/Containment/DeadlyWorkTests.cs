@@ -59,17 +59,21 @@ public sealed class DeadlyWorkTests(ITestOutputHelper output)
     {
         await using var cluster = new SupervisedCluster();
         await cluster.StartAsync("embedded");
+        var random = new Random(1);
 
         for (var kill = 0; kill < RunLength.Pick(2, 100); kill++)
         {
-            await Task.Delay(Random.Shared.Next(3000, 11_000));
-            await cluster.KillAsync(Random.Shared.Next(3));
+            // The suspects of a kill run right after it is judged, so the next kill comes then.
+            var judged = cluster.Judgements;
+            await Task.Delay(random.Next(1500));
+            await cluster.KillOwnerAsync(random);
+            await Eventually.Until(() => cluster.Judgements > judged, $"the judgement of kill {kill}");
         }
 
         await ServeAllAsync(cluster, _ => true);
         cluster.Lines.Where(line => line.Contains("quarantined", StringComparison.Ordinal)).ShouldBeEmpty();
         (await ParkedKeysAsync(cluster)).ShouldBeEmpty();
-        output.WriteLine($"{cluster.Crashes} kills, {cluster.Lines.Count(line => line.Contains("may have crashed", StringComparison.Ordinal))} judged");
+        output.WriteLine($"{cluster.Crashes} kills, {cluster.Judgements} judged");
     }
 
     private static async Task<string[]> ParkedKeysAsync(SupervisedCluster cluster)

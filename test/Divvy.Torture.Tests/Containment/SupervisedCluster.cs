@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using Divvy.Core.Keys;
 using Divvy.TestKit;
 using Divvy.TestKit.Databases;
 
@@ -31,6 +32,8 @@ internal sealed class SupervisedCluster : IAsyncDisposable
 
     public IEnumerable<string> Lines => started.SelectMany(process => process.Lines);
 
+    public int Judgements => Lines.Count(line => line.Contains("may have crashed", StringComparison.Ordinal));
+
     public string Tails => string.Join('\n', started.TakeLast(6).Select(process => process.Tail()));
 
     private string Admin => $"http://127.0.0.1:{ports[3]}";
@@ -60,6 +63,21 @@ internal sealed class SupervisedCluster : IAsyncDisposable
     }
 
     public Task KillAsync(int index) => running[index].KillAsync();
+
+    /// <summary>Kills the owner of a random shard, once that serves it.</summary>
+    public async Task KillOwnerAsync(Random random)
+    {
+        var number = random.Next(20);
+        var key = Enumerable.Range(0, Keys).Select(key => $"key-{key}").First(key => HashRange.Equal(number, 20).Contains(KeyHash.Of(key)));
+        string? owner = null;
+        await Eventually.Until(async () => IsSuccess(await StartWorkAsync("none", key)), () => $"{key}. {Tails}");
+        await Eventually.Until(async () =>
+        {
+            owner = (string?)(await ReadAsync("shards"))?.AsArray().Single(shard => (string?)shard!["id"] == $"{number}")!["owner"];
+            return owner is not null;
+        }, "its owner");
+        await KillAsync(owner![1] - '0');
+    }
 
     /// <summary>Returns the status and the body, or the failure.</summary>
     public Task<string> StartWorkAsync(string kind, string key) =>

@@ -12,7 +12,8 @@ internal static class WriteFailure
 
     public static NotSupportedException Explain(object? value, JsonTypeInfo info, Exception failure)
     {
-        var (root, reason) = (TypeNames.Of(info.Type), failure.SafeMessage());
+        var root = TypeNames.Of(info.Type);
+        var reason = failure.SafeMessage();
         var seen = new HashSet<object>(ReferenceEqualityComparer.Instance);
         string? member = null;
         for (var depth = 0; value is not null && depth < MaxDepth; depth++)

@@ -96,7 +96,8 @@ internal sealed class WaitingCall : OngoingCall
         }
         catch (HttpRequestException failure)
         {
-            (status, reason) = (CallStatus.NotSent, failure.SafeMessage());
+            status = CallStatus.NotSent;
+            reason = failure.SafeMessage();
         }
         await call.Cancellation.DisposeAsync().ConfigureAwait(false);
         // A next owner that lags behind would send the caller back here (C12).

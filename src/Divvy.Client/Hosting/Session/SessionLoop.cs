@@ -1,3 +1,4 @@
+using Divvy.Client.Containment;
 using Divvy.Client.Peers;
 using Divvy.Client.Servers;
 using Divvy.Core.Identity;
@@ -46,6 +47,8 @@ internal sealed class SessionLoop(
     private int denials;
 
     public required PeerVerifier Verifier { get; init; }
+
+    public CrashGuard? Guard { get; init; }
 
     /// <summary>See <see cref="SplitSupport"/>.</summary>
     public bool AllowsGrowth { get; init; }
@@ -225,6 +228,7 @@ internal sealed class SessionLoop(
             if (!granted.Task.IsCompleted)
                 Volatile.Write(ref grantedAt, time.GetTimestamp());
             granted.TrySetResult();
+            Guard?.NoteRegistration();
             options.Registered?.Invoke();
             return await stream.RunAsync(cancellationToken).ConfigureAwait(false);
         }

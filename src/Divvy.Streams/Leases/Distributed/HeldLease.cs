@@ -19,7 +19,10 @@ internal sealed class HeldLease
     public HeldLease(
         string stream, string shard, StreamLease row, long revision, SessionRef owner, ShardContext context)
     {
-        (Row, Revision, Owner, Generation) = (row, revision, owner, context.Generation);
+        Row = row;
+        Revision = revision;
+        Owner = owner;
+        Generation = context.Generation;
         Context = context;
         Term = new LeaseTerm(stream, shard, row, Generation.Value, ended.Token)
         {

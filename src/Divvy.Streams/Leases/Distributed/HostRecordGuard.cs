@@ -20,7 +20,8 @@ internal sealed class HostRecordGuard(CrashGuard guard, ShardContext shard, stri
         IReadOnlyList<StreamRecord> records, CancellationToken cancellationToken)
     {
         var isWatched = guard.IsWatched(shard.Shard);
-        var names = records.Take(isWatched ? BlockSize : records.Count).Select(NameOf);
+        var count = isWatched ? guard.GetBatchSize(shard.Shard, key, BlockSize) : records.Count;
+        var names = records.Take(count).Select(NameOf);
         var block = names.TakeWhile(name => !guard.IsSuspect(name)).ToList();
         if (block.Count > 0)
         {

@@ -6,7 +6,7 @@ using Divvy.Store.Metrics;
 namespace Divvy.Store.Replication;
 
 /// <summary>
-/// One member's part in the cluster: drives the Raft core and does what it asks for.
+/// Runs the Raft core of one member, and carries out its decisions.
 /// <para><b>Who does what.</b> The core is stepped under one lock, for microseconds at a time, by whoever has something
 /// for it: the threads that receive from peers, the clock, and the log's thread with the proposals that have gathered.
 /// After each step everything the core owes is handed on (<see cref="Advance"/>): messages to the transport, which
@@ -23,7 +23,7 @@ namespace Divvy.Store.Replication;
 /// <para><b>Callers</b> continue on the thread pool. Those that keep or end leases are <i>urgent</i>: they continue on
 /// the thread of the step, after it has released the lock (<see cref="FinishStep"/>).</para>
 /// </summary>
-internal sealed partial class Replica : IPeerReceiver, IUrgentReceiver, IAsyncDisposable
+internal sealed partial class Replica : IAsyncDisposable
 {
     private readonly Lock gate = new();
     private readonly Lock driving = new();
@@ -132,8 +132,7 @@ internal sealed partial class Replica : IPeerReceiver, IUrgentReceiver, IAsyncDi
         Drive();
     }
 
-    /// <summary>Does what time asks for: heartbeats and elections, repeated barriers, callers that waited too
-    /// long.</summary>
+    /// <summary>Runs what is due: heartbeats, elections, repeated barriers and the timeouts of proposals.</summary>
     public void Poll()
     {
         var now = Now;
@@ -200,18 +199,6 @@ internal sealed partial class Replica : IPeerReceiver, IUrgentReceiver, IAsyncDi
         Drive();
     }
 
-    public ValueTask<ReadOnlyMemory<byte>> AskPeerAsync(
-        NodeId peer, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
-        transport is null
-            ? throw new PeerUnavailableException($"member {peer} cannot be asked: this member is alone")
-            : transport.RequestAsync(peer, request, cancellationToken);
-
-    /// <summary>As <see cref="AskPeerAsync"/>, but the caller does not continue on the thread pool.</summary>
-    public ValueTask<ReadOnlyMemory<byte>> AskPeerUrgentlyAsync(NodeId peer, ReadOnlyMemory<byte> request) =>
-        transport is IDirectTransport direct
-            ? direct.RequestUrgentlyAsync(peer, request)
-            : AskPeerAsync(peer, request, CancellationToken.None);
-
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref disposed, 1) != 0)
@@ -228,74 +215,8 @@ internal sealed partial class Replica : IPeerReceiver, IUrgentReceiver, IAsyncDi
         log.Dispose();
     }
 
-    void IPeerReceiver.Receive(Message message)
-    {
-        if (message.Kind == MessageKind.Heartbeat && Points.DropHeartbeat.Skips())
-            return;
-        if (message.Kind == MessageKind.Propose)
-            Gather(message);
-        else
-            Input(() => Step(message));
-    }
-
-    private void Step(Message message)
-    {
-        if (!stall.IsIsolated)
-            raft.Step(message);
-        if (raft.HasDiverged)
-            throw ReplicaErrors.Diverged();
-    }
-
-    string? IPeerReceiver.ReceiveSnapshot(Message install, string path)
-    {
-        ReceivedSnapshot loaded;
-        try
-        {
-            loaded = state.Load(install.Snapshot!, path);
-        }
-        catch (Exception damage) when (damage is IOException or FailpointException)
-        {
-            DropReceived(path);
-            return damage.Message;
-        }
-
-        var taken = false;
-        Input(() =>
-        {
-            received = loaded;
-            raft.Step(install);
-            Advance();
-            taken = received is null;
-            received = null;
-        });
-        if (!taken)
-            DropReceived(path);
-        return null;
-    }
-
-    private void DropReceived(string path)
-    {
-        writer.Post(() => log.DropReceived(path));
-        writerLoop?.Wake();
-        Drive();
-    }
-
-    void IPeerReceiver.Unreachable(NodeId peer) => Input(() => raft.Unreachable(peer));
-
-    void IPeerReceiver.SnapshotSent(NodeId peer, bool succeeded) => Input(() =>
-    {
-        raft.SnapshotSent(peer, succeeded);
-        trailing.Sent(peer, succeeded ? Now + ReplicaOptions.SnapshotCatchUp : Now);
-    });
-
-    ValueTask<ReadOnlyMemory<byte>> IPeerReceiver.AnswerAsync(
-        NodeId from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
-        state.AnswerPeerAsync(request);
-
-    bool IUrgentReceiver.IsUrgent(ReadOnlySpan<byte> request) => LeaderQuestion.IsRenewal(request);
-
-    /// <summary>What the log's thread reports: a Ready and those before it are durable, and what depended on that may
-    /// leave.</summary>
+    /// <summary>The log's thread calls it when a Ready and those before it are durable. It sends the messages that
+    /// have waited for that.</summary>
     public void Persisted(ulong number, ImmutableArray<Message> messages)
     {
         if (applier.NoteDurable(number))
@@ -310,7 +231,7 @@ internal sealed partial class Replica : IPeerReceiver, IUrgentReceiver, IAsyncDi
         FinishStep();
     }
 
-    /// <summary>What the log's thread asks for before it writes: proposals that have gathered.</summary>
+    /// <summary>The log's thread calls it before it writes. It passes the waiting proposals to the core.</summary>
     public void TakeInbox()
     {
         if (HasGathered)
@@ -351,7 +272,7 @@ internal sealed partial class Replica : IPeerReceiver, IUrgentReceiver, IAsyncDi
         applier.RunCompletions();
     }
 
-    /// <summary>Hands on what the core owes until it owes nothing. The lock is held.</summary>
+    /// <summary>Dispatches all pending output of the core. The lock is held.</summary>
     private void Advance()
     {
         do
@@ -394,48 +315,6 @@ internal sealed partial class Replica : IPeerReceiver, IUrgentReceiver, IAsyncDi
         applierLoop?.Wake();
     }
 
-    /// <summary>A snapshot is written, and then sent, on a task of its own; all other messages leave when the
-    /// step ends.</summary>
-    private void Send(ImmutableArray<Message> messages)
-    {
-        if (messages.IsEmpty || transport is null)
-            return;
-        var plain = messages;
-        foreach (var message in messages)
-        {
-            if (message.Kind != MessageKind.InstallSnapshot)
-                continue;
-            plain = plain.Remove(message);
-            trailing.Pin(message.To, message.Snapshot!.Last.Index);
-            _ = SendSnapshotAsync(transport, message);
-        }
-
-        if (transport is IDirectTransport direct && !options.RunsInline)
-        {
-            direct.Enqueue(plain);
-            hasUnsent = true;
-        }
-        else if (!plain.IsEmpty)
-        {
-            transport.Send(plain);
-        }
-    }
-
-    private async Task SendSnapshotAsync(IPeerTransport through, Message message)
-    {
-        try
-        {
-            await Task.Yield();
-            var (snapshot, source) = await state.SnapshotForPeerAsync().ConfigureAwait(false);
-            through.SendSnapshot(message with { Snapshot = snapshot }, source);
-        }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
-        {
-            // Whatever went wrong, Raft hears of it and asks again; a broken disk is reported by the log's thread.
-            ((IPeerReceiver)this).SnapshotSent(message.To, succeeded: false);
-        }
-    }
-
     private void NoteLeadership()
     {
         var seen = leadership;
@@ -459,8 +338,8 @@ internal sealed partial class Replica : IPeerReceiver, IUrgentReceiver, IAsyncDi
         LeaderChanged(now);
     }
 
-    /// <summary>Gives the core something and hands on what follows. Once the disk has failed, or the core found its own
-    /// rules broken, this member takes no part any more: it must neither lead on nor acknowledge.</summary>
+    /// <summary>Passes an input to the core, and dispatches its output. After a disk failure or a broken invariant it
+    /// does nothing, because the member must neither lead nor acknowledge.</summary>
     private void Input(Action input)
     {
         try

@@ -37,6 +37,7 @@ internal sealed class OwnershipServer : IDisposable
     private readonly OlderPeerRegistry olderPeers = new();
     private readonly ListingService listing;
     private readonly ValueService values;
+    private readonly ValueWriter writer;
     private readonly DatabaseService databases;
     private readonly ShapeService shapes;
     private readonly CrashService crashService;
@@ -82,7 +83,8 @@ internal sealed class OwnershipServer : IDisposable
         Listed = new ListedShards(store, layout, mirror, lookup, Committer);
         listing = new ListingService(Listed, Namespaces.EnsureAsync, mirror, Metrics, options.ServerId);
         var tables = new TableSwitch(options, layout, history, time, context.Logger);
-        values = new ValueService(store, layout, mirror, history, tables, options);
+        values = new ValueService(store, layout, mirror, tables);
+        writer = new ValueWriter(store, layout, mirror, history, tables, options);
         databases = new DatabaseService(store, mirror, sessionServices.Registrar, options, time);
         shapes = new ShapeService(store, layout, sessionServices.Registrar, history);
         mirror.Attach(Observe);
@@ -117,7 +119,7 @@ internal sealed class OwnershipServer : IDisposable
             .Duplex(ShardingMethods.Session, sessionService.HandleAsync)
             .ServerStream(ShardingMethods.WatchRouting, Routers.HandleAsync)
             .Unary(ShardingMethods.ReportProbes, probes.ReportAsync)
-            .Unary(ValueMethods.Write, values.WriteAsync)
+            .Unary(ValueMethods.Write, writer.WriteAsync)
             .Unary(ValueMethods.Release, values.ReleaseAsync)
             .Unary(ValueMethods.Read, values.ReadAsync)
             .Unary(ValueMethods.SyncDatabase, databases.SyncAsync)

@@ -1,0 +1,226 @@
+using Divvy.Client.Etcd;
+using Divvy.Coordination.Layout;
+using Divvy.Coordination.Mirror;
+using Divvy.Core.Assignment;
+using Divvy.Core.Identity;
+using Divvy.Core.Keys;
+using Divvy.Rpc;
+using Divvy.Rpc.Sharding;
+using static Divvy.Coordination.Values.ValueService;
+
+namespace Divvy.Coordination.Values;
+
+/// <summary>Stores the claims and batches of the owners of shards (R27). Thread-safe.</summary>
+/// <remarks><para>A write has two conditions. The shard's record must still be the one that showed the writer's
+/// generation, which fences former owners. And the shard's stamp, which is the generation and sequence number of its
+/// last write, must be lower than that of this write. So a retry or a late copy changes nothing.</para>
+/// <para>A batch is first written with the record from this server's mirror: as a command of the value table, or else
+/// in a transaction that it shares with other shards. Claims, and batches whose conditions have failed, use a
+/// transaction that also reads the reason. The parent of a split or merge has no record, and is fenced by
+/// <see cref="ParentFence"/>.</para></remarks>
+internal sealed class ValueWriter(
+    IEtcdClient store,
+    StoreLayout layout,
+    StoreMirror mirror,
+    HistoryTrimmer history,
+    TableSwitch tables,
+    CoordinationOptions options)
+{
+    private const int MaxAttempts = 5;
+
+    private static readonly string fewerChanges = $"at most {ValueMethods.MaxChanges} changes";
+
+    private readonly JointWrites joint = new(store, options.WriteDirectly);
+    private readonly ParentFence parents = new(layout, mirror);
+
+    public async ValueTask<WriteValuesResponse> WriteAsync(WriteValuesRequest request, RpcServerContext context)
+    {
+        var setsValues = Validate(request);
+        if (setsValues && options.HasRoomForValues is { } hasRoom
+            && !await hasRoom().ConfigureAwait(false) && !FitsFullStore(request))
+        {
+            throw new RpcException(
+                RpcStatusCode.ResourceExhausted,
+                "Storage space exceeded: delete values, or give the members of the store more memory or quota.");
+        }
+
+        var known = mirror.Current.Get(request.Namespace).Shards.GetValueOrDefault(new ShardId(request.Shard));
+        var hasTable = IsOwner(request, known.Record) && tables.Find(request.Namespace) is not null;
+        var write = new Write(request, hasTable);
+        try
+        {
+            if (TryWriteBatch(write, known) is not { } sent || await sent.ConfigureAwait(false) is not { } revision)
+                return await WriteOrExplainAsync(write, known, context.CancellationToken).ConfigureAwait(false);
+            NoteStored(write, revision);
+            return new();
+        }
+        catch (EtcdException failure)
+        {
+            throw StatusOf(failure);
+        }
+    }
+
+    /// <summary>Returns whether the request sets any value.</summary>
+    private static bool Validate(WriteValuesRequest request)
+    {
+        Require(StoreLayout.IsName(request.Namespace) && StoreLayout.IsName(request.Shard), "a namespace and a shard");
+        Require(request is { Generation: > 0, Sequence: > 0 }, "a generation and a sequence above 0");
+        Require(request.Changes.Count <= ValueMethods.MaxChanges, fewerChanges);
+        var setsValues = false;
+        for (var index = 0; index < request.Changes.Count; index++)
+        {
+            Require(request.Changes[index].ExpiresMs >= 0, "times of expiry from 0 on");
+            setsValues |= request.Changes[index].HasValue;
+        }
+
+        return setsValues;
+    }
+
+    /// <summary>Null: it was not sent. The result is the revision, or null if nothing was stored.</summary>
+    private Task<long?>? TryWriteBatch(Write write, VersionedShard known)
+    {
+        var request = write.Request;
+        if (request.Changes.Count == 0 || write.Bytes > ValueMethods.MaxBytes || !IsOwner(request, known.Record))
+            return null;
+        return write.HasTable
+            ? options.ValueTables!.TryWriteAsync(TableWriteOf(request, known, write.Stamp))
+            : joint.TryAsync(TransactionOf(write, known, isFirst: false), write.Bytes);
+    }
+
+    private async Task<WriteValuesResponse> WriteOrExplainAsync(
+        Write write, VersionedShard known, CancellationToken cancellationToken)
+    {
+        var request = write.Request;
+        var shard = new ShardId(request.Shard);
+        EtcdOp[] look =
+        [
+            EtcdOp.Get(layout.Shard(request.Namespace, shard)),
+            EtcdOp.Get(layout.StampPrefix(request.Namespace) + shard),
+            EtcdOp.Get(layout.DatabaseMark(request.Namespace)),
+        ];
+        var isFirst = false;
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            var writes = IsOwner(request, known.Record);
+            var txn = writes ? TransactionOf(write, known, isFirst).Else(look) : EtcdTxn.If().Then(look);
+            var result = await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
+            if (writes && result.Succeeded)
+            {
+                NoteStored(write, result.Revision);
+                var previous = request.Changes.Count == 0 ? result.Range(0).First : null;
+                return new() { Previous = previous is { } former ? ValueCodec.ReadStamp(former.Value.Span) : null };
+            }
+
+            if (result.Range(2).First is not null)
+                throw EngineSwitch.HasDatabase(request.Namespace);
+            var last = result.Range(1).First;
+            if (last?.Value.Span.SequenceCompareTo(write.Stamp) is >= 0 and var order)
+                return new() { Fenced = order != 0 };
+            if (result.Range(0).First is not { } stored)
+                return await WriteParentAsync(request, last, result.Revision, cancellationToken).ConfigureAwait(false);
+            if (!StoreCodec.TryDecode(stored.Value.Span, shard, out var record, out _) || !IsOwner(request, record))
+                return new() { Fenced = true };
+            known = new VersionedShard(record, new Revision(stored.ModRevision));
+            isFirst = last is null;
+        }
+
+        throw new RpcException(RpcStatusCode.Unavailable, $"the record of shard {shard} keeps changing");
+    }
+
+    /// <summary>A claim has no changes, and reads the former stamp. The first write of a shard fences its parents.
+    /// </summary>
+    private EtcdTxn TransactionOf(Write write, VersionedShard known, bool isFirst)
+    {
+        var request = write.Request;
+        var stamp = write.Stamp;
+        var stamps = layout.StampPrefix(request.Namespace);
+        var stampKey = stamps + request.Shard;
+        var recordKey = layout.Shard(request.Namespace, new(request.Shard));
+        EtcdCompare[] isNext = isFirst
+            ? [EtcdCompare.Missing(stampKey), EtcdCompare.Missing(layout.DatabaseMark(request.Namespace))]
+            : [EtcdCompare.Value(stampKey).Less(stamp)];
+        var txn = EtcdTxn
+            .If([EtcdCompare.ModRevision(recordKey).Equal(known.Revision.Value), .. isNext])
+            .Then(request.Changes.Count > 0
+                ? [EtcdOp.PutShared(stampKey, stamp), .. ChangesOf(request, known.Record.Range)]
+                : [EtcdOp.Get(stampKey), EtcdOp.Put(stampKey, stamp)]);
+        return isFirst ? txn.Then(known.Record.Parents.Select(parent => EtcdOp.Delete(stamps + parent))) : txn;
+    }
+
+    /// <summary>Beside a table, only the stamp has a history.</summary>
+    private void NoteStored(Write write, long revision)
+    {
+        if (write.HasTable)
+            history.Wrote(1, write.Stamp.Length, revision);
+        else
+            history.Wrote(write.Request.Changes.Count + 1, write.Bytes, revision);
+    }
+
+    /// <summary>Writes for a shard that has no record at a revision.</summary>
+    private async Task<WriteValuesResponse> WriteParentAsync(
+        WriteValuesRequest request, Kv? lastStamp, long revision, CancellationToken cancellationToken)
+    {
+        if (lastStamp is not { } last
+            || await parents.FindAsync(request, last, revision, cancellationToken).ConfigureAwait(false)
+                is not var (conditions, range))
+            return new() { Fenced = true };
+        var stamp = ValueCodec.StampOf(request.Generation, request.Sequence);
+        var txn = EtcdTxn.If(conditions)
+            .Then([EtcdOp.PutShared(last.Key, stamp), .. ChangesOf(request, range)])
+            .Else(EtcdOp.Get(last.Key));
+        var result = await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
+        if (!result.Succeeded)
+            return new() { Fenced = result.Range(0).First?.Value.Span.SequenceEqual(stamp) != true };
+        history.Wrote(request.Changes.Count + 1, request.CalculateSize(), result.Revision);
+        return new();
+    }
+
+    /// <summary>Only the owner knows the sizes of the values that it replaces. An earlier version sets neither flag.
+    /// </summary>
+    private bool FitsFullStore(WriteValuesRequest request) =>
+        request.FreesSpace || (request.UsesReserve && options.HasReserveForValues?.Invoke() == true);
+
+    private static bool IsOwner(WriteValuesRequest request, ShardRecord? record) =>
+        record?.Generation.Value == request.Generation;
+
+    private IEnumerable<EtcdOp> ChangesOf(WriteValuesRequest request, HashRange range)
+    {
+        var prefix = layout.ValuePrefix(request.Namespace);
+        foreach (var change in request.Changes)
+        {
+            Require(range.Contains(KeyHash.Of(change.Key)), "keys of its own shard");
+            var key = prefix + ValueCodec.PathOf(change);
+            yield return change.HasValue ? EtcdOp.PutShared(key, ValueCodec.ContentOf(change)) : EtcdOp.Delete(key);
+        }
+    }
+
+    private TableWrite TableWriteOf(WriteValuesRequest request, VersionedShard shard, byte[] stamp)
+    {
+        var changes = new (ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Content)[request.Changes.Count];
+        for (var index = 0; index < changes.Length; index++)
+        {
+            var change = request.Changes[index];
+            var hash = KeyHash.Of(change.Key);
+            Require(shard.Record.Range.Contains(hash), "keys of its own shard");
+            changes[index].Key = TableKey.Of(hash, change.Key, change.Name);
+            if (change.HasValue)
+                changes[index].Content = ValueCodec.ContentOf(change);
+        }
+
+        return new TableWrite(
+            layout.ValuePrefix(request.Namespace),
+            layout.Shard(request.Namespace, shard.Record.Shard),
+            shard.Revision.Value,
+            layout.StampPrefix(request.Namespace) + request.Shard,
+            stamp,
+            changes);
+    }
+
+    /// <summary>A request, with what all its attempts share.</summary>
+    private readonly record struct Write(WriteValuesRequest Request, bool HasTable)
+    {
+        public byte[] Stamp { get; } = ValueCodec.StampOf(Request.Generation, Request.Sequence);
+
+        public int Bytes { get; } = Request.CalculateSize();
+    }
+}

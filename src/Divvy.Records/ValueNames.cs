@@ -128,7 +128,14 @@ internal static class ValueNames
     /// <summary>Sorts as the number does.</summary>
     public static string Position(long number) => $"{number:x16}";
 
-    public static string Digest(string text) => Convert.ToHexStringLower(Digest(Encoding.UTF8.GetBytes(text)));
+    public static string Digest(string text)
+    {
+        Span<byte> buffer = stackalloc byte[256];
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        var fits = Encoding.UTF8.TryGetBytes(text, buffer, out var length);
+        SHA256.HashData(fits ? buffer[..length] : Encoding.UTF8.GetBytes(text), hash);
+        return Convert.ToHexStringLower(hash[..DigestBytes]);
+    }
 
     public static ReadOnlySpan<byte> Digest(ReadOnlySpan<byte> bytes) => SHA256.HashData(bytes).AsSpan(0, DigestBytes);
 }

@@ -129,8 +129,12 @@ internal sealed class ResidentValues(int plainKeys = ResidentValues.PlainKeys)
     }
 
     /// <summary>A large value shares its array with the table anyway.</summary>
-    private static bool IsSmall(NamedValues values) => values.Count <= MaxValuesInTable && values.All.All(
-        one => one.Value.Memory.Length < ValueContent.MinSharedBytes && one.Value.ExpiresMs != LongAgoMs);
+    private static bool IsSmall(NamedValues values) => values.Only.Value is { } only
+        ? IsSmall(only)
+        : values.Count <= MaxValuesInTable && values.All.All(one => IsSmall(one.Value));
+
+    private static bool IsSmall(StoredValue value) =>
+        value.Memory.Length < ValueContent.MinSharedBytes && value.ExpiresMs != LongAgoMs;
 
     /// <summary>The key is packed, or new.</summary>
     private StoredValue? SetOther(StateKey key, StoredValue? value)

@@ -32,6 +32,7 @@ internal sealed class ServerEngine(ServerChannels servers) : IStateEngine
         var request = WriteOf(claim, batch.Sequence);
         request.FreesSpace = batch.Demand == SpaceDemand.FreesSpace;
         request.UsesReserve = batch.Demand == SpaceDemand.UsesReserve;
+        request.Changes.Capacity = batch.Changes.Count;
         foreach (var (key, value, expiresMs) in batch.Changes)
         {
             var change = new KeyedValue { Key = key.Key, Name = key.Name };

@@ -42,10 +42,12 @@ internal sealed class WriteBatch
         Writes.Capacity = 0;
     }
 
-    public StateEntry[] ToEntries() =>
-    [
-        .. Changes.Select(change => change.Value is { } value
-            ? new StateEntry(change.Key, value.Memory, value.ExpiresMs)
-            : new StateEntry(change.Key, null)),
-    ];
+    public StateEntry[] ToEntries()
+    {
+        var entries = new StateEntry[Changes.Count];
+        var index = 0;
+        foreach (var (key, value) in Changes)
+            entries[index++] = value is null ? new(key, null) : new(key, value.Memory, value.ExpiresMs);
+        return entries;
+    }
 }

@@ -12,6 +12,9 @@ public sealed class AlarmBook
 
     public bool IsActive(AlarmKind kind)
     {
+        // Every command asks, and enumerating a sorted set allocates.
+        if (alarms.Count == 0)
+            return false;
         foreach (var alarm in alarms)
         {
             if (alarm.Kind == kind)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Security.Claims;
 using System.Text;
 using Microsoft.AspNetCore.Http;
@@ -29,18 +30,17 @@ internal static class FormerScope
         ["sub", "client_id", "oid", "appid", ClaimTypes.NameIdentifier, ClaimTypes.Name];
 
     /// <summary>Parts of the names of headers that say for whom a request is made.</summary>
-    private static readonly string[] partyWords =
-        ["tenant", "org", "account", "workspace", "customer", "company", "user", "client", "key"];
+    private static readonly SearchValues<string> partyWords = SearchFor(
+        "tenant", "org", "account", "workspace", "customer", "company", "user", "client", "key");
 
     /// <summary>Parts of the names of headers with a credential that can be renewed.</summary>
-    private static readonly string[] credentialWords = ["auth", "token", "secret", "session", "credential", "password"];
+    private static readonly SearchValues<string> credentialWords = SearchFor(
+        "auth", "token", "secret", "session", "credential", "password");
 
     /// <summary>Parts of the names of headers and cookies that can differ between a request and its repeat.</summary>
-    private static readonly string[] changingWords =
-    [
+    private static readonly SearchValues<string> changingWords = SearchFor(
         "idempotency", "request", "trace", "correlation", "retry", "attempt", "agent", "version", "-ip", "forwarded",
-        "time", "date", "nonce", "signature", "csrf", "xsrf", "antiforgery", "affinity", "awsalb", "divvy", "shard",
-    ];
+        "time", "date", "nonce", "signature", "csrf", "xsrf", "antiforgery", "affinity", "awsalb", "divvy", "shard");
 
     /// <summary>The default scope of a request's key in version 0.3.0.</summary>
     public static string Of(HttpContext context)
@@ -82,7 +82,9 @@ internal static class FormerScope
         cookie.StartsWith('_') && !cookie.StartsWith("__Host-", IgnoreCase)
         && !cookie.StartsWith("__Secure-", IgnoreCase) && !HasAny(cookie, credentialWords);
 
-    private static bool HasAny(string name, string[] words) => words.Any(word => name.Contains(word, IgnoreCase));
+    private static SearchValues<string> SearchFor(params string[] words) => SearchValues.Create(words, IgnoreCase);
+
+    private static bool HasAny(string name, SearchValues<string> words) => name.AsSpan().ContainsAny(words);
 
     /// <summary>Each part has its length, so different facts never give the same text.</summary>
     private static string Fact(params ReadOnlySpan<string> parts)

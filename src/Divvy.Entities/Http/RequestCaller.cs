@@ -48,9 +48,9 @@ internal sealed class RequestCaller
     /// </summary>
     public IReadOnlyDictionary<string, string> Details => details;
 
-    private static Claim? FindSubject(ClaimsPrincipal user) => CallerNames.SubjectClaims
-        .Select(type => user.FindFirst(claim => claim.Type == type && claim.Value.Length > 0))
-        .FirstOrDefault(claim => claim is not null);
+    private static Claim? FindSubject(ClaimsPrincipal user) => user.Claims
+        .Where(claim => claim.Value.Length > 0 && CallerNames.SubjectClaims.Contains(claim.Type))
+        .MinBy(claim => Array.IndexOf(CallerNames.SubjectClaims, claim.Type));
 
     /// <summary>Whether ASP.NET Core's cookie authentication keeps a login in the cookie, which it renews.</summary>
     private static bool IsOfLogin(string cookie, Claim subject, HttpContext context)

@@ -18,7 +18,8 @@ internal static class CallerFingerprint
     public static ByteString Of(ByteString request, IReadOnlyDictionary<string, string> details)
     {
         var digest = ValueNames.Digest(Encoding.UTF8.GetBytes(string.Concat(details.Keys)));
-        return ByteString.CopyFrom([.. request.Span, .. digest, .. details.Keys.Take(MaxMarks).SelectMany(MarkOf)]);
+        byte[] marks = details.Count == 0 ? [] : [.. details.Keys.Take(MaxMarks).SelectMany(MarkOf)];
+        return ByteString.CopyFrom([.. request.Span, .. digest, .. marks]);
     }
 
     public static bool HasDetails(ByteString fingerprint) => fingerprint.Length >= 2 * PartBytes;

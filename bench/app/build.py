@@ -2,7 +2,8 @@
 import os, pathlib, shutil, subprocess, tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
-ROOT, RELEASE = HERE.parents[1], "16519ce7"
+ROOT = HERE.parents[1]
+RELEASE = os.environ.get("RELEASE", "16519ce7")
 APPS = pathlib.Path(os.environ.get("APPS", f"{tempfile.gettempdir()}/divvy-apps"))
 
 

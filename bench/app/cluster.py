@@ -72,11 +72,12 @@ class Cluster(contextlib.ExitStack):
         process.terminate() if gently else process.kill()
         process.wait()
 
-    def load(self, seconds, key="math.random(1000)", connections=64):
+    def load(self, seconds, key="math.random(1000)", connections=64, is_keyed=False):
         """Returns the successful requests per second, and fails if more than one in a thousand are not."""
         script = pathlib.Path(self.folder, "load.lua")
+        route, headers = ("keyed", "{['Idempotency-Key'] = %r .. part .. '-' .. made}" % f"{time.time_ns()}-") if is_keyed else ("score", "nil")
         script.write_text("made = 0\nfunction init(args) part = args[1] end\nfunction request() made = made + 1\n"
-                          f"return wrk.format('POST', '/players/player-' .. {key} .. '/score', nil, '') end\n")
+                          f"return wrk.format('POST', '/players/player-' .. {key} .. '/{route}', {headers}, '') end\n")
         loads = [subprocess.Popen(
             ["wrk", "-t1", f"-c{(connections + number) // self.count}", f"-d{seconds}s", "--timeout", "10s", "-s", script,
              f"http://127.0.0.1:{self.port + number}", "--", f"{time.time_ns() % 9973}-{number}"], stdout=subprocess.PIPE, text=True)

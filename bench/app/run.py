@@ -8,6 +8,7 @@ usage: bench/app/run.py build [PART...]            publishes the applications: c
 start     from process start to the first response, with a new data directory and with an existing one
 http      64 connections to three processes in equal parts, 1,000 keys: the first 10 s, warm, the cost of a request, and
           the latency at 500 requests a second. "divvy" uses RequireShard and ShardStore, "entities" an entity.
+keyed     the same load on an entity with a new Idempotency-Key in each request, beside Orleans without one. Use RELEASE=568fec7c.
 writes    durable writes by call (bench/nodes/store.sh)
 transfers an entity changes its state and sends a message to another
 calls     typed calls and a routed HttpClient (bench/peers), beside Orleans and a bare HttpClient
@@ -21,7 +22,7 @@ timers    memory of a node of three with KEYS timers, and their lateness at 1,00
 demand    an idle node of three that loads KEYS values on demand, and how soon it deletes expired ones
 
 Needs wrk, haproxy, redis-server and PostgreSQL's server programs, and perf to count system calls and commits.
-Uses loopback ports from 23500. APPS names the folder of the applications. FEED and RELEASE_FEED name packages that are built already.
+Uses loopback ports from 23500. RELEASE names another commit to compare with. APPS names the folder of the applications. FEED and RELEASE_FEED name packages that are built already.
 """
 import os, re, statistics, sys, time
 
@@ -57,6 +58,19 @@ def requests(system):
         times = cluster.latencies(500, 6)
         return {"first 10 s, /s": cold, "warm, /s": made / 8, **costs,
                 "p50 at 500/s, ms": times[len(times) // 2], "p99 at 500/s, ms": times[len(times) * 99 // 100]}
+
+
+def keyed(system):
+    with Cluster(system, 3) as cluster:
+        cluster.start_all()
+
+        def load(seconds):
+            return cluster.load(seconds, is_keyed=system != "orleans")
+
+        cold = load(10)
+        warm_up(load)
+        made, costs = cluster.counted(lambda: 8 * load(8))
+        return {"first 10 s, /s": cold, "warm, /s": made / 8, **costs}
 
 
 def writes(system):
@@ -174,6 +188,7 @@ SCRIPTS = {"calls": (["BURSTS=5", *PEERS], "calls orleans multiplex bare divvy")
            "forward": (["BURSTS=15", *PEERS], f"web-divvy web-divvy@{RELEASE} web-calls web-orleans"),
            "gateway": ([f"DIVVY={ROOT}/divvy", HERE.parent / "gateway/compare.sh"], "3")}
 ROWS = {"start": (start, "divvy divvy@ empty"), "http": (requests, "entities entities@ divvy divvy@ orleans"),
+        "keyed": (keyed, "entities entities@ orleans"),
         "writes": (writes, "divvy divvy@ orleans-postgres"), "transfers": (transfers, "entities entities@"),
         "rest": (rest, "divvy divvy@ orleans"), "keys": (keys, "divvy divvy@"), "timers": (timers, "entities"),
         "demand": (demand, "entities entities@"), "scale": (scale, "divvy"), "size": (size, "divvy divvy@")}

@@ -5,6 +5,7 @@ With Divvy__Store__ConnectionString in the environment, backlog, keyed and crash
 usage: bench/entities/run.py build [FEED [RELEASED_FEED]]     packs this checkout and the release, unless their packages are given
        bench/entities/run.py start [ROUNDS]                   from the start of one node to its first response, beside the release
        bench/entities/run.py turns [ROUNDS [SECONDS [NODES]]] calls per second without a key, beside the release
+       bench/entities/run.py close [STARTS [NODES]]           the same over several starts, for versions that differ by a few percent
        bench/entities/run.py work [ROUNDS [STARTS [NODES]]]   writes, transfers, effects and messages per second, beside the release
        bench/entities/run.py due KIND [SHARDS [SECONDS [SIZE...]]]
                                                               the time for each item of a backlog of effects, timers or messages
@@ -219,6 +220,31 @@ def turns(rounds=31, seconds=1, count=3):
     compare_all([("writes", 1000), ("writes", 1), ("reads", 1000), ("transfers", 1000), ("relays", 1000)], rounds, seconds, count)
 
 
+def close(starts=8, count=3):
+    """Where the leader and the shards land changes a cluster's rate by a tenth, so one start cannot show less than that."""
+    pairs = {}
+    for start in range(starts):
+        versions = sorted(["released", "current"], reverse=start % 2 == 0)
+        rates, clusters = {}, {}
+
+        def measure(version, kind, warmth, seconds):
+            rates.setdefault((kind, warmth), {"released": [], "current": []})[version].append(rate(clusters[version], kind, 1000, seconds))
+
+        with contextlib.ExitStack() as stack:
+            for version in versions:
+                clusters[version] = stack.enter_context(cluster(version, count))
+                measure(version, "writes", "cold", 3)
+                for kind in ["reads", "writes"] * 3:
+                    rate(clusters[version], kind, 1000, 1)
+                    wait_until_idle(clusters[version])
+            for kind, version in itertools.product(["writes", "reads"], (versions + versions[::-1]) * 2):
+                measure(version, kind, "warm", 1)
+        for load, found in rates.items():
+            pairs.setdefault(load, []).append([statistics.mean(values) for values in found.values()])
+    for (kind, warmth), found in pairs.items():
+        report(kind, 1000, warmth, found)
+
+
 def work(rounds=15, starts=3, count=3):
     # Messages come last, because their cleanup continues in the background.
     loads = [(kind, 1000) for kind in ("writes", "transfers", "effects", "messages")]
@@ -406,7 +432,7 @@ def crash(orders=600):
         sys.exit(0 if paid == charged else "the charges differ from the responses")
 
 
-commands = {command.__name__: command for command in (build, start, turns, work, due, database, fill, backlog, keyed, crash)}
+commands = {command.__name__: command for command in (build, start, turns, close, work, due, database, fill, backlog, keyed, crash)}
 if len(sys.argv) < 2 or sys.argv[1] not in commands:
     sys.exit(__doc__)
 commands[sys.argv[1]](*(int(word) if word.isdigit() else word for word in sys.argv[2:]))

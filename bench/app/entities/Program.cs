@@ -3,6 +3,7 @@ var builder = WebApplication.CreateBuilder(args);
 builder.AddShardNode("game").Services.AddEntity<Player>().AddEntity<Account>().AddEntity<Alarm>();
 var app = builder.Build();
 app.MapPost("/players/{player}/score", (string player, EntityClient entities) => entities.Get<Player>(player).ScoreAsync());
+app.MapPost("/players/{player}/keyed", (string player, EntityClient entities) => entities.Get<Player>(player).ScoreAsync()).WithIdempotencyKey();
 
 app.MapPost("/transfers", Loads.TransferAsync);
 app.MapPost("/deposits", () => Interlocked.Read(ref Account.Deposits));

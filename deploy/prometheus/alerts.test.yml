@@ -33,6 +33,7 @@ tests:
       - {series: 'divvy_values_shard_fill_ratio{job="divvy",namespace="game"}', values: 0.7x20 0.9x20}
       - {series: 'divvy_values_commit_error_rate{job="divvy",namespace="game"}', values: 0x20 1x20}
       - {series: 'divvy_shapes_rejected{job="divvy",namespace="game",instance_id="b",change="A class is gone"}', values: _x21 1x20}
+      - {series: 'divvy_entity_key_space_seconds{job="divvy",namespace="game"}', values: 3000x20 900x20}
       - {series: 'divvy_quarantined{job="divvy",namespace="game",kind="message",key="shop",method="Catalog.Index"}', values: _x21 1x20}
       - {series: 'divvy_database_failing_instances{job="divvy",namespace="game"}', values: 0x20 1x20}
     promql_expr_test:
@@ -65,6 +66,7 @@ tests:
           - {labels: '{alertname="DivvyCommitsFail"}', value: 1}
           - {labels: '{alertname="DivvyDatabaseFails"}', value: 1}
           - {labels: '{alertname="DivvyBuildIsRejected"}', value: 1}
+          - {labels: '{alertname="DivvyKeySpaceRunsOut"}', value: 1}
           - {labels: '{alertname="DivvyWorkIsQuarantined"}', value: 1}
   # One cluster vanishes beside another that is healthy.
   - interval: 1m

@@ -185,6 +185,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance_id }} serves no shard of {{ $labels.namespace }}: {{ $labels.change }}."
           runbook: "`divvy safe` has every change with its remedy, see docs/operate/entities.md#a-rejected-build"
+      - alert: DivvyKeySpaceRunsOut
+        expr: min by (job, namespace) (divvy_entity_key_space_seconds) < 1800
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "At the current rate, {{ $labels.namespace }} rejects new idempotency keys in {{ $value | humanizeDuration }}."
+          runbook: "Raise Divvy:Entities:MaxIdempotencyBytes, or lower IdempotencyRetention, see docs/guides/idempotency.md#space-for-keys"
       - alert: DivvyWorkIsQuarantined
         expr: max by (job, namespace, kind, key, method) (divvy_quarantined) > 0
         for: 1m

@@ -29,6 +29,8 @@ internal static class StatusCommands
             writer.WriteLine(SafeText.Visible($"The counts are incomplete: {reason}."));
         if (view.Paused is { } paused)
             writer.WriteLine($"The {paused} of this namespace are paused.");
+        if (view.KeySpaceSeconds is { } seconds)
+            writer.WriteLine($"The space for idempotency keys {EntityCheck.DescribeKeySpace(seconds)}.");
         if (view is { Work.Count: 0, WhyIncomplete: null })
             writer.WriteLine("Nothing is parked, waiting or overdue.");
         if (view.Work.Count > 0)

@@ -22,6 +22,9 @@ internal sealed record EntitiesView(
     /// <summary>The partitions of sources, those with a problem first.</summary>
     public IReadOnlyList<PartitionView> Partitions { get => field ?? []; init; }
 
+    /// <summary>In how many seconds new idempotency keys get 429, at the current rate. Null: they will not.</summary>
+    public long? KeySpaceSeconds { get; init; }
+
     public WorkTotal Parked() => Total(work => work.State == WorkGroup.Parked);
 
     public WorkTotal UndeliveredMessages() =>

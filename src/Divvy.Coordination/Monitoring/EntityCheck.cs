@@ -7,6 +7,9 @@ namespace Divvy.Coordination.Monitoring;
 /// <summary>Finds the problems of a namespace's entities, the most urgent first. Pure.</summary>
 internal static class EntityCheck
 {
+    /// <summary>Space for idempotency keys that lasts for fewer seconds is a problem.</summary>
+    public const long MinKeySpaceSeconds = 30 * 60;
+
     private const int MinErrors = 3;
     private const int MinErrorPercent = 1;
 
@@ -28,6 +31,14 @@ internal static class EntityCheck
                 $"{string.Join(" and ", kinds)} in {space} {(parked.Count == 1 ? "is" : "are")} parked",
                 $"fix the cause that 'divvy entities status -n {space}' names,{release} and run"
                     + $" 'divvy entities retry-all -n {space} --yes'");
+        }
+
+        if (view.KeySpaceSeconds is < MinKeySpaceSeconds and var seconds)
+        {
+            yield return new(
+                "key space",
+                $"the space for idempotency keys in {space} {DescribeKeySpace(seconds)}",
+                "raise Divvy:Entities:MaxIdempotencyBytes, or lower IdempotencyRetention");
         }
 
         var stopped = view.Partitions.Where(one => one.NeedsOperator() || now - one.Since >= LateAfter);
@@ -53,6 +64,14 @@ internal static class EntityCheck
         foreach (var problem in FindLate(space, view, now))
             yield return problem;
     }
+
+    /// <summary>Continues a sentence about the space for idempotency keys.</summary>
+    public static string DescribeKeySpace(long seconds) => seconds switch
+    {
+        <= 0 => "is full, so new keys get 429",
+        < 60 => "lasts less than a minute at the current rate",
+        _ => $"lasts {Age(TimeSpan.FromSeconds(Math.Min(seconds, int.MaxValue)))} at the current rate",
+    };
 
     private static IEnumerable<EntityProblem> FindLate(string space, EntitiesView view, DateTimeOffset now)
     {

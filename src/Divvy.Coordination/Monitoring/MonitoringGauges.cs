@@ -30,6 +30,10 @@ internal sealed class MonitoringGauges(Meter meter, StoreMirror mirror, StoreRep
         AddBySource("stopped", "Partitions of a source that are not being read.", one => one.Problem is null ? 0 : 1);
         Add("divvy.entity.counts_incomplete", "1: the counts of work do not cover every shard once.", reader =>
             reader.ReadEntities() is { Classes.Count: > 0 } view ? [new(view.WhyIncomplete is null ? 0 : 1)] : []);
+        Add("divvy.entity.key_space_seconds", "How long the space for idempotency keys lasts.", reader =>
+            reader.ReadEntities() is { Classes.Count: > 0 } view
+                ? [new(view.KeySpaceSeconds ?? double.PositiveInfinity)]
+                : []);
         Add("divvy.shapes.rejected", "1 for each instance whose build does not fit the stored data.", reader =>
             reader.ReadRejected().Select(one => new Point(1, ("instance_id", one.Instance), ("change", one.Change)))
                 .DefaultIfEmpty(new(0)));

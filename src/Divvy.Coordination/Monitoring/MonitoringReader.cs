@@ -39,6 +39,7 @@ internal sealed class MonitoringReader(StoreReportRegistry registry, NamespaceSn
             [.. ReadExceptions().Select(one => new FailureView(one.Class, one.Method, one.Type, one.Count, one.Last))])
         {
             Partitions = [.. PartitionsOf(all)],
+            KeySpaceSeconds = all.Min(one => one.HasKeySpaceSeconds ? one.KeySpaceSeconds : (long?)null),
         };
     }
 

@@ -37,7 +37,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         List<SourceHost> sources = [.. context.Sources.Select(source => new SourceHost(context, source))];
         shards.CreateWorker = shard => new EntityShard(context, shard, limiters, projectors, sources);
         var monitor = new EntityMonitor(context, () => Shards.Select(shard => shard.WorkCounter), projectors, sources);
-        shards.Monitor.TakeEntitiesReport = monitor.Take;
+        shards.Monitor.TakeEntitiesReport = () => monitor.Take(Shards.Min(shard => shard.Records.Forecast()));
     }
 
     public IEnumerable<EntityShard> Shards => shards.All.Select(shard => (EntityShard)shard.Worker!);
@@ -156,7 +156,14 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
 
     private EntityReply DescribeShapes() => new() { Result = ByteString.CopyFrom(shards.Shapes.Record?.Pack() ?? []) };
 
-    private Task<EntityReply> ListAsync(EntityRequest request, CancellationToken cancellationToken) =>
-        EntitiesOf(Require(ShardScans.HashOf(request.ListFrom), request)).Listing
-            .ReadAsync(request.Type, request.ListFrom, request.ListLimit, cancellationToken);
+    private async Task<EntityReply> ListAsync(EntityRequest request, CancellationToken cancellationToken)
+    {
+        var listing = EntitiesOf(Require(ShardScans.HashOf(request.ListFrom), request)).Listing;
+        // A process that only asks for the owner's protocol names no class.
+        if (request.Type is "")
+            return new();
+        var page = await listing.ReadAsync(request.Type, request.ListFrom, request.ListLimit, cancellationToken)
+            .ConfigureAwait(false);
+        return new() { Keys = { page.Keys }, Next = page.Next };
+    }
 }

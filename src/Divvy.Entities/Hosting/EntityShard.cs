@@ -46,7 +46,7 @@ internal sealed class EntityShard : IShardWorker
 
     public ShardSources Sources { get; }
 
-    public ClassListing Listing { get; }
+    public KeyListing Listing { get; }
 
     public RequestRecords Records { get; }
 

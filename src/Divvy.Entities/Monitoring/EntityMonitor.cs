@@ -29,7 +29,8 @@ internal sealed class EntityMonitor(
     private TimeProvider Time => context.Transport.Time;
 
     /// <summary>Call it once a second. It reports the last counts, and does not wait for new ones.</summary>
-    public EntitiesReport Take()
+    /// <param name="keySpaceLasts">When the first shard will reject idempotency keys; null: none will.</param>
+    public EntitiesReport Take(TimeSpan? keySpaceLasts)
     {
         var all = counters().ToList();
         var report = new EntitiesReport
@@ -41,6 +42,8 @@ internal sealed class EntityMonitor(
             Partitions = { sources.SelectMany(source => source.Report()) },
             Exceptions = { context.Exceptions.Take(context.NowMs) },
         };
+        if (keySpaceLasts is { } left)
+            report.KeySpaceSeconds = (long)Math.Ceiling(left.TotalSeconds);
         var work = new WorkTally();
         foreach (var counter in all)
         {

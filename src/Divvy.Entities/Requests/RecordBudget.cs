@@ -12,9 +12,14 @@ internal sealed class RecordBudget(long limit)
 {
     private const long BucketMs = 10_000;
 
+    /// <summary>The rate of a forecast is that of this many complete buckets.</summary>
+    private const int RateBuckets = 6;
+
     private readonly Lock gate = new();
-    private readonly SortedDictionary<long, long> bytesByExpiry = [];
+    private readonly SortedList<long, long> bytesByExpiry = [];
+    private readonly (long Number, long Bytes)[] growth = new (long, long)[RateBuckets + 1];
     private long bytes;
+    private long retentionMs;
 
     public long Limit => limit;
 
@@ -22,28 +27,62 @@ internal sealed class RecordBudget(long limit)
         ValueNames.Parse(key.Name) is ("", ValueNames.Request or ValueNames.Step or ValueNames.Body, _);
 
     /// <summary>The limit for a whole namespace; <see cref="long.MaxValue"/>: there is none.</summary>
-    public static long LimitOf(EntityOptions options, ShardStoreOptions store, bool isDatabase, long heapBytes)
+    public static long LimitOf(EntityOptions options, long storeBytes)
     {
         if (options.MaxIdempotencyBytes > 0)
             return options.MaxIdempotencyBytes;
-        if (isDatabase)
-            return store.Loading == ValueLoading.OnDemand ? long.MaxValue : store.MaxBytes / 2;
-        // What the embedded store holds if its members have as much memory as this process (docs/guides/state.md).
-        var embeddedBytes = Math.Max(8L << 20, (heapBytes - (192L << 20)) / 4);
-        return Math.Min(store.MaxBytes, embeddedBytes) / 2;
+        return storeBytes == long.MaxValue ? storeBytes : storeBytes / 2;
     }
 
     public bool HasRoom(long nowMs)
     {
         lock (gate)
         {
-            while (bytesByExpiry.Count > 0 && bytesByExpiry.First() is var oldest && oldest.Key <= nowMs)
+            while (bytesByExpiry.Count > 0 && bytesByExpiry.GetKeyAtIndex(0) <= nowMs)
             {
-                bytes -= oldest.Value;
-                bytesByExpiry.Remove(oldest.Key);
+                bytes -= bytesByExpiry.GetValueAtIndex(0);
+                bytesByExpiry.RemoveAt(0);
             }
 
             return bytes < limit;
+        }
+    }
+
+    /// <summary>How long the space lasts at the rate of the last minute; null: records expire fast enough.</summary>
+    public TimeSpan? Forecast(long nowMs)
+    {
+        lock (gate)
+        {
+            if (!HasRoom(nowMs))
+                return TimeSpan.Zero;
+            var recent = growth.Where(bucket => (nowMs / BucketMs) - bucket.Number is > 0 and <= RateBuckets);
+            var bytesPerMs = (double)recent.Sum(bucket => bucket.Bytes) / (RateBuckets * BucketMs);
+            if (bytesPerMs <= 0)
+                return null;
+            var leftMs = (limit - bytes) / bytesPerMs;
+            foreach (var (expiresMs, size) in bytesByExpiry)
+            {
+                if (expiresMs - nowMs > Math.Min(leftMs, retentionMs))
+                    break;
+                leftMs += size / bytesPerMs;
+            }
+
+            // After the retention, as much expires as is added.
+            return leftMs < retentionMs ? TimeSpan.FromMilliseconds(leftMs) : null;
+        }
+    }
+
+    /// <summary>Counts what an operation has added to the records, for the rate of the forecast.</summary>
+    public void NoteGrowth(long nowMs, long size, TimeSpan retention)
+    {
+        var number = nowMs / BucketMs;
+        lock (gate)
+        {
+            ref var bucket = ref growth[(ulong)number % (RateBuckets + 1)];
+            if (bucket.Number != number)
+                bucket = (number, 0);
+            bucket.Bytes += size;
+            retentionMs = (long)retention.TotalMilliseconds;
         }
     }
 

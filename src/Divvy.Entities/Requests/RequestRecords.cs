@@ -29,6 +29,9 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
     /// <summary>Whether the shard takes the record of another request.</summary>
     public bool HasRoom => budget.HasRoom(context.NowMs);
 
+    /// <inheritdoc cref="RecordBudget.Forecast"/>
+    public TimeSpan? Forecast() => budget.Forecast(context.NowMs);
+
     public async Task<EntityReply> HandleAsync(string key, RecordOperation operation, CancellationToken cancellation)
     {
         if (budget.Limit < long.MaxValue && Interlocked.Exchange(ref isCounted, 1) == 0)
@@ -36,7 +39,14 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
         var change = new Change(key, operation, context.NowMs);
         var reply = await shard.TransactAsync(key, transaction => Apply(change, transaction), cancellation)
             .ConfigureAwait(false);
-        change.Sizes.ForEach(one => budget.Add(one.ExpiresMs, one.Bytes));
+        var growth = 0L;
+        foreach (var (expiresMs, bytes) in change.Sizes)
+        {
+            budget.Add(expiresMs, bytes);
+            growth += bytes;
+        }
+
+        budget.NoteGrowth(change.NowMs, growth, change.Retention);
         return reply;
     }
 

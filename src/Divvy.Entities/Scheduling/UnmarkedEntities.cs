@@ -1,6 +1,5 @@
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
-using Divvy.Entities.Protocol;
 using Divvy.Records;
 
 namespace Divvy.Entities.Scheduling;
@@ -9,9 +8,9 @@ namespace Divvy.Entities.Scheduling;
 /// <see cref="Turns.IdleMark"/>. It compares the list of states with that of marks, and loads no entity.</summary>
 /// <param name="shard">The shard.</param>
 /// <param name="pace">Runs the read of one page.</param>
-internal sealed class UnmarkedEntities(OpenShard shard, Func<Func<Task<EntityReply>>, Task<EntityReply>> pace)
+internal sealed class UnmarkedEntities(OpenShard shard, Func<Func<Task<KeyPage>>, Task<KeyPage>> pace)
 {
-    private readonly ClassListing listing = new(shard);
+    private readonly KeyListing listing = new(shard);
 
     /// <summary>Returns the marks that are missing. It can also return one that is written meanwhile.</summary>
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
@@ -39,7 +38,7 @@ internal sealed class UnmarkedEntities(OpenShard shard, Func<Func<Task<EntityRep
         var from = "";
         do
         {
-            var page = await pace(() => listing.ReadAsync(name, from, ClassListing.MaxPageSize, default))
+            var page = await pace(() => listing.ReadAsync(name, from, KeyListing.MaxPageSize, default))
                 .ConfigureAwait(false);
             foreach (var key in page.Keys)
                 yield return key;

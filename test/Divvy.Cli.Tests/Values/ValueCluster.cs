@@ -40,6 +40,9 @@ internal sealed class ValueCluster() : LocalCluster(Space)
     /// <summary>Further services of instances that are added from now on.</summary>
     public Action<IServiceCollection>? ConfigureServices { get; set; }
 
+    /// <summary>The endpoints of instances that are added from now on.</summary>
+    public Action<WebApplication> MapEndpoints { get; set; } = MapCounter;
+
     /// <summary>Runs around each of the server's requests for values, before the instance sees it.</summary>
     public Func<HttpContext, RequestDelegate, Task> Intercept { get; set; } = (http, next) => next(http);
 
@@ -83,7 +86,7 @@ internal sealed class ValueCluster() : LocalCluster(Space)
             builder.Services.AddShardStore(Space, ConfigureStore);
         ConfigureServices?.Invoke(builder.Services);
         builder.Services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter>(new Interceptor(this)));
-        var instance = await RunAsync(builder, hasStore ? MapCounter : null);
+        var instance = await RunAsync(builder, hasStore ? MapEndpoints : null);
         await Eventually.Until(() => instance.GetHost().HasSession, $"a session of {id}");
         return instance;
     }

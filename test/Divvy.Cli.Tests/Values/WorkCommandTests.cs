@@ -57,6 +57,30 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
     }
 
     [Fact]
+    public async Task SpaceForKeys_ThatRunsOut_IsReportedBeforeTheFirstRejection()
+    {
+        await using var cluster = await StartAsync(null);
+        cluster.ConfigureServices += services => services.AddEntityClient(ValueCluster.Space, entities => entities.MaxIdempotencyBytes = 40_000);
+        cluster.MapEndpoints = app => app.MapPost("/pay", () => "paid").WithIdempotencyKey();
+        var instance = await cluster.AddInstanceAsync("a");
+        using var http = HttpOf(cluster);
+        await SeeGaugeAsync(@"\+Inf");
+
+        for (var key = 0; key < 20; key++)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"{instance.Urls.First()}/pay") { Headers = { { "Idempotency-Key", $"{key}" } } };
+            (await http.SendAsync(request)).EnsureSuccessStatusCode();
+        }
+
+        await SeeAsync(cluster, "entities status", @"The space for idempotency keys lasts \d minutes? at the current rate");
+        (await cluster.RunAsync("safe", ExitCode.Failed)).ShouldContain("raise Divvy:Entities:MaxIdempotencyBytes");
+        await SeeGaugeAsync(@"[1-9]\d+");
+
+        Task SeeGaugeAsync(string value) => Eventually.HoldsAsync(async () =>
+            (await http.GetStringAsync("metrics")).ShouldMatch($@"divvy_entity_key_space_seconds\S+ {value}\n"));
+    }
+
+    [Fact]
     public async Task Timers_AreCountedWhileOverdue_AndCanBeFiredOrCancelled()
     {
         // An instance hears of a pause with a heartbeat.

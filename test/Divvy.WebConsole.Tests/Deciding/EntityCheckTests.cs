@@ -22,6 +22,14 @@ public sealed class EntityCheckTests
         Find(Healthy with { Work = [new(state, kind, "Order", "Pay", "", 2, Now.AddSeconds(-seconds), Now)] }).ShouldBe(expected);
 
     [Theory]
+    [InlineData(1800, "")]
+    [InlineData(1799, "the space for idempotency keys in shop lasts 29 minutes at the current rate")]
+    [InlineData(59, "the space for idempotency keys in shop lasts less than a minute at the current rate")]
+    [InlineData(0, "the space for idempotency keys in shop is full, so new keys get 429")]
+    public void KeySpace_IsAProblem_InItsLastHalfHour(long seconds, string expected) =>
+        Find(Healthy with { KeySpaceSeconds = seconds }).ShouldBe(expected);
+
+    [Theory]
     [InlineData(2, 2, "")]
     [InlineData(301, 3, "")]
     [InlineData(200, 10, "5% of the runs of Order.Pay in shop fail with System.IO.IOException")]

@@ -103,22 +103,22 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     public long NextSequence() => Interlocked.Increment(ref sequence);
 
     /// <summary>Sends a call that is not journaled. A failure is a reply too.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<EntityReply> CallAsync(OutgoingCall call, CancellationToken cancellation)
-    {
-        var reply = call.IsReadOnly ? await ReadAsync(call, cancellation).ConfigureAwait(false) : null;
-        return reply is null or { Outcome: Outcome.NeedsSlot }
-            ? await WriteAsync(call, isResent: false, cancellation).ConfigureAwait(false)
-            : reply;
-    }
+    public ValueTask<EntityReply> CallAsync(OutgoingCall call, CancellationToken cancellation) => call.IsReadOnly
+        ? ReadAsync(call, mayWrite: true, cancellation)
+        : WriteAsync(call, isResent: false, cancellation);
 
     /// <summary>Sends a call without a slot, which the owner runs only if the method is read-only.</summary>
+    /// <param name="call">The call.</param>
+    /// <param name="mayWrite">Whether it is sent again with a slot if the owner's method is not read-only.</param>
+    /// <param name="cancellation">Stops the wait.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<EntityReply> ReadAsync(OutgoingCall call, CancellationToken cancellation)
+    public async ValueTask<EntityReply> ReadAsync(OutgoingCall call, bool mayWrite, CancellationToken cancellation)
     {
         var request = new EntityRequest { Type = call.Type, Call = call.Call, Era = call.Era };
         var reply = await TranslateAsync(call, request, cancellation).ConfigureAwait(false)
             ?? await SendAsync(call.Key, request, cancellation).ConfigureAwait(false);
+        if (mayWrite && reply.Outcome == Outcome.NeedsSlot)
+            return await WriteAsync(call, isResent: false, cancellation).ConfigureAwait(false);
         reply.MayHaveRun = false;
         return reply;
     }

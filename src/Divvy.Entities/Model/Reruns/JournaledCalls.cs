@@ -290,7 +290,8 @@ internal abstract class JournaledCalls
 
     private async Task<EntityReply> ReadAsync(OutgoingCall call, CallIdentity identity, CancellationToken cancellation)
     {
-        var reading = call.Operation?.Invoke(0, cancellation) ?? call.Transport.ReadAsync(call, cancellation);
+        var reading = call.Operation?.Invoke(0, cancellation)
+            ?? call.Transport.ReadAsync(call, mayWrite: false, cancellation);
         var reply = await reading.ConfigureAwait(false);
         var maxBytes = call.Operation is null ? Journal.MaxBytes : MaxListed;
         return reply.Outcome == Outcome.NeedsSlot

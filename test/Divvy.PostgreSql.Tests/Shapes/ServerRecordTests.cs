@@ -90,7 +90,8 @@ public sealed class ServerRecordTests(StoreFixture stores) : IClassFixture<Store
         var whole = (await ReadAsync(cluster)).Pack();
 
         await cluster.Etcd.PutAsync(Key, whole[..^3]);
-        await ShardsOf(app).Shapes.RefreshAsync(default);
+        // This round ends the session, so the report with which it closes can arrive too late.
+        await ShardsOf(app).Shapes.RefreshAsync(default).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
         await Eventually.HoldsAsync(async () =>
         {

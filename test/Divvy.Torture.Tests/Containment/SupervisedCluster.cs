@@ -158,6 +158,8 @@ internal sealed class SupervisedCluster : IAsyncDisposable
         string[] arguments =
         [
             $"--urls=http://127.0.0.1:{ports[index]}", $"--Bugs={home.Path}", "--Logging:LogLevel:Microsoft=Warning",
+            // A node that has just started logs its judgements at this level.
+            "--Logging:LogLevel:Divvy.Coordination.CoordinationServer=Debug",
             "--Logging:Console:FormatterName=simple", "--Logging:Console:FormatterOptions:SingleLine=true",
             "--Logging:Console:FormatterOptions:TimestampFormat=HH:mm:ss.fff ", .. SettingsOf(index).Select(setting => $"--Divvy:{setting}"),
         ];

@@ -199,6 +199,9 @@ public sealed partial class ShardHost : IAsyncDisposable
     /// <inheritdoc cref="RoleDirectory.Pause"/>
     internal Rpc.Sharding.Pause? Pause => directory.Pause;
 
+    /// <inheritdoc cref="RoleDirectory.IsPauseFresh"/>
+    internal bool IsPauseFresh => directory.IsPauseFresh;
+
     /// <summary>Whether the namespace lists its shards by name instead of by key. Known after registration.</summary>
     public bool IsListed => directory.IsListed;
 

@@ -91,6 +91,9 @@ internal sealed class OpenShards : IShardServices, IDisposable
 
     public Pause? Pause => host?.Pause;
 
+    /// <inheritdoc cref="ShardHost.IsPauseFresh"/>
+    public bool IsPauseFresh => host?.IsPauseFresh == true;
+
     /// <summary>Whether every write so far has ended.</summary>
     public bool IsIdle => Array.TrueForAll(all, shard => shard.Written.IsCompleted);
 

@@ -85,8 +85,8 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             reply.MayHaveRun = turn?.Calls?.HasEffects == true;
             // Work that may have had effects waits for the end of a pause instead, so that it can complete.
             var isStart = request.Call is not null || request.Record?.Begin is not null;
-            reply.AwaitsResume = failure.AwaitsResume && isStart && turn?.Calls is null;
-            reply.HasNotBegun = reply.AwaitsResume;
+            reply.HasNotBegun = failure.AwaitsResume && isStart && turn?.Calls is null;
+            reply.AwaitsResume = reply.HasNotBegun && shards.IsPauseFresh;
         }
 
         if (request.Call is not null || request.Delivery is not null || request.HasEventsAfter)

@@ -50,7 +50,7 @@ public sealed class PauseTests
     }
 
     [Fact]
-    public async Task Pause_OfWrites_RejectsCallsAsNotRun()
+    public async Task Pause_OfWrites_RejectsCallsAsNotRun_ButNoneThatFollowsTheResume()
     {
         await using var cluster = await StartAsync();
         var purse = EntitiesOf(await cluster.AddInstanceAsync("a")).Get<Purse>("0");
@@ -63,7 +63,7 @@ public sealed class PauseTests
         failure.Failure.ShouldBe(EntityFailure.Unavailable);
         failure.MayHaveRun.ShouldBeFalse();
         await cluster.RunAsync("ns resume default");
-        await Eventually.Until(async () => await Record.ExceptionAsync(() => purse.TakeAsync(2)) is null, "a retry that succeeds");
+        await purse.TakeAsync(2);
         (await purse.CountAsync()).ShouldBe(3);
     }
 

@@ -11,14 +11,22 @@ namespace Divvy.Client.Hosting.Session;
 /// </remarks>
 internal sealed class RoleDirectory
 {
+    private static readonly TimeSpan freshFor = TimeSpan.FromSeconds(1);
+
     private readonly Lock gate = new();
+    private readonly TimeProvider time;
     private readonly Dictionary<ShardId, RoleAssignment> roles = [];
     private RoutingTable? table = RoutingTable.Empty;
     private volatile Pause? pause;
+    private long pauseHeardAt;
     private volatile bool isListed;
     private volatile bool isExclusive = true;
 
-    public RoleDirectory(TimeSpan grace, TimeProvider time) => Departures = new Departures(Find, grace, time);
+    public RoleDirectory(TimeSpan grace, TimeProvider time)
+    {
+        this.time = time;
+        Departures = new Departures(Find, grace, time);
+    }
 
     public Departures Departures { get; }
 
@@ -48,8 +56,15 @@ internal sealed class RoleDirectory
     public Pause? Pause
     {
         get => pause;
-        set => pause = value;
+        set
+        {
+            pause = value;
+            Volatile.Write(ref pauseHeardAt, time.GetTimestamp());
+        }
     }
+
+    /// <summary>Whether a server has confirmed a pause in the last second. Otherwise it may have ended since.</summary>
+    public bool IsPauseFresh => time.GetElapsedTime(Volatile.Read(ref pauseHeardAt)) < freshFor && pause is not null;
 
     public void Apply(bool isFullSet, IReadOnlyList<RoleAssignment> changes)
     {

@@ -20,7 +20,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     private const int MaxBatchBytes = 512 * 1024;
     private const int MaxErasWithSlots = 32;
 
-    /// <summary>An owner learns of the end of a pause with its next heartbeat, which by default comes sooner.</summary>
+    /// <summary>After this time, a pause that an owner reports has been confirmed since the call began.</summary>
     private static readonly TimeSpan resumeWithin = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan firstPause = TimeSpan.FromMilliseconds(5);

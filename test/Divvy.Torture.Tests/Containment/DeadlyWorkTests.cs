@@ -154,6 +154,8 @@ public sealed class DeadlyWorkTests(ITestOutputHelper output)
             await Eventually.HoldsAsync(async () => (await ParkedKeysAsync(cluster)).ShouldBe(kind is "message" or "timer" or "effect" ? [key] : []));
         await ReleaseAsync(cluster, kind, key, listedKey);
         output.WriteLine($"{kind}, {bug}: {cluster.Crashes - before} crashes");
+        if (cluster.Crashes - before > 3)
+            output.WriteLine(cluster.Timeline);
         return cluster.Crashes - before;
     }
 }

@@ -17,6 +17,8 @@ internal sealed class SupervisedCluster : IAsyncDisposable
 
     private static readonly string[] loadKinds = ["message", "timer", "effect", "call", "typed", "http", "nested"];
 
+    private static readonly string[] timelineWords = ["crash", "quarantine", "session", "cannot be found", "deadly-", "Unhandled"];
+
     private readonly TempDirectory home = new("deadly");
     private readonly HttpClient http = new() { Timeout = TimeSpan.FromSeconds(40) };
     private readonly CancellationTokenSource stop = new();
@@ -33,6 +35,9 @@ internal sealed class SupervisedCluster : IAsyncDisposable
     public IEnumerable<string> Lines => started.SelectMany(process => process.Lines);
 
     public int Judgements => Lines.Count(line => line.Contains("may have crashed", StringComparison.Ordinal));
+
+    /// <summary>What the processes have logged about crashes and sessions, and why they have ended.</summary>
+    public string Timeline => string.Join('\n', Lines.Where(line => timelineWords.Any(line.Contains)));
 
     public string Tails => string.Join('\n', started.TakeLast(6).Select(process => process.Tail()));
 

@@ -77,7 +77,7 @@ public sealed partial class ShardHost
         };
     }
 
-    /// <summary>A request could not be sent on to the next owner.</summary>
+    /// <summary>A request could not be forwarded to the next owner.</summary>
     internal void ForwardingFailed(ShardId shard) => shell.Drive((machine, _) => machine.ForwardingFailed(shard));
 
     private async ValueTask<ShardAdmission> EnterSlowlyAsync(ShardRequest request, CancellationToken cancellationToken)

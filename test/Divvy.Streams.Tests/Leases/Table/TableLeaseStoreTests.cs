@@ -142,6 +142,8 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
         term.Lease.PendingState.ShouldBe([1, 2, 3]);
         var sequence = "49590338271490256608559692540925702759324208523137515999";
         await workers[0].Store.CheckpointAsync(term, new Checkpoint(sequence, 7), CancellationToken.None);
+        // It is written beside the term, and only the first record waits for it.
+        await Eventually.Until(async () => (await ItemAsync(key)).ContainsKey("crashEvidence"), "the evidence of the crash");
         var item = await ItemAsync(key);
         item["leaseOwner"].S.ShouldBe("a");
         item["checkpoint"].S.ShouldBe(sequence);

@@ -6,7 +6,8 @@ namespace Divvy.Streams.Leases.Table;
 /// new one, row by row. Two workers that do it at once do no harm: each write names the row that it replaces.</summary>
 /// <param name="table">The table.</param>
 /// <param name="look">The stream and its leases as they were seen.</param>
-internal sealed class FormerLeases(ILeaseTable table, StreamLook look)
+/// <param name="revoked">Knows which of them must stay for now.</param>
+internal sealed class FormerLeases(ILeaseTable table, StreamLook look, RevokedLeases revoked)
 {
     private readonly Dictionary<string, StreamLease> left =
         look.Former.ToDictionary(static lease => lease.Key, StringComparer.Ordinal);
@@ -21,7 +22,7 @@ internal sealed class FormerLeases(ILeaseTable table, StreamLook look)
 
     /// <summary>Puts a new lease in the place of a former one, if there is one of its key. Whoever holds that loses it.
     /// </summary>
-    /// <returns>Whether the new lease is there. False: its holder wrote the former one just now.</returns>
+    /// <returns>Whether the new lease is there. False: the former one was written or revoked just now.</returns>
     public async Task<bool> ReplaceAsync(StreamLease next, CancellationToken cancellationToken)
     {
         left.Remove(next.Key, out var former);
@@ -29,7 +30,9 @@ internal sealed class FormerLeases(ILeaseTable table, StreamLook look)
         var present = await table.ReadAsync(next.Key, cancellationToken).ConfigureAwait(false);
         if (present is null || former is null)
             return false;
-        return !IsStill(former, present) || await table.ReplaceAsync(
+        if (!IsStill(former, present))
+            return true;
+        return !revoked.MayBeHeld(present) && await table.ReplaceAsync(
             present, FormerStream.Replace(present, next), cancellationToken).ConfigureAwait(false);
     }
 
@@ -45,6 +48,12 @@ internal sealed class FormerLeases(ILeaseTable table, StreamLook look)
             var present = await table.ReadAsync(former.Key, cancellationToken).ConfigureAwait(false);
             if (present is null || !IsStill(former, present))
                 continue;
+            if (revoked.MayBeHeld(present))
+            {
+                areGone = false;
+                continue;
+            }
+
             if (present.IsFinished || present.Holder is null)
             {
                 await table.DeleteAsync(present, cancellationToken).ConfigureAwait(false);

@@ -12,8 +12,8 @@ internal sealed partial class ShardKeeper(
     /// <summary>After this time a stream is described again.</summary>
     private static readonly TimeSpan streamAge = TimeSpan.FromSeconds(20);
 
-    /// <summary>When it is looked again at a stream that is being made, or whose former leases have not all given way:
-    /// soon, but after every holder has read the table.</summary>
+    /// <summary>When it is looked again at a stream that is being made, or whose former leases have not all given way.
+    /// </summary>
     private readonly TimeSpan unsettledInterval = options.PollInterval * 2;
 
     private readonly StreamWatcher watcher = new(
@@ -21,6 +21,7 @@ internal sealed partial class ShardKeeper(
         options.TimeProvider, logger);
 
     private readonly Dictionary<string, (WorkerBeat Beat, long Since)> silent = new(StringComparer.Ordinal);
+    private readonly RevokedLeases revoked = new(options);
     private bool isUnsettled;
     private long cleanedAt = options.TimeProvider.GetTimestamp();
 
@@ -52,6 +53,8 @@ internal sealed partial class ShardKeeper(
         isUnsettled = false;
         await EachStream.RunAsync(options.Keys.Streams, stream => SyncAsync(stream, cancellationToken), logger)
             .ConfigureAwait(false);
+        if (!isUnsettled)
+            revoked.Clear();
         if (!IsCleaningDue())
             return;
         await ForgetSilentAsync(cancellationToken).ConfigureAwait(false);
@@ -145,7 +148,8 @@ internal sealed partial class ShardKeeper(
     private async Task<bool> BeginAsync(
         StreamLook look, IReadOnlyList<StreamLease> missing, CancellationToken cancellationToken)
     {
-        var former = new FormerLeases(table, look);
+        revoked.Observe(look.Former);
+        var former = new FormerLeases(table, look, revoked);
         await former.MarkAsync(cancellationToken).ConfigureAwait(false);
         foreach (var generation in ShardSync.Generations(missing))
         {

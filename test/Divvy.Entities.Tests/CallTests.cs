@@ -12,6 +12,26 @@ namespace Divvy.Entities.Tests;
 public sealed class CallTests
 {
     [Fact]
+    public async Task IdempotencyKey_OfACallThatHasFailedHalfway_BelongsToThatCall()
+    {
+        await using var world = await World.StartAsync();
+        var runs = 0;
+        world.Programs["reject"] = _ => throw new InvalidDataException();
+        world.Programs["pay"] = world.Programs["pay more"] = async run =>
+        {
+            var count = await run["wallet"].AppendAsync("x");
+            return ++runs == 1 ? throw new InvalidDataException() : $"{count}";
+        };
+        var keyed = world.Scripted("k").WithIdempotencyKey("one");
+        await Should.ThrowAsync<EntityException>(keyed.RunAsync("reject"));
+        (await Should.ThrowAsync<EntityException>(keyed.RunAsync("pay"))).Failure.ShouldBe(EntityFailure.MethodFailed);
+
+        (await Should.ThrowAsync<EntityException>(keyed.RunAsync("pay more"))).Failure.ShouldBe(EntityFailure.KeyReused);
+        (await Should.ThrowAsync<EntityException>(keyed.RunAsync("reject"))).Failure.ShouldBe(EntityFailure.KeyReused);
+        (await keyed.RunAsync("pay")).ShouldBe("1");
+    }
+
+    [Fact]
     public async Task IdempotencyKey_TakesEffectOnceForItsRetention()
     {
         await using var world = await World.StartAsync();

@@ -55,13 +55,12 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         _ => ReceiptLife(options),
     };
 
-    public (string Name, StoredValue Value)? MarkOf(EntityTurn turn)
+    public void StoreWithJournal(EntityTurn turn, ShardTransaction transaction)
     {
-        if (call.Once is not { Caller: { } caller } once)
-            return null;
-        var mark = new Mark { Sender = caller, Call = once };
-        var dueMs = turn.Context.ExpiryAfter(MessageSource.ProbeAfter, turn.Key);
-        return (ValueNames.Of(turn.Type, ValueNames.Mark, once.Name), StoredValue.Due(mark.ToByteArray(), dueMs));
+        if (MarkOf(turn) is var (name, mark))
+            transaction.Store(new(turn.Key, name), mark);
+        if (HasKey)
+            KeySeed.BindToCall(turn, call.Once, Received, transaction);
     }
 
     public Task? PrepareAsync(EntityTurn turn) =>
@@ -89,6 +88,8 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
             return null;
         if (HasKey && first.Reply is null && Received.Matches(first, turn))
             firstHash = first.RequestHash;
+        else if (HasKey && first.OwnsJournal && view.Ahead(KeySeed.JournalKeyOf(turn, once)) is not null)
+            return Reused(once);
         if (first.Once.Id != once.Id || first.Reply is null)
             return IsBefore(once, first.Once) ? Obsolete() : null;
         return Received.Matches(first, turn) ? EntityReply.Recall(first.Reply) : Reused(once);
@@ -127,6 +128,16 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     private static EntityReply Reused(Once once) => once.Id is ""
         ? EntityReply.Failed(Outcome.KeyReused, "The idempotency key was used for another request.")
         : EntityReply.Unknown("An earlier run of the calling turn has made this call with other arguments.");
+
+    /// <summary>The value that has the receipt and the journal deleted one day; null: they expire.</summary>
+    private (string Name, StoredValue Value)? MarkOf(EntityTurn turn)
+    {
+        if (call.Once is not { Caller: { } caller } once)
+            return null;
+        var mark = new Mark { Sender = caller, Call = once };
+        var dueMs = turn.Context.ExpiryAfter(MessageSource.ProbeAfter, turn.Key);
+        return (ValueNames.Of(turn.Type, ValueNames.Mark, once.Name), StoredValue.Due(mark.ToByteArray(), dueMs));
+    }
 
     private async Task StoreSeedAsync(EntityTurn turn) =>
         SeedFailure = await KeySeed.StoreAsync(turn, request, Received).ConfigureAwait(false);

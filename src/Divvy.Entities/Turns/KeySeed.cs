@@ -41,6 +41,27 @@ internal static class KeySeed
         return Causes.ToSeed(Causes.OfKey(call.Once.Name, context.NowMs, context.Options.IdempotencyRetention));
     }
 
+    /// <summary>Records whose journal the key has, so that a call with other arguments cannot continue it. The seed can
+    /// be that of an earlier call, which has failed without an effect.</summary>
+    public static void BindToCall(EntityTurn turn, Once once, ReceivedCall call, ShardTransaction transaction)
+    {
+        var key = turn.KeyOf(ValueNames.Once, once.Name);
+        if (transaction.Find(key) is not { } stored)
+            return;
+        var receipt = Receipt.Parser.ParseFrom(stored.Bytes);
+        var isOwn = call.Matches(receipt, turn);
+        if (isOwn && receipt.OwnsJournal)
+            return;
+        receipt.OwnsJournal = true;
+        if (!isOwn)
+            call.Identify(receipt, turn);
+        transaction.Store(key, new(receipt.ToByteArray(), stored.ExpiresMs));
+    }
+
+    /// <summary>Where the first page of the key's journal is stored.</summary>
+    public static StateKey JournalKeyOf(EntityTurn turn, Once once) =>
+        new StoredJournal(turn.Key, new TurnIdentity(once.Name, TurnId).JournalName(turn.Type)).PageAt(0);
+
     private static bool Store(EntityTurn turn, EntityRequest request, Receipt created, ShardTransaction transaction)
     {
         var key = turn.KeyOf(ValueNames.Once, request.Call.Once.Name);
@@ -63,10 +84,9 @@ internal static class KeySeed
     private static long Choose(EntityTurn turn, EntityRequest request, ShardTransaction transaction)
     {
         var transport = turn.Context.Transport;
-        var identity = new TurnIdentity(request.Call.Once.Name, TurnId);
         var isShared = transport.OlderInstances.MayLackSeeds
             || request is { IsRetry: true, Protocol: < EntityRequest.SeedsProtocol }
-            || transaction.Contains(new StoredJournal(turn.Key, identity.JournalName(turn.Type)).PageAt(0));
+            || transaction.Contains(JournalKeyOf(turn, request.Call.Once));
         return isShared ? 0 : Derive(turn.Context, request.Call);
     }
 }

@@ -149,8 +149,7 @@ internal sealed class TurnCalls : JournaledCalls
                 turn.ThrowIfTimedOut();
                 turn.Source.ThrowIfDropped(turn, transaction);
                 transaction.Store(stored.PageAt(index), new(bytes.ToByteArray(), expiresMs));
-                if (turn.Source.MarkOf(turn) is var (name, mark))
-                    transaction.Store(new(turn.Key, name), mark);
+                turn.Source.StoreWithJournal(turn, transaction);
             });
             if (batch is not null)
                 await turn.Shard.ConfirmAsync(batch, turn.Key, default).ConfigureAwait(false);

@@ -67,9 +67,10 @@ internal interface ITurnSource
     /// <summary>For how long the turn can run again; null: without a limit.</summary>
     TimeSpan? RerunWindow(EntityOptions options) => null;
 
-    /// <summary>The value that must be stored with the turn's journal so that the journal is deleted one day; null:
-    /// the journal expires, or is deleted with its message or timer.</summary>
-    (string Name, StoredValue Value)? MarkOf(EntityTurn turn) => null;
+    /// <summary>Adds what must be stored together with a page of the turn's journal.</summary>
+    void StoreWithJournal(EntityTurn turn, ShardTransaction transaction)
+    {
+    }
 
     /// <summary>Stores what must be durable before the method runs, while the turn waits in its queue; null: nothing.
     /// </summary>

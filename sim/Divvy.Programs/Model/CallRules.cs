@@ -13,6 +13,8 @@ internal sealed class CallRules(Evidence evidence)
     /// <summary>Less than the grace period of a move.</summary>
     private static readonly TimeSpan shortCall = TimeSpan.FromSeconds(7.5);
 
+    private static readonly TimeSpan callTimeout = TimeSpan.FromSeconds(30);
+
     private readonly History history = evidence.History;
 
     /// <summary>For each entity, the turns whose callers have got a reply, and by when.</summary>
@@ -112,7 +114,7 @@ internal sealed class CallRules(Evidence evidence)
             evidence.Report("reruns", "a call that is said to have changed nothing has done so", run, details);
         }
 
-        if (!history.IsFaulty(evidence.Causes[run.Cause].First().Began, run.Ended) && !HasReason(seen))
+        if (!history.IsFaulty(evidence.Causes[run.Cause].First().Began, run.Ended) && !HasReason(run, seen))
             evidence.Report("no call fails", $"a call has failed with {seen.Failure} without a fault", run, $"in {seen.Path}: {seen.Result}");
     }
 
@@ -120,16 +122,19 @@ internal sealed class CallRules(Evidence evidence)
     private Run? FindChange(string path) => history.Runs.Find(run =>
         run.IsCommitted && (run.Cause == path || run.Cause.StartsWith($"{path}.", StringComparison.Ordinal)));
 
-    private bool HasReason(Observation seen)
+    private bool HasReason(Run run, Observation seen)
     {
         var callees = evidence.Causes[seen.Path].ToList();
         var turns = evidence.Turns[seen.Name].ToList();
         var isBusy = turns.Sum(turn => (turn.Ended - turn.Began).TotalSeconds) > 10;
+        // E15: the time that was left after the turn before it was less than twice the duration of that turn.
+        var isTooLate = turns.Exists(turn => turn.Ended > run.Began && turn.Ended <= run.Ended
+            && callTimeout - (turn.Ended - run.Began) < 2 * (turn.Ended - turn.Began));
         return callees.Exists(callee => callee.Error is not "") || seen.Failure switch
         {
             "Cycle" or "KeyReused" => true,
             "TooLarge" => callees.Exists(callee => callee.Block.Count > SmallTurn),
-            "Overloaded" => isBusy || history.Settings.Queue < 100 || history.Settings.Outbox < 1000,
+            "Overloaded" => isBusy || isTooLate || history.Settings.Queue < 100 || history.Settings.Outbox < 1000,
             "TimedOut" or "Unavailable" => isBusy,
             "Full" => history.Settings.Megabytes < 100,
             // The rules of reruns say when it is allowed.

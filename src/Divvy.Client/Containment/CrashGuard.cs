@@ -44,11 +44,15 @@ internal sealed class CrashGuard
     public void NoteRegistration() => recorder.NoteRegistration();
 
     /// <summary>Call it before a shard is prepared or activated, and <see cref="EndLoad"/> afterwards.</summary>
-    public async Task BeginLoadAsync(ShardId shard, Revision role, CancellationToken cancellationToken)
+    /// <remarks>A load is recorded before its preparation, for which the requests of a planned move do not wait.
+    /// </remarks>
+    public async Task BeginLoadAsync(ShardId shard, Revision role, bool prepares, CancellationToken cancellationToken)
     {
         if (config.Watch == TimeSpan.Zero)
             return;
-        await recorder.CatchUpAsync(role.Value).WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (prepares)
+            queue.BeginLoad(shard);
+        await recorder.CatchUpAsync(role.Value, prepares).WaitAsync(cancellationToken).ConfigureAwait(false);
         if (suspects.WatchLeftMs <= 0)
             return;
         watched[shard] = Loading;
@@ -59,8 +63,10 @@ internal sealed class CrashGuard
     }
 
     /// <summary>A shard that has loaded for longer than the watch lasts is watched afterwards all the same.</summary>
-    public void EndLoad(ShardId shard)
+    public void EndLoad(ShardId shard, bool awaitsActivation)
     {
+        if (!awaitsActivation)
+            queue.EndLoad(shard);
         var leftMs = Math.Max(suspects.WatchLeftMs, (long)config.Watch.TotalMilliseconds / 2);
         watched.TryUpdate(shard, config.NowMs() + leftMs, Loading);
     }

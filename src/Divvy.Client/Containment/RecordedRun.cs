@@ -41,6 +41,10 @@ internal sealed class RecordedRun(RunQueue queue, IReadOnlyList<WorkName> work) 
 
     public long LeftThreadMs => Volatile.Read(ref leftThreadMs);
 
+    /// <summary>The code that follows is Divvy's own, so its retries do not make a waiting run count as executing.
+    /// Call it in an async method.</summary>
+    public static void Leave() => current.Value = null;
+
     public void Permit() => permit.TrySetResult();
 
     /// <summary>The code that follows is the run's. Call it in an async method, which restores the previous contexts

@@ -1,3 +1,4 @@
+using Divvy.Core.Identity;
 using Divvy.Rpc.Sharding;
 
 namespace Divvy.Client.Containment;
@@ -38,9 +39,12 @@ internal sealed class RunQueue(Func<long> nowMs, Func<WorkName, bool> isSuspect)
     /// <summary>The suspects that have begun, the one that has executed last at the end.</summary>
     private readonly List<RecordedRun> trials = [];
 
+    private readonly HashSet<ShardId> loading = [];
+
     private List<RecordedRun> executing = [];
     private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool isWritten = true;
+    private bool isListedAsLoading;
     private bool hasTrialEnded;
     private bool hasOtherEnded;
     private bool wasTrialLast;
@@ -70,6 +74,20 @@ internal sealed class RunQueue(Func<long> nowMs, Func<WorkName, bool> isSuspect)
     {
         lock (gate)
             (IsSuspect(run) ? suspects : waiting).Add(run);
+        Signal();
+    }
+
+    /// <summary>The following lists say that a shard is loading.</summary>
+    public void BeginLoad(ShardId shard)
+    {
+        lock (gate)
+            loading.Add(shard);
+    }
+
+    public void EndLoad(ShardId shard)
+    {
+        lock (gate)
+            loading.Remove(shard);
         Signal();
     }
 
@@ -115,7 +133,8 @@ internal sealed class RunQueue(Func<long> nowMs, Func<WorkName, bool> isSuspect)
             if (executing.Count == 0)
                 executingSinceMs = now;
             var starts = Choose(busy, now);
-            var hasChanged = hasTrialEnded || !busy.SequenceEqual(executing);
+            var isLoading = loading.Count > 0;
+            var hasChanged = hasTrialEnded || isLoading != isListedAsLoading || !busy.SequenceEqual(executing);
             if (starts.Count == 0 && !hasChanged && !(hasOtherEnded && now - listedAtMs >= TidyMs))
                 return null;
             running.RemoveAll(run => run.HasEnded);
@@ -134,7 +153,13 @@ internal sealed class RunQueue(Func<long> nowMs, Func<WorkName, bool> isSuspect)
         {
             var others = running.Where(run => !run.HasEnded).SelectMany(IdsOf).TakeLast(MaxListedOthers);
             var tried = trials.Select(run => new Trial { Work = run.Work[0], IsExecuting = executing.Contains(run) });
-            return new() { Running = { others }, Trials = { tried.TakeLast(MaxListedTrials) } };
+            isListedAsLoading = loading.Count > 0;
+            return new()
+            {
+                Running = { others },
+                Trials = { tried.TakeLast(MaxListedTrials) },
+                IsLoading = isListedAsLoading,
+            };
         }
     }
 

@@ -35,12 +35,14 @@ internal sealed partial class RunRecorder(GuardConfig config, RunQueue queue, Su
     public bool HasJustFailed => queue.NowMs < Volatile.Read(ref failedUntilMs);
 
     /// <summary>Waits until the index reflects every crash before a revision, and the session has a list.</summary>
-    public Task CatchUpAsync(long revision)
+    /// <param name="revision">The revision.</param>
+    /// <param name="awaitsList">It also waits until the queue's current list is stored.</param>
+    public Task CatchUpAsync(long revision, bool awaitsList)
     {
         var session = config.Session();
         lock (gate)
         {
-            if (judged.Session == session && judged.Revision >= revision)
+            if (!awaitsList && judged.Session == session && judged.Revision >= revision)
                 return Task.CompletedTask;
             askedRevision = Math.Max(askedRevision, revision);
             return Ask();
@@ -76,10 +78,9 @@ internal sealed partial class RunRecorder(GuardConfig config, RunQueue queue, Su
         while (true)
         {
             var isPollDue = isAlert && queue.NowMs >= pollAtMs;
-            var step = queue.Next();
-            var request = new SyncCrashesRequest { Runs = step?.List };
-            var askers = TakeAsked(request);
-            if (step is null && askers is null && !isPollDue)
+            var request = new SyncCrashesRequest();
+            var (askers, release) = TakeNext(request);
+            if (release is null && askers is null && !isPollDue)
             {
                 await WaitAsync(isAlert).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 continue;
@@ -87,7 +88,7 @@ internal sealed partial class RunRecorder(GuardConfig config, RunQueue queue, Su
 
             await SyncAsync(request, isPoll: isPollDue || askers is not null).ConfigureAwait(false);
             isAlert = review() && !config.Ended.IsCancellationRequested;
-            step?.Release();
+            release?.Invoke();
             askers?.SetResult();
         }
     }
@@ -105,13 +106,16 @@ internal sealed partial class RunRecorder(GuardConfig config, RunQueue queue, Su
         return asked.Task;
     }
 
-    private TaskCompletionSource? TakeAsked(SyncCrashesRequest request)
+    /// <summary>Both are taken under one lock, so the list has all that was queued before somebody asked.</summary>
+    private (TaskCompletionSource? Askers, Action? Release) TakeNext(SyncCrashesRequest request)
     {
         lock (gate)
         {
+            var step = queue.Next();
+            request.Runs = step?.List;
             request.RoleRevision = Interlocked.Exchange(ref askedRevision, 0);
             request.NeedsLatest = Interlocked.Exchange(ref isLatestAsked, false);
-            return Interlocked.Exchange(ref asked, null);
+            return (Interlocked.Exchange(ref asked, null), step?.Release);
         }
     }
 

@@ -35,12 +35,17 @@ internal sealed class HandlerRunner(
         RequestKey.Clear();
         var start = time.GetTimestamp();
         Reporter.Progress.Begin(call, cancellationToken);
+        var prepares = call.Kind == HandlerKind.PrepareAdd;
         HandlerResult result;
         try
         {
             using var scope = ShardScope.EnterMove();
-            if (Guard is not null && call.Kind is HandlerKind.PrepareAdd or HandlerKind.Add)
-                await Guard.BeginLoadAsync(call.Shard, call.Revision, cancellationToken).ConfigureAwait(false);
+            if (Guard is not null && (prepares || call.Kind == HandlerKind.Add))
+            {
+                await Guard.BeginLoadAsync(call.Shard, call.Revision, prepares, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+
             result = await InvokeAsync(call, ContextOf(call, ownershipEnded), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure)
@@ -49,7 +54,7 @@ internal sealed class HandlerRunner(
             logger.HandlerFailed(failure, call.Kind.ToString(), call.Shard, call.Attempt);
             result = HandlerResult.Failure(Describe(failure));
         }
-        Guard?.EndLoad(call.Shard);
+        Guard?.EndLoad(call.Shard, awaitsActivation: prepares && result.Succeeded);
         Reporter.Progress.End(call);
         var took = time.GetElapsedTime(start);
         Reporter.Note(call.Kind, took, result.Succeeded ? null : result.Error);

@@ -1,3 +1,5 @@
+using Divvy.Client.Hosting;
+
 namespace Divvy.Client.Storage;
 
 /// <summary>Sends the batches of shards in rounds, one round at a time. While a round is in flight, the transactions of
@@ -40,6 +42,8 @@ internal sealed class SendRounds
     {
         while (TakeRound(ref after) is { } round)
         {
+            // Under load, this loop outlives the writer that has started it.
+            AmbientContext.Clear();
             var sends = new Task[round.Count];
             if (round.Count > 1 && round[0].Table is { } table)
                 table.Source.ProposeTogether(Start);

@@ -33,7 +33,8 @@ internal static class CrashPolicy
             // One crash can end such a cluster, so it explains the other sessions.
             var explained = crashes.Where(other => other.IsInherited && other.Session != crash.Session);
             var series = record.Sessions.Except(explained.Select(other => other.Session)).ToList();
-            if (Blame(suspects, crash, series, nowMs))
+            var beganWhileLoading = series is [var first, ..] && record.LoadingSessions.Contains(first);
+            if (Blame(suspects, crash, new(series, beganWhileLoading), nowMs))
                 continue;
             unexplained++;
             AddSuspects(suspects, crash, expiresMs: Math.Max(record.WatchUntilMs, nowMs + ShortMs));
@@ -88,9 +89,12 @@ internal static class CrashPolicy
         // A client that repeats its request slowly would otherwise always arrive after the watch.
         var gapMs = nowMs - before.LastCrashMs;
         var lengthMs = gapMs < ShortMs ? Math.Max(watchMs, 2 * gapMs) : watchMs;
+        var sessions = earlier.Concat(crashes.Select(crash => crash.Session)).TakeLast(MaxSessions).ToList();
+        var loading = crashes.Where(crash => crash.Runs.IsLoading).Select(crash => crash.Session);
         return new()
         {
-            Sessions = { earlier.Concat(crashes.Select(crash => crash.Session)).TakeLast(MaxSessions) },
+            Sessions = { sessions },
+            LoadingSessions = { before.LoadingSessions.Concat(loading).Intersect(sessions) },
             LastCrashMs = nowMs,
             WatchUntilMs = Math.Max(before.WatchUntilMs, nowMs + lengthMs),
         };
@@ -109,7 +113,7 @@ internal static class CrashPolicy
     }
 
     /// <summary>Counts a crash against the suspect that has executed last. True: that is now quarantined.</summary>
-    private static bool Blame(Dictionary<ulong, Suspect> suspects, Crash crash, List<long> series, long nowMs)
+    private static bool Blame(Dictionary<ulong, Suspect> suspects, Crash crash, Series series, long nowMs)
     {
         var trials = crash.Runs.Trials;
         var executing = trials.Where(trial => trial.IsExecuting).ToList();
@@ -121,7 +125,9 @@ internal static class CrashPolicy
         // A host had not heard of the quarantine. Withdrawing its crash must not end that.
         if (exact.QuarantinedUntilMs > nowMs || group.QuarantinedUntilMs > nowMs)
             return true;
-        if (ExplainsFirstCrash(exact, series) || ExplainsFirstCrash(group, series))
+        // Activations follow every crash, so they are too likely to meet an unrelated series of them.
+        var mayHaveRunFirst = work.Kind != RunKind.Activation || series.BeganWhileLoading;
+        if (mayHaveRunFirst && (ExplainsFirstCrash(exact, series) || ExplainsFirstCrash(group, series)))
             points += CrashPoints;
         exact.Points = Math.Max(exact.Points, Math.Min(group.Points, QuarantinePoints - CrashPoints));
         Charge(exact, crash, points);
@@ -143,8 +149,8 @@ internal static class CrashPolicy
 
     /// <summary>If more than three sessions have ended, something else ends them too. And one of the many suspects
     /// from a batch is too likely to be executing at an unrelated kill.</summary>
-    private static bool ExplainsFirstCrash(Suspect suspect, List<long> series) =>
-        series is [_, var second, _] && suspect.LastSession == second && !suspect.WasInBatch;
+    private static bool ExplainsFirstCrash(Suspect suspect, Series series) =>
+        series.Sessions is [_, var second, _] && suspect.LastSession == second && !suspect.WasInBatch;
 
     private static void Charge(Suspect suspect, Crash crash, int points)
     {
@@ -188,6 +194,7 @@ internal static class CrashPolicy
     {
         WatchUntilMs = watch.WatchUntilMs,
         Sessions = { watch.Sessions },
+        LoadingSessions = { watch.LoadingSessions },
         LastCrashMs = watch.LastCrashMs,
         Suspects =
         {
@@ -195,4 +202,7 @@ internal static class CrashPolicy
                 .Take(CrashRecord.MaxSuspects),
         },
     };
+
+    /// <summary>The sessions that have crashed in a watch, and whether the first of them was loading a shard.</summary>
+    private readonly record struct Series(List<long> Sessions, bool BeganWhileLoading);
 }

@@ -25,6 +25,20 @@ public sealed class RunQueueTests
     }
 
     [Fact]
+    public void Next_OverlappingLoads_NeedOneWriteBeforeAndOneAfter()
+    {
+        queue.BeginLoad(new("1"));
+        queue.Next()!.Value.List.IsLoading.ShouldBeTrue();
+        queue.BeginLoad(new("2"));
+        queue.EndLoad(new("1"));
+        Step(afterMs: 1000).ShouldBeNull();
+
+        queue.EndLoad(new("2"));
+
+        queue.Next()!.Value.List.IsLoading.ShouldBeFalse();
+    }
+
+    [Fact]
     public void Next_AfterOtherWorkHasEnded_RemovesItSoon()
     {
         var run = Add("a");

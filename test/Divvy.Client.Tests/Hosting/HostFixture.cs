@@ -23,6 +23,8 @@ internal sealed class HostFixture : IAsyncDisposable
             InstanceId = "a",
             Servers = [new Uri("http://127.0.0.1:1")],
             Address = new Uri("http://127.0.0.1:5001"),
+            // These servers keep no evidence, and tests would take the timers of the attempts for others.
+            CrashWatch = TimeSpan.Zero,
         };
         configure?.Invoke(options);
         Channels = new ServerChannels([.. Servers.Select(server => server.Channel)]);

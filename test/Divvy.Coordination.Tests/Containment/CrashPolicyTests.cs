@@ -31,6 +31,22 @@ public sealed class CrashPolicyTests
         Quarantined.ShouldBe([deadly.Id.Exact]);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Judge_AnActivation_CountsTheFirstCrashOnlyIfAShardWasLoading(bool isLoading)
+    {
+        var activation = Work("7", kind: RunKind.Activation);
+        Crash(new() { IsLoading = isLoading });
+        Crash(new(Running(activation)) { IsLoading = true });
+
+        Crash(new(Executing(activation)) { IsLoading = true });
+
+        Quarantined.Any().ShouldBe(isLoading);
+        Crash(Executing(activation));
+        Quarantined.ShouldContain(activation.Id.Exact);
+    }
+
     [Fact]
     public void Judge_AfterManyUnrelatedCrashes_NeedsThreeOfTheWorkItself()
     {

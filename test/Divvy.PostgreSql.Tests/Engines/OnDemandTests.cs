@@ -33,6 +33,24 @@ public sealed class OnDemandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Commits_DoNotRunInTheContextOfTheWriterThatHasStartedThem()
+    {
+        await store.SetAsync("a", 0);
+        var writer = new AsyncLocal<string> { Value = "first" };
+        List<string?> seen = [];
+        engine.BeforeCommit = () =>
+        {
+            seen.Add(writer.Value);
+            return Task.CompletedTask;
+        };
+
+        for (var value = 1; value <= 20; value++)
+            await store.SetAsync("a", value);
+
+        seen.Distinct().ShouldBe([null]);
+    }
+
+    [Fact]
     public async Task Writes_StartedWhileTheKeyLoads_KeepTheirOrderAndAreFlushed()
     {
         engine.BeforeRead = () => held.Task;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Divvy.Client.Calls;
+using Divvy.Client.Containment;
 using Divvy.Client.Shapes;
 using Divvy.Client.Storage;
 using Divvy.Core.Identity;
@@ -157,6 +158,7 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<EntityReply> SendAsync(string key, EntityRequest request, CancellationToken cancellation)
     {
+        RecordedRun.Leave();
         var start = Time.GetTimestamp();
         request.Protocol = EntityRequest.CurrentProtocol;
         request.Shapes = Shapes.Revision;

@@ -96,12 +96,13 @@ internal sealed class DueIndex(PackedMap contents)
     {
         var entry = Write(stackalloc byte[EntryBytes], hash, (ulong)ms);
         var count = change;
-        if (entries.TryGet(entry, out var stored))
-            count += CountOf(stored);
+        var place = entries.Find(entry);
+        if (place.Exists)
+            count += CountOf(entries.ValueAt(place));
         if (count == 0)
-            entries.Remove(entry);
+            entries.Remove(place);
         else
-            entries.Set(entry, count == 1 ? default : BitConverter.GetBytes(count));
+            entries.Set(place, entry, count == 1 ? default : BitConverter.GetBytes(count));
     }
 
     /// <summary>The earliest entries from the start on, until they stand for enough values.</summary>

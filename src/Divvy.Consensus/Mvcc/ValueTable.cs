@@ -71,20 +71,24 @@ internal sealed class ValueTable(byte[] prefix)
     /// <summary>Adds or replaces a value. The table can keep the array of a large one.</summary>
     public void Set(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> content)
     {
-        if (contents.TryGet(key, out var former))
+        var place = contents.Find(key);
+        var former = contents.ValueAt(place);
+        if (place.Exists)
             Tally(key, former, -1);
         Tally(key, content, 1);
         Due.Move(key, DueIndex.TimeOf(former.Span), DueIndex.TimeOf(content.Span));
-        contents.Set(key, content);
+        contents.Set(place, key, content);
     }
 
     public void Remove(ReadOnlySpan<byte> key)
     {
-        if (!contents.TryGet(key, out var former))
+        var place = contents.Find(key);
+        if (!place.Exists)
             return;
+        var former = contents.ValueAt(place);
         Tally(key, former, -1);
         Due.Move(key, DueIndex.TimeOf(former.Span), 0);
-        contents.Remove(key);
+        contents.Remove(place);
     }
 
     /// <summary>Removes the values between two keys, and returns how many there were.</summary>

@@ -68,17 +68,35 @@ internal sealed class PackedLeaf(ArraySegment<byte> slot)
     {
         // Most keys differ in their first bytes, which compare as one number.
         BinaryPrimitives.TryReadUInt64BigEndian(key, out var start);
-        for (position = default; position.Offset < Length; position = After(position))
+        ReadOnlySpan<byte> entries = bytes.AsSpan(0, Length);
+        var offset = 0;
+        var largeBefore = 0;
+        var order = -1;
+        while (offset < entries.Length)
         {
-            var other = KeyAt(position);
-            if (BinaryPrimitives.TryReadUInt64BigEndian(other, out var otherStart) && otherStart < start)
-                continue;
-            var order = other.SequenceCompareTo(key);
+            var head = BinaryPrimitives.ReadUInt32LittleEndian(entries[offset..]);
+            var other = entries.Slice(offset + HeadBytes, (int)(head >> ValueBits));
+            var isLower = BinaryPrimitives.TryReadUInt64BigEndian(other, out var otherStart) && otherStart < start;
+            order = isLower ? -1 : other.SequenceCompareTo(key);
             if (order >= 0)
-                return order == 0;
+                break;
+            var valueBytes = (int)(head & Large);
+            offset += SizeOf(other.Length, valueBytes);
+            largeBefore += valueBytes == Large ? 1 : 0;
         }
 
-        return false;
+        position = new(offset, largeBefore);
+        return order == 0;
+    }
+
+    /// <summary>Replaces a small value with one of the same size, which moves no other entry.</summary>
+    public bool TryOverwrite(Position position, ReadOnlySpan<byte> value)
+    {
+        var head = HeadAt(position);
+        if (value.Length >= Large || value.Length != (head & Large))
+            return false;
+        value.CopyTo(bytes.AsSpan(position.Offset + HeadBytes + (int)(head >> ValueBits)));
+        return true;
     }
 
     /// <summary>Inserts an entry. A large value that is a whole array is not copied.</summary>

@@ -30,25 +30,39 @@ internal sealed class PackedMap
     /// <summary>Finds a value, which is valid until the next change.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
-        value = default;
-        if (leaves.Count == 0)
-            return false;
-        var leaf = leaves[IndexOf(key)];
-        if (!leaf.Search(key, out var position))
-            return false;
-        value = leaf.ValueAt(position);
-        return true;
+        var place = Find(key);
+        value = ValueAt(place);
+        return place.Exists;
     }
 
+    /// <summary>Finds where a key is, or would be, so that reading and changing it needs one search.</summary>
+    public Place Find(ReadOnlySpan<byte> key)
+    {
+        if (leaves.Count == 0)
+            return default;
+        var index = IndexOf(key);
+        var exists = leaves[index].Search(key, out var position);
+        return new(index, position, exists);
+    }
+
+    /// <summary>Empty if the key does not exist.</summary>
+    public ReadOnlyMemory<byte> ValueAt(Place place) =>
+        place.Exists ? leaves[place.Leaf].ValueAt(place.Position) : default;
+
     /// <summary>Adds or replaces an entry. The map can keep the array of a large value.</summary>
-    public void Set(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value)
+    public void Set(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value) => Set(Find(key), key, value);
+
+    /// <summary>The same for a key that was just searched for.</summary>
+    public void Set(Place place, ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(key.Length, PackedLeaf.MaxKeyBytes);
         if (leaves.Count == 0)
             leaves.Add(memory.Add());
-        var index = IndexOf(key);
+        var (index, position, exists) = place;
         var leaf = Writable(index);
-        if (leaf.Search(key, out var position))
+        if (exists && leaf.TryOverwrite(position, value.Span))
+            return;
+        if (exists)
             leaf.Remove(position);
 
         var size = PackedLeaf.SizeOf(key.Length, value.Length);
@@ -68,12 +82,12 @@ internal sealed class PackedMap
         leaf.Insert(position, key, value);
     }
 
-    public void Remove(ReadOnlySpan<byte> key)
+    public void Remove(ReadOnlySpan<byte> key) => Remove(Find(key));
+
+    public void Remove(Place place)
     {
-        if (leaves.Count == 0)
-            return;
-        var index = IndexOf(key);
-        if (!leaves[index].Search(key, out var position))
+        var (index, position, exists) = place;
+        if (!exists)
             return;
 
         var leaf = Writable(index);
@@ -225,4 +239,7 @@ internal sealed class PackedMap
                 Writable(index + 1).MoveHeadTo(Writable(index), room);
         }
     }
+
+    /// <summary>The result of a search, which is valid until the next change.</summary>
+    public readonly record struct Place(int Leaf, PackedLeaf.Position Position, bool Exists);
 }

@@ -51,7 +51,11 @@ internal static class LocalCall
         if (key is not null)
             admission.Note(key);
         left = TimeSpan.FromMilliseconds(Math.Max(1, dueMs - door.NowMs));
-        var running = HandleAsync(door, method, admission, key, request, left, cancellationToken);
+        // Divvy's own handlers never block on their token, so the timer of the wait below is enough for them.
+        var ending = request is IProtocolMessage
+            ? new CancellationTokenSource()
+            : new SafeTimeout(left, door.Time, door.Log);
+        var running = HandleAsync(door, method, admission, key, request, dueMs, ending, cancellationToken);
         try
         {
             var reply = running.IsCompletedSuccessfully
@@ -66,6 +70,7 @@ internal static class LocalCall
             and not OwnershipLostException && !cancellationToken.IsCancellationRequested
             && dueMs - door.NowMs <= Ticker.Period.TotalMilliseconds)
         {
+            ending.CancelSafely(door.Log);
             return CallStatus.Expired;
         }
         catch (OwnershipLostException)
@@ -115,18 +120,19 @@ internal static class LocalCall
         ShardAdmission admission,
         string? key,
         TRequest request,
-        TimeSpan left,
+        long dueMs,
+        CancellationTokenSource ending,
         CancellationToken cancellationToken)
     {
         using (admission)
+        using (ending)
         {
-            using var ending = new SafeTimeout(left, door.Time, door.Log);
             using var whenLost = admission.OwnershipEnded.UnsafeRegister(Cancel, ending);
             using var whenCancelled = cancellationToken.UnsafeRegister(Cancel, ending);
             door.Host.EnterScope(ShardScope.Current, admission);
             try
             {
-                var deadline = new Deadline(door.Time, door.NowMs + (long)left.TotalMilliseconds);
+                var deadline = new Deadline(door.Time, dueMs);
                 var reply = await method
                     .InvokeAsync(door.Host, admission, key, request, deadline, new TrustedCaller(), ending.Token)
                     .ConfigureAwait(false);

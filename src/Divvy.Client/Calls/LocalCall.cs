@@ -42,19 +42,11 @@ internal static class LocalCall
                 .ConfigureAwait(false);
         }
         if (!admission.IsServed)
-        {
-            call.Refuse(WaitingCall.Hint(admission, door.Host));
-            return admission.Kind is AdmitKind.Forward or AdmitKind.Misdirected
-                ? CallStatus.Misdirected
-                : CallStatus.NotExecuted;
-        }
+            return RejectUnserved(call, admission, door.Host);
         if (key is not null)
             admission.Note(key);
         left = TimeSpan.FromMilliseconds(Math.Max(1, dueMs - door.NowMs));
-        // Divvy's own handlers never block on their token, so the timer of the wait below is enough for them.
-        var ending = request is IProtocolMessage
-            ? new CancellationTokenSource()
-            : new SafeTimeout(left, door.Time, door.Log);
+        var ending = CreateEnding(request, left, door);
         var running = HandleAsync(door, method, admission, key, request, dueMs, ending, cancellationToken);
         try
         {
@@ -86,6 +78,18 @@ internal static class LocalCall
                 door.Log.HandlerFailed(failure, method.Name, entry.Shard, key);
             return CallStatus.HandlerFailed;
         }
+    }
+
+    /// <summary>Creates the source of the handler's token. Divvy's own handlers never block on that token, so the timer
+    /// of the caller's wait is enough for them.</summary>
+    private static CancellationTokenSource CreateEnding<TRequest>(TRequest request, TimeSpan left, CallEndpoint door) =>
+        request is IProtocolMessage ? new CancellationTokenSource() : new SafeTimeout(left, door.Time, door.Log);
+
+    private static CallStatus RejectUnserved(PendingCall call, ShardAdmission admission, ShardHost host)
+    {
+        call.Refuse(WaitingCall.Hint(admission, host));
+        var isElsewhere = admission.Kind is AdmitKind.Forward or AdmitKind.Misdirected;
+        return isElsewhere ? CallStatus.Misdirected : CallStatus.NotExecuted;
     }
 
     private static CallStatus RejectRequest(PendingCall call, CopyFailure failure, ShardCallOptions options)

@@ -116,7 +116,11 @@ internal sealed class RoundTrips<TRequest, TResult>(Database database, IRoundTri
                 var failed = await SendAsync(connection, group).ConfigureAwait(false);
                 // The shards that were just confirmed have their next batches ready, which can join the next statement.
                 if (trip.Writes)
+                {
                     await Task.Yield();
+                    await WriteGathering.WaitAsync(TimeProvider.System).ConfigureAwait(false);
+                }
+
                 lock (gate)
                     inFlight.Count--;
                 if (failed is not null)

@@ -18,7 +18,7 @@ internal sealed class BatchSender(
     private readonly DeferredWrites deferred = new(shard);
 
     /// <summary>Without a table, a shard does not wait for other shards.</summary>
-    private readonly SendRounds ownRounds = new();
+    private readonly SendRounds ownRounds = new(services.Time);
 
     private RecentWrites? recent;
 

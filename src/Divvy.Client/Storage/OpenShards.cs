@@ -43,6 +43,7 @@ internal sealed class OpenShards : IShardServices, IDisposable
         Options = options;
         Shapes = new NamespaceShapes(options);
         Time = time;
+        Rounds = new(time);
         this.servers = new ServerEngine(servers);
         this.logger = logger ?? NullLogger.Instance;
         ForeignKeys = new ForeignKeyPolicy(options, time, this.logger);
@@ -74,7 +75,7 @@ internal sealed class OpenShards : IShardServices, IDisposable
 
     public EngineClient Client { get; }
 
-    public SendRounds Rounds { get; } = new();
+    public SendRounds Rounds { get; }
 
     public ShardLifecycle Lifecycle { get; }
 

@@ -5,7 +5,7 @@ namespace Divvy.Client.Storage;
 /// <summary>Sends the batches of shards in rounds, one round at a time. While a round is in flight, the transactions of
 /// the next gather in their shards. So they share one sync of the store's log, however many shards they change.
 /// Thread-safe.</summary>
-internal sealed class SendRounds
+internal sealed class SendRounds(TimeProvider time)
 {
     private readonly Lock gate = new();
     private List<BatchSender> waiting = [];
@@ -44,6 +44,12 @@ internal sealed class SendRounds
         {
             // Under load, this loop outlives the writer that has started it.
             AmbientContext.Clear();
+            if (round[0].Table is not null)
+            {
+                await WriteGathering.WaitAsync(time).ConfigureAwait(false);
+                AddWaiting(round);
+            }
+
             var sends = new Task[round.Count];
             if (round.Count > 1 && round[0].Table is { } table)
                 table.Source.ProposeTogether(Start);
@@ -56,6 +62,15 @@ internal sealed class SendRounds
                 for (var index = 0; index < sends.Length; index++)
                     sends[index] = round[index].SendNextAsync();
             }
+        }
+    }
+
+    private void AddWaiting(List<BatchSender> round)
+    {
+        lock (gate)
+        {
+            round.AddRange(waiting);
+            waiting.Clear();
         }
     }
 

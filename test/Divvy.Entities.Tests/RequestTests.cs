@@ -38,6 +38,32 @@ public sealed class RequestTests
         (await PostAsync(world, "/append/other?item=x")).ShouldMatch("^422 .*another request");
     }
 
+    /// <summary>The journal moves between the record and a value of its own as its size changes.</summary>
+    [Theory]
+    [InlineData(10, 10)]
+    [InlineData(10, 600)]
+    [InlineData(600, 10)]
+    public async Task Journal_OfAnySize_ReachesTheNextAttemptInItsLastVersion(int firstBytes, int lastBytes)
+    {
+        await using var world = await StartAsync();
+        var transport = world.ClientFor("k").Transport;
+        var fingerprint = ByteString.CopyFrom(new byte[32]);
+        var last = ByteString.CopyFromUtf8(new('b', lastBytes));
+        var failed = new RecordClient(transport, "k");
+        await failed.BeginAsync(fingerprint);
+        await failed.UpdateAsync(new() { Page = ByteString.CopyFromUtf8(new('a', firstBytes)) });
+        await failed.UpdateAsync(new() { PageIndex = 1, Page = last });
+        await failed.UpdateAsync(new() { Page = last });
+        await failed.UpdateAsync(new() { Release = true });
+        (await world.ValuesAsync("k", ValueNames.Step, type: "")).Count.ShouldBe(firstBytes == lastBytes ? 1 : 2);
+
+        var repeat = new RecordClient(transport, "k");
+
+        (await repeat.BeginAsync(fingerprint))!.Result.ShouldBe(last);
+        await repeat.UpdateAsync(new() { Response = new() });
+        (await world.ValuesAsync("k", ValueNames.Step, type: "")).ShouldBeEmpty();
+    }
+
     [Fact]
     public async Task Key_AfterItsRetention_StartsANewRequestWithNewIdentifiers()
     {

@@ -12,6 +12,9 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
 {
     private const int MaxPartBytes = 128 * 1024;
 
+    /// <summary>Each renewal of the lease writes the page again.</summary>
+    private const int MaxFirstPageBytes = 512;
+
     /// <summary>For the other fields of a record.</summary>
     private const int RecordReserve = 256;
 
@@ -127,7 +130,7 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
         return record;
     }
 
-    private static EntityReply Update(Change change, ShardTransaction transaction)
+    private EntityReply Update(Change change, ShardTransaction transaction)
     {
         var update = change.Operation.Update;
         var record = change.ReadRecord(transaction);
@@ -145,20 +148,41 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
 
         record.Updates = update.Number;
         record.LeaseMs = update.Release ? 0 : change.After(RecordOperation.Lease);
-        change.Set(transaction, change.RecordKey, new(record.ToByteArray(), record.EndsMs));
         if (update.HasPage)
+            StorePage(change, transaction, record);
+        change.Set(transaction, change.RecordKey, new(record.ToByteArray(), record.EndsMs));
+        return new();
+    }
+
+    /// <summary>A short journal stays in the record, which saves creating and deleting a value.</summary>
+    private void StorePage(Change change, ShardTransaction transaction, RequestRecord record)
+    {
+        var update = change.Operation.Update;
+        var key = change.Journal.PageAt(update.PageIndex);
+        var isFirst = update.PageIndex == 0;
+        var fits = update.Page.Length <= Math.Min(MaxFirstPageBytes, context.Store.MaxValueBytes - RecordReserve);
+        if (isFirst && fits && CallerFingerprint.HasDetails(record.Fingerprint) && !transaction.Contains(key))
         {
-            var page = new StoredValue(update.Page.ToByteArray(), record.EndsMs);
-            change.Set(transaction, change.Journal.PageAt(update.PageIndex), page);
+            record.FirstPage = update.Page;
+            return;
         }
 
-        return new();
+        if (isFirst)
+            record.ClearFirstPage();
+        change.Set(transaction, key, new(update.Page.ToByteArray(), record.EndsMs));
     }
 
     private static void Finish(Change change, ShardTransaction transaction, RequestRecord record)
     {
-        for (var index = 0; index < MaxDeletedPages && transaction.Contains(change.Journal.PageAt(index)); index++)
-            change.Set(transaction, change.Journal.PageAt(index), null);
+        for (var index = 0; index < MaxDeletedPages; index++)
+        {
+            var page = change.Journal.PageAt(index);
+            if (transaction.Contains(page))
+                change.Set(transaction, page, null);
+            else if (index > 0)
+                break;
+        }
+
         if (change.Operation.Update.Response is not { } response)
         {
             change.Set(transaction, change.RecordKey, null);

@@ -11,6 +11,8 @@ namespace Divvy.Entities;
 /// <param name="key">The record's key.</param>
 internal sealed class RecordClient(EntityTransport transport, string key)
 {
+    private static readonly string recordName = ValueNames.Of("", ValueNames.Request);
+
     private int updates;
 
     public long Attempt { get; } = transport.Random.NextInt64(1, long.MaxValue);
@@ -36,6 +38,9 @@ internal sealed class RecordClient(EntityTransport transport, string key)
         var reply = await SendAsync(key, new() { Begin = record }).ConfigureAwait(false);
         MaxPartBytes = reply?.MaxPartBytes ?? MaxPartBytes;
         Era = reply?.Era ?? 0;
+        // An owner of version 0.3.0 keeps and returns this field without knowing it.
+        if (reply is { HasResult: false, Record.HasFirstPage: true })
+            reply.Result = reply.Record.FirstPage;
         return reply;
     }
 
@@ -43,7 +48,7 @@ internal sealed class RecordClient(EntityTransport transport, string key)
     /// <exception cref="EntityException">Its owner did not respond.</exception>
     public async Task<bool> ExistsAsync()
     {
-        var request = new EntityRequest { Type = ValueNames.Of("", ValueNames.Request), Exists = true };
+        var request = new EntityRequest { Type = recordName, Exists = true };
         var reply = await transport.SendAsync(key, request, default).ConfigureAwait(false);
         return KeepsRecords(reply) && (reply.IsDone ? reply.Exists : throw Failure(reply));
     }

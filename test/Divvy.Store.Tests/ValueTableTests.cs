@@ -57,7 +57,8 @@ public sealed class ValueTableTests : IDisposable
 
         var large = "99:" + new string('x', 5000);
         byte[] key = [.. new byte[7], 0xff, .. "key/"u8];
-        var write = new TableWrite(Space, "record", record, "stamp", "2"u8.ToArray(), [(key, Encoding.ASCII.GetBytes(large))]);
+        var write = new TableWrite(
+            Encoding.ASCII.GetBytes(Space), [.. "record"u8], record, [.. "stamp"u8], "2"u8.ToArray(), [(key, Encoding.ASCII.GetBytes(large))]);
         (await tables.TryWriteAsync(write)).ShouldNotBeNull();
         (await tables.TryWriteAsync(write)).ShouldBeNull();
         var learner = await cluster.AddLearnerAsync("n4");

@@ -1,16 +1,28 @@
+using System.Collections.Concurrent;
+using System.Text;
+using Divvy.Coordination.Layout;
+using Divvy.Core.Assignment;
+using Divvy.Core.Keys;
 using Divvy.Rpc;
+using Divvy.Rpc.Sharding;
 
 namespace Divvy.Coordination.Values;
 
-/// <summary>One namespace's table in the member of this process.</summary>
+/// <summary>Reads and writes one namespace's table in the member of this process. Thread-safe.</summary>
 /// <param name="tables">The member's tables.</param>
-/// <param name="prefix">The prefix of the namespace's values.</param>
-/// <param name="stampPrefix">The prefix of its shards' stamps.</param>
-internal sealed class LocalTable(IValueTables tables, string prefix, string stampPrefix) : ILocalTable
+/// <param name="layout">Names the store's keys.</param>
+/// <param name="space">The namespace.</param>
+internal sealed class LocalTable(IValueTables tables, StoreLayout layout, string space) : ILocalTable
 {
+    /// <summary>Splits and merges keep creating names of shards.</summary>
+    private const int MaxRememberedShards = 16_384;
+
+    private readonly byte[] prefix = Encoding.UTF8.GetBytes(layout.ValuePrefix(space));
+    private readonly ConcurrentDictionary<string, (byte[] Record, byte[] Stamp)> keysOfShards = [];
+
     public (long Generation, long Sequence) StampOf(string shard)
     {
-        var stamp = ValueCodec.ReadStamp(tables.ReadKey(stampPrefix + shard).Span);
+        var stamp = ValueCodec.ReadStamp(tables.ReadKey(KeysOf(shard).Stamp).Span);
         return (stamp.Generation, stamp.Sequence);
     }
 
@@ -18,7 +30,36 @@ internal sealed class LocalTable(IValueTables tables, string prefix, string stam
 
     public List<(long Ms, byte[] Key)> FindDue(
         (ulong First, ulong Last) hashes, (long Ms, byte[]? Key) after, long untilMs, int count) =>
-        tables.FindDue(prefix, hashes, after, untilMs, count);
+        tables.FindDue(layout.ValuePrefix(space), hashes, after, untilMs, count);
 
     public void ProposeTogether(Action startWrites) => tables.ProposeTogether(startWrites);
+
+    /// <inheritdoc cref="IValueTables.TryWriteAsync"/>
+    public Task<long?> TryWriteAsync(WriteValuesRequest request, VersionedShard shard, byte[] stamp)
+    {
+        var changes = new (ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Content)[request.Changes.Count];
+        for (var index = 0; index < changes.Length; index++)
+        {
+            var change = request.Changes[index];
+            var hash = KeyHash.Of(change.Key);
+            ValueService.Require(shard.Record.Range.Contains(hash), "keys of its own shard");
+            changes[index].Key = TableKey.Of(hash, change.Key, change.Name);
+            if (change.HasValue)
+                changes[index].Content = ValueCodec.ContentOf(change);
+        }
+
+        var keys = KeysOf(request.Shard);
+        return tables.TryWriteAsync(new(prefix, keys.Record, shard.Revision.Value, keys.Stamp, stamp, changes));
+    }
+
+    private (byte[] Record, byte[] Stamp) KeysOf(string shard)
+    {
+        if (keysOfShards.TryGetValue(shard, out var known))
+            return known;
+        if (keysOfShards.Count >= MaxRememberedShards)
+            keysOfShards.Clear();
+        var record = Encoding.UTF8.GetBytes(layout.Shard(space, new(shard)));
+        var stamp = Encoding.UTF8.GetBytes(layout.StampPrefix(space) + shard);
+        return keysOfShards.GetOrAdd(shard, (record, stamp));
+    }
 }

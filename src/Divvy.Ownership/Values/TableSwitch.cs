@@ -23,7 +23,7 @@ internal sealed partial class TableSwitch(
     private readonly Dictionary<string, long?> attempts = new(StringComparer.Ordinal);
 
     /// <summary>The namespace's table, if it is complete. Otherwise it starts the move when that is due.</summary>
-    public ILocalTable? Find(string space)
+    public LocalTable? Find(string space)
     {
         if (options.ValueTables is not { } tables)
             return null;
@@ -64,7 +64,7 @@ internal sealed partial class TableSwitch(
                 hasMoved |= count > 0;
             }
 
-            switched[space] = new LocalTable(tables, prefix, layout.StampPrefix(space));
+            switched[space] = new LocalTable(tables, layout, space);
             if (hasMoved)
                 LogMoved(logger, space);
         }

@@ -45,8 +45,8 @@ internal sealed class ValueWriter(
         }
 
         var known = mirror.Current.Get(request.Namespace).Shards.GetValueOrDefault(new ShardId(request.Shard));
-        var hasTable = IsOwner(request, known.Record) && tables.Find(request.Namespace) is not null;
-        var write = new Write(request, hasTable);
+        var table = IsOwner(request, known.Record) ? tables.Find(request.Namespace) : null;
+        var write = new Write(request, table);
         try
         {
             if (TryWriteBatch(write, known) is not { } sent || await sent.ConfigureAwait(false) is not { } revision)
@@ -82,8 +82,8 @@ internal sealed class ValueWriter(
         var request = write.Request;
         if (request.Changes.Count == 0 || write.Bytes > ValueMethods.MaxBytes || !IsOwner(request, known.Record))
             return null;
-        return write.HasTable
-            ? options.ValueTables!.TryWriteAsync(TableWriteOf(request, known, write.Stamp))
+        return write.Table is { } table
+            ? table.TryWriteAsync(request, known, write.Stamp)
             : joint.TryAsync(TransactionOf(write, known, isFirst: false), write.Bytes);
     }
 
@@ -150,7 +150,7 @@ internal sealed class ValueWriter(
     /// <summary>Beside a table, only the stamp has a history.</summary>
     private void NoteStored(Write write, long revision)
     {
-        if (write.HasTable)
+        if (write.Table is not null)
             history.Wrote(1, write.Stamp.Length, revision);
         else
             history.Wrote(write.Request.Changes.Count + 1, write.Bytes, revision);
@@ -194,30 +194,8 @@ internal sealed class ValueWriter(
         }
     }
 
-    private TableWrite TableWriteOf(WriteValuesRequest request, VersionedShard shard, byte[] stamp)
-    {
-        var changes = new (ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Content)[request.Changes.Count];
-        for (var index = 0; index < changes.Length; index++)
-        {
-            var change = request.Changes[index];
-            var hash = KeyHash.Of(change.Key);
-            Require(shard.Record.Range.Contains(hash), "keys of its own shard");
-            changes[index].Key = TableKey.Of(hash, change.Key, change.Name);
-            if (change.HasValue)
-                changes[index].Content = ValueCodec.ContentOf(change);
-        }
-
-        return new TableWrite(
-            layout.ValuePrefix(request.Namespace),
-            layout.Shard(request.Namespace, shard.Record.Shard),
-            shard.Revision.Value,
-            layout.StampPrefix(request.Namespace) + request.Shard,
-            stamp,
-            changes);
-    }
-
     /// <summary>A request, with what all its attempts share.</summary>
-    private readonly record struct Write(WriteValuesRequest Request, bool HasTable)
+    private readonly record struct Write(WriteValuesRequest Request, LocalTable? Table)
     {
         public byte[] Stamp { get; } = ValueCodec.StampOf(Request.Generation, Request.Sequence);
 

@@ -22,11 +22,11 @@ internal interface IValueTables
     void ProposeTogether(Action startWrites);
 
     /// <summary>The value of one of the store's keys, as far as this member has applied. Empty: it has none.</summary>
-    ReadOnlyMemory<byte> ReadKey(string key);
+    ReadOnlyMemory<byte> ReadKey(byte[] key);
 
     /// <summary>Visits values in the order of their keys, from the first key up to the end, which is excluded. Without
     /// an end, it reads to the last value.</summary>
-    void Read(string prefix, byte[] first, byte[]? end, TableVisitor visit);
+    void Read(byte[] prefix, byte[] first, byte[]? end, TableVisitor visit);
 
     /// <summary>Finds the keys with some hashes by their expiry, the earliest first, as far as this member has applied.
     /// The start is excluded. If it has no key, so are all keys of its time.</summary>

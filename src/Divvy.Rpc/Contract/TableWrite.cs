@@ -8,9 +8,9 @@ namespace Divvy.Rpc;
 /// <param name="Stamp">The new stamp, which must be above the last.</param>
 /// <param name="Changes">Keys with their <see cref="ValueContent"/>. Null deletes a value.</param>
 internal readonly record struct TableWrite(
-    string Prefix,
-    string RecordKey,
+    byte[] Prefix,
+    byte[] RecordKey,
     long RecordRevision,
-    string StampKey,
+    byte[] StampKey,
     byte[] Stamp,
     (ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Content)[] Changes);

@@ -40,12 +40,7 @@ internal sealed class MemberValueTables(StoreNode node, DirectWriter writer) : I
     public async Task<long?> TryWriteAsync(TableWrite write)
     {
         var command = new WriteValuesCommand(
-            BytesOf(write.Prefix),
-            BytesOf(write.RecordKey),
-            write.RecordRevision,
-            BytesOf(write.StampKey),
-            write.Stamp,
-            write.Changes);
+            write.Prefix, write.RecordKey, write.RecordRevision, write.StampKey, write.Stamp, write.Changes);
         var result = await writer.TryProposeAsync(command).ConfigureAwait(false);
         return result is TxnResult { Succeeded: true } done ? done.Revision : null;
     }
@@ -63,18 +58,18 @@ internal sealed class MemberValueTables(StoreNode node, DirectWriter writer) : I
         }
     }
 
-    public ReadOnlyMemory<byte> ReadKey(string key)
+    public ReadOnlyMemory<byte> ReadKey(byte[] key)
     {
         KeyRecord? record;
         lock (node.State.Gate)
-            node.State.Machine.Mvcc.Get(BytesOf(key), 0, out record);
+            node.State.Machine.Mvcc.Get(key, 0, out record);
         return record?.Value ?? default;
     }
 
-    public void Read(string prefix, byte[] first, byte[]? end, TableVisitor visit)
+    public void Read(byte[] prefix, byte[] first, byte[]? end, TableVisitor visit)
     {
         lock (node.State.Gate)
-            Tables.Find(BytesOf(prefix))!.Visit(first, end, visit.Invoke);
+            Tables.Find(prefix)!.Visit(first, end, visit.Invoke);
     }
 
     public List<(long Ms, byte[] Key)> FindDue(

@@ -16,14 +16,14 @@ def publish(source, name, *flags):
     run("dotnet", "publish", source, "-o", APPS / name, "-p:PublishReadyToRun=true", "-p:NuGetAudit=false", *flags)
 
 
-def publish_new(name, files, feed=None):
+def publish_new(name, files, feed=None, packages=("Divvy.Sdk",)):
     """As a user does: from the web template and the package."""
     shutil.rmtree(source := APPS / "source" / name, ignore_errors=True)
     run("dotnet", "new", "web", "-n", "app", "-o", source, "--no-restore")
     for file in HERE / "Allocations.cs", *files:
         shutil.copy(file, source)
-    if feed:
-        run("dotnet", "add", source, "package", "Divvy.Sdk", "--version", "0.*", "--no-restore")
+    for package in packages if feed else ():
+        run("dotnet", "add", source, "package", package, "--version", "0.*", "--no-restore")
     publish(source, name, *[f"-p:RestoreAdditionalProjectSources={feed}", f"-p:RestorePackagesPath={feed}-packages"] * bool(feed))
 
 
@@ -35,6 +35,7 @@ def publish_version(root, suffix, feed):
         shutil.rmtree(stale)
     publish_new(f"divvy{suffix}", [root / "samples/Scores/Program.cs"], feed)
     publish_new(f"entities{suffix}", (HERE / "entities").glob("*.cs"), feed)
+    publish_new(f"postgres{suffix}", (HERE / "entities").glob("*.cs"), feed, ("Divvy.Sdk", "Divvy.PostgreSql"))
     publish(root / "bench/nodes", f"writes{suffix}")
     publish(root / "bench/peers/divvy", f"peers/divvy{suffix}")
 

@@ -19,9 +19,12 @@ class Cluster(contextlib.ExitStack):
         super().__init__()
         self.system, self.count, self.port, self.flags, self.processes = system, count, port, flags, {}
         self.folder = self.enter_context(tempfile.TemporaryDirectory(prefix="divvy-app-"))
-        if system == "orleans":
+        self.has_database = system.startswith(("orleans", "postgres"))
+        if self.has_database:
             self.start_database()
-        else:
+        if system.startswith("postgres"):
+            self.flags = [f"--Divvy:Store:ConnectionString=Host={self.folder};Username=bench;Database=postgres", *flags]
+        if system != "orleans":
             shutil.copy(APPS / system / "appsettings.json", self.folder)
         self.callback(lambda: [self.kill(number) for number in list(self.processes)])
 
@@ -30,7 +33,7 @@ class Cluster(contextlib.ExitStack):
         if user:
             shutil.chown(self.folder, "postgres")
         ask = lambda *command, **options: run(*user, *command, cwd=self.folder, **options)
-        ask("initdb", "-D", "db", "-U", "bench", "-A", "trust")
+        ask("initdb", "-D", "db", "-U", "bench", "-A", "trust", "-E", "UTF8")
         ask("pg_ctl", "-D", "db", "-l", "db/log", "-o", f"-k {self.folder} -h '' -N 350", "start")
         self.callback(ask, "pg_ctl", "-D", "db", "stop", "-m", "immediate")
         ask("psql", "-h", self.folder, "-U", "bench", "postgres", input=(HERE.parent / "nodes/orleans.sql").read_text())
@@ -121,7 +124,7 @@ class Cluster(contextlib.ExitStack):
     def pids(self):
         """The applications' processes, and the database's."""
         found = [process.pid for process in self.processes.values()]
-        if self.system == "orleans":
+        if self.has_database:
             main = int(open(f"{self.folder}/db/postmaster.pid").readline())
             found += [main, *map(int, run("pgrep", "-P", main).split())]
         return found

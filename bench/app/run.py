@@ -9,6 +9,7 @@ start     from process start to the first response, with a new data directory an
 http      64 connections to three processes in equal parts, 1,000 keys: the first 10 s, warm, the cost of a request, and
           the latency at 500 requests a second. "divvy" uses RequireShard and ShardStore, "entities" an entity.
 keyed     the same load on an entity with a new Idempotency-Key in each request, beside Orleans without one. Use RELEASE=568fec7c.
+          "postgres" is the application "entities" with its values in PostgreSQL.
 writes    durable writes by call (bench/nodes/store.sh)
 transfers an entity changes its state and sends a message to another
 calls     typed calls and a routed HttpClient (bench/peers), beside Orleans and a bare HttpClient
@@ -188,7 +189,7 @@ SCRIPTS = {"calls": (["BURSTS=5", *PEERS], "calls orleans multiplex bare divvy")
            "forward": (["BURSTS=15", *PEERS], f"web-divvy web-divvy@{RELEASE} web-calls web-orleans"),
            "gateway": ([f"DIVVY={ROOT}/divvy", HERE.parent / "gateway/compare.sh"], "3")}
 ROWS = {"start": (start, "divvy divvy@ empty"), "http": (requests, "entities entities@ divvy divvy@ orleans"),
-        "keyed": (keyed, "entities entities@ orleans"),
+        "keyed": (keyed, "entities entities@ postgres postgres@ orleans"),
         "writes": (writes, "divvy divvy@ orleans-postgres"), "transfers": (transfers, "entities entities@"),
         "rest": (rest, "divvy divvy@ orleans"), "keys": (keys, "divvy divvy@"), "timers": (timers, "entities"),
         "demand": (demand, "entities entities@"), "scale": (scale, "divvy"), "size": (size, "divvy divvy@")}

@@ -1,3 +1,5 @@
+using Divvy.Records;
+
 namespace Divvy.PostgreSql;
 
 /// <summary>The SQL of the engine for one schema. Each operation is a single statement, so a client that is paused or
@@ -13,7 +15,7 @@ internal sealed class Statements
     public const string ServerStart = "(extract(epoch FROM pg_catalog.pg_postmaster_start_time()) * 1000000)::bigint";
 
     /// <summary>The condition of the index <c>entries_work</c>.</summary>
-    public const string IsWork = "name ~ '^~divvy/[^/]*/(out/|effect:|parked/|bundle:$)'";
+    public const string IsWork = $"name ~ '{Bookkeeping.WorkPattern}'";
 
     /// <exception cref="InvalidOperationException">The name is invalid.</exception>
     public Statements(string schema)

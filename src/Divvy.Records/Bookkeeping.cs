@@ -10,6 +10,10 @@ internal static class Bookkeeping
     /// <summary>Begins the names of the pages of collections.</summary>
     public const string PagePrefix = $"{Prefix}/page:";
 
+    /// <summary><see cref="IsWork"/> as a regular expression, for the index of an engine. Databases have stored it.
+    /// </summary>
+    public const string WorkPattern = "^~divvy/[^/]*/(out/|effect:|parked/|bundle:$)";
+
     /// <summary>Whether a name is reserved. Only the kinds that entities use are, because an application can have
     /// stored other names with the prefix before entities existed.</summary>
     public static bool Includes(string name)
@@ -40,8 +44,7 @@ internal static class Bookkeeping
     public static bool IsData(string name) =>
         !Includes(name) || IsPage(name) || name.Contains("/items:", StringComparison.Ordinal);
 
-    /// <summary>Whether a value is unfinished work that operators count (<see cref="WorkItem"/>). The index
-    /// <c>entries_work</c> in PostgreSQL has the same condition.</summary>
+    /// <summary>Whether a value is unfinished work that operators count (<see cref="WorkItem"/>).</summary>
     public static bool IsWork(string name)
     {
         var end = name.StartsWith(Prefix, StringComparison.Ordinal) ? name.IndexOf('/', Prefix.Length) : -1;

@@ -32,6 +32,7 @@ public sealed class WorkItemTests
         var random = new Random(seed);
         var schema = File.ReadAllText(Path.Combine(TestKit.Checkout.Root, "src/Divvy.PostgreSql/schema-2.sql"));
         var index = new Regex(Regex.Match(schema, "name ~ '(.+)'").Groups[1].Value);
+        index.ToString().ShouldBe(Bookkeeping.WorkPattern);
         var found = 0;
         for (var round = 0; round < 50_000; round++)
         {

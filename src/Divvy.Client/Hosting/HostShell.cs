@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Divvy.Client.Hosting.Session;
 using Divvy.Core.Hosting;
 using Divvy.Core.Identity;
+using Divvy.Rpc.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Hosting;
@@ -18,7 +19,7 @@ internal sealed class HostShell : IDisposable
 {
     private readonly Lock gate = new();
     private readonly HostMachine machine;
-    private readonly HostClock clock;
+    private readonly MonotonicClock clock;
     private readonly InstanceId instance;
     private readonly string space;
     private readonly ILogger logger;
@@ -33,7 +34,7 @@ internal sealed class HostShell : IDisposable
     private bool carryingOut;
     private bool disposed;
 
-    public HostShell(ShardHostOptions options, HostClock clock, ILogger logger)
+    public HostShell(ShardHostOptions options, MonotonicClock clock, ILogger logger)
     {
         machine = new HostMachine(MachineOptions.From(options));
         instance = new InstanceId(options.InstanceId);

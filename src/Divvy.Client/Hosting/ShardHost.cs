@@ -9,6 +9,7 @@ using Divvy.Client.Peers;
 using Divvy.Client.Servers;
 using Divvy.Core.Hosting;
 using Divvy.Core.Identity;
+using Divvy.Rpc.Threading;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -25,7 +26,7 @@ public sealed partial class ShardHost : IAsyncDisposable
 {
     private readonly ShardHostOptions options;
     private readonly ServerChannels servers;
-    private readonly HostClock clock;
+    private readonly MonotonicClock clock;
     private readonly Random dice;
     private readonly ILogger logger;
     private readonly HostShell shell;
@@ -68,7 +69,7 @@ public sealed partial class ShardHost : IAsyncDisposable
         Proxies = new ProxyLog(this.logger);
         this.dice = dice ?? Random.Shared;
         Ended = stopping.Token;
-        clock = new HostClock(time ?? BootTimeProvider.Instance);
+        clock = new MonotonicClock(time ?? BootTimeProvider.Instance);
         directory = new RoleDirectory(options.MoveGracePeriod, clock.Time);
         allowsGrowth = SplitSupport.IsDeclaredBy(handler);
         standing = new StandingLoads(options, shard => directory.Find(shard)?.Role == ShardRole.Active);

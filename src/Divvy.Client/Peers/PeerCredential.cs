@@ -1,5 +1,6 @@
-using Divvy.Rpc;
+using Divvy.Core.Identity;
 using Divvy.Rpc.Sharding;
+using Google.Protobuf;
 
 namespace Divvy.Client.Peers;
 
@@ -20,6 +21,13 @@ internal sealed class PeerCredential(Credential issued)
     /// <summary>The credential that a message brings; <paramref name="known"/> if it is the same one.</summary>
     public static PeerCredential? Of(Credential? issued, PeerCredential? known) =>
         issued is null ? null : issued.Equals(known?.Issued) ? known : new PeerCredential(issued);
+
+    /// <summary>Creates a credential without a server.</summary>
+    public static PeerCredential Issue(ReadOnlySpan<byte> key, string user, bool isHost)
+    {
+        var (claims, secret) = CredentialSignature.Issue(key, user, isHost);
+        return new(new() { Claims = claims, Secret = ByteString.CopyFrom(secret) });
+    }
 
     private Credential Issued => issued;
 

@@ -1,4 +1,4 @@
-using Divvy.Rpc;
+using Divvy.Core.Identity;
 
 namespace Divvy.Client.Peers;
 

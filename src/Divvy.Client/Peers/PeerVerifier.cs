@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
-using Divvy.Rpc;
+using Divvy.Core.Identity;
 using Divvy.Rpc.Sharding;
 using Google.Protobuf;
 
@@ -33,7 +33,7 @@ internal sealed class PeerVerifier(bool mayAcceptOlderPeers, TimeProvider time)
 
     /// <summary>This instance's credential; without one from the servers, one that only it accepts.</summary>
     public PeerCredential Credential =>
-        issued ?? (own ??= new(CredentialSignature.Issue(ownKey.Bytes.Span, "", isHost: true)));
+        issued ?? (own ??= PeerCredential.Issue(ownKey.Bytes.Span, "", isHost: true));
 
     /// <summary>The credential that other instances accept; null: no server has issued one.</summary>
     public PeerCredential? IssuedCredential => issued;

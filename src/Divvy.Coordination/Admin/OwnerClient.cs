@@ -1,4 +1,5 @@
 using System.Net;
+using Divvy.Core.Identity;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 using Google.Protobuf;

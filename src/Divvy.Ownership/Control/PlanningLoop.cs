@@ -3,6 +3,7 @@ using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Timing;
 using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
+using Divvy.Rpc.Threading;
 
 namespace Divvy.Coordination.Control;
 

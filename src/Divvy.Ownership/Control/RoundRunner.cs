@@ -1,9 +1,9 @@
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Mirror;
-using Divvy.Coordination.Timing;
 using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
 using Divvy.Core.Planning;
+using Divvy.Rpc.Threading;
 
 namespace Divvy.Coordination.Control;
 

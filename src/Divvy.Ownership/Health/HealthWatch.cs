@@ -1,9 +1,9 @@
 using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Telemetry;
-using Divvy.Coordination.Timing;
 using Divvy.Core.Assignment;
 using Divvy.Core.Health;
 using Divvy.Core.Identity;
+using Divvy.Rpc.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Coordination.Health;

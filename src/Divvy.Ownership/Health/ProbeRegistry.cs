@@ -1,9 +1,9 @@
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
-using Divvy.Coordination.Timing;
 using Divvy.Core.Health;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
+using Divvy.Rpc.Threading;
 
 namespace Divvy.Coordination.Health;
 

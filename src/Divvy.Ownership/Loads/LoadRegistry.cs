@@ -1,8 +1,8 @@
 using Divvy.Coordination.Layout;
-using Divvy.Coordination.Timing;
 using Divvy.Core.Identity;
 using Divvy.Core.Planning;
 using Divvy.Rpc.Sharding;
+using Divvy.Rpc.Threading;
 
 namespace Divvy.Coordination.Loads;
 

@@ -1,7 +1,7 @@
 using Divvy.Access.Roles;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
-using Divvy.Rpc;
+using Divvy.Core.Identity;
 using Divvy.Rpc.Sharding;
 using Google.Protobuf;
 
@@ -49,7 +49,11 @@ internal sealed class CredentialIssuer(string space, Caller? caller)
         return access;
     }
 
-    private Credential Issue(PeerKeyRing ring) => CredentialSignature.Issue(
-        CredentialSignature.Sign(ring.Current, space), caller?.Name ?? Caller.AnonymousName,
-        isHost: caller?.May(AccessRole.Host, space) != false);
+    private Credential Issue(PeerKeyRing ring)
+    {
+        var key = CredentialSignature.Sign(ring.Current, space);
+        var isHost = caller?.May(AccessRole.Host, space) != false;
+        var (claims, secret) = CredentialSignature.Issue(key, caller?.Name ?? Caller.AnonymousName, isHost);
+        return new() { Claims = claims, Secret = ByteString.CopyFrom(secret) };
+    }
 }

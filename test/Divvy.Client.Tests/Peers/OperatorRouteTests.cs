@@ -24,7 +24,7 @@ public sealed class OperatorRouteTests
         await Eventually.Until(() => cluster.Host(0).Verifier.AcceptsOlderPeers, "an older peer");
         var own = cluster.Host(1).Verifier.Credential;
         var key = cluster.Host(0).Verifier.Verify(own.ProofFor(PeerPurpose.Connect))!.Key;
-        var router = new PeerCredential(CredentialSignature.Issue(key.Bytes.Span, "ann", isHost: false));
+        var router = PeerCredential.Issue(key.Bytes.Span, "ann", isHost: false);
         var scan = ScanOf(cluster).ToByteArray();
 
         foreach (var proof in new[] { "", router.ProofFor(PeerPurpose.Connect), own.ProofFor(PeerPurpose.Forward) })

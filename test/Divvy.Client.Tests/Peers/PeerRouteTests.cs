@@ -28,7 +28,7 @@ public sealed class PeerRouteTests
     {
         await using var cluster = await new GuardedCluster().StartAsync();
         var own = cluster.Host(1).Verifier.Credential;
-        var foreign = new PeerCredential(CredentialSignature.Issue([1], "ann", isHost: true));
+        var foreign = PeerCredential.Issue([1], "ann", isHost: true);
         string[] shown =
         [
             "X-User: admin", $"Divvy-Credential: {foreign.ProofFor(PeerPurpose.Connect)}",

@@ -1,5 +1,4 @@
 using Divvy.Client.Peers;
-using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 using Divvy.TestKit;
 using Google.Protobuf;
@@ -95,5 +94,5 @@ public sealed class PeerVerifierTests
     private static PeerAccess Access(params byte[] keys) => new() { Keys = { keys.Select(key => ByteString.CopyFrom(key)) } };
 
     private static PeerCredential Credential(byte key, string user = "ann", bool isHost = true) =>
-        new(CredentialSignature.Issue([key], user, isHost));
+        PeerCredential.Issue([key], user, isHost);
 }

@@ -1,6 +1,6 @@
 using System.Security.Claims;
 using Divvy.Client.Peers;
-using Divvy.Rpc;
+using Divvy.Core.Identity;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;

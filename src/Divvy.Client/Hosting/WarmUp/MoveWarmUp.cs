@@ -3,6 +3,7 @@ using Divvy.Client.Hosting.Session;
 using Divvy.Core.Hosting;
 using Divvy.Core.Identity;
 using Divvy.Rpc.Sharding;
+using Divvy.Rpc.Threading;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -29,7 +30,7 @@ internal sealed class MoveWarmUp : IWarmUp
     {
         var (calls, acks) = (new List<HandlerKind>(), Channel.CreateUnbounded<Acknowledge>());
         var directory = new RoleDirectory(options.MoveGracePeriod, time);
-        using var shell = new HostShell(options, new HostClock(time), NullLogger.Instance)
+        using var shell = new HostShell(options, new MonotonicClock(time), NullLogger.Instance)
         {
             RunHandler = (call, _, _) =>
             {

@@ -38,7 +38,7 @@ public sealed class SpareRenewalTests
         await server.StartAsync();
         // The first server is gone.
         await using var channels = ServerChannels.Connect([new Uri($"http://127.0.0.1:{FreePort.Probe()}"), new Uri(server.Urls.First())]);
-        var clock = new HostClock(BootTimeProvider.Instance);
+        var clock = new MonotonicClock(BootTimeProvider.Instance);
         using var shell = Registered(clock, TtlMs);
         shell.IgnoresExtensions = true;
         var granted = shell.BeatAtMs = clock.NowMs;
@@ -59,7 +59,7 @@ public sealed class SpareRenewalTests
     [Fact]
     public async Task Run_MachineIsOversubscribed_RenewsUntilTheSessionIsExtended()
     {
-        var clock = new HostClock(new ManualTimeProvider());
+        var clock = new MonotonicClock(new ManualTimeProvider());
         using var shell = Registered(clock, TtlMs);
         shell.BeatAtMs = clock.NowMs;
         var looks = 0;
@@ -77,7 +77,7 @@ public sealed class SpareRenewalTests
         shell.Read(machine => machine.TtlMs).ShouldBe((long)PauseEstimate.ExtendedTtl.TotalMilliseconds);
     }
 
-    private static HostShell Registered(HostClock clock, long ttlMs)
+    private static HostShell Registered(MonotonicClock clock, long ttlMs)
     {
         var options = new ShardHostOptions { Namespace = "orders", InstanceId = "a" };
         var shell = new HostShell(options, clock, NullLogger<ShardHost>.Instance)

@@ -1,12 +1,10 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
-using Divvy.Rpc.Sharding;
-using Google.Protobuf;
 
-namespace Divvy.Rpc;
+namespace Divvy.Core.Identity;
 
-/// <summary>How a <see cref="Credential"/> follows from a key. Servers issue with it, and instances verify.</summary>
+/// <summary>Derives the credential of a peer from a key. Servers issue it, and instances verify it.</summary>
 internal static class CredentialSignature
 {
     public const string HostRole = "host";
@@ -23,10 +21,10 @@ internal static class CredentialSignature
 
     private const int SignatureBytes = 18;
 
-    public static Credential Issue(ReadOnlySpan<byte> key, string user, bool isHost)
+    public static (string Claims, byte[] Secret) Issue(ReadOnlySpan<byte> key, string user, bool isHost)
     {
         var claims = $"{(isHost ? HostRole : ViewRole)}.{Base64Url.EncodeToString(Encoding.UTF8.GetBytes(user))}";
-        return new Credential { Claims = claims, Secret = ByteString.CopyFrom(Sign(key, claims)) };
+        return (claims, Sign(key, claims));
     }
 
     /// <summary>The holder's proof for one purpose: <c>PURPOSE.ROLE.USER.SIGNATURE</c>.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Divvy.Core.Hosting;
 using Divvy.Core.Identity;
 using Divvy.Rpc.Sharding;
 
@@ -63,10 +64,13 @@ internal sealed class CrashGuard
     }
 
     /// <summary>A shard that has loaded for longer than the watch lasts is watched afterwards all the same.</summary>
-    public void EndLoad(ShardId shard, bool awaitsActivation)
+    public void EndLoad(ShardId shard, HandlerKind call, bool hasSucceeded)
     {
-        if (!awaitsActivation)
+        if (call != HandlerKind.PrepareAdd || !hasSucceeded)
             queue.EndLoad(shard);
+        // A host that drops a shard may be closing its session, and a list that outlives that would show a crash.
+        if (call == HandlerKind.Add)
+            queue.Signal();
         var leftMs = Math.Max(suspects.WatchLeftMs, (long)config.Watch.TotalMilliseconds / 2);
         watched.TryUpdate(shard, config.NowMs() + leftMs, Loading);
     }

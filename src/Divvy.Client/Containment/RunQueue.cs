@@ -84,11 +84,11 @@ internal sealed class RunQueue(Func<long> nowMs, Func<WorkName, bool> isSuspect)
             loading.Add(shard);
     }
 
+    /// <summary>It causes no write until the next <see cref="Signal"/>.</summary>
     public void EndLoad(ShardId shard)
     {
         lock (gate)
             loading.Remove(shard);
-        Signal();
     }
 
     /// <summary>Lets a suspect continue after an <c>await</c>, once it is recorded as executing.</summary>

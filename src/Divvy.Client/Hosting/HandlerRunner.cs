@@ -54,7 +54,7 @@ internal sealed class HandlerRunner(
             logger.HandlerFailed(failure, call.Kind.ToString(), call.Shard, call.Attempt);
             result = HandlerResult.Failure(Describe(failure));
         }
-        Guard?.EndLoad(call.Shard, awaitsActivation: prepares && result.Succeeded);
+        Guard?.EndLoad(call.Shard, call.Kind, result.Succeeded);
         Reporter.Progress.End(call);
         var took = time.GetElapsedTime(start);
         Reporter.Note(call.Kind, took, result.Succeeded ? null : result.Error);

@@ -52,7 +52,7 @@ internal static class LocalCall
         {
             var reply = running.IsCompletedSuccessfully
                 ? running.Result
-                : await running.AsTask().WaitAsync(left, door.Time, cancellationToken).ConfigureAwait(false);
+                : await WaitAsync(running.AsTask(), dueMs, door, cancellationToken).ConfigureAwait(false);
             if (method.TryCopyReply(ref reply, door.Options) is { } failure)
                 return RejectReply(call, failure, door.Options);
             call.Reply = reply;
@@ -84,6 +84,9 @@ internal static class LocalCall
     /// of the caller's wait is enough for them.</summary>
     private static CancellationTokenSource CreateEnding<TRequest>(TRequest request, TimeSpan left, CallEndpoint door) =>
         request is IProtocolMessage ? new CancellationTokenSource() : new SafeTimeout(left, door.Time, door.Log);
+
+    private static Task<T> WaitAsync<T>(Task<T> running, long dueMs, CallEndpoint door, CancellationToken token) =>
+        running.WaitAsync(TimeSpan.FromMilliseconds(Math.Max(0, dueMs - door.NowMs)), door.Time, token);
 
     private static CallStatus RejectUnserved(PendingCall call, ShardAdmission admission, ShardHost host)
     {

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using Divvy.TestKit;
-using Ports = Divvy.Commands.Processes.FreePort;
 
 namespace Divvy.Cli.Tests.HotPartition;
 
@@ -13,10 +12,10 @@ public sealed class HotPartitionTests
     [Trait("Category", "Slow")]
     public async Task Up_AskedAsTheRunbookAsks_AnswersAndEndsWithZero()
     {
-        var (gateway, shards, server) = (Ports.Find(), Ports.Find(4), Ports.Find());
+        var (gateway, shards, server) = (FreePort.Probe(), FreePort.ProbeSeries(), FreePort.Probe());
         await using var up = DivvyProcess.Start(
             "lab", "hot-partition", "up", "--port", $"{gateway}", "--shard-port", $"{shards}",
-            "--listen-port", $"{Ports.Find()}", "--http-port", $"{server}",
+            "--listen-port", $"{FreePort.Probe()}", "--http-port", $"{server}",
             "--prometheus-port", "0", "--trace-port", "0");
         await up.WaitForLineAsync(line => line.Contains("The hot-partition lab is up"), "the lab is up");
         using var http = new HttpClient();
@@ -83,12 +82,12 @@ public sealed class HotPartitionTests
     {
         using var viewer = new System.Net.Sockets.TcpListener(IPAddress.Loopback, 0);
         viewer.Start();
-        var (taken, collector) = ($"{((IPEndPoint)viewer.LocalEndpoint).Port}", $"http://127.0.0.1:{Ports.Find()}");
+        var (taken, collector) = ($"{((IPEndPoint)viewer.LocalEndpoint).Port}", $"http://127.0.0.1:{FreePort.Probe()}");
 
         await using var up = DivvyProcess.Start(
             new Dictionary<string, string?> { ["OTEL_EXPORTER_OTLP_ENDPOINT"] = collector },
-            "lab", "hot-partition", "up", "--port", $"{Ports.Find()}", "--shard-port", $"{Ports.Find(4)}",
-            "--listen-port", $"{Ports.Find()}", "--http-port", $"{Ports.Find()}",
+            "lab", "hot-partition", "up", "--port", $"{FreePort.Probe()}", "--shard-port", $"{FreePort.ProbeSeries()}",
+            "--listen-port", $"{FreePort.Probe()}", "--http-port", $"{FreePort.Probe()}",
             "--prometheus-port", "0", "--trace-port", taken, "--otlp-port", taken);
 
         await up.WaitForLineAsync(line => line.Contains($"sent to {collector}"), "where traces go");

@@ -66,15 +66,15 @@ public sealed class FormerStream
     /// lease again.</summary>
     public static StreamLease Replace(StreamLease former, StreamLease next) => next with
     {
-        Owner = former.IsFinished ? null : former.Holder,
+        Owner = former.IsFinished ? former.YieldingOwner : former.Holder,
         Counter = former.Counter + 2,
     };
 
-    /// <summary>Marks a former stream's lease as finished, so that no worker takes it.</summary>
+    /// <summary>Marks a former stream's lease as finished, so that no worker takes it. Its holder may still be
+    /// reading, so the row names it as yielding, unlike a lease that was read to its end.</summary>
     public static StreamLease End(StreamLease former) => former with
     {
-        Owner = null,
-        YieldingOwner = null,
+        YieldingOwner = former.Holder,
         Checkpoint = Checkpoint.ShardEnd,
         Counter = former.Counter + 2,
     };

@@ -80,13 +80,23 @@ public sealed class FormerStreamTests
         FormerStream.BeginningOfNext(new Checkpoint(initial)).SequenceNumber.ShouldBe(beginning);
 
     [Theory]
-    [InlineData("17", "a")]
-    [InlineData("SHARD_END", null)]
-    public void Replace_SomebodyStillReads_StaysItsOwner(string checkpoint, string? owner)
+    [InlineData("17", "a", "a")]
+    [InlineData("17", null, "b")]
+    [InlineData("SHARD_END", null, null)]
+    public void Replace_SomebodyStillReads_StaysItsOwner(string checkpoint, string? yielding, string? owner)
     {
-        var former = Lease("s0", checkpoint, 1000) with { Owner = "b", YieldingOwner = "a", Counter = 7 };
+        var former = Lease("s0", checkpoint, 1000) with { Owner = "b", YieldingOwner = yielding, Counter = 7 };
         var next = FormerStream.Replace(former, Lease("s0", "TRIM_HORIZON", Epoch));
         (next.Owner, next.YieldingOwner, next.Counter, next.StreamEpoch).ShouldBe((owner, null, 9, Epoch));
+    }
+
+    [Fact]
+    public void Replace_ALeaseThatWasEndedUnderItsHolder_KeepsThatOwner()
+    {
+        var ended = FormerStream.End(Lease("s0", "17", 1000) with { Owner = "a" });
+
+        ended.IsFinished.ShouldBeTrue();
+        FormerStream.Replace(ended, Lease("s0", "TRIM_HORIZON", Epoch)).Owner.ShouldBe("a");
     }
 
     private static StreamShard Shard(string id, params string[] parents) => new(id, [.. parents], HashKeyRange.All, false);

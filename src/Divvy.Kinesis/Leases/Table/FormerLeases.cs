@@ -22,7 +22,7 @@ internal sealed class FormerLeases(ILeaseTable table, StreamLook look, RevokedLe
 
     /// <summary>Puts a new lease in the place of a former one, if there is one of its key. Whoever holds that loses it.
     /// </summary>
-    /// <returns>Whether the new lease is there. False: the former one was written or revoked just now.</returns>
+    /// <returns>Whether the new lease is there. False: its holder wrote the former one just now.</returns>
     public async Task<bool> ReplaceAsync(StreamLease next, CancellationToken cancellationToken)
     {
         left.Remove(next.Key, out var former);
@@ -30,9 +30,7 @@ internal sealed class FormerLeases(ILeaseTable table, StreamLook look, RevokedLe
         var present = await table.ReadAsync(next.Key, cancellationToken).ConfigureAwait(false);
         if (present is null || former is null)
             return false;
-        if (!IsStill(former, present))
-            return true;
-        return !revoked.MayBeHeld(present) && await table.ReplaceAsync(
+        return !IsStill(former, present) || await table.ReplaceAsync(
             present, FormerStream.Replace(present, next), cancellationToken).ConfigureAwait(false);
     }
 

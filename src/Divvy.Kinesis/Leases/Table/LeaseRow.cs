@@ -84,6 +84,8 @@ internal static class LeaseRow
         };
         if (lease.Owner is { } owner)
             item[Owner] = new() { S = owner };
+        if (lease.YieldingOwner is { } yielding)
+            item[YieldingOwner] = new() { S = yielding };
         if (lease.PendingCheckpoint is { } pending)
             (item[Pending], item[PendingSub]) = (new() { S = pending.SequenceNumber }, Of(pending.SubSequenceNumber));
         if (!lease.PendingState.IsEmpty)

@@ -148,7 +148,6 @@ internal sealed partial class ShardKeeper(
     private async Task<bool> BeginAsync(
         StreamLook look, IReadOnlyList<StreamLease> missing, CancellationToken cancellationToken)
     {
-        revoked.Observe(look.Former);
         var former = new FormerLeases(table, look, revoked);
         await former.MarkAsync(cancellationToken).ConfigureAwait(false);
         foreach (var generation in ShardSync.Generations(missing))

@@ -33,11 +33,13 @@ def try_listen(port):
 
 
 def reserve_block():
-    """Holds the first port of a block until the process exits, as test/Divvy.TestKit/FreePort.cs does."""
+    """Holds the UDP port with a block's first number until the process exits, as FreePort.cs in Divvy.Commands does."""
     first = 10100 + 100 * random.SystemRandom().randrange(219)
-    if reservation := try_listen(first):
+    reservation = socket.socket(type=socket.SOCK_DGRAM)
+    with contextlib.suppress(OSError):
+        reservation.bind(("127.0.0.1", first))
         reservations.append(reservation)
-        reserved_ports.extend(range(first + 1, first + 100))
+        reserved_ports.extend(range(first, first + 100))
 
 
 def free_port():

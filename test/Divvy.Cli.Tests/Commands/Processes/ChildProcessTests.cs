@@ -62,6 +62,17 @@ public sealed class ChildProcessTests
         first.ShouldBeInRange(10_000, 32_000);
     }
 
+    [Fact]
+    public void Find_BeforeAnythingListens_NeverReturnsAPortTwice()
+    {
+        var run = Enumerable.Range(FreePort.Find(150), 150);
+
+        // The test kit has its own reservations, like another process.
+        var single = Enumerable.Range(0, 300).SelectMany(_ => new[] { FreePort.Find(), TestKit.FreePort.Probe() });
+
+        run.Concat(single).ToList().ShouldBeUnique();
+    }
+
     private ChildProcess Start(string script) =>
         ChildProcess.Start("sh", "sh", ["-c", script], output.Enqueue, error.Enqueue);
 }

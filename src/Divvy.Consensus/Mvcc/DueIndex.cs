@@ -5,17 +5,25 @@ using Divvy.Consensus.Packing;
 namespace Divvy.Consensus.Mvcc;
 
 /// <summary>Finds the values of a <see cref="ValueTable"/> that have a time, by that time.</summary>
-/// <remarks><para>An entry is the first byte of a hash, a time, and the rest of the hash. So the hashes form 256
-/// buckets, and a shard reads only its own, whatever backlog other shards have. A split or merge changes nothing here.
-/// </para>
-/// <para>An entry has no key, which would triple its size. It counts the values with its hash and time, and a search
-/// looks them up in the table.</para></remarks>
+/// <remarks><para>An entry has no key, which would multiply its size. It counts the values with one time in one
+/// <em>cell</em>, which is the first three bytes of a hash, and a search looks them up in the table.</para>
+/// <para>An entry is the first byte of its cell, the time, and the rest of the cell. So the hashes form 256 buckets,
+/// and a shard reads only its own, whatever backlog other shards have. A split or merge changes nothing here.</para>
+/// </remarks>
 /// <param name="contents">The table's values.</param>
 internal sealed class DueIndex(PackedMap contents)
 {
-    private const int HashOffset = 1 + sizeof(long);
-    private const int EntryBytes = HashOffset + TableKeys.HashBytes - 1;
     private const int BucketShift = 56;
+    private const int CellShift = 40;
+
+    /// <summary>The bits in which the hashes of a cell differ.</summary>
+    private const ulong InCell = (1UL << CellShift) - 1;
+
+    /// <summary>A time takes six bytes. From this one on, it is followed by the whole number.</summary>
+    private const ulong LongTime = (1UL << 48) - 1;
+
+    private const int ShortEntryBytes = 1 + sizeof(ulong);
+    private const int EntryBytes = ShortEntryBytes + sizeof(ulong);
 
     private readonly PackedMap entries = new();
 
@@ -52,15 +60,17 @@ internal sealed class DueIndex(PackedMap contents)
     {
         var wanted = FindEntries(hashes, after, untilMs, count);
         List<(long Ms, byte[] Key)> found = [];
-        foreach (var hash in wanted.Select(entry => entry.Hash).Distinct())
+        foreach (var cell in wanted.Select(entry => entry.Cell).Distinct())
         {
-            var values = contents.Walk(BytesOf(hash), hash == ulong.MaxValue ? null : BytesOf(hash + 1));
-            while (values.MoveNext())
+            var first = Math.Max(cell, hashes.First);
+            var last = Math.Min(cell + InCell, hashes.Last);
+            contents.Visit(BytesOf(first), last == ulong.MaxValue ? null : BytesOf(last + 1), (key, content) =>
             {
-                var ms = TimeOf(values.Value.Span);
-                if (wanted.Contains((ms, hash)) && (ms > after.Ms || values.Key.SequenceCompareTo(after.Key) > 0))
-                    found.Add((ms, values.Key.ToArray()));
-            }
+                var ms = TimeOf(content.Span);
+                if (wanted.Contains((ms, cell)) && (ms > after.Ms || key.SequenceCompareTo(after.Key) > 0))
+                    found.Add((ms, key.ToArray()));
+                return true;
+            });
         }
 
         found.Sort(static (one, other) =>
@@ -75,18 +85,25 @@ internal sealed class DueIndex(PackedMap contents)
         return bytes;
     }
 
-    private static Span<byte> Write(Span<byte> entry, ulong hash, ulong ms)
+    private static Span<byte> Write(Span<byte> buffer, ulong hash, ulong ms)
     {
-        BinaryPrimitives.WriteUInt64BigEndian(entry[(HashOffset - 1)..], hash);
-        BinaryPrimitives.WriteUInt64BigEndian(entry[1..], ms);
+        var entry = buffer[..(ms < LongTime ? ShortEntryBytes : EntryBytes)];
         entry[0] = (byte)(hash >> BucketShift);
+        BinaryPrimitives.WriteUInt64BigEndian(entry[1..], Math.Min(ms, LongTime) << 16);
+        if (ms >= LongTime)
+            BinaryPrimitives.WriteUInt64BigEndian(entry[^(sizeof(ulong) + sizeof(ushort))..], ms);
+        BinaryPrimitives.WriteUInt16BigEndian(entry[^sizeof(ushort)..], (ushort)(hash >> CellShift));
         return entry;
     }
 
-    private static (long Ms, ulong Hash) Read(ReadOnlySpan<byte> entry)
+    /// <summary>A cell is named by its lowest hash.</summary>
+    private static (long Ms, ulong Cell) Read(ReadOnlySpan<byte> entry)
     {
-        var rest = BinaryPrimitives.ReadUInt64BigEndian(entry[(HashOffset - 1)..]) & ((1UL << BucketShift) - 1);
-        return (BinaryPrimitives.ReadInt64BigEndian(entry[1..]), ((ulong)entry[0] << BucketShift) | rest);
+        var ms = entry.Length == ShortEntryBytes
+            ? BinaryPrimitives.ReadUInt64BigEndian(entry[1..]) >> 16
+            : BinaryPrimitives.ReadUInt64BigEndian(entry[^(sizeof(ulong) + sizeof(ushort))..]);
+        ulong rest = BinaryPrimitives.ReadUInt16BigEndian(entry[^sizeof(ushort)..]);
+        return ((long)ms, ((ulong)entry[0] << BucketShift) | (rest << CellShift));
     }
 
     /// <summary>An entry without a value counts one.</summary>
@@ -106,12 +123,12 @@ internal sealed class DueIndex(PackedMap contents)
     }
 
     /// <summary>The earliest entries from the start on, until they stand for enough values.</summary>
-    private SortedSet<(long Ms, ulong Hash)> FindEntries(
+    private SortedSet<(long Ms, ulong Cell)> FindEntries(
         (ulong First, ulong Last) hashes, (long Ms, byte[]? Key) after, long untilMs, int count)
     {
         var firstMs = (ulong)after.Ms + (after.Key is null ? 1UL : 0);
         var firstHash = after.Key is { Length: >= TableKeys.HashBytes } ? TableKeys.HashOf(after.Key) : 0;
-        var walks = new PriorityQueue<PackedWalk, (long Ms, ulong Hash)>();
+        var walks = new PriorityQueue<PackedWalk, (long Ms, ulong Cell)>();
         for (var bucket = hashes.First >> BucketShift; bucket <= hashes.Last >> BucketShift; bucket++)
         {
             var lowest = bucket << BucketShift;
@@ -124,13 +141,14 @@ internal sealed class DueIndex(PackedMap contents)
                 walks.Enqueue(walk, Read(walk.Key));
         }
 
-        SortedSet<(long Ms, ulong Hash)> found = [];
+        SortedSet<(long Ms, ulong Cell)> found = [];
         while (count > 0 && walks.TryDequeue(out var earliest, out var entry))
         {
-            if (entry.Hash >= hashes.First && entry.Hash <= hashes.Last)
+            if (entry.Cell + InCell >= hashes.First && entry.Cell <= hashes.Last)
             {
-                // The keys of the first entry can all be before the start.
-                count -= found.Count == 0 ? 0 : CountOf(earliest.Value);
+                // The keys of the first entry can all be before the start, and those of a cut cell outside the range.
+                var isCut = entry.Cell < hashes.First || entry.Cell + InCell > hashes.Last;
+                count -= found.Count == 0 || isCut ? 0 : CountOf(earliest.Value);
                 found.Add(entry);
             }
 

@@ -14,7 +14,10 @@ internal sealed class ValueTable(byte[] prefix)
     /// <summary>What etcd's API shows as the revisions of every value. No change of a key has it.</summary>
     private const long ShownRevision = 1;
 
-    private readonly PackedMap contents = new();
+    /// <summary>The head of a value in its leaf, and its entry in the <see cref="DueIndex"/>.</summary>
+    private const int TimedOverheadBytes = 18;
+
+    private readonly PackedMap contents = new(new EntryCompressor());
 
     public TableKeys Keys { get; } = new(prefix);
 
@@ -22,8 +25,9 @@ internal sealed class ValueTable(byte[] prefix)
 
     public long Count { get; private set; }
 
-    /// <summary>What the values count against the quota. They count as much as keys do, because the limit of a node
-    /// allows for its owner's copies by the same measure.</summary>
+    /// <summary>What the values count against the quota. Most count as much as keys do, because the limit of a node
+    /// allows for its owner's copies by the same measure. Compressed ones count their size before the compression.
+    /// </summary>
     public long Bytes { get; private set; }
 
     /// <summary>The sum of <see cref="ChecksumOf"/> over all values.</summary>
@@ -76,8 +80,11 @@ internal sealed class ValueTable(byte[] prefix)
         if (place.Exists)
             Tally(key, former, -1);
         Tally(key, content, 1);
-        Due.Move(key, DueIndex.TimeOf(former.Span), DueIndex.TimeOf(content.Span));
-        contents.Set(place, key, content);
+        var timeMs = DueIndex.TimeOf(content.Span);
+        Due.Move(key, DueIndex.TimeOf(former.Span), timeMs);
+
+        // Most values with a time are receipts, records and timers, which are much alike and rarely read.
+        contents.Set(place, key, content, mayCompress: timeMs != 0);
     }
 
     public void Remove(ReadOnlySpan<byte> key)
@@ -113,7 +120,9 @@ internal sealed class ValueTable(byte[] prefix)
     private void Tally(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> content, int sign)
     {
         Count += sign;
-        Bytes += sign * (Keys.EtcdLengthOf(key) + content.Length + KeyRecord.OverheadBytes);
+        var isCompact = key.Length + content.Length <= EntryCompressor.MaxBytes && DueIndex.TimeOf(content.Span) != 0;
+        var otherBytes = isCompact ? key.Length + TimedOverheadBytes : Keys.EtcdLengthOf(key) + KeyRecord.OverheadBytes;
+        Bytes += sign * (content.Length + otherBytes);
         Checksum = unchecked(Checksum + ((uint)sign * ChecksumOf(key, content.Span)));
     }
 }

@@ -32,13 +32,11 @@ internal sealed class PackedLeaf(ArraySegment<byte> slot)
     /// <summary>Its place in <see cref="LeafMemory"/>.</summary>
     public int Slot { get; set; }
 
-    public ReadOnlySpan<byte> FirstKey => KeyAt(default);
-
     /// <summary>The bytes that an entry takes in a leaf.</summary>
     public static int SizeOf(int keyBytes, int valueBytes) =>
         HeadBytes + keyBytes + (valueBytes < Large ? valueBytes : 0);
 
-    /// <summary>The bytes of a value that <see cref="ValueAt"/> has returned, in an array that never changes.</summary>
+    /// <summary>The bytes of a value that was read from a leaf, in an array that never changes.</summary>
     public static byte[] Keep(ReadOnlyMemory<byte> value) => value.Length < Large ? value.ToArray() : ArrayOf(value);
 
     public ReadOnlySpan<byte> KeyAt(Position position) =>
@@ -54,6 +52,18 @@ internal sealed class PackedLeaf(ArraySegment<byte> slot)
             : bytes.AsMemory(position.Offset + HeadBytes + (int)(head >> ValueBits), length);
     }
 
+    /// <summary>The key as it was given to the map.</summary>
+    public ReadOnlySpan<byte> KeyAt(Position position, EntryExpander? expander) =>
+        expander is null ? KeyAt(position) : expander.KeyOf(KeyAt(position));
+
+    /// <summary>The value as it was given to the map.</summary>
+    public ReadOnlyMemory<byte> ValueAt(Position position, EntryExpander? expander) =>
+        expander is null ? ValueAt(position) : expander.ValueOf(KeyAt(position), ValueAt(position));
+
+    /// <summary>Whether the leaf's first key is above a key.</summary>
+    public bool BeginsAfter(ReadOnlySpan<byte> key, EntryExpander? expander) =>
+        Compare(KeyAt(default), key, expander) > 0;
+
     public Position After(Position position)
     {
         var head = HeadAt(position);
@@ -64,7 +74,7 @@ internal sealed class PackedLeaf(ArraySegment<byte> slot)
     }
 
     /// <summary>Finds where a key is, or would be.</summary>
-    public bool Search(ReadOnlySpan<byte> key, out Position position)
+    public bool Search(ReadOnlySpan<byte> key, EntryExpander? expander, out Position position)
     {
         // Most keys differ in their first bytes, which compare as one number.
         BinaryPrimitives.TryReadUInt64BigEndian(key, out var start);
@@ -77,7 +87,7 @@ internal sealed class PackedLeaf(ArraySegment<byte> slot)
             var head = BinaryPrimitives.ReadUInt32LittleEndian(entries[offset..]);
             var other = entries.Slice(offset + HeadBytes, (int)(head >> ValueBits));
             var isLower = BinaryPrimitives.TryReadUInt64BigEndian(other, out var otherStart) && otherStart < start;
-            order = isLower ? -1 : other.SequenceCompareTo(key);
+            order = isLower ? -1 : Compare(other, key, expander);
             if (order >= 0)
                 break;
             var valueBytes = (int)(head & Large);
@@ -90,10 +100,10 @@ internal sealed class PackedLeaf(ArraySegment<byte> slot)
     }
 
     /// <summary>Replaces a small value with one of the same size, which moves no other entry.</summary>
-    public bool TryOverwrite(Position position, ReadOnlySpan<byte> value)
+    public bool TryOverwrite(Position position, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var head = HeadAt(position);
-        if (value.Length >= Large || value.Length != (head & Large))
+        if (value.Length >= Large || value.Length != (head & Large) || !key.SequenceEqual(KeyAt(position)))
             return false;
         value.CopyTo(bytes.AsSpan(position.Offset + HeadBytes + (int)(head >> ValueBits)));
         return true;
@@ -197,6 +207,14 @@ internal sealed class PackedLeaf(ArraySegment<byte> slot)
     {
         Length = first.Offset;
         largeValues?.RemoveRange(first.LargeValues, largeValues.Count - first.LargeValues);
+    }
+
+    private static int Compare(ReadOnlySpan<byte> stored, ReadOnlySpan<byte> key, EntryExpander? expander)
+    {
+        if (BinaryPrimitives.TryReadUInt64BigEndian(stored, out var storedStart)
+            && BinaryPrimitives.TryReadUInt64BigEndian(key, out var start) && storedStart != start)
+            return storedStart.CompareTo(start);
+        return (expander is null ? stored : expander.KeyOf(stored)).SequenceCompareTo(key);
     }
 
     /// <summary>A slice would keep the whole message alive that it came in, so it is copied.</summary>

@@ -5,7 +5,8 @@ namespace Divvy.Consensus.Packing;
 /// <summary>An ordered map from bytes to bytes that has no object for a small entry. Not thread-safe.</summary>
 /// <remarks>Entries are changed in place, so a write leaves no garbage. A <see cref="PackedWalk"/> reads the map as it
 /// was when the walk began: a leaf that a walk still needs is copied before it is changed.</remarks>
-internal sealed class PackedMap
+/// <param name="compressor">Null: entries are stored as they are.</param>
+internal sealed class PackedMap(EntryCompressor? compressor = null)
 {
     /// <summary>The least that is worth moving into a neighbor.</summary>
     private const int MinSharedBytes = PackedLeaf.FullBytes / 16;
@@ -27,7 +28,9 @@ internal sealed class PackedMap
     /// <summary>The memory of the leaves, without large values.</summary>
     public long Bytes => memory.Bytes;
 
-    /// <summary>Finds a value, which is valid until the next change.</summary>
+    private EntryExpander? Expander => compressor?.Expander;
+
+    /// <summary>Finds a value, which is valid until the next read or change.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
         var place = Find(key);
@@ -41,45 +44,55 @@ internal sealed class PackedMap
         if (leaves.Count == 0)
             return default;
         var index = IndexOf(key);
-        var exists = leaves[index].Search(key, out var position);
+        var exists = leaves[index].Search(key, Expander, out var position);
         return new(index, position, exists);
     }
 
     /// <summary>Empty if the key does not exist.</summary>
     public ReadOnlyMemory<byte> ValueAt(Place place) =>
-        place.Exists ? leaves[place.Leaf].ValueAt(place.Position) : default;
+        place.Exists ? leaves[place.Leaf].ValueAt(place.Position, Expander) : default;
 
     /// <summary>Adds or replaces an entry. The map can keep the array of a large value.</summary>
     public void Set(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value) => Set(Find(key), key, value);
 
     /// <summary>The same for a key that was just searched for.</summary>
-    public void Set(Place place, ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value)
+    public void Set(Place place, ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value, bool mayCompress = true)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(key.Length, PackedLeaf.MaxKeyBytes);
         if (leaves.Count == 0)
             leaves.Add(memory.Add());
         var (index, position, exists) = place;
         var leaf = Writable(index);
-        if (exists && leaf.TryOverwrite(position, value.Span))
+        var storedKey = key;
+        if (compressor is not null)
+        {
+            var stored = compressor.Add(key, value, mayCompress);
+            storedKey = stored.Key.Span;
+            value = stored.Value;
+            if (exists)
+                compressor.Remove(leaf.KeyAt(position));
+        }
+
+        if (exists && leaf.TryOverwrite(position, storedKey, value.Span))
             return;
         if (exists)
             leaf.Remove(position);
 
-        var size = PackedLeaf.SizeOf(key.Length, value.Length);
+        var size = PackedLeaf.SizeOf(storedKey.Length, value.Length);
         if (leaf.Length > 0 && leaf.Length + size > PackedLeaf.FullBytes && TryShare(index))
         {
             index = IndexOf(key);
             leaf = Writable(index);
-            leaf.Search(key, out position);
+            leaf.Search(key, Expander, out position);
         }
 
         if (leaf.Length > 0 && leaf.Length + size > PackedLeaf.FullBytes)
         {
             leaf = Split(index, position);
-            leaf.Search(key, out position);
+            leaf.Search(key, Expander, out position);
         }
 
-        leaf.Insert(position, key, value);
+        leaf.Insert(position, storedKey, value);
     }
 
     public void Remove(ReadOnlySpan<byte> key) => Remove(Find(key));
@@ -91,6 +104,7 @@ internal sealed class PackedMap
             return;
 
         var leaf = Writable(index);
+        compressor?.Remove(leaf.KeyAt(position));
         leaf.Remove(position);
         if (leaf.Length == 0)
             RemoveLeaf(index);
@@ -101,11 +115,12 @@ internal sealed class PackedMap
     public void Clear()
     {
         leaves.Clear();
+        compressor?.Clear();
         memory = new();
     }
 
     /// <summary>Reads like a <see cref="Walk"/> without a pause, until the visitor returns false. The visitor must not
-    /// change the map.</summary>
+    /// use the map.</summary>
     public void Visit(byte[] first, byte[]? end, Func<ReadOnlySpan<byte>, ReadOnlyMemory<byte>, bool> visitor)
     {
         var start = leaves.Count == 0 ? 0 : IndexOf(first);
@@ -114,11 +129,12 @@ internal sealed class PackedMap
             var leaf = leaves[index];
             var position = default(PackedLeaf.Position);
             if (index == start)
-                leaf.Search(first, out position);
+                leaf.Search(first, Expander, out position);
             for (; position.Offset < leaf.Length; position = leaf.After(position))
             {
-                var key = leaf.KeyAt(position);
-                if ((end is not null && key.SequenceCompareTo(end) >= 0) || !visitor(key, leaf.ValueAt(position)))
+                var key = leaf.KeyAt(position, Expander);
+                var isPastEnd = end is not null && key.SequenceCompareTo(end) >= 0;
+                if (isPastEnd || !visitor(key, leaf.ValueAt(position, Expander)))
                     return;
             }
         }
@@ -128,18 +144,19 @@ internal sealed class PackedMap
     public PackedWalk Walk(byte[] first, byte[]? end)
     {
         if (leaves.Count == 0)
-            return new PackedWalk([], first, end);
+            return new PackedWalk([], first, end, null);
         var start = IndexOf(first);
         var last = end is null ? leaves.Count - 1 : Math.Max(start, IndexOf(end));
-        return new PackedWalk([.. CollectionsMarshal.AsSpan(leaves)[start..(last + 1)]], first, end);
+        var walked = CollectionsMarshal.AsSpan(leaves)[start..(last + 1)];
+        return new PackedWalk([.. walked], first, end, compressor?.CreateExpander());
     }
 
     /// <summary>The last leaf that begins at or before the key, or else the first.</summary>
     private int IndexOf(ReadOnlySpan<byte> key)
     {
         var isRepeated = lastIndex + 1 < leaves.Count
-            && key.SequenceCompareTo(leaves[lastIndex].FirstKey) >= 0
-            && key.SequenceCompareTo(leaves[lastIndex + 1].FirstKey) < 0;
+            && !leaves[lastIndex].BeginsAfter(key, Expander)
+            && leaves[lastIndex + 1].BeginsAfter(key, Expander);
         if (isRepeated)
             return lastIndex;
         var low = 1;
@@ -147,7 +164,7 @@ internal sealed class PackedMap
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            if (key.SequenceCompareTo(leaves[middle].FirstKey) >= 0)
+            if (!leaves[middle].BeginsAfter(key, Expander))
                 low = middle + 1;
             else
                 high = middle;

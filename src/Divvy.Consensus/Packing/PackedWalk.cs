@@ -6,25 +6,27 @@ internal sealed class PackedWalk
 {
     private readonly PackedLeaf[] leaves;
     private readonly byte[]? end;
+    private readonly EntryExpander? expander;
     private int index;
     private PackedLeaf.Position current;
     private PackedLeaf.Position next;
 
-    public PackedWalk(PackedLeaf[] leaves, byte[] first, byte[]? end)
+    public PackedWalk(PackedLeaf[] leaves, byte[] first, byte[]? end, EntryExpander? expander)
     {
         this.leaves = leaves;
         this.end = end;
+        this.expander = expander;
         foreach (var leaf in leaves)
             leaf.Readers++;
         if (leaves.Length > 0)
-            leaves[0].Search(first, out next);
+            leaves[0].Search(first, expander, out next);
     }
 
     /// <summary>Valid until the next move, or the next change of the map.</summary>
-    public ReadOnlySpan<byte> Key => leaves[index].KeyAt(current);
+    public ReadOnlySpan<byte> Key => leaves[index].KeyAt(current, expander);
 
     /// <inheritdoc cref="Key"/>
-    public ReadOnlyMemory<byte> Value => leaves[index].ValueAt(current);
+    public ReadOnlyMemory<byte> Value => leaves[index].ValueAt(current, expander);
 
     /// <summary>Moves to the next entry. At the end, it releases the walk and returns false.</summary>
     public bool MoveNext()

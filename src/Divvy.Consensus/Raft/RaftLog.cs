@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Numerics;
+using System.Runtime.InteropServices;
 
 namespace Divvy.Consensus.Raft;
 
@@ -235,7 +236,7 @@ internal sealed class RaftLog
             count++;
         }
 
-        return [.. entries.GetRange(Offset(from), count)];
+        return CollectionsMarshal.AsSpan(entries).Slice(Offset(from), count).ToImmutableArray();
     }
 
     private int Offset(LogIndex index) => (int)(index - compacted.Index) - 1;

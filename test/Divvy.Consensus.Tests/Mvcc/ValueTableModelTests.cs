@@ -40,7 +40,7 @@ public sealed class ValueTableModelTests
             var operation = NextOperation(dice);
             Describe(tabled.Apply(operation)).ShouldBe(Describe(plain.Apply(operation)), $"step {step}");
             tabled.Store.Statistics().Keys.ShouldBe(plain.Store.Statistics().Keys);
-            tabled.Store.Statistics().BytesInUse.ShouldBe(plain.Store.Statistics().BytesInUse);
+            tabled.Store.Statistics().BytesInUse.ShouldBe(plain.Store.Statistics().BytesInUse - tabled.Store.Tables.All.Sum(DiscountOf));
             if (step % 20 == 0)
                 CheckDueIndex(dice, tabled.Store, plain.Store);
         }
@@ -58,6 +58,15 @@ public sealed class ValueTableModelTests
         Finish(copy.BeginHash()).ShouldBe(Finish(store.BeginHash()));
         ExportOf(copy, 100).ShouldBe(ExportOf(store, 100));
         return copy;
+    }
+
+    /// <summary>A small value with a time counts neither the prefix nor most of the overhead of a key.</summary>
+    private static int DiscountOf(ValueTable table)
+    {
+        var count = 0;
+        for (var walk = table.Walk([], null); walk.MoveNext();)
+            count += walk.Value.Span[0] != '0' && walk.Key.Length + walk.Value.Length <= 512 ? 1 : 0;
+        return count * (table.Keys.Prefix.Length + 103);
     }
 
     private static void CheckDueIndex(Random dice, MvccStore tabled, MvccStore plain)

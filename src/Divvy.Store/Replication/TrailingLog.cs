@@ -18,7 +18,11 @@ internal sealed class TrailingLog(ReplicaOptions options, LogIndex start)
     {
         last = entry;
         bytes += size;
-        var isDue = last.Index - mark >= (ulong)options.TrailingEntries || bytes >= ReplicaOptions.TrailingBytes;
+        var entries = (long)(last.Index - mark);
+        var isDue = entries >= options.TrailingEntries || bytes >= ReplicaOptions.TrailingBytes;
+
+        // The full batches of a bulk load are both many and large, and would take the most that either limit allows.
+        isDue |= entries >= options.TrailingEntries / 4 && bytes >= ReplicaOptions.TrailingBytes / 4;
         return isDue ? Mark(now) : null;
     }
 

@@ -25,6 +25,13 @@ public sealed class TrailingLogTests
     }
 
     [Theory]
+    [InlineData(1024, 5000)]
+    [InlineData(4096, 2048)]
+    [InlineData(16_384, 1250)]
+    public void Entries_ThatAreManyAndLarge_AreReleasedBeforeEitherLimit(long bytes, int kept) =>
+        Enumerable.Range(1, 5000).First(index => log.Applied(Entry((ulong)index), bytes, TimeSpan.Zero) is not null).ShouldBe(kept);
+
+    [Theory]
     [InlineData(ReplicaOptions.RestingBytes, false)]
     [InlineData(ReplicaOptions.RestingBytes + 1, true)]
     public void Entries_AtRest_AreReleasedIfTheyAreLarge(long bytes, bool areReleased)

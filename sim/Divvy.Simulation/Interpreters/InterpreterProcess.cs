@@ -71,7 +71,7 @@ internal sealed class InterpreterProcess
 
     public bool HasStarted { get; private set; }
 
-    public long EntityBytes => context.AddIdleBytes(0);
+    public long EntityBytes => context.Idle.Bytes;
 
     /// <summary>Its admin API, which reaches the owners through the simulated network; null: it has no member.</summary>
     public AdminServices? Admin => Node.Loop.Server is { } server ? server.Coordination.AdminServices with { Owners = owners } : null;

@@ -32,6 +32,9 @@ internal sealed class Activation(string type, string key)
 
     public int IdleTicks { get; set; }
 
+    /// <summary>None of its turns has ended yet.</summary>
+    public bool IsNew { get; set; } = true;
+
     /// <summary>One of its turns has asked to keep it in memory.</summary>
     public bool IsKept { get; set; }
 

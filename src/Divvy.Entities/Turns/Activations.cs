@@ -59,8 +59,8 @@ internal sealed class Activations(EntityContext context, OpenShard shard)
                 next.Started!.SetResult();
             activation.IdleTicks = 0;
             activation.IsKept |= ticket.Turn.Source.KeepsEntity;
-            var isFull = activation.Recount() is not 0 and var growth
-                && context.AddIdleBytes(growth) > context.Options.MaxIdleBytes && growth > 0;
+            var isFull = !context.Idle.Add(activation.Recount(), activation.IsNew ? activation.Id.Key : null);
+            activation.IsNew = false;
             if (isFull || !activation.IsKept || activation.Resident is null || !shard.IsOpen)
                 EvictIfIdle(activation);
             retired = activation.TakeRetired();
@@ -116,7 +116,7 @@ internal sealed class Activations(EntityContext context, OpenShard shard)
             return;
         activation.IsEvicted = true;
         activation.Retire();
-        context.AddIdleBytes(activation.Recount());
+        context.Idle.Add(activation.Recount());
         all.TryRemove(activation.Id, out _);
     }
 

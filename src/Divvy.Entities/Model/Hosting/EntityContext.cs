@@ -16,9 +16,9 @@ internal sealed class EntityContext
     /// <summary>For the addresses, the last error and the final failure that are stored with a message.</summary>
     private const int MessageReserve = 10 * 1024;
 
-    private long idleBytes;
-
     public required EntityOptions Options { get; init; }
+
+    public IdleBudget Idle => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Options.MaxIdleBytes));
 
     public required ShardStoreOptions Store { get; init; }
 
@@ -104,9 +104,6 @@ internal sealed class EntityContext
     /// each era of its database.</summary>
     public ulong OwnershipOf(OpenShard shard) =>
         KeyHash.Of(Cluster() ?? "") + (ulong)shard.Shard.Generation.Value + (ulong)shard.Era;
-
-    /// <summary>Counts the memory of entities' objects, and returns the sum.</summary>
-    public long AddIdleBytes(long change) => Interlocked.Add(ref idleBytes, change);
 
     /// <summary>Serializes an entity's state; null: it has none.</summary>
     public byte[]? Save(Entity entity)

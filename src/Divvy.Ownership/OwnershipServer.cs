@@ -115,6 +115,7 @@ internal sealed class OwnershipServer : IDisposable
     public void MapTo(RpcServices services)
     {
         services.FindTable = values.FindTable;
+        services.WriteTable = writer.TryWriteTableAsync;
         services
             .Duplex(ShardingMethods.Session, sessionService.HandleAsync)
             .ServerStream(ShardingMethods.WatchRouting, Routers.HandleAsync)

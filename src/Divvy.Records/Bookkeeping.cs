@@ -14,35 +14,13 @@ internal static class Bookkeeping
     /// </summary>
     public const string WorkPattern = "^~divvy/[^/]*/(out/|effect:|parked/|bundle:$)";
 
-    /// <summary>Whether a name is reserved. Only the kinds that entities use are, because an application can have
-    /// stored other names with the prefix before entities existed.</summary>
-    public static bool Includes(string name)
-    {
-        if (!name.StartsWith(Prefix, StringComparison.Ordinal))
-            return false;
-        var path = name.AsSpan(Prefix.Length);
-        Span<Range> parts = stackalloc Range[3];
-        var count = path.Split(parts, '/');
-        var kind = path[parts[1]];
-        return count == parts.Length
-            ? IsKind(kind)
-            : count == 2 && kind.IndexOf(':') is > 0 and var colon && HasColon(kind[..colon]);
-    }
-
-    /// <summary>Whether a colon follows the kind, and the rest has no slash. A version that lacks these kinds would
-    /// take a due value with a third slash for a timer, and fire it without end. It leaves these alone.</summary>
-    public static bool HasColon(ReadOnlySpan<char> kind) => kind
-        is "effect" or "change" or "fill" or "items" or "page" or "trash" or "bundle" or "erase" or "idle"
-        or "source" or "part" or "incarnation" or "cleanup";
+    /// <summary>Whether a name is reserved.</summary>
+    public static bool Includes(string name) => ValueKinds.Of(name) != ValueKind.Application;
 
     /// <summary>Whether a value is a page of a collection. It is not loaded with its key, but only when it is used.
     /// </summary>
     public static bool IsPage(string name) =>
         name.StartsWith(PagePrefix, StringComparison.Ordinal) && name.IndexOf('/', PagePrefix.Length) < 0;
-
-    /// <summary>Whether a value holds what the application stores, and not what Divvy needs to run it.</summary>
-    public static bool IsData(string name) =>
-        !Includes(name) || IsPage(name) || name.Contains("/items:", StringComparison.Ordinal);
 
     /// <summary>Whether a value is unfinished work that operators count (<see cref="WorkItem"/>).</summary>
     public static bool IsWork(string name)
@@ -53,8 +31,4 @@ internal static class Bookkeeping
         var kind = name.AsSpan(end + 1);
         return kind.StartsWith("out/") || kind.StartsWith("effect:") || kind.StartsWith("parked/") || kind is "bundle:";
     }
-
-    private static bool IsKind(ReadOnlySpan<char> kind) => kind
-        is "slot" or "reply" or "once" or "timer" or "out" or "from" or "parked" or "retry" or "event" or "last"
-        or "request" or "step" or "body" or "run" or "draft";
 }

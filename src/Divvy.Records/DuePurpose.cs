@@ -1,7 +1,7 @@
 namespace Divvy.Records;
 
 /// <summary>What a value is due for. Each purpose is searched on its own, so a backlog of one hides no other.</summary>
-internal enum DuePurpose
+internal enum DuePurpose : byte
 {
     /// <summary>A timer, a message, an effect, or a step of cleaning up.</summary>
     Work,

@@ -27,6 +27,14 @@ internal static class DueTimes
     public static long RankOf(long dueMs, long nowMs) =>
         dueMs <= Math.Min(LastAtOnceMs, nowMs) ? Math.Min(dueMs * AtOnceDivisor, nowMs) : dueMs;
 
+    /// <summary>Null: the expiry stands for no due time.</summary>
+    public static DuePurpose? PurposeOf(long expiresMs) => expiresMs switch
+    {
+        > WorkStart => DuePurpose.Work,
+        > WorkStart / 2 => DuePurpose.IdleCheck,
+        _ => null,
+    };
+
     /// <summary>The Unix time at which work is due. Null: the expiry stands for no work.</summary>
     public static long? Decode(long expiresMs) => expiresMs > WorkStart ? expiresMs - WorkStart : null;
 }

@@ -22,7 +22,7 @@ internal static class EffectNames
     {
         var lane = message.Effect.IsOrdered ? OrderedLane : message.Effect.Id;
         var rest = $"{Split(message.Invocation).Class}:{lane}:{message.Position}.{message.Effect.Id}";
-        return ValueNames.Of(type, ValueNames.Effect, rest);
+        return ValueNames.Of(type, ValueKind.Effect, rest);
     }
 
     /// <summary>The prefix that a name shares with the other effects of its lane.</summary>

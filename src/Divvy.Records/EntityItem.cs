@@ -16,16 +16,16 @@ internal sealed record EntityItem(
     string Type, string Key, string Kind, string Id, string Call, DateTimeOffset? At, int Attempts, string Note,
     string Error)
 {
-    public bool IsParked => Kind == ValueNames.Parked;
+    public bool IsParked => Kind == WorkGroup.Parked;
 
     /// <summary>Whether an operator sees a value as part of its entity: a state, an item, the root of a collection or
     /// an event.</summary>
     public static bool IsShown(string name) => !Bookkeeping.Includes(name) || Bookkeeping.IsWork(name)
-        || ValueNames.Parse(name)?.Kind is ValueNames.Timer or ValueNames.Items or ValueNames.Event;
+        || ValueNames.Parse(name)?.Kind is ValueKind.Timer or ValueKind.Items or ValueKind.Event;
 
     /// <summary>The value that has the owner try a parked message again.</summary>
     public static (string Name, long ExpiresMs) RetryOrder(string type, string id) =>
-        (ValueNames.Of(type, ValueNames.Retry, id), DueTimes.Encode(0));
+        (ValueNames.Of(type, ValueKind.Retry, id), DueTimes.Encode(0));
 
     /// <summary>The names of the values to delete, in this order, to drop a parked message. Its journal follows it, so
     /// that the message never exists without the journal.</summary>
@@ -34,7 +34,7 @@ internal sealed record EntityItem(
     /// <param name="values">All values of the entity's key, by name.</param>
     public static List<string> DropOrder(string type, string id, IReadOnlyDictionary<string, byte[]> values)
     {
-        var name = ValueNames.Of(type, ValueNames.Parked, id);
+        var name = ValueNames.Of(type, ValueKind.Parked, id);
         if (!values.TryGetValue(name, out var parked))
             return [name];
         var journal = TurnIdentity.Of(Parked.Parser.ParseFrom(parked)).JournalName(type);
@@ -58,15 +58,15 @@ internal sealed record EntityItem(
             var due = dueMs > DueTimes.LastAtOnceMs ? dueMs : null;
             return kind switch
             {
-                ValueNames.Timer when StoredTimer.Parser.ParseFrom(bytes) is var timer =>
-                    Describe(kind, rest, timer.Message, due, NoteOf(timer.Schedule)),
-                ValueNames.Outbox when Envelope.Parser.ParseFrom(bytes) is var envelope =>
+                ValueKind.Timer when StoredTimer.Parser.ParseFrom(bytes) is var timer =>
+                    Describe("timer", rest, timer.Message, due, NoteOf(timer.Schedule)),
+                ValueKind.Outbox when Envelope.Parser.ParseFrom(bytes) is var envelope =>
                     Describe("message", envelope.Receiver?.Text ?? "", envelope.Message, due, ""),
-                ValueNames.Effect when Message.Parser.ParseFrom(bytes) is var effect =>
-                    Describe(kind, IdOfEffect(name), effect, due, NoteOf(effect.Effect)),
-                ValueNames.Parked when Parked.Parser.ParseFrom(bytes) is var parked =>
-                    Describe(kind, rest, parked.Message, parked.ParkedMs, $"from {parked.Origin}"),
-                ValueNames.Bundle when rest is "" && BundleQueue.Parser.ParseFrom(bytes) is var queue =>
+                ValueKind.Effect when Message.Parser.ParseFrom(bytes) is var effect =>
+                    Describe("effect", IdOfEffect(name), effect, due, NoteOf(effect.Effect)),
+                ValueKind.Parked when Parked.Parser.ParseFrom(bytes) is var parked =>
+                    Describe("parked", rest, parked.Message, parked.ParkedMs, $"from {parked.Origin}"),
+                ValueKind.Bundle when rest is "" && BundleQueue.Parser.ParseFrom(bytes) is var queue =>
                     new(type, key, "message", "", $"{queue.Count} more", null, 0, "wait for room in the outbox", ""),
                 _ => null,
             };

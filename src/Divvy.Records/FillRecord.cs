@@ -15,5 +15,5 @@ internal sealed partial class FillRecord
         .Aggregate(UInt128.Zero, (sum, range) => sum + (range.Last - range.First) + 1);
 
     /// <summary>The name of a projection's record. Deleting that value rebuilds the projection.</summary>
-    public static string NameOf(string projection) => ValueNames.Of("", ValueNames.Fill, projection);
+    public static string NameOf(string projection) => ValueNames.Of("", ValueKind.Fill, projection);
 }

@@ -2,12 +2,15 @@ namespace Divvy.Records;
 
 internal sealed partial class Parked
 {
+    /// <summary>The <see cref="Lane"/> of a parked effect.</summary>
+    public const string EffectLane = "effect";
+
     private const int IdLength = 16;
     private const string EffectOrigin = "effect ";
 
     /// <summary>The effect, if it or the handler of its outcome is parked.</summary>
     public Guid? EffectId =>
-        Lane == ValueNames.Effect || TurnIdentity.Of(this).IsOutcomeOfEffect
+        Lane == EffectLane || TurnIdentity.Of(this).IsOutcomeOfEffect
             ? Guid.Parse(Origin.AsSpan(EffectOrigin.Length))
             : null;
 

@@ -14,7 +14,7 @@ internal sealed partial class SourceCheckpoint
 
     private const long MilestoneEveryMs = DayMs / 4;
 
-    public static string Name { get; } = ValueNames.Of("", ValueNames.Source, "checkpoint");
+    public static string Name { get; } = ValueNames.Of("", ValueKind.Source, "checkpoint");
 
     /// <summary>Its hash decides which instance reads the partition.</summary>
     public static string KeyOf(string source, string partition) => $"{source}/{partition}";

@@ -11,12 +11,12 @@ internal readonly record struct StoredWork(WorkState State, TurnIdentity? Turn =
     /// <summary>How the names of an entity's values with work begin.</summary>
     public static string[] PrefixesOf(string type) =>
     [
-        ValueNames.Of(type, ValueNames.Effect),
-        ValueNames.Of(type, ValueNames.Outbox),
-        ValueNames.Of(type, ValueNames.Bundle),
-        ValueNames.Of(type, ValueNames.Mark, ValueNames.OwedOutcome),
-        ValueNames.Of(type, ValueNames.Parked),
-        ValueNames.Of(type, ValueNames.Timer),
+        ValueNames.Of(type, ValueKind.Effect),
+        ValueNames.Of(type, ValueKind.Outbox),
+        ValueNames.Of(type, ValueKind.Bundle),
+        ValueNames.Of(type, ValueKind.Mark, ValueNames.OwedOutcome),
+        ValueNames.Of(type, ValueKind.Parked),
+        ValueNames.Of(type, ValueKind.Timer),
     ];
 
     /// <summary>Null: the value holds no work.</summary>
@@ -31,13 +31,13 @@ internal readonly record struct StoredWork(WorkState State, TurnIdentity? Turn =
             return null;
         return kind switch
         {
-            ValueNames.Effect => OfEffect(rest, Message.Parser.ParseFrom(bytes)),
-            ValueNames.Outbox => OfMessage(type, key, Envelope.Parser.ParseFrom(bytes)),
-            ValueNames.Bundle => new(new(WorkKind.Message, WorkPhase.Active), Incarnation: 0),
-            ValueNames.Mark when dueMs is not null && IsOwedOutcome(rest) =>
+            ValueKind.Effect => OfEffect(rest, Message.Parser.ParseFrom(bytes)),
+            ValueKind.Outbox => OfMessage(type, key, Envelope.Parser.ParseFrom(bytes)),
+            ValueKind.Bundle => new(new(WorkKind.Message, WorkPhase.Active), Incarnation: 0),
+            ValueKind.Mark when dueMs is not null && IsOwedOutcome(rest) =>
                 new(new(WorkKind.Outcome, WorkPhase.Active), Incarnation: 0),
-            ValueNames.Parked => OfParked(Parked.Parser.ParseFrom(bytes)),
-            ValueNames.Timer => OfTimer(rest, StoredTimer.Parser.ParseFrom(bytes), isDue: dueMs <= nowMs),
+            ValueKind.Parked => OfParked(Parked.Parser.ParseFrom(bytes)),
+            ValueKind.Timer => OfTimer(rest, StoredTimer.Parser.ParseFrom(bytes), isDue: dueMs <= nowMs),
             _ => null,
         };
     }

@@ -12,7 +12,7 @@ internal sealed partial class TargetClaim
     public static string PrefixOf(long data) => $"{data:x16}/";
 
     /// <summary>The name of a projection's claim, which has the key <see cref="FillRecord.Key"/>.</summary>
-    public static string NameOf(string projection) => ValueNames.Of(Type, ValueNames.Fill, projection);
+    public static string NameOf(string projection) => ValueNames.Of(Type, ValueKind.Fill, projection);
 
     /// <summary>Tells an operator what to do about a rejection.</summary>
     public static string RemedyFor(string projection, string space) =>

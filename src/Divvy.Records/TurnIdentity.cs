@@ -37,11 +37,11 @@ internal readonly record struct TurnIdentity(string Lane, string Id)
 
     /// <summary>Begins the names of all values that are kept for the turns of a lane.</summary>
     public static string PrefixOf(string type, string lane) =>
-        ValueNames.Of(type, ValueNames.Run, $"{Shorten(lane)}/");
+        ValueNames.Of(type, ValueKind.Run, $"{Shorten(lane)}/");
 
     /// <summary>The name of the turn's journal. The names of its pages add a number.</summary>
     public string JournalName(string type) =>
-        $"{ValueNames.Of(type, ValueNames.Run)}{Shorten(Lane)}/{Shorten(Id)}/";
+        $"{ValueNames.Of(type, ValueKind.Run)}{Shorten(Lane)}/{Shorten(Id)}/";
 
     /// <summary>The name of the value that changes the names of the lane's later calls.</summary>
     public string EpochName(string type) => $"{PrefixOf(type, Lane)}{Epoch}";

@@ -19,10 +19,10 @@ internal readonly record struct WorkItem(WorkGroup Group, long SinceMs, long Cou
         {
             return kind switch
             {
-                ValueNames.Parked => OfParked(type, Parked.Parser.ParseFrom(bytes)),
-                ValueNames.Outbox => OfMessage(type, Envelope.Parser.ParseFrom(bytes)),
-                ValueNames.Effect => OfPending(WorkGroup.Effect, type, Message.Parser.ParseFrom(bytes), ""),
-                ValueNames.Bundle => OfBundles(type, BundleQueue.Parser.ParseFrom(bytes)),
+                ValueKind.Parked => OfParked(type, Parked.Parser.ParseFrom(bytes)),
+                ValueKind.Outbox => OfMessage(type, Envelope.Parser.ParseFrom(bytes)),
+                ValueKind.Effect => OfPending(WorkGroup.Effect, type, Message.Parser.ParseFrom(bytes), ""),
+                ValueKind.Bundle => OfBundles(type, BundleQueue.Parser.ParseFrom(bytes)),
                 _ => null,
             };
         }

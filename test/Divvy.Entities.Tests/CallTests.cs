@@ -75,8 +75,8 @@ public sealed class CallTests
             await world.AdvanceAsync(TimeSpan.FromMinutes(10));
         world.Script.Steps.Clear();
 
-        var (order, expiresMs) = EntityItem.RetryOrder("Probe", (await world.ValuesAsync("k", ValueNames.Parked)).Keys.Single());
-        await world.WriteAsync("k", order, new([], expiresMs));
+        var (order, expiresMs) = EntityItem.RetryOrder("Probe", (await world.ValuesAsync("k", ValueKind.Parked)).Keys.Single());
+        await world.WriteAsync("k", order, EntryCodec.Decode(default, expiresMs));
         await world.Cluster.WaitForEntitiesAsync();
 
         (await world["k"].ItemsAsync()).ShouldBe(["asked"]);
@@ -125,7 +125,7 @@ public sealed class CallTests
         held.SetResult();
 
         (await Task.WhenAll(calls)).Order().ShouldBe(Enumerable.Range(1, calls.Count));
-        (await world.ValuesAsync("k", ValueNames.Slot)).Count.ShouldBe(2);
+        (await world.ValuesAsync("k", ValueKind.Slot)).Count.ShouldBe(2);
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public sealed class CallTests
     {
         await using var world = await World.StartAsync();
         await world["k"].AskAsync("other", "x");
-        var first = Receipt.Parser.ParseFrom((await world.ValuesAsync("other", ValueNames.Once)).Values.Single().Bytes);
+        var first = Receipt.Parser.ParseFrom((await world.ValuesAsync("other", ValueKind.Once)).Values.Single().Bytes);
         var call = new Call { Invocation = InvocationOf("Append", "\"x\""), Page = "page", Number = 1, Once = first.Once };
         Task<EntityReply> RepeatAsync() =>
             world.ClientFor("other").Transport.SendAsync("other", new() { Type = nameof(Probe), Call = call }, default).AsTask();
@@ -143,7 +143,7 @@ public sealed class CallTests
         (await RepeatAsync()).Error.ShouldContain("A later call");
 
         (await world["other"].ItemsAsync()).ShouldBe(["x", "y"]);
-        (await world.ValuesAsync("other", ValueNames.Slot)).ShouldBeEmpty();
+        (await world.ValuesAsync("other", ValueKind.Slot)).ShouldBeEmpty();
     }
 
     [Theory]
@@ -159,7 +159,7 @@ public sealed class CallTests
 
         await transport.SendAsync("k", new() { Type = nameof(Probe), Call = call }, default);
 
-        (await world.ValuesAsync("k", ValueNames.Slot)).ShouldHaveSingleItem();
+        (await world.ValuesAsync("k", ValueKind.Slot)).ShouldHaveSingleItem();
     }
 
     [Fact]
@@ -168,7 +168,7 @@ public sealed class CallTests
         await using var world = await World.StartAsync();
         await world["k"].InAsync("t", TimeSpan.FromHours(1), "x");
         var store = world.Cluster.OwnerOf("k").Services.GetRequiredService<ShardStore>();
-        var timer = new StateKey("k", ValueNames.Of(nameof(Probe), ValueNames.Timer, "t"));
+        var timer = new StateKey("k", ValueNames.Of(nameof(Probe), ValueKind.Timer, "t"));
 
         await Should.ThrowAsync<ArgumentException>(store.SetAsync(timer, 1));
         await Should.ThrowAsync<ArgumentException>(store.DeleteAsync(timer));
@@ -199,11 +199,11 @@ public sealed class CallTests
         await using var world = await World.StartAsync();
         for (var call = 0; call < 20; call++)
             await world["k"].AppendAsync("x");
-        (await world.ValuesAsync("k", ValueNames.Slot)).Count.ShouldBe(1);
+        (await world.ValuesAsync("k", ValueKind.Slot)).Count.ShouldBe(1);
 
         await world.AdvanceAsync(TimeSpan.FromMinutes(4));
 
-        (await world.ValuesAsync("k", ValueNames.Slot)).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Slot)).ShouldBeEmpty();
     }
 
     [Fact]
@@ -215,7 +215,7 @@ public sealed class CallTests
         foreach (var key in Enumerable.Range(0, 20).Select(number => $"key-{number}"))
         {
             await world[key].AppendAsync("x");
-            expiries.Add((await world.ValuesAsync(key, ValueNames.Slot)).Values.Single().ExpiresMs);
+            expiries.Add((await world.ValuesAsync(key, ValueKind.Slot)).Values.Single().ExpiresMs);
         }
 
         expiries.Count.ShouldBeGreaterThan(15);
@@ -263,7 +263,7 @@ public sealed class CallTests
         await EntityInvocation.Of(world["k"], "Append").With("x").CallAsync(world["k"], isReadOnly: true, default);
 
         (await world["k"].ItemsAsync()).ShouldBe(["x"]);
-        (await world.ValuesAsync("k", ValueNames.Slot)).Count.ShouldBe(1);
+        (await world.ValuesAsync("k", ValueKind.Slot)).Count.ShouldBe(1);
     }
 
     private static Invocation InvocationOf(string method, params string[] arguments) =>

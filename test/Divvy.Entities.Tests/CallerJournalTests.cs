@@ -29,7 +29,7 @@ public sealed class CallerJournalTests
         var call = entity.RunAsync("pay");
         await world.EnteredAsync("paid");
 
-        (await world.ValuesAsync("k", ValueNames.Run, nameof(Scripted))).Count.ShouldBe(pages);
+        (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).Count.ShouldBe(pages);
         held.SetResult();
         (await call).ShouldBe("1");
     }
@@ -51,10 +51,10 @@ public sealed class CallerJournalTests
         await world.EnteredAsync("paid");
 
         request.Journal.ShouldBeEmpty();
-        (await world.ValuesAsync("k", ValueNames.Run, nameof(Scripted))).Count.ShouldBe(1);
+        (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).Count.ShouldBe(1);
         paid.SetResult();
         (await call).IsDone.ShouldBeTrue();
-        (await world.ValuesAsync("k", ValueNames.Run, nameof(Scripted))).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).ShouldBeEmpty();
     }
 
     [Fact]

@@ -26,12 +26,12 @@ public sealed class CauseTests
     {
         await using var lost = await StartAsync();
         await lost.ClientFor("r").Get<Relay>("r").FollowAsync(path.Split(' '));
-        var backup = (await lost.ValuesAsync("r", ValueNames.Timer, nameof(Relay)))["next"];
+        var backup = (await lost.ValuesAsync("r", ValueKind.Timer, nameof(Relay)))["next"];
         await lost.AdvanceAsync(minute, times: 3);
 
         await using var restored = await StartAsync();
         await restored.AdvanceAsync(TimeSpan.FromSeconds(secondsLater));
-        await restored.WriteAsync("r", ValueNames.Of(nameof(Relay), ValueNames.Timer, "next"), backup);
+        await restored.WriteAsync("r", ValueNames.Of(nameof(Relay), ValueKind.Timer, "next"), backup);
         await restored.AdvanceAsync(minute, times: 3);
 
         IdsOf(lost).Count.ShouldBe(effects);

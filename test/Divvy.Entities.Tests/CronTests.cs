@@ -50,10 +50,10 @@ public sealed class CronTests
             services.AddEntityJob<Probe>("job", Recurrence.Cron(isUpgraded ? declared : "0 0 13 * +FRI"), probe => probe.Append(version));
         });
         await world.Cluster.WaitForEntitiesAsync();
-        var stored = (await world.ValuesAsync("job", ValueNames.Timer))[EntityJob.TimerName];
+        var stored = (await world.ValuesAsync("job", ValueKind.Timer))[EntityJob.TimerName];
         var timer = StoredTimer.Parser.ParseFrom(stored.Bytes);
         timer.Schedule.DayRule = DayRule.Unspecified;
-        await world.WriteAsync("job", ValueNames.Of(nameof(Probe), ValueNames.Timer, EntityJob.TimerName), new StoredValue(timer.ToByteArray(), stored.ExpiresMs));
+        await world.WriteAsync("job", ValueNames.Of(nameof(Probe), ValueKind.Timer, EntityJob.TimerName), StoredValue.Due(timer.ToByteArray(), stored.TimeMs));
 
         isUpgraded = true;
         await world.Cluster.MoveAsync("job", await world.Cluster.AddInstanceAsync());
@@ -61,7 +61,7 @@ public sealed class CronTests
         await Eventually.Until(
             async () =>
             {
-                timer = StoredTimer.Parser.ParseFrom((await world.ValuesAsync("job", ValueNames.Timer))[EntityJob.TimerName].Bytes);
+                timer = StoredTimer.Parser.ParseFrom((await world.ValuesAsync("job", ValueKind.Timer))[EntityJob.TimerName].Bytes);
                 return timer.Message.Invocation.Arguments[0].ToStringUtf8().Contains("new");
             },
             "the job of the new version");

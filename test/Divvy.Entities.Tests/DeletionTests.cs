@@ -28,7 +28,7 @@ public sealed class DeletionTests
         }
 
         await world.Cluster.WaitForEntitiesAsync();
-        (await world.SearchAsync(Address)).Select(name => ValueNames.Parse(name["ann/".Length..])?.Kind).ShouldContain(ValueNames.Parked);
+        (await world.SearchAsync(Address)).Select(name => ValueNames.Parse(name["ann/".Length..])?.Kind).ShouldContain(ValueKind.Parked);
 
         await world.DoAsync("ann", shelf =>
         {
@@ -58,7 +58,7 @@ public sealed class DeletionTests
         for (var round = 0; round < 20; round++)
             await world.ChangeAsync("ann", shelf => FillAsync(shelf, fails: null));
         await world.DoAsync("ann", shelf => shelf.Delete());
-        (await world.ValuesAsync("ann", ValueNames.Erase, nameof(Shelf))).ShouldHaveSingleItem();
+        (await world.ValuesAsync("ann", ValueKind.Erase, nameof(Shelf))).ShouldHaveSingleItem();
         await world.Cluster.OwnerOf("ann").CrashAsync();
 
         await world.DoAsync("ann", shelf => shelf.In("new", TimeSpan.FromHours(1)).Note(""));
@@ -188,7 +188,7 @@ public sealed class DeletionTests
         await entities.Get<Visit>("a").AddAsync();
         var nowMs = world.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         var yearMs = (long)TimeSpan.FromDays(365).TotalMilliseconds;
-        await world.WriteAsync("a", ValueNames.Of(nameof(Visit), ValueNames.Idle), Turns.IdleMark.Of(nowMs + yearMs / 10, nowMs + yearMs));
+        await world.WriteAsync("a", ValueNames.Of(nameof(Visit), ValueKind.Idle), Turns.IdleMark.Of(nowMs + yearMs / 10, nowMs + yearMs));
 
         await entities.Get<Visit>("a").AddAsync();
 
@@ -203,12 +203,12 @@ public sealed class DeletionTests
     public async Task MarkOfAnotherVersion_IsRemovedByARead()
     {
         await using var world = await World.StartAsync(1);
-        await world.WriteAsync("a", ValueNames.Of(nameof(Shelf), ValueNames.Idle), Turns.IdleMark.Of(1, long.MaxValue / 1_000_000));
+        await world.WriteAsync("a", ValueNames.Of(nameof(Shelf), ValueKind.Idle), Turns.IdleMark.Of(1, long.MaxValue / 1_000_000));
 
         await world.Shelf("a").NotesAsync();
         await world.Shelf("a").NoteAsync("after the write in flight");
 
-        (await world.ValuesAsync("a", ValueNames.Idle, nameof(Shelf))).ShouldBeEmpty();
+        (await world.ValuesAsync("a", ValueKind.Idle, nameof(Shelf))).ShouldBeEmpty();
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class EffectTests
 
         world.Attempts.ShouldBe([("pay", id, 1, "k"), ("pay", id, 2, "k"), ("pay", id, 2, "k")]);
         (await world.Clerk("k").NotesAsync()).ShouldBe(["pay done"]);
-        (await world.ValuesAsync("k", ValueNames.Effect, nameof(Clerk))).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Effect, nameof(Clerk))).ShouldBeEmpty();
         world.Log.Text.ShouldContain($"The effect Outside/Work of Clerk/k ({id}) failed attempt 1. System.FormatException");
     }
 
@@ -43,7 +43,7 @@ public sealed class EffectTests
         await world.Clerk("k").StartAndCancelAsync(new string('x', 338));
         await world.Cluster.WaitForEntitiesAsync();
 
-        (await world.ValuesAsync("k", ValueNames.Parked, nameof(Clerk))).ShouldHaveSingleItem();
+        (await world.ValuesAsync("k", ValueKind.Parked, nameof(Clerk))).ShouldHaveSingleItem();
     }
 
     [Fact]
@@ -240,7 +240,7 @@ public sealed class EffectTests
         await world.RetryParkedAsync("k", nameof(Clerk));
 
         (await world.Clerk("k").NotesAsync()).ShouldBe(["mail"]);
-        (await world.ValuesAsync("k", ValueNames.Parked, nameof(Clerk))).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Parked, nameof(Clerk))).ShouldBeEmpty();
     }
 
     [Theory]
@@ -324,10 +324,11 @@ public sealed class EffectTests
 
     /// <summary>Commit 16519ce7 takes a due value for a timer if it has two slashes after the prefix.</summary>
     [Theory]
-    [InlineData(ValueNames.Effect)]
-    [InlineData(ValueNames.Change)]
-    public void Names_OfNewKinds_AreReserved_AndHiddenFromOlderSchedulers(string kind)
+    [InlineData(nameof(ValueKind.Effect))]
+    [InlineData(nameof(ValueKind.Change))]
+    public void Names_OfNewKinds_AreReserved_AndHiddenFromOlderSchedulers(string member)
     {
+        var kind = Enum.Parse<ValueKind>(member);
         var name = ValueNames.Of("Order", kind, "a:b");
 
         ValueNames.Parse(name).ShouldBe(("Order", kind, "a:b"));
@@ -338,7 +339,7 @@ public sealed class EffectTests
 
     private static async Task<EntityItem> ParkedAsync(World world)
     {
-        var (id, parked) = (await world.ValuesAsync("k", ValueNames.Parked, nameof(Clerk))).ShouldHaveSingleItem();
-        return EntityItem.Of("k", ValueNames.Of(nameof(Clerk), ValueNames.Parked, id), parked.Bytes, 0, Encoding.UTF8.GetString)!;
+        var (id, parked) = (await world.ValuesAsync("k", ValueKind.Parked, nameof(Clerk))).ShouldHaveSingleItem();
+        return EntityItem.Of("k", ValueNames.Of(nameof(Clerk), ValueKind.Parked, id), parked.Bytes, 0, Encoding.UTF8.GetString)!;
     }
 }

@@ -27,8 +27,8 @@ public sealed class FailureTests
         (await world.Clerk("from").NotesAsync()).ShouldBe([$"{step} failed: System.FormatException, 7 attempts, may have run: {mayHaveRun}"]);
         (await world.Clerk("to").NotesAsync()).ShouldBe(["next"]);
         (await world.Clerk("third").NotesAsync()).Count.ShouldBe(mayHaveRun ? 1 : 0);
-        (await world.ValuesAsync("to", ValueNames.Parked, nameof(Clerk))).ShouldBeEmpty();
-        (await world.ValuesAsync("to", ValueNames.Run, nameof(Clerk))).ShouldBeEmpty();
+        (await world.ValuesAsync("to", ValueKind.Parked, nameof(Clerk))).ShouldBeEmpty();
+        (await world.ValuesAsync("to", ValueKind.Run, nameof(Clerk))).ShouldBeEmpty();
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class FanOutTests
 
         foreach (var receiver in receivers)
             (await world.Shelf(receiver).NotesAsync()).ShouldBe(expected);
-        (await world.ValuesAsync("a", ValueNames.Bundle, nameof(Shelf))).ShouldBeEmpty();
+        (await world.ValuesAsync("a", ValueKind.Bundle, nameof(Shelf))).ShouldBeEmpty();
     }
 
     [Theory]
@@ -97,7 +97,7 @@ public sealed class FanOutTests
             for (var number = 0; number < 150; number++)
                 shelf.To(receiver).Note(new('x', number < 89 ? 0 : 1000));
         });
-        await Eventually.Until(async () => (await world.ValuesAsync("a", ValueNames.Outbox, nameof(Shelf))).Count > 0, "the first move");
+        await Eventually.Until(async () => (await world.ValuesAsync("a", ValueKind.Outbox, nameof(Shelf))).Count > 0, "the first move");
         var filled = 0;
         await Should.ThrowAsync<ShardStoreException>(async () =>
         {
@@ -120,7 +120,7 @@ public sealed class FanOutTests
 
         (await Should.ThrowAsync<EntityException>(SendAsync())).Failure.ShouldBe(EntityFailure.Overloaded);
 
-        var (rest, queue) = (await world.ValuesAsync("a", ValueNames.Bundle, nameof(Shelf))).First();
-        EntityItem.Of("a", ValueNames.Of(nameof(Shelf), ValueNames.Bundle, rest), queue.Bytes, queue.ExpiresMs, _ => "")!.Call.ShouldBe("60000 more");
+        var (rest, queue) = (await world.ValuesAsync("a", ValueKind.Bundle, nameof(Shelf))).First();
+        EntityItem.Of("a", ValueNames.Of(nameof(Shelf), ValueKind.Bundle, rest), queue.Bytes, EntryCodec.ExpiryOf(queue), _ => "")!.Call.ShouldBe("60000 more");
     }
 }

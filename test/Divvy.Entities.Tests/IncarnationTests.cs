@@ -81,10 +81,10 @@ public sealed class IncarnationTests
         await PurchaseOf(world).CreateAsync(500);
         var own = await PurchaseOf(world).ChargeAsync("x");
         await world.Cluster.WaitForEntitiesAsync();
-        foreach (var stored in (await world.ValuesAsync("k", ValueNames.Effect, nameof(Purchase))).Values)
+        foreach (var stored in (await world.ValuesAsync("k", ValueKind.Effect, nameof(Purchase))).Values)
         {
             var effect = new Message(Message.Parser.ParseFrom(stored.Bytes)) { Incarnation = 0 };
-            await world.WriteAsync("k", EffectNames.Of(nameof(Purchase), effect), new(effect.ToByteArray(), stored.ExpiresMs));
+            await world.WriteAsync("k", EffectNames.Of(nameof(Purchase), effect), StoredValue.Due(effect.ToByteArray(), stored.TimeMs));
         }
 
         world.Script.Steps.Clear();

@@ -48,7 +48,7 @@ public sealed class LargeRecordTests
         foreach (var shard in world.Cluster.Instances.SelectMany(one => one.Services.GetRequiredKeyedService<OpenShards>(World.Space).All))
         {
             await foreach (var page in shard.FindDueAsync(world.Clock.GetUtcNow().AddDays(1).ToUnixTimeMilliseconds()))
-                count += page.Count(one => ValueNames.Parse(one.Key.Name)?.Kind == ValueNames.Part);
+                count += page.Count(one => ValueNames.Parse(one.Key.Name)?.Kind == ValueKind.Part);
         }
 
         return count;

@@ -11,7 +11,7 @@ namespace Divvy.Entities.Tests;
 /// <summary>Events whose store goes back without a restore that Divvy knows of, as a database does with its own backup.</summary>
 public sealed class LostEventTests
 {
-    private static readonly string counterName = ValueNames.Of(nameof(Probe), ValueNames.Last, ValueNames.Event);
+    private static readonly string counterName = ValueNames.Of(nameof(Probe), ValueKind.Last, ValueNames.LastEvent);
 
     [Theory]
     [InlineData(1)]
@@ -22,7 +22,7 @@ public sealed class LostEventTests
         await using var world = await World.StartAsync();
         var probe = world["p"];
         await probe.AppendAsync("kept");
-        var backup = (await world.ValuesAsync("p", ValueNames.Last))[ValueNames.Event];
+        var backup = (await world.ValuesAsync("p", ValueKind.Last))[ValueNames.LastEvent];
         await probe.AppendAsync("same");
         await probe.AppendAsync("same");
         await using var events = probe.ReadEventsAsync(after: 0).GetAsyncEnumerator();

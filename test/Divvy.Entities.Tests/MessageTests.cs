@@ -32,7 +32,7 @@ public sealed class MessageTests
         await world.AdvanceAsync(TimeSpan.FromSeconds(2));
 
         (await world["to"].ItemsAsync()).ShouldBe(items);
-        (await world.ValuesAsync("from", ValueNames.Outbox)).ShouldBeEmpty();
+        (await world.ValuesAsync("from", ValueKind.Outbox)).ShouldBeEmpty();
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class MessageTests
             await world["from"].TellAsync(receiver, $"{number}");
             await Eventually.Until(
                 async () => world.Script.RunsOf($"{number}") > 0
-                    && (shard.HasDeferredWrites || (await world.ValuesAsync("from", ValueNames.Outbox)).Count == 0),
+                    && (shard.HasDeferredWrites || (await world.ValuesAsync("from", ValueKind.Outbox)).Count == 0),
                 "the delivery");
         }
 
@@ -62,7 +62,7 @@ public sealed class MessageTests
         var commits = long.Parse(shard.Version.Split('/')[1], CultureInfo.InvariantCulture) - before;
         commits.ShouldBeInRange(Messages, Messages + (long)watch.Elapsed.TotalSeconds + 1);
         await world.Cluster.WaitForEntitiesAsync();
-        (await world.ValuesAsync("from", ValueNames.Outbox)).ShouldBeEmpty();
+        (await world.ValuesAsync("from", ValueKind.Outbox)).ShouldBeEmpty();
     }
 
     [Fact]
@@ -78,8 +78,8 @@ public sealed class MessageTests
         await world.AdvanceAsync(TimeSpan.FromSeconds(2));
 
         (await world["to"].ItemsAsync()).ShouldBe(["before", "after"]);
-        var (id, parked) = (await world.ValuesAsync("to", ValueNames.Parked)).ShouldHaveSingleItem();
-        var item = EntityItem.Of("to", ValueNames.Of("Probe", ValueNames.Parked, id), parked.Bytes, 0, Encoding.UTF8.GetString)!;
+        var (id, parked) = (await world.ValuesAsync("to", ValueKind.Parked)).ShouldHaveSingleItem();
+        var item = EntityItem.Of("to", ValueNames.Of("Probe", ValueKind.Parked, id), parked.Bytes, 0, Encoding.UTF8.GetString)!;
         (item.Call, item.Attempts, item.Note, item.Error).ShouldBe(("Append(\"bad\")", 3, "from Probe/from", "System.FormatException: bad fails."));
         world.Log.Text.ShouldContain($"Probe/to.Append is parked as {id} after 3 attempts");
 
@@ -88,13 +88,13 @@ public sealed class MessageTests
         {
             if (isRepaired)
                 world.Script.Steps.Clear();
-            await world.WriteAsync("to", order, new([], expiresMs));
+            await world.WriteAsync("to", order, EntryCodec.Decode(default, expiresMs));
             await world.Cluster.WaitForEntitiesAsync();
-            (await world.ValuesAsync("to", ValueNames.Parked)).Count.ShouldBe(left);
+            (await world.ValuesAsync("to", ValueKind.Parked)).Count.ShouldBe(left);
         }
 
         (await world["to"].ItemsAsync()).ShouldBe(["before", "after", "bad"]);
-        (await world.ValuesAsync("to", ValueNames.Retry)).ShouldBeEmpty();
+        (await world.ValuesAsync("to", ValueKind.Retry)).ShouldBeEmpty();
     }
 
     [Theory]
@@ -105,11 +105,11 @@ public sealed class MessageTests
         await using var world = await World.StartAsync(1, options => options.MaxAttempts = 1);
         var envelope = new Envelope { Receiver = new() { Type = type, Key = "to" }, Message = new() { Invocation = new() { Method = method }, Position = "1" } };
 
-        await world.WriteAsync("from", ValueNames.Of("Probe", ValueNames.Outbox, "x/1"), StoredValue.Due(envelope.ToByteArray()));
+        await world.WriteAsync("from", ValueNames.Of("Probe", ValueKind.Outbox, "x/1"), StoredValue.Due(envelope.ToByteArray()));
         await world.Cluster.WaitForEntitiesAsync();
 
         world.Log.Lines.ShouldContain(line => line.StartsWith($"{type}/to.{method} is parked", StringComparison.Ordinal) && line.Contains(cause));
-        (await world.ValuesAsync("from", ValueNames.Outbox)).ShouldBeEmpty();
+        (await world.ValuesAsync("from", ValueKind.Outbox)).ShouldBeEmpty();
     }
 
     [Fact]
@@ -164,13 +164,13 @@ public sealed class MessageTests
         (await world.ClientFor("to").Transport.SendAsync("to", new() { Type = "Probe", Delivery = old }, default)).Delivered.ShouldBe(1);
 
         // The sender has not heard of that, and is down for a day.
-        await world.WriteAsync("from", ValueNames.Of("Probe", ValueNames.Outbox, $"{to.Digest}/1"), new(
-            new Envelope { Receiver = to, Message = message }.ToByteArray(), DueTimes.Encode(old.SentMs + 86_400_000)));
+        await world.WriteAsync("from", ValueNames.Of("Probe", ValueKind.Outbox, $"{to.Digest}/1"), StoredValue.Due(
+            new Envelope { Receiver = to, Message = message }.ToByteArray(), old.SentMs + 86_400_000));
         foreach (var hours in new[] { 1, 1, 22, 1, 1 })
             await world.AdvanceAsync(TimeSpan.FromHours(hours));
 
-        (await world.ValuesAsync("from", ValueNames.Outbox)).ShouldBeEmpty();
-        (await world.ValuesAsync("to", ValueNames.Mark)).ShouldBeEmpty();
+        (await world.ValuesAsync("from", ValueKind.Outbox)).ShouldBeEmpty();
+        (await world.ValuesAsync("to", ValueKind.Mark)).ShouldBeEmpty();
         (await world.ClientFor("to").Transport.SendAsync("to", new() { Type = "Probe", Delivery = old }, default)).Delivered.ShouldBe(0);
         (await world["to"].ItemsAsync()).ShouldBe(["x"]);
     }

@@ -58,7 +58,7 @@ public sealed class ProjectionTests
 
         var failure = await Should.ThrowAsync<EntityException>(world.Clerk(keys[0]).WaitForProjectionsAsync());
         failure.Reason.ShouldBe("The projection table has not caught up. System.IO.IOException: The database is down.");
-        (await world.ValuesAsync(keys[0], ValueNames.Change, nameof(Clerk))).ShouldHaveSingleItem();
+        (await world.ValuesAsync(keys[0], ValueKind.Change, nameof(Clerk))).ShouldHaveSingleItem();
         await world.Cluster.Instances[0].CrashAsync();
         table.Before = null;
         await world.AdvanceAsync(longestRetry, times: 1);
@@ -166,7 +166,7 @@ public sealed class ProjectionTests
         await world.SettleAsync();
 
         table.Rows.Length.ShouldBe(keys.Length - 1);
-        var marks = (await world.ExportAsync()).Where(one => ValueNames.Parse(one.Key.Name)?.Kind == ValueNames.Change);
+        var marks = (await world.ExportAsync()).Where(one => ValueNames.Parse(one.Key.Name)?.Kind == ValueKind.Change);
         marks.Select(one => one.Key.Key).ShouldBe(["k20"]);
         table.Before = null;
         await world.SettleAsync();

@@ -12,6 +12,14 @@ public sealed class RecordBudgetTests
     private long nowMs = 1_800_000_000_000;
 
     [Theory]
+    [InlineData(false, 8192, 512)]
+    [InlineData(false, 768, 48)]
+    [InlineData(true, 8192, 512)]
+    [InlineData(true, 768, 96)]
+    public void DefaultLimit_InMebibytes_LeavesMemoryForOtherValues(bool isDatabase, long heap, long limit) =>
+        RecordBudget.LimitOf(new(), new() { MaxBytes = 1 << 30 }, isDatabase, heap << 20).ShouldBe(limit << 20);
+
+    [Theory]
     [InlineData(0, 3000)]
     [InlineData(900, 1200)]
     [InlineData(500, 10_000)]

@@ -38,6 +38,35 @@ public sealed class RequestTests
         (await PostAsync(world, "/append/other?item=x")).ShouldMatch("^422 .*another request");
     }
 
+    [Fact]
+    public async Task Record_OfASmallResponse_CountsAtMost120Bytes_AndKeepsItsContentType()
+    {
+        await using var world = await StartAsync();
+        using var first = await Web.SendAsync(world.Cluster.Instances[0], "/append/k?item=x", "one", null);
+
+        using var repeat = await Web.SendAsync(world.Cluster.Instances[1], "/append/k?item=x", "one", null);
+
+        $"{repeat.Content.Headers.ContentType}".ShouldBe("application/json; charset=utf-8");
+        var record = (await world.ExportAsync()).Single(one => ValueKinds.Of(one.Key.Name) == ValueKind.Request);
+        SpaceUse.RoomOf(record.Key, record.Value!.Value.Length).ShouldBeLessThanOrEqualTo(120);
+    }
+
+    [Fact]
+    public async Task FinishedRecord_AcceptsOnlyARetryOfItsResponse()
+    {
+        await using var world = await StartAsync();
+        var attempt = new RecordClient(world.ClientFor("k").Transport, "k");
+        var response = new FinalResponse { Whole = ByteString.CopyFromUtf8("first") };
+        await attempt.BeginAsync(ByteString.CopyFrom(new byte[32]));
+        await attempt.UpdateAsync(new() { Response = response });
+
+        await attempt.UpdateAsync(new() { Response = response });
+
+        await Should.ThrowAsync<EntityException>(attempt.UpdateAsync(new() { Response = new() }));
+        await Should.ThrowAsync<EntityException>(attempt.UpdateAsync(new() { Page = response.Whole }));
+        await Should.ThrowAsync<EntityException>(attempt.UpdateAsync(new() { Forget = true }));
+    }
+
     /// <summary>The journal moves between the record and a value of its own as its size changes.</summary>
     [Theory]
     [InlineData(10, 10)]
@@ -55,13 +84,13 @@ public sealed class RequestTests
         await failed.UpdateAsync(new() { PageIndex = 1, Page = last });
         await failed.UpdateAsync(new() { Page = last });
         await failed.UpdateAsync(new() { Release = true });
-        (await world.ValuesAsync("k", ValueNames.Step, type: "")).Count.ShouldBe(firstBytes == lastBytes ? 1 : 2);
+        (await world.ValuesAsync("k", ValueKind.Step, type: "")).Count.ShouldBe(firstBytes == lastBytes ? 1 : 2);
 
         var repeat = new RecordClient(transport, "k");
 
         (await repeat.BeginAsync(fingerprint))!.Result.ShouldBe(last);
         await repeat.UpdateAsync(new() { Response = new() });
-        (await world.ValuesAsync("k", ValueNames.Step, type: "")).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Step, type: "")).ShouldBeEmpty();
     }
 
     [Fact]
@@ -237,14 +266,14 @@ public sealed class RequestTests
         for (var request = 0; request < 40; request++)
             (await Web.PostAsync(world.Cluster.Instances[0], path, $"key-{request}")).ShouldBe($"200 {request + 1}");
 
-        (await world.ValuesAsync("hot", ValueNames.Once, type)).ShouldBeEmpty();
-        (await world.ValuesAsync("hot", ValueNames.Slot)).Count.ShouldBeLessThanOrEqualTo(1);
+        (await world.ValuesAsync("hot", ValueKind.Once, type)).ShouldBeEmpty();
+        (await world.ValuesAsync("hot", ValueKind.Slot)).Count.ShouldBeLessThanOrEqualTo(1);
     }
 
     [Fact]
     public async Task Records_AtTheirLimit_RejectOnlyNewKeys_AlsoAtTheNextOwner_UntilTheyExpire()
     {
-        await using var world = await StartAsync(options => options.MaxIdempotencyBytes = 4 * 1000);
+        await using var world = await StartAsync(options => options.MaxIdempotencyBytes = 4 * 250);
         var responses = new List<string>();
         for (var request = 0; request < 60; request++)
             responses.Add(await Web.PostAsync(world.Cluster.Instances[0], "/append/k?item=x", $"key-{request}"));
@@ -287,7 +316,7 @@ public sealed class RequestTests
         (await PostAsync(world, "/append/k?item=x", "Login: client_id=ann")).ShouldBe("200 1");
         (await PostAsync(world, "/append/k?item=x", "Login: client_id=bob")).ShouldBe("200 2");
 
-        (await world.ValuesAsync("k", ValueNames.Once)).Keys.ShouldContain(ValueNames.Digest("0///one"));
+        (await world.ValuesAsync("k", ValueKind.Once)).Keys.ShouldContain(ValueNames.Digest("0///one"));
     }
 
     private static Task<string> PostAsync(World world, string path, params string[] headers) =>

@@ -33,7 +33,7 @@ public sealed class RerunTests
         var result = await CrashInAsync(world, "paid", () => entity.RunAsync("buy"));
 
         (await world[wallet].ItemsAsync()).ShouldBe([result]);
-        (await world.ValuesAsync("k", ValueNames.Run, nameof(Scripted))).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).ShouldBeEmpty();
     }
 
     [Theory]
@@ -136,8 +136,8 @@ public sealed class RerunTests
         (await world.Scripted("k").ResultsAsync()).ShouldBe(["2", "1"]);
         await world.AdvanceAsync(Week);
         await world.AdvanceAsync(Week);
-        (await world.ValuesAsync("wallet", ValueNames.Once)).ShouldBeEmpty();
-        (await world.ValuesAsync("wallet", ValueNames.Mark)).ShouldBeEmpty();
+        (await world.ValuesAsync("wallet", ValueKind.Once)).ShouldBeEmpty();
+        (await world.ValuesAsync("wallet", ValueKind.Mark)).ShouldBeEmpty();
     }
 
     [Fact]
@@ -160,9 +160,9 @@ public sealed class RerunTests
         await world.Cluster.OwnerOf("k").CrashAsync();
         await world.EnteredAsync("begun", 2);
 
-        var mark = (await world.ValuesAsync(wallet, ValueNames.Mark)).Values.Single();
+        var mark = (await world.ValuesAsync(wallet, ValueKind.Mark)).Values.Single();
         world.Clock.Advance(Week);
-        await Eventually.Until(async () => (await world.ValuesAsync(wallet, ValueNames.Mark)).Values.SingleOrDefault()?.ExpiresMs != mark.ExpiresMs, "the probe");
+        await Eventually.Until(async () => (await world.ValuesAsync(wallet, ValueKind.Mark)).Values.SingleOrDefault()?.DueMs != mark.DueMs, "the probe");
         world.Clock.Advance(Week);
         outage.SetResult();
         await world.Cluster.WaitForEntitiesAsync();
@@ -180,11 +180,11 @@ public sealed class RerunTests
         world.Programs["pay"] = async run => $"{await run["wallet"].AppendAsync("x")}";
         await world.Scripted("from").TellAsync("k", "pay");
         await world.Cluster.WaitForEntitiesAsync();
-        var (name, stored) = (await world.ValuesAsync("wallet", ValueNames.Once)).Single();
+        var (name, stored) = (await world.ValuesAsync("wallet", ValueKind.Once)).Single();
         var receipt = Receipt.Parser.ParseFrom(stored.Bytes);
         receipt.Once.Cluster = cluster;
         receipt.Once.Generation += 1_000_000;
-        await world.WriteAsync("wallet", ValueNames.Of(nameof(Probe), ValueNames.Once, name), new(receipt.ToByteArray(), 0));
+        await world.WriteAsync("wallet", ValueNames.Of(nameof(Probe), ValueKind.Once, name), new(receipt.ToByteArray(), 0));
 
         await world.Scripted("from").TellAsync("k", "pay");
         await world.Cluster.WaitForEntitiesAsync();
@@ -212,7 +212,7 @@ public sealed class RerunTests
         await world.AdvanceAsync(TimeSpan.FromSeconds(1));
 
         (await world.Scripted("k").ResultsAsync()).ShouldBe(["400000"]);
-        await Eventually.Until(async () => (await world.ValuesAsync("k", ValueNames.Run, nameof(Scripted))).Count == 0, "the deletion of the journal");
+        await Eventually.Until(async () => (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).Count == 0, "the deletion of the journal");
     }
 
     [Fact]
@@ -228,7 +228,7 @@ public sealed class RerunTests
         await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => world.Scripted("k").RunAsync("forget")));
 
         await Eventually.Until(async () => (await world["other"].ItemsAsync()).Count == 20, "all calls");
-        (await world.ValuesAsync("k", ValueNames.Run, nameof(Scripted))).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).ShouldBeEmpty();
     }
 
     [Fact]
@@ -238,11 +238,11 @@ public sealed class RerunTests
         world.Programs["pay"] = async run => throw new FormatException($"{await run["wallet"].AppendAsync("x")}");
         await world.Scripted("k").RunInAsync(TimeSpan.Zero, "pay");
         await world.Cluster.WaitForEntitiesAsync();
-        (await world.ValuesAsync("k", ValueNames.Run, nameof(Scripted))).Count.ShouldBe(1);
+        (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).Count.ShouldBe(1);
 
         await world.Scripted("k").CancelAsync();
 
-        (await world.ValuesAsync("k", ValueNames.Run, nameof(Scripted))).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).ShouldBeEmpty();
     }
 
     private static async Task<T> CrashInAsync<T>(World world, string step, Func<Task<T>> start)

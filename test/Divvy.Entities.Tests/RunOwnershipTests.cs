@@ -67,7 +67,7 @@ public sealed class RunOwnershipTests
 
         (await world["stock"].ItemsAsync()).ShouldBeEmpty();
         (await world["wallet"].ItemsAsync()).ShouldHaveSingleItem();
-        var parked = (await world.ValuesAsync("k", ValueNames.Parked, nameof(Scripted))).Single().Value;
+        var parked = (await world.ValuesAsync("k", ValueKind.Parked, nameof(Scripted))).Single().Value;
         Parked.Parser.ParseFrom(parked.Bytes).Message.Error.ShouldStartWith("System.FormatException: reserve fails. This failure is replayed");
     }
 
@@ -141,10 +141,10 @@ public sealed class RunOwnershipTests
         world.Script.Fail("end");
         await world.Scripted("k").RunDailyInTokyoAsync("bill");
         await world.AdvanceAsync(TimeSpan.FromDays(1));
-        var (name, stored) = (await world.ValuesAsync("k", ValueNames.Run, nameof(Scripted))).Single();
+        var (name, stored) = (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).Single();
         var page = JournalPage.Parser.ParseFrom(stored.Bytes);
         page.Protocol = Math.Min(page.Protocol, protocol);
-        await world.WriteAsync("k", ValueNames.Of(nameof(Scripted), ValueNames.Run, name), new(page.ToByteArray(), 0));
+        await world.WriteAsync("k", ValueNames.Of(nameof(Scripted), ValueKind.Run, name), new(page.ToByteArray(), 0));
 
         world.Script.Steps.Clear();
         await world.AdvanceAsync(Minute);

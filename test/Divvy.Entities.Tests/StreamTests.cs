@@ -62,7 +62,7 @@ public sealed class StreamTests : ICheckpointer
         await using var world = await World.StartAsync();
         var sender = new Address { Key = "stream/shard" };
         var mark = new Mark { Sender = sender, Position = "00210/0000000001" };
-        await world.WriteAsync("k", ValueNames.Of(nameof(Probe), ValueNames.Mark, sender.Digest), new(mark.ToByteArray(), 0));
+        await world.WriteAsync("k", ValueNames.Of(nameof(Probe), ValueKind.Mark, sender.Digest), new(mark.ToByteArray(), 0));
         stream = mayDescribe ? stream : null;
 
         await ProcessAsync(world, "shard", ("9", 0, "a"), ("10", 1, "b"), ("10", 2, "c"));
@@ -84,7 +84,7 @@ public sealed class StreamTests : ICheckpointer
         await batch.Within("the batch");
 
         (await world["k"].ItemsAsync()).ShouldBe(["next"]);
-        ((await world.ValuesAsync("k", ValueNames.Parked)).Count, checkpoints).ShouldBe((1, 1));
+        ((await world.ValuesAsync("k", ValueKind.Parked)).Count, checkpoints).ShouldBe((1, 1));
     }
 
     [Fact]

@@ -76,9 +76,9 @@ public sealed class TimerTests
         await world["k"].EveryAsync("tick", Hour);
 
         await world.AdvanceAsync(Hour);
-        (world.Script.RunsOf("tick"), (await world.ValuesAsync("k", ValueNames.Parked)).Count).ShouldBe((1, 0));
+        (world.Script.RunsOf("tick"), (await world.ValuesAsync("k", ValueKind.Parked)).Count).ShouldBe((1, 0));
         await world.AdvanceAsync(TimeSpan.FromSeconds(1));
-        (world.Script.RunsOf("tick"), (await world.ValuesAsync("k", ValueNames.Parked)).Count).ShouldBe((2, 1));
+        (world.Script.RunsOf("tick"), (await world.ValuesAsync("k", ValueKind.Parked)).Count).ShouldBe((2, 1));
         world.Script.Steps.Clear();
         await world.AdvanceAsync(Hour);
 
@@ -187,7 +187,7 @@ public sealed class TimerTests
         }
 
         (await world["job"].ItemsAsync()).ShouldBe(["old", "new"]);
-        (await world.ValuesAsync("job", ValueNames.Timer)).ShouldBeEmpty();
+        (await world.ValuesAsync("job", ValueKind.Timer)).ShouldBeEmpty();
     }
 
     [Theory]

@@ -311,7 +311,7 @@ public sealed class TurnTests
         read.Distinct().ShouldBe([await Token().PeekAsync()]);
         (await world.ClientFor("k").ListAsync<Token>().ToListAsync()).ShouldBeEmpty();
         (await Token().TakeAsync()).ShouldBe(read[0]);
-        (await world.ValuesAsync("k", ValueNames.Draft, nameof(Token))).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Draft, nameof(Token))).ShouldBeEmpty();
         await Token().ClearAsync();
         var next = await Token().PeekAsync();
         next.ShouldNotBe(read[0]);

@@ -52,13 +52,13 @@ public sealed class WorkLifeTests(ITestOutputHelper output)
         };
         await world.Scripted("k").RunInAsync(TimeSpan.Zero, "copy");
         await world.Cluster.WaitForEntitiesAsync();
-        (await world.ValuesAsync("k", ValueNames.Run, nameof(Scripted))).Count.ShouldBeGreaterThan(100);
+        (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).Count.ShouldBeGreaterThan(100);
 
         await world.Scripted("k").CancelAsync();
         await world.Cluster.WaitForEntitiesAsync();
 
-        (await world.ValuesAsync("k", ValueNames.Run, nameof(Scripted))).ShouldBeEmpty();
-        (await world.ValuesAsync("k", ValueNames.Cleanup, nameof(Scripted))).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Cleanup, nameof(Scripted))).ShouldBeEmpty();
     }
 
     [Fact]
@@ -69,14 +69,14 @@ public sealed class WorkLifeTests(ITestOutputHelper output)
         await world["k"].InAsync("t/other", Minute, "t");
         await world["k"].EveryAsync("t", Minute, MissedOccurrences.FireAll);
         await world.AdvanceAsync(250 * Minute);
-        (await world.ValuesAsync("k", ValueNames.Parked)).Count.ShouldBe(251);
+        (await world.ValuesAsync("k", ValueKind.Parked)).Count.ShouldBe(251);
 
         await world["k"].CancelAsync("t");
         world.Script.Steps.Clear();
         await world.RetryParkedAsync("k", nameof(Probe));
 
         (await world["k"].ItemsAsync()).ShouldBe(["t"]);
-        (await world.ValuesAsync("k", ValueNames.Parked)).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Parked)).ShouldBeEmpty();
     }
 
     [Theory]
@@ -87,13 +87,13 @@ public sealed class WorkLifeTests(ITestOutputHelper output)
         await using var world = await World.StartAsync();
         await Task.WhenAll(Enumerable.Range(0, count).Select(_ => world.Clerk("k").StartUnserializableAsync()));
         await world.Cluster.WaitForEntitiesAsync();
-        var parked = (await world.ValuesAsync("k", ValueNames.Parked, nameof(Clerk))).Values.Select(one => Parked.Parser.ParseFrom(one.Bytes));
+        var parked = (await world.ValuesAsync("k", ValueKind.Parked, nameof(Clerk))).Values.Select(one => Parked.Parser.ParseFrom(one.Bytes));
 
         await world.Clerk("k").CancelAllAsync([.. parked.Select(one => Guid.Parse(one.Message.Effect.Id))]);
         await world.Cluster.WaitForEntitiesAsync();
 
         (await world.Clerk("k").NotesAsync()).ShouldBe(Enumerable.Repeat("lost", count));
-        (await world.ValuesAsync("k", ValueNames.Parked, nameof(Clerk))).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Parked, nameof(Clerk))).ShouldBeEmpty();
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public sealed class WorkLifeTests(ITestOutputHelper output)
         await world["from"].TellAsync("k", "x", "x", "x", "x");
         await world.AdvanceAsync(Minute, times: 3);
 
-        (await world.ValuesAsync("k", ValueNames.Parked)).Count.ShouldBe(2);
+        (await world.ValuesAsync("k", ValueKind.Parked)).Count.ShouldBe(2);
         (await world.SearchAsync("Probe/k has reached Divvy:Entities:MaxParked")).ShouldHaveSingleItem();
         world.Script.Steps.Clear();
         await world.RetryParkedAsync("k", nameof(Probe));

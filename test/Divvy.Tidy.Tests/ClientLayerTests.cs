@@ -11,7 +11,12 @@ public sealed class ClientLayerTests
         ["Http", "Listing", "Routing"],
         ["Containment", "Hosting", "Requests"],
         ["Calls"],
-        ["Shapes", "Storage"],
+        ["Shapes", "Storage/Contract", "Storage/Leases"],
+        ["Storage/Changes"],
+        ["Storage/Memory"],
+        ["Storage/Engines", "Storage/Transactions"],
+        ["Storage/Admission", "Storage/Shards"],
+        ["Storage", "Storage/Operators"],
         ["AspNetCore"],
         ["Registration"],
     ];
@@ -43,7 +48,12 @@ public sealed class ClientLayerTests
         upwards.ShouldBeEmpty();
     }
 
-    private static string FolderOf(SourceFile file) => file.Path.Split('/') is [_, _, var folder, _, ..] ? folder : "";
+    private static string FolderOf(SourceFile file) => file.Path.Split('/') switch
+    {
+        [_, _, "Storage", var part, _] => $"Storage/{part}",
+        [_, _, var folder, _, ..] => folder,
+        _ => "",
+    };
 
     private static int LayerOf(SourceFile file) => Array.FindIndex(Layers, layer => layer.Contains(FolderOf(file)));
 }

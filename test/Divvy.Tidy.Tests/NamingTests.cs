@@ -16,6 +16,8 @@ public sealed class NamingTests
         ["src/Divvy.Client/Registration/AspNetCore"] = "Divvy.Client.AspNetCore",
         ["src/Divvy.Client/Registration/Hosting"] = "Divvy.Client.Hosting",
         ["src/Divvy.Client/Registration/Routing"] = "Divvy.Client.Routing",
+        ["src/Divvy.Client/Storage/*"] = "Divvy.Client.Storage",
+        ["src/Divvy.Client/Storage/Leases"] = "Divvy.Client.Storage.Leases",
         ["src/Divvy.Gateway/Registration"] = "Divvy.Gateway",
         ["src/Divvy.Entities/Model/*"] = "Divvy.Entities",
         ["src/Divvy.Entities/Registration"] = "Microsoft.Extensions.DependencyInjection",

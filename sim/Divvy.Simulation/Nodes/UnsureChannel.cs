@@ -11,7 +11,11 @@ namespace Divvy.Simulation.Nodes;
 internal sealed class UnsureChannel(IRpcChannel inner, SimProcess process, SimRandom random) : IRpcChannel, ILocalChannel
 {
     /// <summary>Has the member's table, and no handler, so that all calls pass through this channel.</summary>
-    public RpcServices Local { get; } = new() { FindTable = space => (inner as ILocalChannel)?.Local?.FindTable?.Invoke(space) };
+    public RpcServices Local => field ??= new()
+    {
+        FindTable = space => (inner as ILocalChannel)?.Local?.FindTable?.Invoke(space),
+        WriteTable = WriteTableAsync,
+    };
 
     public string Target => inner.Target;
 
@@ -55,6 +59,19 @@ internal sealed class UnsureChannel(IRpcChannel inner, SimProcess process, SimRa
     }
 
     public ValueTask DisposeAsync() => inner.DisposeAsync();
+
+    /// <summary>Declines half of the batches, which then come as requests.</summary>
+    private ValueTask<bool> WriteTableAsync(TableBatch batch)
+    {
+        if ((inner as ILocalChannel)?.Local?.WriteTable is not { } write || random.Chance(0.5) || Rejects())
+            return new(false);
+        if (!random.Chance(0.05))
+            return write(batch);
+        process.Schedule(random.Exponential(TimeSpan.FromSeconds(random.Pick([0.01, 2]))), () => _ = WriteLateAsync());
+        throw new RpcException(RpcStatusCode.Unavailable, "the proposal timed out");
+
+        async Task WriteLateAsync() => await ((Task)write(batch).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     private async Task SendAsync(SyncShapesRequest swap)
     {

@@ -127,7 +127,7 @@ internal static class EntitiesCommand
         {
             var parsed = call.Parsed;
             var one = (Type: parsed.GetRequiredValue(type), Key: parsed.GetRequiredValue(key));
-            var parked = ValueNames.Of(one.Type, ValueNames.Parked, parsed.GetRequiredValue(id));
+            var parked = ValueNames.Of(one.Type, ValueKind.Parked, parsed.GetRequiredValue(id));
             var values = await ReadAsync(call, one.Key, cancel)
                 .ToDictionaryAsync(value => value.Name, value => value.Bytes, cancellationToken: cancel);
             if (!values.ContainsKey(parked))

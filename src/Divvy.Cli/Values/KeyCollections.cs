@@ -19,7 +19,7 @@ internal sealed class KeyCollections
 
     /// <summary>Whether a value decides about the pages of a tree.</summary>
     public static bool IsRootOrTrash(string name) =>
-        ValueNames.Parse(name)?.Kind is ValueNames.Items or ValueNames.Trash;
+        ValueNames.Parse(name)?.Kind is ValueKind.Items or ValueKind.Trash;
 
     /// <summary>Ignores a value that is no part of a collection.</summary>
     public void Add(ValueView value)
@@ -29,9 +29,9 @@ internal sealed class KeyCollections
             var kind = ValueNames.Parse(value.Name)?.Kind;
             if (Bookkeeping.IsPage(value.Name))
                 pageChildren[value.Name] = [.. ItemPage.Parser.ParseFrom(value.Bytes).Children];
-            if (kind == ValueNames.Trash)
+            if (kind == ValueKind.Trash)
                 trashedTrees[value.Name] = Trash.Parser.ParseFrom(value.Bytes).Tree;
-            if (kind == ValueNames.Items && CollectionRoot.Parser.ParseFrom(value.Bytes) is var root)
+            if (kind == ValueKind.Items && CollectionRoot.Parser.ParseFrom(value.Bytes) is var root)
                 roots[value.Name] = (root.Tree, [.. root.Page?.Children ?? []]);
         }
         catch (InvalidProtocolBufferException)

@@ -20,7 +20,7 @@ internal sealed class PendingWork(string space, DateTimeOffset now)
             Add(item);
         if (DueTimes.Decode(expiresMs) is not { } dueMs || dueMs > now.ToUnixTimeMilliseconds())
             return;
-        if (ValueNames.Parse(name) is (var type, ValueNames.Timer, _))
+        if (ValueNames.Parse(name) is (var type, ValueKind.Timer, _))
             Add(new WorkItem(new(WorkGroup.Overdue, WorkGroup.Timer, type, "", ""), dueMs));
     }
 

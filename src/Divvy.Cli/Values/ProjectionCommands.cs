@@ -93,7 +93,7 @@ internal static class ProjectionCommands
         var values = await ReadValuesAsync(call, cancel);
         foreach (var value in values)
         {
-            if (ValueNames.Parse(value.Key) is not ("", ValueNames.Fill, var name))
+            if (ValueNames.Parse(value.Key) is not ("", ValueKind.Fill, var name))
                 continue;
             var record = FillRecord.Parser.ParseFrom(value.Value);
             all.Add(new(name, record.IsFilled, record.Progress, ClaimOf(name, values)?.Rejection?.Reason));

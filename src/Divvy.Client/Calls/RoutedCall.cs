@@ -4,6 +4,7 @@ using Divvy.Client.Overload;
 using Divvy.Client.Routing;
 using Divvy.Core.Identity;
 using Divvy.Core.Routing;
+using Divvy.Rpc.Client;
 
 namespace Divvy.Client.Calls;
 
@@ -17,6 +18,14 @@ internal sealed class RoutedCall(
     string? key,
     long dueMs) : RetryState
 {
+    private static readonly TimeSpan firstPostponement = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan longestPostponement = TimeSpan.FromMilliseconds(250);
+
+    private int postponements;
+
+    /// <summary>Why the last reply had no outcome; null: there was no such reply.</summary>
+    private string? postponedFor;
+
     /// <summary>The errors that the request type declares. No other type is ever made of a response.</summary>
     public required ShardCallErrorAttribute[] Errors { get; init; }
 
@@ -83,6 +92,16 @@ internal sealed class RoutedCall(
             throw Late();
     }
 
+    /// <summary>Waits after a reply that has no outcome yet. False: the deadline has passed.</summary>
+    public async Task<bool> TryPostponeAsync(string reason, CancellationToken cancellationToken)
+    {
+        postponedFor = reason;
+        var delay = RetryBackoff.Pause(++postponements, firstPostponement, longestPostponement, 1);
+        var hasTime = Left >= delay + Ticker.Period;
+        await Task.Delay(hasTime ? delay : Left, router.Time, cancellationToken).ConfigureAwait(false);
+        return hasTime;
+    }
+
     private async Task InTimeAsync(Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
     {
         using var late = new SafeTimeout(Left, router.Time);
@@ -125,7 +144,7 @@ internal sealed class RoutedCall(
     private ShardCallException Late() => Failure(
         ShardCallFailure.DeadlineExceeded,
         $"no response within {options.Deadline.TotalSeconds:0.###} s and {Attempts} attempts; {LastReason}"
-            + router.ExplainNoOwner?.Invoke());
+            + router.ExplainNoOwner?.Invoke() + (postponedFor is null ? "" : $". Before that: {postponedFor}"));
 
     private ShardCallException Stopping() => Failure(
         ShardCallFailure.DeadlineExceeded,

@@ -64,9 +64,12 @@ public sealed class ShardCaller : IDisposable
     /// the messages of its entities need.</summary>
     private bool ActsAsHost { get; init; }
 
+    /// <summary>Null: every reply is final.</summary>
+    private IReplyPolicy? Replies { get; init; }
+
     /// <inheritdoc cref="ShardCallOptions.ForEntities"/>
-    internal ShardCaller ForEntities(TimeSpan deadline) =>
-        new(router, options.ForEntities(deadline), door) { LateDoor = LateDoor, ActsAsHost = true };
+    internal ShardCaller ForEntities(TimeSpan deadline, IReplyPolicy replies) =>
+        new(router, options.ForEntities(deadline), door) { LateDoor = LateDoor, ActsAsHost = true, Replies = replies };
 
     private PeerCredential? FindCredential()
     {
@@ -160,35 +163,40 @@ public sealed class ShardCaller : IDisposable
                 {
                     lane.Leave(turn, isAnswered: status is CallStatus.Ok or CallStatus.HandlerFailed);
                 }
+                var (reply, refusal, failure) = TakeResult(call);
                 if (status == CallStatus.Ok)
                 {
-                    var reply = call.Reply!;
-                    Return(call);
+                    if (Replies?.FindRetryReason(request!, reply!, ElapsedOf(dueMs)) is { } reason)
+                    {
+                        routed ??= Begin<TRequest>(shard, key, dueMs);
+                        if (await routed.TryPostponeAsync(reason, cancellationToken).ConfigureAwait(false))
+                            continue;
+                    }
                     outcome = "ok";
                     return reply;
                 }
-                var (refusal, failure) = (call.Refusal, call.Failure);
-                Return(call);
                 cancellationToken.ThrowIfCancellationRequested();
                 routed ??= Begin<TRequest>(shard, key, dueMs);
-                await routed.GoOnAsync(status, refusal, failure, table, entry, cancellationToken)
-                    .ConfigureAwait(false);
+                await routed.GoOnAsync(status, refusal, failure, table, entry, cancellationToken).ConfigureAwait(false);
                 if (routed.MayHaveRun)
                     (request as IProtocolMessage)?.NoteRetry();
             }
         }
-        catch (Exception failure) when (IsUnanswered(failure, router.Time.NowMs() - (dueMs - deadlineMs)))
+        catch (Exception failure) when (IsUnanswered(failure, ElapsedOf(dueMs)))
         {
             router.CountUnanswered(shard, key);
             throw;
         }
         finally
         {
-            CallTelemetry.Ended(
-                activity, CallTelemetry.CallerDuration, router.Namespace, CallContract<TRequest>.Name, outcome,
-                startedAt);
+            NoteEnd(activity, CallContract<TRequest>.Name, outcome, startedAt);
         }
     }
+
+    private TimeSpan ElapsedOf(long dueMs) => TimeSpan.FromMilliseconds(router.Time.NowMs() - (dueMs - deadlineMs));
+
+    private void NoteEnd(Activity? activity, string name, string outcome, long startedAt) =>
+        CallTelemetry.Ended(activity, CallTelemetry.CallerDuration, router.Namespace, name, outcome, startedAt);
 
     private ValueTask<LaneTurn> EnterAsync(
         RequestLane lane, long dueMs, RoutedCall? routed, CancellationToken cancellationToken) => lane.EnterAsync(
@@ -244,18 +252,21 @@ public sealed class ShardCaller : IDisposable
         return call;
     }
 
-    private static void Return<TReply>(TypedCall<TReply> call)
+    /// <summary>Reads what an attempt has left in a call, and returns that to its pool.</summary>
+    private static (TReply Reply, CallRefusal? Refusal, Exception? Failure) TakeResult<TReply>(TypedCall<TReply> call)
     {
+        var result = (call.Reply!, call.Refusal, call.Failure);
         call.Cancellation.Dispose();
         call.Return();
+        return result;
     }
 
     /// <summary>The owner counts the failures of handlers.</summary>
-    private static bool IsUnanswered(Exception failure, long waitedMs) => failure switch
+    private static bool IsUnanswered(Exception failure, TimeSpan waited) => failure switch
     {
         ShardCallException call => call.Failure
             is ShardCallFailure.DeadlineExceeded or ShardCallFailure.Interrupted or ShardCallFailure.Overloaded,
-        _ => failure is OperationCanceledException && waitedMs >= TrafficMeter.TimeoutMs,
+        _ => failure is OperationCanceledException && waited.TotalMilliseconds >= TrafficMeter.TimeoutMs,
     };
 
     private RoutedCall Begin<TRequest>(ShardId? shard, string? key, long dueMs) =>

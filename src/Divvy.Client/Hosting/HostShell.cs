@@ -180,7 +180,10 @@ internal sealed class HostShell : IDisposable
     public void Leave(ShardId shard, in Admission admission)
     {
         if (admission.Leave())
-            Drive((machine, now) => machine.RequestsLeft(shard, now));
+            ReportLeft(shard);
+
+        // A closure in the method itself would be allocated for every request.
+        void ReportLeft(ShardId left) => Drive((machine, now) => machine.RequestsLeft(left, now));
     }
 
     /// <summary>Stops waking the machine; handlers that run still report.</summary>

@@ -150,13 +150,7 @@ internal sealed class OpenShards : IShardServices, IDisposable
     public OpenShard? FindAny(Predicate<OpenShard> which) => Array.Find(all, which);
 
     /// <exception cref="ShardStoreException">The shard is not open here.</exception>
-    public OpenShard Require(ulong hash)
-    {
-        if (Find(hash) is { } open)
-            return open;
-        RejectIfReloading(shard => shard.Range.Contains(hash));
-        return Find(hash) ?? throw NotOwner();
-    }
+    public OpenShard Require(ulong hash) => Find(hash) ?? RequireAfterMiss(hash);
 
     /// <inheritdoc cref="ShardReloader.RejectIfReloading"/>
     public void RejectIfReloading(Predicate<ShardContext> which) => reloader.RejectIfReloading(which);
@@ -229,5 +223,11 @@ internal sealed class OpenShards : IShardServices, IDisposable
         Array.ForEach(all, shard => shard.Tick());
         Rounds.Tick();
         Lifecycle.Tick();
+    }
+
+    private OpenShard RequireAfterMiss(ulong hash)
+    {
+        RejectIfReloading(shard => shard.Range.Contains(hash));
+        return Find(hash) ?? throw NotOwner();
     }
 }

@@ -111,7 +111,7 @@ internal sealed class EntityAdmin(AdminServices services)
         Dictionary<string, double> progress = [];
         foreach (var value in page.Values)
         {
-            if (ValueNames.Parse(value.Name) is ("", ValueNames.Fill, var name))
+            if (ValueNames.Parse(value.Name) is ("", ValueKind.Fill, var name))
                 progress[name] = FillRecord.Parser.ParseFrom(value.Bytes).Progress;
         }
 

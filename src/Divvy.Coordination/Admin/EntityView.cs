@@ -32,11 +32,11 @@ internal sealed record EntityView(
                   where name?.Type == type
                   select (name.Value.Kind, name.Value.Tail, value);
         var kinds = own.ToLookup(one => one.Kind, one => (one.Tail, one.value.Bytes));
-        var events = kinds[ValueNames.Event].Select(one => EventOf(one.Tail, one.Bytes));
+        var events = kinds[ValueKind.Event].Select(one => EventOf(one.Tail, one.Bytes));
         return new(
             values.FirstOrDefault(value => value.Name == type) is { } state ? ValueText.Show(state.Bytes) : null,
             [.. values.Select(ItemOf).OfType<EntityItem>().Where(item => item.Type == type)],
-            [.. kinds[ValueNames.Items].Select(one => new CollectionView(one.Tail, CountOf(one.Bytes)))],
+            [.. kinds[ValueKind.Items].Select(one => new CollectionView(one.Tail, CountOf(one.Bytes)))],
             [.. events.OrderByDescending(one => one.Sequence)],
             omitted);
     }

@@ -19,7 +19,7 @@ internal static class TrashSweep
         var root = CollectionRoot.Parser.ParseFrom(stored.Memory.Span);
         if (root.Page is not { Children.Count: > 0 })
             return;
-        var name = ValueNames.Of(type, ValueNames.Trash, ValueNames.Position(root.Tree));
+        var name = ValueNames.Of(type, ValueKind.Trash, ValueNames.Position(root.Tree));
         Store(transaction, rootKey with { Name = name }, new() { Tree = root.Tree, Pages = { root.Page.Children } });
     }
 

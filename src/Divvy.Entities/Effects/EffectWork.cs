@@ -153,10 +153,10 @@ internal sealed class EffectWork(
             Message = failed,
             Origin = Parked.OriginOf(Guid.Parse(id)),
             ParkedMs = context.NowMs,
-            Lane = ValueNames.Effect,
+            Lane = Parked.EffectLane,
             Id = id,
         };
-        var name = ValueNames.Of(entity.Type, ValueNames.Parked, Parked.IdOf(id));
+        var name = ValueNames.Of(entity.Type, ValueKind.Parked, Parked.IdOf(id));
         transaction.Store(new(entity.Key, name), new(parked.ToByteArray(), 0));
     }
 

@@ -81,7 +81,7 @@ internal sealed class EventPolls(EntityContext context)
     /// <summary>Adds the first run of consecutive events that is kept after a number.</summary>
     private void AddEvents(EntityReply reply, long after, Address entity, in ShardView view)
     {
-        var prefix = ValueNames.Of(entity.Type, ValueNames.Event);
+        var prefix = ValueNames.Of(entity.Type, ValueKind.Event);
         var kept = view.From(new(entity.Key, EventLog.NameOf(entity, after + 1)), prefix);
         foreach (var (key, value) in context.Transport.TakeBatch(kept, one => one.Value.Bytes.Length))
         {

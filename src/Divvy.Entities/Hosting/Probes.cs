@@ -22,17 +22,17 @@ internal static class Probes
 
     private static bool HasMessage(OpenShard shard, string key, string type, OutboxProbe probe)
     {
-        var outbox = ValueNames.Of(type, ValueNames.Outbox, $"{probe.Receiver.Digest}/");
+        var outbox = ValueNames.Of(type, ValueKind.Outbox, $"{probe.Receiver.Digest}/");
         using var view = shard.View();
         var oldest = view.From(new(key, outbox), outbox).Select(one => one.Key.Name).FirstOrDefault();
         if (oldest is not null && string.CompareOrdinal(oldest, outbox + probe.Position) <= 0)
             return true;
         if (!probe.Position.StartsWith(MarkProbe.AnyPosition))
             return false;
-        var parked = ValueNames.Of(type, ValueNames.Parked);
+        var parked = ValueNames.Of(type, ValueKind.Parked);
         // Searching the bytes first is much cheaper than parsing thousands of values under the shard's lock.
         var sender = probe.Receiver.ToByteArray();
-        return view.Stored(new(key, ValueNames.Of(type, ValueNames.Bundle))) is not null
+        return view.Stored(new(key, ValueNames.Of(type, ValueKind.Bundle))) is not null
             || view.From(new(key, parked), parked).Where(one => one.Value.Memory.Span.IndexOf(sender) >= 0)
                 .Any(one => probe.Receiver.Equals(Parked.Parser.ParseFrom(one.Value.Memory.Span).Sender));
     }

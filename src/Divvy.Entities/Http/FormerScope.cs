@@ -61,7 +61,7 @@ internal static class FormerScope
             facts.Add(Fact("certificate", context.Connection.ClientCertificate?.Thumbprint ?? ""));
         }
 
-        return string.Concat(facts.Distinct().Order(StringComparer.Ordinal));
+        return facts is [var only] ? only : string.Concat(facts.Distinct().Order(StringComparer.Ordinal));
     }
 
     /// <summary>The text by which versions without request records name a caller and its key.</summary>

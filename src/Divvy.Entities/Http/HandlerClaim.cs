@@ -155,6 +155,8 @@ internal sealed class HandlerClaim(
         var needsReceipt = attempt.NeedsReceipts;
         if (needsReceipt && receipt is not null)
             await receipt.KeepAsync(response, home.Options.IdempotencyRetention).ConfigureAwait(false);
+        if (search.HasDetailedRecord)
+            response?.Abbreviate();
         await attempt.CompleteAsync(response).ConfigureAwait(false);
         if (!needsReceipt && receipt is not null)
             await receipt.DeleteAsync().ConfigureAwait(false);

@@ -49,6 +49,9 @@ internal sealed class RecordSearch
     /// <summary>The fingerprint with the details of the caller; null: the caller is declared.</summary>
     public ByteString? Detailed { get; }
 
+    /// <summary>Whether the record has a name that no caller of version 0.3.0 reads.</summary>
+    public bool HasDetailedRecord => Name.Record != scoped.Record;
+
     /// <summary>Names the calls of filters, which run before any record is known.</summary>
     public RequestName FilterName => caller is null || home.OlderInstances.MayGuessCallers ? scoped : OwnName;
 

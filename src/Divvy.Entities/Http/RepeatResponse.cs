@@ -54,6 +54,7 @@ internal sealed record RepeatResponse(string Outcome, RequestDelegate WriteAsync
     private static async Task ReplayAsync(HttpResponse response, StoredResponse stored)
     {
         response.StatusCode = stored.Status;
+        response.ContentType = stored.FindAbbreviatedType();
         foreach (var (header, value) in stored.Headers)
             response.Headers[header] = value;
         response.Headers[ReplayedHeader] = "true";

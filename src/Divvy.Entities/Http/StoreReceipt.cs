@@ -129,5 +129,5 @@ internal sealed class StoreReceipt(ShardStore store, OpenShards shards, RequestK
             transaction.Store(note.Name, new(note.Bytes, value.ExpiresMs));
     }
 
-    private StateKey NameOf(string digest) => new(key, ValueNames.Of(type: "", ValueNames.Once, digest));
+    private StateKey NameOf(string digest) => new(key, ValueNames.Of(type: "", ValueKind.Once, digest));
 }

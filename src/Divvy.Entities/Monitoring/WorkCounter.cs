@@ -65,7 +65,7 @@ internal sealed class WorkCounter(EntityContext context, OpenShard shard, Schedu
         {
             foreach (var (value, dueMs) in page)
             {
-                if (ValueNames.Parse(value.Name) is (var type, ValueNames.Timer, _))
+                if (ValueNames.Parse(value.Name) is (var type, ValueKind.Timer, _))
                     tally.Add(new WorkItem(new(WorkGroup.Overdue, WorkGroup.Timer, type, "", ""), dueMs));
             }
         }

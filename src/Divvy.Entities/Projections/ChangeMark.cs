@@ -51,7 +51,7 @@ internal readonly record struct ChangeMark(long FirstVersion, long Writer, long 
     public static void Clear(ShardTransaction transaction, StateKey key, long nowMs)
     {
         if (transaction.Find(key) is { } stored && IsDue(stored))
-            transaction.Store(key, stored with { ExpiresMs = nowMs + KeptMs });
+            transaction.Store(key, stored.ExpiringAt(nowMs + KeptMs));
     }
 
     public static bool IsDue(StoredValue? stored) => stored?.DueMs is not null;

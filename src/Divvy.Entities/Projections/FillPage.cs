@@ -39,7 +39,7 @@ internal sealed class FillPage
         var page = new FillPage { Range = new() { First = range.First, Last = last } };
         foreach (var entry in entries.Where(one => KeyHash.Of(one.Key.Key) <= last))
         {
-            var value = StoredValue.Of(entry.Value.GetValueOrDefault(), entry.ExpiresMs);
+            var value = EntryCodec.Decode(entry.Value.GetValueOrDefault(), entry.ExpiresMs);
             if (entry.Key.Name == projection.Type)
                 page.states[entry.Key.Key] = value;
             else if (ChangeMark.IsDue(value) || ChangeMark.EndOf(value) > version)

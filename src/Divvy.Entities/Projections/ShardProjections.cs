@@ -32,7 +32,7 @@ internal sealed class ShardProjections
         foreach (var link in links)
         {
             List<string>? changed = null;
-            foreach (var value in transaction.Changes.Keys)
+            foreach (var (value, _) in transaction.Changes)
             {
                 if (value.Name == link.Projection.Type)
                     (changed ??= new(capacity: 1)).Add(value.Key);

@@ -208,7 +208,7 @@ public static class EntityServiceCollectionExtensions
             Cluster = () => host.Cluster,
             EventFloor = () => Math.Max(host.EventFloor, shards.Client.Guard?.EventFloor ?? 0),
             Log = LoggerOf(provider),
-            MaxRecordBytes = RecordBudget.LimitOf(options, StoreCapacity.Of(shards, heapBytes)),
+            MaxRecordBytes = RecordBudget.LimitOf(options, shards.Options, shards.Client.IsDatabase, heapBytes),
         };
         // A mistake in a job stops the application.
         foreach (var job in context.Jobs)

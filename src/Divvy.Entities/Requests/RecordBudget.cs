@@ -24,14 +24,28 @@ internal sealed class RecordBudget(long limit)
     public long Limit => limit;
 
     public static bool Counts(StateKey key) =>
-        ValueNames.Parse(key.Name) is ("", ValueNames.Request or ValueNames.Step or ValueNames.Body, _);
+        ValueNames.Parse(key.Name) is ("", ValueKind.Request or ValueKind.Step or ValueKind.Body, _);
 
     /// <summary>The limit for a whole namespace; <see cref="long.MaxValue"/>: there is none.</summary>
-    public static long LimitOf(EntityOptions options, long storeBytes)
+    /// <param name="options">Can set the limit.</param>
+    /// <param name="store">The namespace's store.</param>
+    /// <param name="isDatabase">Whether a database keeps the values.</param>
+    /// <param name="heapBytes">The memory that this process can use.</param>
+    public static long LimitOf(EntityOptions options, ShardStoreOptions store, bool isDatabase, long heapBytes)
     {
         if (options.MaxIdempotencyBytes > 0)
             return options.MaxIdempotencyBytes;
-        return storeBytes == long.MaxValue ? storeBytes : storeBytes / 2;
+        if (isDatabase && store.Loading == ValueLoading.OnDemand)
+            return long.MaxValue;
+
+        // An owner's packed record takes up to twice its counted size, and one instance might own every shard.
+        if (isDatabase)
+            return Math.Min(store.MaxBytes / 2, heapBytes / 8);
+
+        // What the embedded store holds if its members have as much memory as this process (docs/guides/state.md).
+        // It counts up to 1.5 times as much for a record as the owner does, so a third fills half of it.
+        var embeddedBytes = Math.Max(8L << 20, (heapBytes - (192L << 20)) / 4);
+        return Math.Min(store.MaxBytes / 2, embeddedBytes / 3);
     }
 
     public bool HasRoom(long nowMs)

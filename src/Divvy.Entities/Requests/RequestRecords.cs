@@ -21,9 +21,8 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
     /// <summary>Further pages of a journal are left to expire.</summary>
     private const int MaxDeletedPages = 64;
 
-    private static readonly string recordName = ValueNames.Of("", ValueNames.Request);
-    private static readonly string journalName = ValueNames.Of("", ValueNames.Step);
-    private static readonly string partName = ValueNames.Of("", ValueNames.Body);
+    private static readonly string journalName = ValueNames.Of("", ValueKind.Step);
+    private static readonly string partName = ValueNames.Of("", ValueKind.Body);
 
     private readonly RecordBudget budget = new(ShareOf(context.MaxRecordBytes, shard));
     private readonly LogThrottle noRoomLog = new();
@@ -39,7 +38,7 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
     {
         if (budget.Limit < long.MaxValue && Interlocked.Exchange(ref isCounted, 1) == 0)
             _ = CountStoredAsync();
-        var change = new Change(key, operation, context.NowMs);
+        var change = new RecordChange(key, operation, context.NowMs);
         var reply = await shard.TransactAsync(key, transaction => Apply(change, transaction), cancellation)
             .ConfigureAwait(false);
         var growth = 0L;
@@ -59,7 +58,7 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
     private static EntityReply Found(StoredValue? value) =>
         value is null ? new() : new() { Result = UnsafeByteOperations.UnsafeWrap(value.Memory) };
 
-    private EntityReply Apply(Change change, ShardTransaction transaction) => change.Operation.KindCase switch
+    private EntityReply Apply(RecordChange change, ShardTransaction transaction) => change.Operation.KindCase switch
     {
         RecordOperation.KindOneofCase.Begin => Begin(change, transaction),
         RecordOperation.KindOneofCase.Update => Update(change, transaction),
@@ -70,7 +69,7 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
         _ => EntityReply.Failed(Outcome.Unavailable, "The owner needs an upgrade for this request."),
     };
 
-    private EntityReply Begin(Change change, ShardTransaction transaction)
+    private EntityReply Begin(RecordChange change, ShardTransaction transaction)
     {
         var operation = change.Operation;
         var record = change.ReadRecord(transaction);
@@ -102,7 +101,7 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
 
     /// <summary>Whether the request needs a key of its own. A mark outlives the record there, so that a repeat is sent
     /// there too, even if this key has become free.</summary>
-    private static bool TryShare(Change change, ShardTransaction transaction, RequestRecord? record)
+    private static bool TryShare(RecordChange change, ShardTransaction transaction, RequestRecord? record)
     {
         var fingerprint = change.Operation.Begin.Fingerprint;
         var mark = new StateKey(change.Key, partName);
@@ -118,7 +117,7 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
         return true;
     }
 
-    private RequestRecord Create(Change change)
+    private RequestRecord Create(RecordChange change)
     {
         var record = change.Operation.Begin.Clone();
         record.EndsMs = change.After(RecordOperation.UnfinishedLife(change.Retention));
@@ -130,11 +129,13 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
         return record;
     }
 
-    private EntityReply Update(Change change, ShardTransaction transaction)
+    private EntityReply Update(RecordChange change, ShardTransaction transaction)
     {
         var update = change.Operation.Update;
         var record = change.ReadRecord(transaction);
         if (record is null && update.Forget)
+            return new();
+        if (record is { Attempt: 0, Response: { } stored } && stored.Equals(update.Response))
             return new();
         if (record?.Attempt != change.Operation.Attempt)
             return EntityReply.Unknown("A repeat of the request has taken over, or the record has expired.");
@@ -155,7 +156,7 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
     }
 
     /// <summary>A short journal stays in the record, which saves creating and deleting a value.</summary>
-    private void StorePage(Change change, ShardTransaction transaction, RequestRecord record)
+    private void StorePage(RecordChange change, ShardTransaction transaction, RequestRecord record)
     {
         var update = change.Operation.Update;
         var key = change.Journal.PageAt(update.PageIndex);
@@ -172,7 +173,7 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
         change.Set(transaction, key, new(update.Page.ToByteArray(), record.EndsMs));
     }
 
-    private static void Finish(Change change, ShardTransaction transaction, RequestRecord record)
+    private static void Finish(RecordChange change, ShardTransaction transaction, RequestRecord record)
     {
         for (var index = 0; index < MaxDeletedPages; index++)
         {
@@ -189,12 +190,13 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
             return;
         }
 
-        var finished = new RequestRecord { Fingerprint = record.Fingerprint, Attempt = record.Attempt };
-        finished.Response = response;
+        // Only the keys of a response's parts need the attempt.
+        var finished = new RequestRecord { Fingerprint = record.Fingerprint, Response = response };
+        finished.Attempt = response.Parts > 0 ? record.Attempt : 0;
         change.Set(transaction, change.RecordKey, new(finished.ToByteArray(), change.After(change.Retention)));
     }
 
-    private EntityReply WritePart(Change change, ShardTransaction transaction)
+    private EntityReply WritePart(RecordChange change, ShardTransaction transaction)
     {
         if (!HasRoom)
             return NoRoom();
@@ -224,7 +226,7 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
             {
                 var page = await shard.ScanAsync(from, default).ConfigureAwait(false);
                 sizes.AddRange(page.Entries.Where(entry => RecordBudget.Counts(entry.Key)).Select(entry =>
-                    (entry.ExpiresMs, StoredValue.SizeOf(entry.Key, null) + (entry.Value?.Length ?? 0))));
+                    (entry.ExpiresMs, SpaceUse.RoomOf(entry.Key, entry.Value?.Length ?? 0))));
                 from = page.Next;
             }
             while (from.Length > 0);
@@ -239,11 +241,11 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
     }
 
     /// <summary>One operation, and the sizes of the values that it stores and replaces.</summary>
-    private sealed record Change(string Key, RecordOperation Operation, long NowMs)
+    private sealed record RecordChange(string Key, RecordOperation Operation, long NowMs)
     {
         public List<(long ExpiresMs, int Bytes)> Sizes { get; } = [];
 
-        public StateKey RecordKey => new(Key, recordName);
+        public StateKey RecordKey => new(Key, ValueNames.Record);
 
         public StoredJournal Journal => new(Key, journalName);
 
@@ -257,7 +259,7 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
         public void Set(ShardTransaction transaction, StateKey key, StoredValue? value)
         {
             if (transaction.Find(key) is { } former)
-                Sizes.Add((former.ExpiresMs, -StoredValue.SizeOf(key, former)));
+                Sizes.Add((former.ExpiresMs, -SpaceUse.RoomOf(key, former)));
             if (value is null)
             {
                 transaction.Remove(key);
@@ -265,7 +267,7 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
             }
 
             transaction.Store(key, value);
-            Sizes.Add((value.ExpiresMs, StoredValue.SizeOf(key, value)));
+            Sizes.Add((value.ExpiresMs, SpaceUse.RoomOf(key, value)));
         }
     }
 }

@@ -48,7 +48,7 @@ internal sealed class BundleWork(EntityContext context, OpenShard shard, Address
     /// not hold up the others.</summary>
     private bool HasRoom()
     {
-        var outbox = new StateKey(sender.Key, ValueNames.Of(sender.Type, ValueNames.Outbox));
+        var outbox = new StateKey(sender.Key, ValueNames.Of(sender.Type, ValueKind.Outbox));
         var all = 0;
         var ready = 0;
         var nowMs = context.NowMs;

@@ -43,13 +43,13 @@ internal sealed class DueQueues
 
     /// <summary>Where a due value belongs. The messages for one receiver are one piece of work, and so are the effects
     /// of one lane.</summary>
-    public (Backlog Backlog, StateKey Work) PlaceOf(StateKey value, string kind, string tail, long dueMs)
+    public (Backlog Backlog, StateKey Work) PlaceOf(StateKey value, ValueKind kind, string tail, long dueMs)
     {
         var (queue, name) = kind switch
         {
-            ValueNames.Effect => (OfEffects(EffectNames.ClassOf(tail)), EffectNames.LaneOf(value.Name)),
-            ValueNames.Outbox => (Messages, value.Name[..(value.Name.LastIndexOf('/') + 1)]),
-            ValueNames.Mark or ValueNames.Bundle or ValueNames.Part => (Messages, value.Name),
+            ValueKind.Effect => (OfEffects(EffectNames.ClassOf(tail)), EffectNames.LaneOf(value.Name)),
+            ValueKind.Outbox => (Messages, value.Name[..(value.Name.LastIndexOf('/') + 1)]),
+            ValueKind.Mark or ValueKind.Bundle or ValueKind.Part => (Messages, value.Name),
             _ => (Timers, value.Name),
         };
         return (backlogs[(queue, dueMs <= DueTimes.LastAtOnceMs)], value with { Name = name });

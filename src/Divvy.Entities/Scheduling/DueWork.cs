@@ -29,7 +29,7 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
             await (hold?.Loaded ?? Task.CompletedTask).ConfigureAwait(false);
             var (type, kind, _) = ValueNames.Parse(value.Name)!.Value;
             var own = new Address { Type = type, Key = value.Key };
-            if (kind == ValueNames.Outbox)
+            if (kind == ValueKind.Outbox)
                 return await DeliverAsync(own, value).ConfigureAwait(false);
             if (Read(value) is not { } stored || stored.DueMs is not { } dueMs)
                 return null;
@@ -84,7 +84,7 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
             var soonMs = (context.Now + TimerPolicy.ClockTolerance).ToUnixTimeMilliseconds();
             foreach (var (value, _) in page.Where(one => one.DueMs > soonMs))
             {
-                if (ValueNames.Parse(value.Name) is (var type, ValueNames.Timer, var name)
+                if (ValueNames.Parse(value.Name) is (var type, ValueKind.Timer, var name)
                     && await shard.UseAsync(value.Key, value, NeedsShift, default).ConfigureAwait(false))
                 {
                     var turn = turns.NewTurn(type, value.Key, new ShiftSource(name), default);
@@ -94,30 +94,30 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
         }
     }
 
-    private async Task<long?> DoAsync(Address own, string kind, StateKey value, StoredValue stored)
+    private async Task<long?> DoAsync(Address own, ValueKind kind, StateKey value, StoredValue stored)
     {
         switch (kind)
         {
-            case ValueNames.Change:
+            case ValueKind.Change:
                 await WriteAsync(own.Key, transaction => ChangeMark.Clear(transaction, value, context.NowMs))
                     .ConfigureAwait(false);
                 return null;
-            case ValueNames.Mark:
+            case ValueKind.Mark:
                 await new MarkProbe(context, shard, value, stored).RunAsync(own).ConfigureAwait(false);
                 return null;
-            case ValueNames.Part:
+            case ValueKind.Part:
                 await new StoredParts(context, shard).ProbeAsync(value, stored).ConfigureAwait(false);
                 return null;
-            case ValueNames.Bundle:
+            case ValueKind.Bundle:
                 var hasMoved = await new BundleWork(context, shard, own).StepAsync(stored).ConfigureAwait(false);
                 return hasMoved ? 0 : context.NowMs + PauseMs;
-            case ValueNames.Trash:
+            case ValueKind.Trash:
                 await TrashSweep.StepAsync(shard, value).ConfigureAwait(false);
                 return 0;
-            case ValueNames.Erase:
+            case ValueKind.Erase:
                 await Erasure.StepAsync(context, shard, own, default).ConfigureAwait(false);
                 return 0;
-            case ValueNames.Cleanup or ValueNames.Incarnation:
+            case ValueKind.Cleanup or ValueKind.Incarnation:
                 var cleanup = turns.NewTurn(own.Type, own.Key, new CleanupSource(), default);
                 var reply = await turns.RunAsync(cleanup, default).ConfigureAwait(false);
                 return reply.IsDone ? null : context.NowMs + PauseMs;

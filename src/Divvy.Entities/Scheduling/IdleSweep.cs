@@ -155,7 +155,7 @@ internal sealed partial class IdleSweep(EntityContext context, OpenShard shard, 
     /// <summary>An entity that is busy must not keep the others from expiring.</summary>
     private async Task<bool> CheckAsync(StateKey mark)
     {
-        if (ValueNames.Parse(mark.Name) is not (var type, ValueNames.Idle, _))
+        if (ValueNames.Parse(mark.Name) is not (var type, ValueKind.Idle, _))
             return true;
         try
         {

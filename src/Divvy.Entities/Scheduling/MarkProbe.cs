@@ -23,7 +23,7 @@ internal sealed class MarkProbe(EntityContext context, OpenShard shard, StateKey
     /// and expiry know of that outcome, although it is stored elsewhere (E23).</summary>
     public static void ExpectOutcome(EntityContext context, ShardTransaction transaction, Address sender, Envelope sent)
     {
-        var name = ValueNames.Of(sender.Type, ValueNames.Mark, ValueNames.OwedOutcome + sent.Receiver.Digest);
+        var name = ValueNames.Of(sender.Type, ValueKind.Mark, ValueNames.OwedOutcome + sent.Receiver.Digest);
         var mark = new Mark { Sender = sent.Receiver, Position = AnyPosition + sent.Message.Position };
         var dueMs = context.ExpiryAfter(MessageSource.ProbeAfter, sender.Key);
         transaction.Store(new(sender.Key, name), StoredValue.Due(mark.ToByteArray(), dueMs));
@@ -60,7 +60,7 @@ internal sealed class MarkProbe(EntityContext context, OpenShard shard, StateKey
             ? options.IdempotencyRetention
             : options.CallTimeout + EntityOptions.ReceiptMargin);
         var lane = TurnIdentity.PrefixOf(type, call.Name);
-        List<StateKey> values = [key with { Name = ValueNames.Of(type, ValueNames.Once, call.Name) }];
+        List<StateKey> values = [key with { Name = ValueNames.Of(type, ValueKind.Once, call.Name) }];
         using (var view = shard.View())
             values.AddRange(view.From(key with { Name = lane }, lane).Select(one => one.Key));
         foreach (var value in values)

@@ -135,10 +135,10 @@ internal sealed partial class Scheduler(
     {
         if (dueMs > WindowEndMs || ValueNames.Parse(value.Name) is not var (_, kind, tail))
             return false;
-        if (kind == ValueNames.Change && projections.TryTakeMark(value, dueMs))
+        if (kind == ValueKind.Change && projections.TryTakeMark(value, dueMs))
             return false;
         var nowMs = context.NowMs;
-        hasSeenOverdueTimer |= kind == ValueNames.Timer && dueMs < nowMs - OverdueMs;
+        hasSeenOverdueTimer |= kind == ValueKind.Timer && dueMs < nowMs - OverdueMs;
         var (backlog, piece) = queues.PlaceOf(value, kind, tail, dueMs);
         if (reader is null ? backlog.Admit(dueMs, nowMs) : backlog == reader)
             backlog.Queue.Add(piece, DueTimes.RankOf(dueMs, nowMs));

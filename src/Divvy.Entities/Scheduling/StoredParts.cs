@@ -66,9 +66,9 @@ internal sealed class StoredParts(EntityContext context, OpenShard shard)
     {
         var type = part.Receiver.Type;
         var id = MessageSource.ParkedIdOf(part.Sender.Digest, part.Position);
-        if (transaction.Contains(new(key, ValueNames.Of(type, ValueNames.Parked, id))))
+        if (transaction.Contains(new(key, ValueNames.Of(type, ValueKind.Parked, id))))
             return true;
-        var mark = transaction.Find(new(key, ValueNames.Of(type, ValueNames.Mark, part.Sender.Digest)));
+        var mark = transaction.Find(new(key, ValueNames.Of(type, ValueKind.Mark, part.Sender.Digest)));
         var isDelivered = string.CompareOrdinal(MessageSource.PositionOf(mark), part.Position) >= 0;
         return !isDelivered && context.NowMs - part.StoredMs < SourceCheckpoint.RememberedMs;
     }

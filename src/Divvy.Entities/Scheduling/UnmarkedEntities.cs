@@ -16,7 +16,7 @@ internal sealed class UnmarkedEntities(OpenShard shard, Func<Func<Task<KeyPage>>
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
     public async IAsyncEnumerable<StateKey> FindAsync(string type)
     {
-        var markName = ValueNames.Of(type, ValueNames.Idle);
+        var markName = ValueNames.Of(type, ValueKind.Idle);
         var marked = ListAsync(markName).GetAsyncEnumerator();
         await using (marked.ConfigureAwait(false))
         {

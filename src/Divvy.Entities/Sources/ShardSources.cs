@@ -10,7 +10,7 @@ namespace Divvy.Entities.Sources;
 /// for the application. Thread-safe.</summary>
 internal sealed class ShardSources(EntityContext context, OpenShard shard, IReadOnlyList<SourceHost> sources)
 {
-    private static readonly string claimName = ValueNames.Of("", ValueNames.Source, "identity");
+    private static readonly string claimName = ValueNames.Of("", ValueKind.Source, "identity");
 
     /// <inheritdoc cref="SourceHost.Tick"/>
     public void Tick(bool isActive)

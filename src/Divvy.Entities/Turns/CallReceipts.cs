@@ -19,12 +19,12 @@ internal sealed class CallReceipts(Call call)
     /// <summary>The number of the slot's last call, or 0. It has a reply only if it is this call.</summary>
     public (long Number, EntityReply? Reply) FindInSlot(EntityTurn turn, scoped in ShardView view)
     {
-        pageKey = turn.KeyOf(ValueNames.Slot, call.Page);
+        pageKey = turn.KeyOf(ValueKind.Slot, call.Page);
         page = view.Ahead(pageKey)?.Bytes ?? [];
         var last = ReceiptPage.Find(page, call.Slot);
         if (last.Number != call.Number)
             return (last.Number, null);
-        var reply = last.Reply?.ToArray() ?? view.Ahead(turn.KeyOf(ValueNames.Reply, SlotName))?.Bytes;
+        var reply = last.Reply?.ToArray() ?? view.Ahead(turn.KeyOf(ValueKind.Reply, SlotName))?.Bytes;
         return (last.Number, reply is null ? null : EntityReply.Parser.ParseFrom(reply));
     }
 
@@ -52,16 +52,16 @@ internal sealed class CallReceipts(Call call)
         var expiresMs = turn.Context.ExpiryAfter(life, turn.Key);
         turn.Changes.Set(pageKey.Name, new(next, expiresMs));
         if (!hasReply)
-            turn.Changes.Set(ValueNames.Reply, SlotName, reply, expiresMs);
+            turn.Changes.Set(ValueKind.Reply, SlotName, reply, expiresMs);
     }
 
     /// <summary>Stores the named receipt, for ever if it has no life. Call <see cref="FindNamed"/> first.</summary>
     public void KeepNamed(EntityTurn turn, Receipt receipt, TimeSpan? life)
     {
         var expiresMs = life is { } span ? turn.Context.ExpiryAfter(span, turn.Key) : 0;
-        turn.Changes.Set(ValueNames.Once, Name!, receipt, expiresMs);
+        turn.Changes.Set(ValueKind.Once, Name!, receipt, expiresMs);
     }
 
     public static Receipt? Read(EntityTurn turn, scoped in ShardView view, string name) =>
-        view.Ahead(turn.KeyOf(ValueNames.Once, name)) is { } stored ? Receipt.Parser.ParseFrom(stored.Bytes) : null;
+        view.Ahead(turn.KeyOf(ValueKind.Once, name)) is { } stored ? Receipt.Parser.ParseFrom(stored.Bytes) : null;
 }

@@ -136,7 +136,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
             return null;
         var mark = new Mark { Sender = caller, Call = once };
         var dueMs = turn.Context.ExpiryAfter(MessageSource.ProbeAfter, turn.Key);
-        return (ValueNames.Of(turn.Type, ValueNames.Mark, once.Name), StoredValue.Due(mark.ToByteArray(), dueMs));
+        return (ValueNames.Of(turn.Type, ValueKind.Mark, once.Name), StoredValue.Due(mark.ToByteArray(), dueMs));
     }
 
     private async Task StoreSeedAsync(EntityTurn turn) =>
@@ -164,7 +164,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         if (!reply.IsDone && once.Turn is { IsResent: true } run)
         {
             var expiresMs = context.ExpiryAfter(SlotLife, turn.Key);
-            turn.Changes.Set(ValueNames.Once, run.Name, new Receipt { Once = run }, expiresMs);
+            turn.Changes.Set(ValueKind.Once, run.Name, new Receipt { Once = run }, expiresMs);
         }
 
         var isNeeded = reply.IsDone || once is { IsResent: true, Id: not "" };

@@ -11,7 +11,7 @@ internal sealed class CleanupSource : ITurnSource
 {
     public Invocation Invocation { get; } = new();
 
-    public TurnIdentity Identity => new(ValueNames.Cleanup, "");
+    public TurnIdentity Identity => new("cleanup", "");
 
     public bool KeepsEntity => false;
 
@@ -28,7 +28,7 @@ internal sealed class CleanupSource : ITurnSource
     private static void Clean(EntityTurn turn, ShardTransaction transaction)
     {
         Incarnations.Check(turn.Context, transaction, new() { Type = turn.Type, Key = turn.Key });
-        var key = turn.KeyOf(ValueNames.Cleanup);
+        var key = turn.KeyOf(ValueKind.Cleanup);
         if (transaction.Find(key) is not { } stored)
             return;
         // Whatever finds no room stores it again.
@@ -37,7 +37,7 @@ internal sealed class CleanupSource : ITurnSource
         var cleanup = Cleanup.Parser.ParseFrom(stored.Bytes);
         work.CancelParked(cleanup.CancelledTimers);
         work.CancelParked(cleanup.CancelledEffects);
-        var byIsEpoch = work.List(turn.KeyOf(ValueNames.Run).Name).Select(one => one.Key)
+        var byIsEpoch = work.List(turn.KeyOf(ValueKind.Run).Name).Select(one => one.Key)
             .ToLookup(value => value.Name.EndsWith(TurnIdentity.Epoch, StringComparison.Ordinal));
         foreach (var pages in byIsEpoch[false].GroupBy(page => page.Name[..(page.Name.LastIndexOf('/') + 1)]))
         {

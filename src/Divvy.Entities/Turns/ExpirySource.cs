@@ -16,7 +16,7 @@ internal sealed class ExpirySource : ITurnSource
 
     public Invocation Invocation { get; } = new();
 
-    public TurnIdentity Identity => new(ValueNames.Idle, "");
+    public TurnIdentity Identity => new("idle", "");
 
     public bool KeepsEntity => false;
 
@@ -25,7 +25,7 @@ internal sealed class ExpirySource : ITurnSource
 
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
-        var key = turn.KeyOf(ValueNames.Idle);
+        var key = turn.KeyOf(ValueKind.Idle);
         if (view.Ahead(key) is not { } mark)
         {
             if (IdleMark.IdleMsOf(turn) > 0 && view.Ahead(new(turn.Key, turn.Type)) is not null)
@@ -65,7 +65,7 @@ internal sealed class ExpirySource : ITurnSource
     {
         foreach (var prefix in StoredWork.PrefixesOf(turn.Type))
         {
-            var isTimer = prefix == turn.KeyOf(ValueNames.Timer).Name;
+            var isTimer = prefix == turn.KeyOf(ValueKind.Timer).Name;
             foreach (var value in view.ListAhead(new(turn.Key, prefix)))
             {
                 if (view.Ahead(value) is not { } stored)

@@ -25,7 +25,7 @@ internal static class IdleMark
     {
         if (context.Types.GetValueOrDefault(entity.Type)?.Type.Traits.IdleMs is not (> 0 and var idleMs))
             return;
-        var key = new StateKey(entity.Key, ValueNames.Of(entity.Type, ValueNames.Idle));
+        var key = new StateKey(entity.Key, ValueNames.Of(entity.Type, ValueKind.Idle));
         var current = Incarnations.Read(transaction.Find(Incarnations.KeyOf(entity)));
         if (effect.StartedIn >= current && transaction.Find(key) is { } mark && IsOutdated(mark, context.NowMs, idleMs))
             transaction.Store(key, UsedAt(context.NowMs, idleMs));
@@ -36,17 +36,17 @@ internal static class IdleMark
 
     /// <summary>Whether the entity has a mark although this version of its class does not expire.</summary>
     public static bool IsForeign(EntityTurn turn, scoped in ShardView view) =>
-        turn.Hosted?.Type.Traits.IdleMs == 0 && view.Ahead(turn.KeyOf(ValueNames.Idle)) is not null;
+        turn.Hosted?.Type.Traits.IdleMs == 0 && view.Ahead(turn.KeyOf(ValueKind.Idle)) is not null;
 
     /// <summary>Adds the mark to the transaction of a turn if it is missing or outdated, and removes a foreign one.
     /// </summary>
     public static void Keep(EntityTurn turn, ShardTransaction transaction)
     {
         if (turn.HasForeignIdleMark)
-            transaction.Remove(turn.KeyOf(ValueNames.Idle));
+            transaction.Remove(turn.KeyOf(ValueKind.Idle));
         if (IdleMsOf(turn) == 0)
             return;
-        var key = turn.KeyOf(ValueNames.Idle);
+        var key = turn.KeyOf(ValueKind.Idle);
         var hasData = transaction.Contains(new(turn.Key, turn.Type)) || turn.Staged?.HasOwnChanges == true;
         if (IsOutdated(turn, transaction.Find(key), hasData))
             transaction.Store(key, UsedNow(turn));
@@ -62,7 +62,7 @@ internal static class IdleMark
             using (var view = turn.Shard.View())
             {
                 var hasState = view.Ahead(new(turn.Key, turn.Type)) is not null;
-                if (!turn.HasForeignIdleMark && !IsOutdated(turn, view.Ahead(turn.KeyOf(ValueNames.Idle)), hasState))
+                if (!turn.HasForeignIdleMark && !IsOutdated(turn, view.Ahead(turn.KeyOf(ValueKind.Idle)), hasState))
                     return;
             }
 

@@ -15,7 +15,7 @@ internal sealed class JobSource(EntityJob job, Invocation invocation) : ITurnSou
 
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
-        var stored = view.Ahead(turn.KeyOf(ValueNames.Timer, EntityJob.TimerName));
+        var stored = view.Ahead(turn.KeyOf(ValueKind.Timer, EntityJob.TimerName));
         var timer = stored is null ? null : StoredTimer.Parser.ParseFrom(stored.Bytes);
         var schedule = CronSchedule.OfJob(job.Schedule, timer?.Schedule);
         var isOnSchedule = schedule.Equals(timer?.Schedule);
@@ -25,7 +25,7 @@ internal sealed class JobSource(EntityJob job, Invocation invocation) : ITurnSou
         {
             // Only its types have changed, so an occurrence that is half done keeps its journal and its identifiers.
             timer.Message.Invocation = invocation;
-            turn.Changes.SetDue(ValueNames.Timer, EntityJob.TimerName, timer, stored!.DueMs.GetValueOrDefault());
+            turn.Changes.SetDue(ValueKind.Timer, EntityJob.TimerName, timer, stored!.DueMs.GetValueOrDefault());
             return new();
         }
 

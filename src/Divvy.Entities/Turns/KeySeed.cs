@@ -45,7 +45,7 @@ internal static class KeySeed
     /// be that of an earlier call, which has failed without an effect.</summary>
     public static void BindToCall(EntityTurn turn, Once once, ReceivedCall call, ShardTransaction transaction)
     {
-        var key = turn.KeyOf(ValueNames.Once, once.Name);
+        var key = turn.KeyOf(ValueKind.Once, once.Name);
         if (transaction.Find(key) is not { } stored)
             return;
         var receipt = Receipt.Parser.ParseFrom(stored.Bytes);
@@ -64,7 +64,7 @@ internal static class KeySeed
 
     private static bool Store(EntityTurn turn, EntityRequest request, Receipt created, ShardTransaction transaction)
     {
-        var key = turn.KeyOf(ValueNames.Once, request.Call.Once.Name);
+        var key = turn.KeyOf(ValueKind.Once, request.Call.Once.Name);
         var stored = transaction.Find(key);
         var receipt = stored is null ? created : Receipt.Parser.ParseFrom(stored.Bytes);
         if (stored is null)

@@ -52,7 +52,7 @@ internal sealed class MessageSource(Delivery delivery, int index, string sender,
 
     public override EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
-        var mark = PositionOf(view.Ahead(turn.KeyOf(ValueNames.Mark, sender)));
+        var mark = PositionOf(view.Ahead(turn.KeyOf(ValueKind.Mark, sender)));
         IsRepeat = string.CompareOrdinal(mark, message.Position) >= 0;
         if (IsRepeat)
             return new();
@@ -75,11 +75,11 @@ internal sealed class MessageSource(Delivery delivery, int index, string sender,
         if (delivery.KeepMs > 0)
         {
             var expiresMs = context.ExpiryAfter(TimeSpan.FromMilliseconds(delivery.KeepMs), turn.Key);
-            turn.Changes.Set(ValueNames.Mark, sender, mark, expiresMs);
+            turn.Changes.Set(ValueKind.Mark, sender, mark, expiresMs);
         }
         else
         {
-            turn.Changes.SetDue(ValueNames.Mark, sender, mark, context.ExpiryAfter(ProbeAfter, turn.Key));
+            turn.Changes.SetDue(ValueKind.Mark, sender, mark, context.ExpiryAfter(ProbeAfter, turn.Key));
         }
     }
 }

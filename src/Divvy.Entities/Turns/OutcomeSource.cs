@@ -25,7 +25,7 @@ internal sealed class OutcomeSource(string rest) : WorkSource
 
     public override EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
-        var key = turn.KeyOf(ValueNames.Effect, rest);
+        var key = turn.KeyOf(ValueKind.Effect, rest);
         if (view.Ahead(key) is not { } stored || stored.DueMs > turn.Context.NowMs)
             return new();
         message = Message.Parser.ParseFrom(stored.Bytes);
@@ -33,7 +33,7 @@ internal sealed class OutcomeSource(string rest) : WorkSource
     }
 
     protected override void Retry(EntityTurn turn, WorkTransition next, EntityReply reply) =>
-        turn.Changes.SetDue(ValueNames.Effect, rest, next.Message, turn.Context.NowMs + next.DelayMs);
+        turn.Changes.SetDue(ValueKind.Effect, rest, next.Message, turn.Context.NowMs + next.DelayMs);
 
-    protected override void Remove(EntityTurn turn, EntityReply reply) => turn.Changes.Delete(ValueNames.Effect, rest);
+    protected override void Remove(EntityTurn turn, EntityReply reply) => turn.Changes.Delete(ValueKind.Effect, rest);
 }

@@ -36,11 +36,11 @@ internal sealed class RetrySource(string id, Invocation? loaded) : WorkSource
 
     public override EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
-        if (view.Ahead(turn.KeyOf(ValueNames.Retry, id)) is null)
+        if (view.Ahead(turn.KeyOf(ValueKind.Retry, id)) is null)
             return new();
-        if (view.Ahead(turn.KeyOf(ValueNames.Parked, id)) is not { } stored || IsCancelled(turn, view, stored))
+        if (view.Ahead(turn.KeyOf(ValueKind.Parked, id)) is not { } stored || IsCancelled(turn, view, stored))
         {
-            turn.Changes.Delete(ValueNames.Retry, id);
+            turn.Changes.Delete(ValueKind.Retry, id);
             return new();
         }
 
@@ -50,7 +50,7 @@ internal sealed class RetrySource(string id, Invocation? loaded) : WorkSource
 
     public override void ThrowIfDropped(EntityTurn turn, ShardTransaction transaction)
     {
-        if (parked is not null && !transaction.Contains(turn.KeyOf(ValueNames.Parked, id)))
+        if (parked is not null && !transaction.Contains(turn.KeyOf(ValueKind.Parked, id)))
             throw new ShardStoreException(ShardStoreFailure.Unavailable, "An operator has dropped the work.");
     }
 
@@ -59,12 +59,12 @@ internal sealed class RetrySource(string id, Invocation? loaded) : WorkSource
 
     protected override void Remove(EntityTurn turn, EntityReply reply)
     {
-        turn.Changes.Delete(ValueNames.Retry, id);
-        turn.Changes.Delete(ValueNames.Parked, id);
+        turn.Changes.Delete(ValueKind.Retry, id);
+        turn.Changes.Delete(ValueKind.Parked, id);
     }
 
     private static bool IsCancelled(EntityTurn turn, scoped in ShardView view, StoredValue stored) =>
-        view.Ahead(turn.KeyOf(ValueNames.Cleanup)) is { } cleanup
+        view.Ahead(turn.KeyOf(ValueKind.Cleanup)) is { } cleanup
         && Cleanup.Parser.ParseFrom(cleanup.Bytes).Cancels(Parked.Parser.ParseFrom(stored.Bytes));
 
     /// <summary>An effect runs outside of turns, so it is stored again. It keeps its identifier, and gets one attempt.

@@ -15,7 +15,7 @@ internal sealed class ShiftSource(string name) : ITurnSource
 
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
-        if (view.Ahead(turn.KeyOf(ValueNames.Timer, name)) is not { } stored)
+        if (view.Ahead(turn.KeyOf(ValueKind.Timer, name)) is not { } stored)
             return new();
         var timer = StoredTimer.Parser.ParseFrom(stored.Bytes);
         if (TimerPolicy.Shifted(timer, turn.Context.Now) is { } due)

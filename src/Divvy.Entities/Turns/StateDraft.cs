@@ -40,7 +40,7 @@ internal static class StateDraft
     /// <summary>Stores the draft unless there is one, and extends its life.</summary>
     private static StoredValue? Keep(EntityTurn turn, byte[] fresh, byte[]? outdated)
     {
-        var key = turn.KeyOf(ValueNames.Draft);
+        var key = turn.KeyOf(ValueKind.Draft);
         var expiresMs = turn.Context.ExpiryAfter(lastsAfterRead, turn.Key);
         StoredValue? draft = null;
         turn.HasDraft = true;
@@ -59,9 +59,9 @@ internal static class StateDraft
     private static StoredValue? Take(EntityTurn turn)
     {
         using var view = turn.Shard.View();
-        var draft = turn.IsOfFormerIncarnation ? null : view.Ahead(turn.KeyOf(ValueNames.Draft));
+        var draft = turn.IsOfFormerIncarnation ? null : view.Ahead(turn.KeyOf(ValueKind.Draft));
         if (draft is not null)
-            turn.Changes.Delete(ValueNames.Draft, "");
+            turn.Changes.Delete(ValueKind.Draft, "");
         return draft;
     }
 }

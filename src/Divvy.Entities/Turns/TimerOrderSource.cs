@@ -18,7 +18,7 @@ internal sealed class TimerOrderSource(string name, bool fires) : ITurnSource
 
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
-        if (view.Ahead(turn.KeyOf(ValueNames.Timer, name)) is not { } stored)
+        if (view.Ahead(turn.KeyOf(ValueKind.Timer, name)) is not { } stored)
             return new();
         HasFoundTimer = true;
         if (!fires)

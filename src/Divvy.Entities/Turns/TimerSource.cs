@@ -34,7 +34,7 @@ internal sealed class TimerSource(string name) : WorkSource
 
     public override EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
-        var (context, key) = (turn.Context, turn.KeyOf(ValueNames.Timer, name));
+        var (context, key) = (turn.Context, turn.KeyOf(ValueKind.Timer, name));
         var now = context.Now;
         if (view.Ahead(key) is not { } stored || stored.DueMs > context.NowMs)
             return new();
@@ -43,7 +43,7 @@ internal sealed class TimerSource(string name) : WorkSource
             return new();
         if (timer.IsJob && !context.Jobs.Any(job => (job.Entity.Type, job.Entity.Key) == (turn.Type, turn.Key)))
         {
-            turn.Changes.Delete(ValueNames.Timer, name);
+            turn.Changes.Delete(ValueKind.Timer, name);
             turn.Changes.CutJournal(Identity, pages: 0);
             return new();
         }
@@ -79,7 +79,7 @@ internal sealed class TimerSource(string name) : WorkSource
     {
         if (TimerPolicy.Next(timer, now) is not { } next)
         {
-            turn.Changes.Delete(ValueNames.Timer, name);
+            turn.Changes.Delete(ValueKind.Timer, name);
             return;
         }
 

@@ -220,10 +220,10 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         if (changes.HasMessages)
             PrepareMessages(turn, changes);
         if (changes.HasEffects)
-            RejectIfFull(turn, ValueNames.Effect, "unfinished effects");
+            RejectIfFull(turn, ValueKind.Effect, "unfinished effects");
         // An effect that fails is always parked, so the limit applies here. A retry makes room for it.
         if (changes.HasEffects && turn.Source is not RetrySource)
-            RejectIfFull(turn, ValueNames.Parked, "parked items");
+            RejectIfFull(turn, ValueKind.Parked, "parked items");
         turn.Dependency = activation.Pending = shard.Write(turn.Key, transaction =>
         {
             turn.Source.ThrowIfDropped(turn, transaction);
@@ -246,18 +246,18 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
     {
         bool hasBundles;
         using (var view = shard.View())
-            hasBundles = view.Ahead(turn.KeyOf(ValueNames.Bundle)) is not null;
+            hasBundles = view.Ahead(turn.KeyOf(ValueKind.Bundle)) is not null;
         if (!hasBundles)
-            RejectIfFull(turn, ValueNames.Outbox, "undelivered messages");
+            RejectIfFull(turn, ValueKind.Outbox, "undelivered messages");
         changes.BundleIfNeeded(hasBundles);
     }
 
-    private void RejectIfFull(EntityTurn turn, string kind, string entries)
+    private void RejectIfFull(EntityTurn turn, ValueKind kind, string entries)
     {
         // Two full outboxes would wait for each other. So a message has more room, and beyond that it fails.
         var outbox = turn.KeyOf(kind);
         var isMessage = turn.Source.IsMessage;
-        var (limit, option) = kind == ValueNames.Parked
+        var (limit, option) = kind == ValueKind.Parked
             ? (context.Options.MaxParked, nameof(EntityOptions.MaxParked))
             : (context.Options.MaxOutbox, nameof(EntityOptions.MaxOutbox));
         var most = (int)Math.Min(int.MaxValue, (isMessage ? 2L : 1) * limit);

@@ -19,8 +19,8 @@ internal sealed class WorkReceiver(EntityContext context, OpenShard shard, TurnR
         var (type, kind, rest) = ValueNames.Parse(value)!.Value;
         ITurnSource source = kind switch
         {
-            ValueNames.Retry => await PrepareRetryAsync(key, type, rest, caller.Token).ConfigureAwait(false),
-            ValueNames.Effect => new OutcomeSource(rest),
+            ValueKind.Retry => await PrepareRetryAsync(key, type, rest, caller.Token).ConfigureAwait(false),
+            ValueKind.Effect => new OutcomeSource(rest),
             _ => new TimerSource(rest),
         };
         return await turns.RunAsync(turns.NewTurn(type, key, source, caller), caller.Token).ConfigureAwait(false);
@@ -79,7 +79,7 @@ internal sealed class WorkReceiver(EntityContext context, OpenShard shard, TurnR
     /// <summary>If a part is gone, the turn fails on the placeholders, and the message stays parked.</summary>
     private async Task<RetrySource> PrepareRetryAsync(string key, string type, string id, CancellationToken cancel)
     {
-        var value = new StateKey(key, ValueNames.Of(type, ValueNames.Parked, id));
+        var value = new StateKey(key, ValueNames.Of(type, ValueKind.Parked, id));
         var parked = await shard.UseAsync(key, value, ReadParked, cancel).ConfigureAwait(false);
         return new(id, parked?.Parts is null ? null : await parts.LoadAsync(parked, cancel).ConfigureAwait(false));
     }

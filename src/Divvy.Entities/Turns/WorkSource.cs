@@ -75,7 +75,7 @@ internal abstract class WorkSource : ITurnSource
     private static bool CanPark(EntityTurn turn)
     {
         using var view = turn.Shard.View();
-        return view.ListAhead(turn.KeyOf(ValueNames.Parked)).Count < turn.Context.Options.MaxParked;
+        return view.ListAhead(turn.KeyOf(ValueKind.Parked)).Count < turn.Context.Options.MaxParked;
     }
 
     private WorkTransition Decide(EntityTurn turn, EntityReply reply)
@@ -117,7 +117,7 @@ internal abstract class WorkSource : ITurnSource
         };
         if (!HasLeftLane)
             turn.Calls?.LeaveLane();
-        turn.Changes.Set(ValueNames.Parked, id, parked, 0);
+        turn.Changes.Set(ValueKind.Parked, id, parked, 0);
         EntityTelemetry.Parks(turn.Context, new() { Type = turn.Type, Key = turn.Key }, id, failed);
     }
 }

@@ -2,9 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using Divvy.Coordination.Layout;
 using Divvy.Core.Assignment;
-using Divvy.Core.Keys;
 using Divvy.Rpc;
-using Divvy.Rpc.Sharding;
 
 namespace Divvy.Coordination.Values;
 
@@ -35,21 +33,13 @@ internal sealed class LocalTable(IValueTables tables, StoreLayout layout, string
     public void ProposeTogether(Action startWrites) => tables.ProposeTogether(startWrites);
 
     /// <inheritdoc cref="IValueTables.TryWriteAsync"/>
-    public Task<long?> TryWriteAsync(WriteValuesRequest request, VersionedShard shard, byte[] stamp)
+    public ValueTask<long?> TryWriteAsync(in TableBatch batch, VersionedShard shard)
     {
-        var changes = new (ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Content)[request.Changes.Count];
-        for (var index = 0; index < changes.Length; index++)
-        {
-            var change = request.Changes[index];
-            var hash = KeyHash.Of(change.Key);
-            ValueService.Require(shard.Record.Range.Contains(hash), "keys of its own shard");
-            changes[index].Key = TableKey.Of(hash, change.Key, change.Name);
-            if (change.HasValue)
-                changes[index].Content = ValueCodec.ContentOf(change);
-        }
-
-        var keys = KeysOf(request.Shard);
-        return tables.TryWriteAsync(new(prefix, keys.Record, shard.Revision.Value, keys.Stamp, stamp, changes));
+        foreach (var (key, _) in batch.Rows)
+            ValueService.Require(shard.Record.Range.Contains(TableKey.HashOf(key.Span)), "keys of its own shard");
+        var keys = KeysOf(batch.Shard);
+        var stamp = ValueCodec.StampOf(batch.Generation, batch.Sequence);
+        return tables.TryWriteAsync(new(prefix, keys.Record, shard.Revision.Value, keys.Stamp, stamp, batch.Rows));
     }
 
     private (byte[] Record, byte[] Stamp) KeysOf(string shard)

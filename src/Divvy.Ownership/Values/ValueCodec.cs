@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text;
+using System.Text.Unicode;
 using Divvy.Core.Keys;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
@@ -11,16 +11,35 @@ namespace Divvy.Coordination.Values;
 /// one range of the store however shards are split and merged.</summary>
 internal static class ValueCodec
 {
+    public const int StampBytes = 39;
+
     public static string PathOf(KeyedValue value) =>
         $"{KeyHash.Of(value.Key):x16}/{TableKey.Escape(value.Key)}/{value.Name}";
 
-    public static byte[] ContentOf(KeyedValue value) =>
-        ValueContent.Find(value.Value.Memory, value.ExpiresMs)
-        ?? ValueContent.Create(value.Value.Span, value.ExpiresMs);
+    public static byte[] ContentOf(KeyedValue value) => ValueContent.Of(value.Value.Memory, value.ExpiresMs);
 
     /// <summary>Stamps compare as bytes the way they do as numbers.</summary>
-    public static byte[] StampOf(long generation, long sequence) =>
-        Encoding.ASCII.GetBytes($"{generation:d19}/{sequence:d19}");
+    public static byte[] StampOf(long generation, long sequence)
+    {
+        var stamp = new byte[StampBytes];
+        Utf8.TryWrite(stamp, CultureInfo.InvariantCulture, $"{generation:d19}/{sequence:d19}", out _);
+        return stamp;
+    }
+
+    /// <summary>Encodes the batch of an owner in another process.</summary>
+    public static TableBatch BatchOf(WriteValuesRequest request)
+    {
+        var rows = new (ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Content)[request.Changes.Count];
+        for (var index = 0; index < rows.Length; index++)
+        {
+            var change = request.Changes[index];
+            rows[index].Key = TableKey.Of(KeyHash.Of(change.Key), change.Key, change.Name);
+            if (change.HasValue)
+                rows[index].Content = ContentOf(change);
+        }
+
+        return new(request.Namespace, request.Shard, request.Generation, request.Sequence, rows);
+    }
 
     /// <summary>Zero for anything that is not a stamp.</summary>
     public static ValueStamp ReadStamp(ReadOnlySpan<byte> stamp) =>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
@@ -17,7 +18,7 @@ namespace Divvy.Coordination.Values;
 /// <para>A batch is first written with the record from this server's mirror: as a command of the value table, or else
 /// in a transaction that it shares with other shards. Claims, and batches whose conditions have failed, use a
 /// transaction that also reads the reason. The parent of a split or merge has no record, and is fenced by
-/// <see cref="ParentFence"/>.</para></remarks>
+/// <see cref="ParentFence"/>. Nothing is retried here: that is up to the owner.</para></remarks>
 internal sealed class ValueWriter(
     IEtcdClient store,
     StoreLayout layout,
@@ -26,8 +27,6 @@ internal sealed class ValueWriter(
     TableSwitch tables,
     CoordinationOptions options)
 {
-    private const int MaxAttempts = 5;
-
     private static readonly string fewerChanges = $"at most {ValueMethods.MaxChanges} changes";
 
     private readonly JointWrites joint = new(store, options.WriteDirectly);
@@ -38,18 +37,14 @@ internal sealed class ValueWriter(
         var setsValues = Validate(request);
         if (setsValues && options.HasRoomForValues is { } hasRoom
             && !await hasRoom().ConfigureAwait(false) && !FitsFullStore(request))
-        {
-            throw new RpcException(
-                RpcStatusCode.ResourceExhausted,
-                "Storage space exceeded: delete values, or give the members of the store more memory or quota.");
-        }
+            throw FullStoreStatus.Create("delete values, or give the members of the store more memory or quota.");
 
-        var known = mirror.Current.Get(request.Namespace).Shards.GetValueOrDefault(new ShardId(request.Shard));
+        var known = FindRecord(request.Namespace, request.Shard);
         var table = IsOwner(request, known.Record) ? tables.Find(request.Namespace) : null;
         var write = new Write(request, table);
         try
         {
-            if (TryWriteBatch(write, known) is not { } sent || await sent.ConfigureAwait(false) is not { } revision)
+            if (await TryWriteBatchAsync(write, known).ConfigureAwait(false) is not { } revision)
                 return await WriteOrExplainAsync(write, known, context.CancellationToken).ConfigureAwait(false);
             NoteStored(write, revision);
             return new();
@@ -57,6 +52,29 @@ internal sealed class ValueWriter(
         catch (EtcdException failure)
         {
             throw StatusOf(failure);
+        }
+    }
+
+    /// <inheritdoc cref="RpcServices.WriteTable"/>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<bool> TryWriteTableAsync(TableBatch batch)
+    {
+        try
+        {
+            if (options.HasRoomForValues is { } hasRoom && !await hasRoom().ConfigureAwait(false))
+                return false;
+            var known = FindRecord(batch.Namespace, batch.Shard);
+            if (known.Record?.Generation.Value != batch.Generation || tables.Find(batch.Namespace) is not { } table)
+                return false;
+            if (await table.TryWriteAsync(batch, known).ConfigureAwait(false) is not { } revision)
+                return false;
+            history.Wrote(1, ValueCodec.StampBytes, revision);
+            return true;
+        }
+        catch (Exception failure) when (failure is not (RpcException or OutOfMemoryException))
+        {
+            // The member can stop while its process keeps its shards.
+            throw new RpcException(RpcStatusCode.Unknown, failure.Message, inner: failure);
         }
     }
 
@@ -76,19 +94,33 @@ internal sealed class ValueWriter(
         return setsValues;
     }
 
-    /// <summary>Null: it was not sent. The result is the revision, or null if nothing was stored.</summary>
-    private Task<long?>? TryWriteBatch(Write write, VersionedShard known)
+    private VersionedShard FindRecord(string space, string shard) =>
+        mirror.Current.Get(space).Shards.GetValueOrDefault(new ShardId(shard));
+
+    /// <summary>Returns the revision, or null if nothing was stored.</summary>
+    private ValueTask<long?> TryWriteBatchAsync(Write write, VersionedShard known)
     {
         var request = write.Request;
         if (request.Changes.Count == 0 || write.Bytes > ValueMethods.MaxBytes || !IsOwner(request, known.Record))
-            return null;
+            return default;
         return write.Table is { } table
-            ? table.TryWriteAsync(request, known, write.Stamp)
-            : joint.TryAsync(TransactionOf(write, known, isFirst: false), write.Bytes);
+            ? table.TryWriteAsync(ValueCodec.BatchOf(request), known)
+            : new(joint.TryAsync(TransactionOf(write, known, isFirst: false), write.Bytes));
     }
 
+    /// <summary>Writes under the mirror's record, or else under the one that the store has.</summary>
     private async Task<WriteValuesResponse> WriteOrExplainAsync(
         Write write, VersionedShard known, CancellationToken cancellationToken)
+    {
+        var result = await WriteAloneAsync(write, known, isFirst: false, cancellationToken).ConfigureAwait(false);
+        if (result is (null, var stored, var isFirst))
+            result = await WriteAloneAsync(write, stored, isFirst, cancellationToken).ConfigureAwait(false);
+        return result.Response ?? throw new RpcException(
+            RpcStatusCode.Unavailable, $"the record of shard {write.Request.Shard} keeps changing");
+    }
+
+    private async Task<Verdict> WriteAloneAsync(
+        Write write, VersionedShard known, bool isFirst, CancellationToken cancellationToken)
     {
         var request = write.Request;
         var shard = new ShardId(request.Shard);
@@ -98,33 +130,26 @@ internal sealed class ValueWriter(
             EtcdOp.Get(layout.StampPrefix(request.Namespace) + shard),
             EtcdOp.Get(layout.DatabaseMark(request.Namespace)),
         ];
-        var isFirst = false;
-        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        var writes = IsOwner(request, known.Record);
+        var txn = writes ? TransactionOf(write, known, isFirst).Else(look) : EtcdTxn.If().Then(look);
+        var result = await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
+        if (writes && result.Succeeded)
         {
-            var writes = IsOwner(request, known.Record);
-            var txn = writes ? TransactionOf(write, known, isFirst).Else(look) : EtcdTxn.If().Then(look);
-            var result = await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
-            if (writes && result.Succeeded)
-            {
-                NoteStored(write, result.Revision);
-                var previous = request.Changes.Count == 0 ? result.Range(0).First : null;
-                return new() { Previous = previous is { } former ? ValueCodec.ReadStamp(former.Value.Span) : null };
-            }
-
-            if (result.Range(2).First is not null)
-                throw EngineSwitch.HasDatabase(request.Namespace);
-            var last = result.Range(1).First;
-            if (last?.Value.Span.SequenceCompareTo(write.Stamp) is >= 0 and var order)
-                return new() { Fenced = order != 0 };
-            if (result.Range(0).First is not { } stored)
-                return await WriteParentAsync(request, last, result.Revision, cancellationToken).ConfigureAwait(false);
-            if (!StoreCodec.TryDecode(stored.Value.Span, shard, out var record, out _) || !IsOwner(request, record))
-                return new() { Fenced = true };
-            known = new VersionedShard(record, new Revision(stored.ModRevision));
-            isFirst = last is null;
+            NoteStored(write, result.Revision);
+            var previous = request.Changes.Count == 0 ? result.Range(0).First : null;
+            return new(new() { Previous = previous is { } former ? ValueCodec.ReadStamp(former.Value.Span) : null });
         }
 
-        throw new RpcException(RpcStatusCode.Unavailable, $"the record of shard {shard} keeps changing");
+        if (result.Range(2).First is not null)
+            throw EngineSwitch.HasDatabase(request.Namespace);
+        var last = result.Range(1).First;
+        if (last?.Value.Span.SequenceCompareTo(write.Stamp) is >= 0 and var order)
+            return new(new() { Fenced = order != 0 });
+        if (result.Range(0).First is not { } stored)
+            return new(await WriteParentAsync(request, last, result.Revision, cancellationToken).ConfigureAwait(false));
+        if (!StoreCodec.TryDecode(stored.Value.Span, shard, out var record, out _) || !IsOwner(request, record))
+            return new(new() { Fenced = true });
+        return new(null, new(record, new Revision(stored.ModRevision)), IsFirst: last is null);
     }
 
     /// <summary>A claim has no changes, and reads the former stamp. The first write of a shard fences its parents.
@@ -151,7 +176,7 @@ internal sealed class ValueWriter(
     private void NoteStored(Write write, long revision)
     {
         if (write.Table is not null)
-            history.Wrote(1, write.Stamp.Length, revision);
+            history.Wrote(1, ValueCodec.StampBytes, revision);
         else
             history.Wrote(write.Request.Changes.Count + 1, write.Bytes, revision);
     }
@@ -193,6 +218,13 @@ internal sealed class ValueWriter(
             yield return change.HasValue ? EtcdOp.PutShared(key, ValueCodec.ContentOf(change)) : EtcdOp.Delete(key);
         }
     }
+
+    /// <summary>The result of one transaction.</summary>
+    /// <param name="Response">Null: the writer is the owner, but the conditions were outdated.</param>
+    /// <param name="Stored">The shard's record in that case.</param>
+    /// <param name="IsFirst">Whether the shard then has no stamp.</param>
+    private readonly record struct Verdict(
+        WriteValuesResponse? Response, VersionedShard Stored = default, bool IsFirst = false);
 
     /// <summary>A request, with what all its attempts share.</summary>
     private readonly record struct Write(WriteValuesRequest Request, LocalTable? Table)

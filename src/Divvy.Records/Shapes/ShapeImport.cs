@@ -33,8 +33,8 @@ internal static class ShapeImport
         {
             return ValueNames.Parse(name)?.Kind switch
             {
-                ValueNames.Fill or ValueNames.Source or ValueNames.Idle or ValueNames.Last => false,
-                ValueNames.Timer =>
+                ValueKind.Fill or ValueKind.Source or ValueKind.Idle or ValueKind.Last => false,
+                ValueKind.Timer =>
                     StoredTimer.Parser.ParseFrom(bytes) is not { IsJob: true, Message.Invocation.Arguments: [] },
                 _ => true,
             };

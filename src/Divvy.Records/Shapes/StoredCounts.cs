@@ -50,31 +50,31 @@ internal sealed class StoredCounts
             .Sum(one => one.Value);
     }
 
-    private void AddOfEntity(string type, string kind, string rest, byte[] bytes)
+    private void AddOfEntity(string type, ValueKind kind, string rest, byte[] bytes)
     {
         switch (kind)
         {
-            case ValueNames.Event:
+            case ValueKind.Event:
                 Count(PlaceKind.Events, type);
                 break;
-            case ValueNames.Items:
+            case ValueKind.Items:
                 Count(PlaceKind.Items, type, rest, CollectionSize.Parser.ParseFrom(bytes).Count);
                 break;
-            case ValueNames.Timer:
+            case ValueKind.Timer:
                 AddCall(type, type, StoredTimer.Parser.ParseFrom(bytes).Message);
                 break;
-            case ValueNames.Effect:
+            case ValueKind.Effect:
                 AddCall(type, type, Message.Parser.ParseFrom(bytes));
                 break;
-            case ValueNames.Parked:
+            case ValueKind.Parked:
                 var parked = Parked.Parser.ParseFrom(bytes);
                 AddCall(parked.Sender?.Type ?? type, type, parked.Message);
                 break;
-            case ValueNames.Outbox:
+            case ValueKind.Outbox:
                 var envelope = Envelope.Parser.ParseFrom(bytes);
                 AddCall(type, envelope.Receiver?.Type ?? "", envelope.Message);
                 break;
-            case ValueNames.Bundle when rest is "":
+            case ValueKind.Bundle when rest is "":
                 BundledMessages += BundleQueue.Parser.ParseFrom(bytes).Count;
                 break;
         }

@@ -15,7 +15,7 @@ internal interface IValueTables
     /// <summary>Returns the revision of the write, or null if it has not happened. A transaction of etcd's API tells
     /// why. The table keeps the arrays of large contents.</summary>
     /// <exception cref="RpcException">The outcome is unknown.</exception>
-    Task<long?> TryWriteAsync(TableWrite write);
+    ValueTask<long?> TryWriteAsync(TableWrite write);
 
     /// <summary>Runs code that starts several writes and does not block. They then share one sync of the log.
     /// </summary>

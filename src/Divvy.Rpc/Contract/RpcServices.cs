@@ -40,6 +40,10 @@ public sealed class RpcServices
     /// <summary>Finds the value table of a namespace, for callers in this process. Null: there is none.</summary>
     internal Func<string, ILocalTable?>? FindTable { get; set; }
 
+    /// <summary>Stores a batch in a value table, for callers in this process. False: nothing was stored, and
+    /// <see cref="ValueMethods.Write"/> either stores it or tells why.</summary>
+    internal Func<TableBatch, ValueTask<bool>>? WriteTable { get; set; }
+
     /// <summary>Calls whose handlers have not ended, over all transports.</summary>
     internal int ActiveCalls => Volatile.Read(ref activeCalls);
 

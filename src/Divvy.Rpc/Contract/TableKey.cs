@@ -27,6 +27,8 @@ internal static class TableKey
         return bytes;
     }
 
+    public static ulong HashOf(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt64BigEndian(bytes);
+
     /// <summary>Null: the bytes lack the slash.</summary>
     public static (ulong Hash, string Key, string Name)? Parse(ReadOnlySpan<byte> bytes)
     {
@@ -35,12 +37,12 @@ internal static class TableKey
         if (slash < 0)
             return null;
         var key = Unescape(Encoding.UTF8.GetString(path[..slash]));
-        return (BinaryPrimitives.ReadUInt64BigEndian(bytes), key, Encoding.UTF8.GetString(path[(slash + 1)..]));
+        return (HashOf(bytes), key, Encoding.UTF8.GetString(path[(slash + 1)..]));
     }
 
     /// <summary>The key below the table's prefix in etcd's API.</summary>
     public static string PathOf(ReadOnlySpan<byte> bytes) =>
-        $"{BinaryPrimitives.ReadUInt64BigEndian(bytes):x16}/{Encoding.UTF8.GetString(bytes[sizeof(ulong)..])}";
+        $"{HashOf(bytes):x16}/{Encoding.UTF8.GetString(bytes[sizeof(ulong)..])}";
 
     public static string Escape(string key) => key.Replace("%", "%25").Replace("/", "%2F");
 

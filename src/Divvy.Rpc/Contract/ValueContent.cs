@@ -15,6 +15,10 @@ internal static class ValueContent
     public static byte[] Create(ReadOnlySpan<byte> value, long expiresMs) =>
         [.. HeadOf(expiresMs, stackalloc byte[MaxHeadBytes]), .. value];
 
+    /// <summary>Creates the content, unless the value is the end of it already.</summary>
+    public static byte[] Of(ReadOnlyMemory<byte> value, long expiresMs) =>
+        Find(value, expiresMs) ?? Create(value.Span, expiresMs);
+
     /// <summary>The array of which the value is the end, if that is already its content.</summary>
     public static byte[]? Find(ReadOnlyMemory<byte> value, long expiresMs) =>
         value.Length >= MinSharedBytes

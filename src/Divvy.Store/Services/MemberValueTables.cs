@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Divvy.Consensus.Mvcc;
 using Divvy.Rpc;
@@ -37,7 +38,8 @@ internal sealed class MemberValueTables(StoreNode node, DirectWriter writer) : I
         return result is MoveValuesResult moved ? (moved.Revision, moved.Count, moved.Bytes) : null;
     }
 
-    public async Task<long?> TryWriteAsync(TableWrite write)
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<long?> TryWriteAsync(TableWrite write)
     {
         var command = new WriteValuesCommand(
             write.Prefix, write.RecordKey, write.RecordRevision, write.StampKey, write.Stamp, write.Changes);

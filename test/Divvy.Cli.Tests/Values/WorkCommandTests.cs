@@ -60,7 +60,7 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
     public async Task SpaceForKeys_ThatRunsOut_IsReportedBeforeTheFirstRejection()
     {
         await using var cluster = await StartAsync(null);
-        cluster.ConfigureServices += services => services.AddEntityClient(ValueCluster.Space, entities => entities.MaxIdempotencyBytes = 40_000);
+        cluster.ConfigureServices += services => services.AddEntityClient(ValueCluster.Space, entities => entities.MaxIdempotencyBytes = 10_000);
         cluster.MapEndpoints = app => app.MapPost("/pay", () => "paid").WithIdempotencyKey();
         var instance = await cluster.AddInstanceAsync("a");
         using var http = HttpOf(cluster);

@@ -69,10 +69,10 @@ internal sealed class World : IAsyncDisposable
     /// <summary>Has the parked messages of an entity tried once more, as an operator does.</summary>
     public async Task RetryParkedAsync(string key, string type)
     {
-        foreach (var id in (await ValuesAsync(key, ValueNames.Parked, type)).Keys)
+        foreach (var id in (await ValuesAsync(key, ValueKind.Parked, type)).Keys)
         {
             var (order, expiresMs) = EntityItem.RetryOrder(type, id);
-            await WriteAsync(key, order, new([], expiresMs));
+            await WriteAsync(key, order, EntryCodec.Decode(default, expiresMs));
         }
 
         await Cluster.WaitForEntitiesAsync();
@@ -81,7 +81,7 @@ internal sealed class World : IAsyncDisposable
     public OpenShards ShardsOf(string key) => Cluster.OwnerOf(key).Services.GetRequiredKeyedService<OpenShards>(Space);
 
     /// <summary>The values of a kind that an entity has stored, by the rest of their names.</summary>
-    public async Task<Dictionary<string, StoredValue>> ValuesAsync(string key, string kind, string type = nameof(Probe)) =>
+    public async Task<Dictionary<string, StoredValue>> ValuesAsync(string key, ValueKind kind, string type = nameof(Probe)) =>
         await ShardsOf(key).Require(KeyHash.Of(key)).UseAsync(key, ValueNames.Of(type, kind), (shard, prefix) =>
         {
             using var view = shard.View();

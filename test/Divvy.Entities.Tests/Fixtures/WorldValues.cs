@@ -10,7 +10,7 @@ internal static class WorldValues
     public static async Task ImportAsync(this World world, IEnumerable<StateEntry> values)
     {
         foreach (var one in values.OrderBy(one => one.Key.Key == FillRecord.Key))
-            await world.WriteAsync(one.Key.Key, one.Key.Name, StoredValue.Of(one.Value.GetValueOrDefault(), one.ExpiresMs));
+            await world.WriteAsync(one.Key.Key, one.Key.Name, EntryCodec.Decode(one.Value.GetValueOrDefault(), one.ExpiresMs));
     }
 
     /// <summary>Lets every shard notice a rebuild, and every retry come due.</summary>

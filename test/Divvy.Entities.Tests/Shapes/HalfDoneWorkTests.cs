@@ -59,9 +59,9 @@ public sealed class HalfDoneWorkTests
     {
         await using var world = await StartAsync();
         await CallAsync(world, "Count", "k", 1);
-        var (name, stored) = (await world.ValuesAsync("k", ValueNames.Once, "Tally")).Single();
+        var (name, stored) = (await world.ValuesAsync("k", ValueKind.Once, "Tally")).Single();
         var earlier = new Receipt(Receipt.Parser.ParseFrom(stored.Bytes)) { RequestSketch = ByteString.Empty };
-        await world.WriteAsync("k", ValueNames.Of("Tally", ValueNames.Once, name), new(earlier.ToByteArray(), stored.ExpiresMs));
+        await world.WriteAsync("k", ValueNames.Of("Tally", ValueKind.Once, name), new(earlier.ToByteArray(), stored.ExpiresMs));
 
         await DeployAsync(world, Compile(Stages + Item, ", int added = 5"));
 
@@ -78,7 +78,7 @@ public sealed class HalfDoneWorkTests
         await (Task)version.Invoke("Delete", world.ClientFor("k"), "k")!;
         await world.Cluster.WaitForEntitiesAsync();
 
-        Receipt.Parser.ParseFrom((await world.ValuesAsync("k", ValueNames.Once, "Tally")).Single().Value.Bytes).RequestSketch.ShouldBeEmpty();
+        Receipt.Parser.ParseFrom((await world.ValuesAsync("k", ValueKind.Once, "Tally")).Single().Value.Bytes).RequestSketch.ShouldBeEmpty();
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class StoredCountsTests
         var counts = new StoredCounts([place]);
 
         foreach (var collection in new[] { "orders", "orders-1", "orders-2" })
-            counts.Add(ValueNames.Of("Shop", ValueNames.Items, collection), new CollectionSize { Count = 5 }.ToByteArray());
+            counts.Add(ValueNames.Of("Shop", ValueKind.Items, collection), new CollectionSize { Count = 5 }.ToByteArray());
 
         counts.Of(place).ShouldBe(expected);
     }

@@ -80,7 +80,7 @@ public sealed class CommitCountTests : IAsyncLifetime
     [Fact]
     public async Task ExpiredReceipt_IsDeletedWithTheNextWrite()
     {
-        var receipt = new StateKey("k", ValueNames.Of("Type", ValueNames.Slot, "page"));
+        var receipt = new StateKey("k", ValueNames.Of("Type", ValueKind.Slot, "page"));
         await new RawValues(shards).WriteAsync(receipt, new([1], bench.Time.GetUtcNow().ToUnixTimeMilliseconds() + 500), default);
         batches.Clear();
 

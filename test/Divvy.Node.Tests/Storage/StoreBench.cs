@@ -66,6 +66,9 @@ internal sealed class StoreBench : IAsyncDisposable
     /// <summary>How many reads have reached the server.</summary>
     public int Reads { get; private set; }
 
+    /// <summary>How many claims and batches have reached it as requests.</summary>
+    public int WriteRequests { get; private set; }
+
     /// <summary>What loads have reported.</summary>
     public List<string?> Progress { get; } = [];
 
@@ -91,6 +94,7 @@ internal sealed class StoreBench : IAsyncDisposable
         var way = NewWay();
         ILocalTable? table = null;
         way.FindTable = space => table ??= services.FindTable!(space) is { } found ? wrap?.Invoke(found) ?? found : null;
+        way.WriteTable = batch => BeforeWrite is null && AfterWrite is null ? services.WriteTable!(batch) : new(false);
         channel.LeadTo(way);
         channel.UseAsync(new InProcessChannel(NewWay(), new ManualTimeProvider())).IsCompleted.ShouldBeTrue();
         return (new OpenShards(new ServerChannels([channel]), options, time ?? Time), channel);
@@ -143,6 +147,7 @@ internal sealed class StoreBench : IAsyncDisposable
         })
         .Unary(ValueMethods.Write, async (write, _) =>
         {
+            WriteRequests++;
             await (BeforeWrite?.Invoke(write) ?? Task.CompletedTask);
             var response = await Server.UnaryAsync(ValueMethods.Write, write);
             await (AfterWrite?.Invoke(write) ?? Task.CompletedTask);

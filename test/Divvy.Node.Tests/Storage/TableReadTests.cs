@@ -50,6 +50,27 @@ public sealed class TableReadTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Batch_NeedsNoRequest_UnlessTheStoreIsFullOrTheOwnerIsFenced()
+    {
+        var store = await bench.OwnAsync(bench.Node(options).Shards, 2);
+        await bench.SeeAsync((await bench.Etcd.GetAsync(EtcdRange.Prefix("/shards/"))).Items[^1].ModRevision);
+        var requests = bench.WriteRequests;
+
+        await store.SetAsync("a", 1);
+        await store.SetAsync("b", 1);
+        bench.WriteRequests.ShouldBe(requests);
+
+        bench.IsFull = true;
+        (await Should.ThrowAsync<ShardStoreException>(async () => await store.SetAsync("c", 1))).Failure.ShouldBe(ShardStoreFailure.Full);
+        (await store.DeleteAsync("b")).ShouldBeTrue();
+
+        bench.IsFull = false;
+        await bench.RecordAsync(3);
+        (await Should.ThrowAsync<ShardStoreException>(async () => await store.DeleteAsync("a"))).Failure.ShouldBe(ShardStoreFailure.NotOwner);
+        (await bench.OwnAsync(3)).Get<int>("a").ShouldBe(1);
+    }
+
+    [Fact]
     public async Task SmallValues_BeyondTheFirstKeys_AreLoadedWithoutACopyOrACall()
     {
         var first = await bench.OwnAsync(2, options: new() { MaxBytes = 1 << 20 });
@@ -148,7 +169,7 @@ public sealed class TableReadTests : IAsyncLifetime
         var (shards, _) = bench.Node(new() { PlainKeys = 2, Loading = loading });
         await bench.OwnAsync(shards, 2);
         var raw = new RawValues(shards);
-        var name = ValueNames.Of("Type", ValueNames.Outbox, "receiver/1");
+        var name = ValueNames.Of("Type", ValueKind.Outbox, "receiver/1");
         foreach (var numbers in Enumerable.Range(1, 1500).Chunk(100))
             await Task.WhenAll(numbers.Select(number => raw.WriteAsync(new($"k{number}", name), StoredValue.Due([1], number), default)));
         var shard = shards.All.Single();

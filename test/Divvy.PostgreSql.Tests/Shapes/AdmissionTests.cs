@@ -114,7 +114,7 @@ public sealed class AdmissionTests(Postgres postgres) : IClassFixture<Postgres>
         await using var cluster = await StartAsync(StoreOf(engine));
         var plain = await cluster.ServeAsync("a", []);
         foreach (var name in new[] { "", "Order", "Wallet", "~divvy/Cart/event/1" })
-            await new RawValues(ShardsOf(plain)).WriteAsync(new("ann", name), StoredValue.CopyOf("1"u8, 0), default);
+            await new RawValues(ShardsOf(plain)).WriteAsync(new("ann", name), EntryCodec.DecodeCopy("1"u8, 0), default);
         cluster.ConfigureStore += store => store.Loading = ValueLoading.OnDemand;
 
         var first = await cluster.StartAsync("b", Builds.First);

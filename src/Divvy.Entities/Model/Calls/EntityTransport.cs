@@ -11,9 +11,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Entities;
 
-/// <summary>Sends requests to the owners of entities as typed calls, and retries them until their outcome is known.
-/// Thread-safe.</summary>
-internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) : IDisposable
+/// <summary>Sends requests to the owners of entities as typed calls, and has them retried until their outcome is
+/// known. Thread-safe.</summary>
+internal sealed class EntityTransport : IReplyPolicy, IDisposable
 {
     /// <summary>Messages are deleted in one transaction.</summary>
     private const int MaxBatch = 64;
@@ -29,14 +29,26 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
 
     private static readonly TimeSpan greetFor = TimeSpan.FromSeconds(1);
 
-    private readonly ShardCaller caller = calls.ForEntities(options.CallTimeout);
-    private readonly CallSlots slots = new(calls.Router.Random.NextInt64(), calls.Router.Time);
+    private readonly ShardCaller calls;
+    private readonly EntityOptions options;
+    private readonly ShardCaller caller;
+    private readonly CallSlots slots;
     private readonly ConcurrentDictionary<(string, string, long, long), Lazy<Task<EntityReply>>> polls = [];
     private readonly ConcurrentDictionary<long, CallSlots> requestSlots = [];
     private volatile bool isDisposed;
     private long sequence;
     private Task? greeting;
     private volatile OwnerCount? owners;
+
+    public EntityTransport(ShardCaller calls, EntityOptions options)
+    {
+        this.calls = calls;
+        this.options = options;
+        caller = calls.ForEntities(options.CallTimeout, this);
+        slots = new(Random.NextInt64(), Time);
+        Dates = Time;
+        OlderInstances = new(Time, options.IdempotencyRetention);
+    }
 
     public string Namespace => calls.Router.Namespace;
 
@@ -52,9 +64,9 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     public LogThrottle LateCallLog { get; } = new();
 
     /// <summary>The clock of messages and their retries, which a test can replace.</summary>
-    public TimeProvider Dates { get; init; } = calls.Router.Time;
+    public TimeProvider Dates { get; init; }
 
-    public OlderInstances OlderInstances { get; } = new(calls.Router.Time, options.IdempotencyRetention);
+    public OlderInstances OlderInstances { get; }
 
     /// <summary>The application's serializer. <see cref="Shapes"/> translates what it writes.</summary>
     public IShardCallSerializer Serializer => calls.Options.Serializer;
@@ -159,24 +171,36 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
     public async ValueTask<EntityReply> SendAsync(string key, EntityRequest request, CancellationToken cancellation)
     {
         RecordedRun.Leave();
-        var start = Time.GetTimestamp();
         request.Protocol = EntityRequest.CurrentProtocol;
         request.Shapes = Shapes.Revision;
         try
         {
             var reply = await caller.CallAsync<EntityRequest, EntityReply>(key, request, cancellation)
                 .ConfigureAwait(false);
-            OlderInstances.ObserveOwner(reply.Protocol);
-            Shapes.Observe(reply);
-            return reply.Outcome == Outcome.Retry
-                ? await RetryAsync(key, request, reply, start, cancellation).ConfigureAwait(false)
-                : reply;
+            return reply.Outcome == Outcome.Retry ? GiveUp(request, reply) : reply;
         }
         catch (ShardCallException failure)
         {
             var mayHaveRun = request.IsRetry || failure.MayHaveRun;
             return new(ReplyOf(failure)) { MayHaveRun = mayHaveRun, Protocol = EntityRequest.CurrentProtocol };
         }
+    }
+
+    string? IReplyPolicy.FindRetryReason(object request, object reply, TimeSpan elapsed)
+    {
+        var sent = (EntityRequest)request;
+        var received = (EntityReply)reply;
+
+        // A list looks for its shard again, which may have been split.
+        if (sent.HasListFrom)
+            return null;
+        OlderInstances.ObserveOwner(received.Protocol);
+        Shapes.Observe(received);
+        if (received.Outcome != Outcome.Retry || IsPaused(sent, received, elapsed))
+            return null;
+        if (!received.HasNotBegun)
+            sent.NoteRetry();
+        return received.Error;
     }
 
     /// <summary>Asks each owner for its protocol, once in the life of this process, so that
@@ -308,35 +332,15 @@ internal sealed class EntityTransport(ShardCaller calls, EntityOptions options) 
         }
     }
 
-    private async Task<EntityReply> RetryAsync(
-        string key, EntityRequest request, EntityReply reply, long start, CancellationToken cancellation)
-    {
-        var left = options.CallTimeout - Time.GetElapsedTime(start);
-        using var late = new SafeTimeout(left > TimeSpan.Zero ? left : TimeSpan.Zero, Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        try
-        {
-            for (var failures = 1; reply.Outcome == Outcome.Retry; failures++)
-            {
-                if (reply.AwaitsResume && !request.IsRetry && Time.GetElapsedTime(start) >= resumeWithin)
-                    return new(EntityReply.Failed(Outcome.Unavailable, reply.Error)) { Protocol = reply.Protocol };
-                if (!reply.HasNotBegun)
-                    request.NoteRetry();
-                await PauseAsync(failures, both.Token).ConfigureAwait(false);
-                reply = await caller.CallAsync<EntityRequest, EntityReply>(key, request, both.Token)
-                    .ConfigureAwait(false);
-                OlderInstances.ObserveOwner(reply.Protocol);
-            }
+    private static bool IsPaused(EntityRequest request, EntityReply reply, TimeSpan elapsed) =>
+        reply.AwaitsResume && !request.IsRetry && elapsed >= resumeWithin;
 
-            return reply;
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            // The attempt that was cancelled may still run.
-            request.NoteRetry();
-            var error = $"No result within {options.CallTimeout.TotalSeconds} s. {reply.Error}";
-            return new(EntityReply.Failed(Outcome.Unavailable, error)) { Protocol = EntityRequest.CurrentProtocol };
-        }
+    /// <summary>The failure of a request whose last reply has no outcome.</summary>
+    private EntityReply GiveUp(EntityRequest request, EntityReply last)
+    {
+        var hasNotBegun = last.AwaitsResume && !request.IsRetry;
+        var error = hasNotBegun ? last.Error : $"No result within {options.CallTimeout.TotalSeconds} s. {last.Error}";
+        return new(EntityReply.Failed(Outcome.Unavailable, error)) { Protocol = EntityRequest.CurrentProtocol };
     }
 
     /// <summary>The number of owners in a routing table.</summary>

@@ -105,7 +105,7 @@ public abstract class Entity<
 
     /// <summary>The sequence number of the last event that earlier turns have published; 0 if there is none. Return it
     /// with a copy of the state, so that a subscriber can continue after it.</summary>
-    protected long LastEvent => Math.Max(Turn.ReadCounter(ValueNames.Event), Turn.Context.EventFloor());
+    protected long LastEvent => Math.Max(Turn.ReadCounter(ValueNames.LastEvent), Turn.Context.EventFloor());
 
     /// <summary>Publishes an event. It is stored with this turn, and subscribers receive it after that.</summary>
     protected void Publish(TEvent value) => Turn.Changes.Publish(Turn.Context.Serializer.ToBytes(value));

@@ -29,7 +29,7 @@ internal sealed class OpenCollection
     {
         this.turn = turn;
         this.pages = pages;
-        rootKey = turn.KeyOf(ValueNames.Items, name);
+        rootKey = turn.KeyOf(ValueKind.Items, name);
         using (var view = turn.Shard.View())
             stored = turn.IsOfFormerIncarnation ? null : view.Ahead(rootKey);
         Tree = new(stored is null ? NewRoot(keyFormat) : CollectionRoot.Parser.ParseFrom(stored.Memory.Span), pages);

@@ -36,9 +36,9 @@ internal sealed class TurnCollections(EntityTurn turn) : IDisposable
     {
         if (open.Values.Any(collection => collection.Tree.Root.Count > 0))
             return true;
-        var used = open.Keys.Select(name => turn.KeyOf(ValueNames.Items, name)).ToHashSet();
+        var used = open.Keys.Select(name => turn.KeyOf(ValueKind.Items, name)).ToHashSet();
         using var view = turn.Shard.View();
-        foreach (var root in view.ListAhead(turn.KeyOf(ValueNames.Items)).Where(root => !used.Contains(root)))
+        foreach (var root in view.ListAhead(turn.KeyOf(ValueKind.Items)).Where(root => !used.Contains(root)))
         {
             if (view.Ahead(root) is { } stored && CollectionRoot.Parser.ParseFrom(stored.Memory.Span).Count > 0)
                 return true;

@@ -20,7 +20,7 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
 
     private bool HasRoom => context.RoomIn(transaction) >= Reserve;
 
-    public static StateKey KeyOf(string type, string key) => new(key, ValueNames.Of(type, ValueNames.Erase));
+    public static StateKey KeyOf(string type, string key) => new(key, ValueNames.Of(type, ValueKind.Erase));
 
     /// <summary>Does the next part of an incomplete deletion, if there is one. The entity's key must be in memory.
     /// </summary>
@@ -93,32 +93,32 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
         var work = new WorkValues(transaction, entity.Type, entity.Key);
         switch (kind)
         {
-            case ValueNames.Timer when rest == EntityJob.TimerName:
-            case ValueNames.Parked when IsCancelled(stored):
+            case ValueKind.Timer when rest == EntityJob.TimerName:
+            case ValueKind.Parked when IsCancelled(stored):
                 break;
-            case ValueNames.Run:
+            case ValueKind.Run:
                 // Earlier versions have left pages that nothing links.
                 work.RequestCleanup();
                 break;
-            case ValueNames.Event when string.CompareOrdinal(rest, ValueNames.Position(state.LastEvent)) <= 0:
-            case ValueNames.Draft or ValueNames.Idle:
+            case ValueKind.Event when string.CompareOrdinal(rest, ValueNames.Position(state.LastEvent)) <= 0:
+            case ValueKind.Draft or ValueKind.Idle:
                 transaction.Remove(value);
                 break;
-            case ValueNames.Items:
+            case ValueKind.Items:
                 TrashSweep.Discard(transaction, entity.Type, value);
                 break;
-            case ValueNames.Last when rest == ValueNames.Event:
+            case ValueKind.Last when rest == ValueNames.LastEvent:
                 // Subscribers can still resume for a while, and must not see a number twice.
                 var expiresMs = context.ExpiryAfter(context.Options.EventRetention, entity.Key);
-                transaction.Store(value, stored with { ExpiresMs = expiresMs });
+                transaction.Store(value, stored.ExpiringAt(expiresMs));
                 break;
-            case ValueNames.Slot:
+            case ValueKind.Slot:
                 Replace(value, stored, EraseReceipts(stored.Bytes, context.Store.MaxValueBytes));
                 break;
-            case ValueNames.Reply:
+            case ValueKind.Reply:
                 Replace(value, stored, EntityReply.Parser.ParseFrom(stored.Bytes).WithoutData()?.ToByteArray());
                 break;
-            case ValueNames.Once:
+            case ValueKind.Once:
                 Replace(value, stored, EraseReceipt(stored.Bytes));
                 break;
             default:
@@ -129,7 +129,7 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
 
     /// <summary>The cleanup still has to tell its failure handler.</summary>
     private bool IsCancelled(StoredValue parked) =>
-        transaction.Find(new(entity.Key, ValueNames.Of(entity.Type, ValueNames.Cleanup))) is { } cleanup
+        transaction.Find(new(entity.Key, ValueNames.Of(entity.Type, ValueKind.Cleanup))) is { } cleanup
         && Cleanup.Parser.ParseFrom(cleanup.Bytes).Cancels(Parked.Parser.ParseFrom(parked.Bytes));
 
     private void Replace(StateKey value, StoredValue stored, byte[]? erased)

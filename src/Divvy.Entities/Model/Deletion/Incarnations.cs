@@ -15,7 +15,7 @@ internal static class Incarnations
     private const long ShortestCheckMs = 30_000;
     private const long LongestCheckMs = 3_600_000;
 
-    public static StateKey KeyOf(Address entity) => new(entity.Key, ValueNames.Of(entity.Type, ValueNames.Incarnation));
+    public static StateKey KeyOf(Address entity) => new(entity.Key, ValueNames.Of(entity.Type, ValueKind.Incarnation));
 
     public static long Read(StoredValue? stored) => Math.Max(First, TurnChanges.CountOf(stored));
 

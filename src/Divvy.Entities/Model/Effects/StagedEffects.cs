@@ -34,7 +34,7 @@ internal sealed class StagedEffects(string type, string key)
         if (cancelled.Count == 0)
             return;
         var work = new WorkValues(transaction, type, key);
-        var active = work.List(ValueNames.Of(type, ValueNames.Effect)).Select(one => one.Key.Name)
+        var active = work.List(ValueNames.Of(type, ValueKind.Effect)).Select(one => one.Key.Name)
             .Where(name => cancelled.Contains(EffectNames.IdOf(name)));
         foreach (var name in active)
             work.Apply(new(key, name), WorkInput.Cancel);

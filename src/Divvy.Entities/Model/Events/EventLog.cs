@@ -18,10 +18,10 @@ namespace Divvy.Entities;
 internal static class EventLog
 {
     public static StateKey CounterKeyOf(Address entity) =>
-        new(entity.Key, ValueNames.Of(entity.Type, ValueNames.Last, ValueNames.Event));
+        new(entity.Key, ValueNames.Of(entity.Type, ValueKind.Last, ValueNames.LastEvent));
 
     public static string NameOf(Address entity, long sequence) =>
-        ValueNames.Of(entity.Type, ValueNames.Event, ValueNames.Position(sequence));
+        ValueNames.Of(entity.Type, ValueKind.Event, ValueNames.Position(sequence));
 
     /// <summary>Returns an entity's counter, raised if it is from before the last restore.</summary>
     /// <param name="context">The namespace.</param>

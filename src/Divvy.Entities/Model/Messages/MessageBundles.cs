@@ -59,10 +59,10 @@ internal sealed class MessageBundles
         Add(bundle, limit);
     }
 
-    public static StateKey QueueKeyOf(Address sender) => new(sender.Key, ValueNames.Of(sender.Type, ValueNames.Bundle));
+    public static StateKey QueueKeyOf(Address sender) => new(sender.Key, ValueNames.Of(sender.Type, ValueKind.Bundle));
 
     public static StateKey KeyOf(Address sender, long position) =>
-        new(sender.Key, ValueNames.Of(sender.Type, ValueNames.Bundle, ValueNames.Position(position)));
+        new(sender.Key, ValueNames.Of(sender.Type, ValueKind.Bundle, ValueNames.Position(position)));
 
     public static BundleQueue ReadQueue(StoredValue? stored) => BundleQueue.Parser.ParseFrom(stored?.Bytes ?? []);
 

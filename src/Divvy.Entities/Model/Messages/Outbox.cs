@@ -29,7 +29,7 @@ internal static class Outbox
         {
             envelope.Message.Position = ValueNames.Position(++last);
             var rest = $"{envelope.Receiver.Digest}/{envelope.Message.Position}";
-            var key = new StateKey(sender.Key, ValueNames.Of(sender.Type, ValueNames.Outbox, rest));
+            var key = new StateKey(sender.Key, ValueNames.Of(sender.Type, ValueKind.Outbox, rest));
             transaction.Store(key, StoredValue.Due(envelope.ToByteArray(), DueTimes.AtOnce(context.NowMs)));
         }
 
@@ -47,7 +47,7 @@ internal static class Outbox
     }
 
     private static StateKey CounterKeyOf(Address sender) =>
-        new(sender.Key, ValueNames.Of(sender.Type, ValueNames.Last, ValueNames.Outbox));
+        new(sender.Key, ValueNames.Of(sender.Type, ValueKind.Last, ValueNames.LastMessage));
 
     private static long ReadLast(EntityContext context, ShardTransaction transaction, Address sender) =>
         Math.Max(TurnChanges.CountOf(transaction.Find(CounterKeyOf(sender))), context.Now.UtcTicks);

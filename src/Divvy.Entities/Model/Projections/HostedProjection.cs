@@ -13,7 +13,7 @@ internal abstract class HostedProjection(string name, string type)
     public string Type => type;
 
     /// <summary>The name of the value that marks an entity as changed.</summary>
-    public string MarkName { get; } = ValueNames.Of(type, ValueNames.Change, name);
+    public string MarkName { get; } = ValueNames.Of(type, ValueKind.Change, name);
 
     /// <summary>Creates the application's object, which reports mistakes in its configuration.</summary>
     public abstract object Create(IServiceProvider services);

@@ -11,8 +11,6 @@ namespace Divvy.Entities;
 /// <param name="key">The record's key.</param>
 internal sealed class RecordClient(EntityTransport transport, string key)
 {
-    private static readonly string recordName = ValueNames.Of("", ValueNames.Request);
-
     private int updates;
 
     public long Attempt { get; } = transport.Random.NextInt64(1, long.MaxValue);
@@ -48,7 +46,7 @@ internal sealed class RecordClient(EntityTransport transport, string key)
     /// <exception cref="EntityException">Its owner did not respond.</exception>
     public async Task<bool> ExistsAsync()
     {
-        var request = new EntityRequest { Type = recordName, Exists = true };
+        var request = new EntityRequest { Type = ValueNames.Record, Exists = true };
         var reply = await transport.SendAsync(key, request, default).ConfigureAwait(false);
         return KeepsRecords(reply) && (reply.IsDone ? reply.Exists : throw Failure(reply));
     }

@@ -15,7 +15,7 @@ internal sealed class ArgumentParts(EntityTransport transport)
     private const int PartsInFlight = 8;
 
     /// <summary>The name of each part's value.</summary>
-    public static string Name { get; } = ValueNames.Of("", ValueNames.Part);
+    public static string Name { get; } = ValueNames.Of("", ValueKind.Part);
 
     /// <summary>Gets the reason whenever a part has to be written again.</summary>
     public Action<string>? OnDelay { get; init; }

@@ -13,7 +13,7 @@ public sealed record EntityTimer(string Name, string Method, DateTimeOffset DueA
     /// <summary>The timers of a turn's entity, with the changes that the turn has made so far.</summary>
     internal static List<EntityTimer> ListOf(EntityTurn turn)
     {
-        var prefix = turn.KeyOf(ValueNames.Timer);
+        var prefix = turn.KeyOf(ValueKind.Timer);
         Dictionary<string, StoredValue?> values = [];
         using (var view = turn.Shard.View())
         {
@@ -21,8 +21,8 @@ public sealed record EntityTimer(string Name, string Method, DateTimeOffset DueA
                 values[timer.Name] = view.Ahead(timer);
         }
 
-        foreach (var (name, value) in turn.Staged?.List(prefix.Name) ?? [])
-            values[name] = value;
+        foreach (var (key, value) in turn.Staged?.List(prefix.Name) ?? [])
+            values[key.Name] = value;
         return
         [
             .. from one in values

@@ -103,7 +103,7 @@ public sealed class EntityTurn
             if (incarnation > 0)
                 return incarnation;
             using var view = Shard.View();
-            return incarnation = Incarnations.Read(view.Ahead(KeyOf(ValueNames.Incarnation)));
+            return incarnation = Incarnations.Read(view.Ahead(KeyOf(ValueKind.Incarnation)));
         }
     }
 
@@ -188,7 +188,7 @@ public sealed class EntityTurn
             $"{entity.GetType().Name} is used outside of its turn. Call it through an EntityClient, do not use its"
                 + " members in the constructor, and await all work before a method returns.");
 
-    internal StateKey KeyOf(string kind, string rest = "") => new(Key, ValueNames.Of(Type, kind, rest));
+    internal StateKey KeyOf(ValueKind kind, string rest = "") => new(Key, ValueNames.Of(Type, kind, rest));
 
     internal TurnCollections UseCollections() => LazyInitializer.EnsureInitialized(ref collections, () => new(this));
 
@@ -231,7 +231,7 @@ public sealed class EntityTurn
             calls = TurnCalls.Resume(this, view);
         if (Source.Incarnation is not (> 0 and var own))
             return;
-        var current = Incarnations.Read(view.Ahead(KeyOf(ValueNames.Incarnation)));
+        var current = Incarnations.Read(view.Ahead(KeyOf(ValueKind.Incarnation)));
         IsOfFormerIncarnation = own < current;
         incarnation = Math.Min(own, current);
     }
@@ -295,10 +295,10 @@ public sealed class EntityTurn
 
     internal void DiscardChanges() => changes = null;
 
-    internal long ReadCounter(string kind)
+    internal long ReadCounter(string rest)
     {
         using var view = Shard.View();
-        return TurnChanges.CountOf(view.Ahead(KeyOf(ValueNames.Last, kind)));
+        return TurnChanges.CountOf(view.Ahead(KeyOf(ValueKind.Last, rest)));
     }
 
     /// <summary>Waits until the earlier turns are stored.</summary>

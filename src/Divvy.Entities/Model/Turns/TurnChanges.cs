@@ -12,7 +12,7 @@ namespace Divvy.Entities;
 internal sealed class TurnChanges(EntityContext context, string type, string key)
 {
     private readonly Lock gate = new();
-    private readonly Dictionary<string, StoredValue?> values = [];
+    private readonly ChangeSet values = [];
     private List<Envelope>? messages;
     private StagedEffects? effects;
     private List<ByteString>? events;
@@ -108,16 +108,16 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     public void Set(string name, StoredValue? value)
     {
         lock (gate)
-            values[name] = value;
+            values.Add(new(new(key, name), value));
     }
 
-    public void Set(string kind, string rest, IMessage value, long expiresMs) =>
+    public void Set(ValueKind kind, string rest, IMessage value, long expiresMs) =>
         Set(ValueNames.Of(type, kind, rest), new(value.ToByteArray(), expiresMs));
 
-    public void SetDue(string kind, string rest, IMessage value, long dueMs) =>
+    public void SetDue(ValueKind kind, string rest, IMessage value, long dueMs) =>
         Set(ValueNames.Of(type, kind, rest), StoredValue.Due(value.ToByteArray(), dueMs));
 
-    public void Delete(string kind, string rest) => Set(ValueNames.Of(type, kind, rest), null);
+    public void Delete(ValueKind kind, string rest) => Set(ValueNames.Of(type, kind, rest), null);
 
     public void StartTimer(string name, StoredTimer timer)
     {
@@ -131,11 +131,11 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     {
         lock (gate)
             (endedTimers ??= [])[name] = WorkInput.Cancel;
-        Delete(ValueNames.Timer, name);
+        Delete(ValueKind.Timer, name);
     }
 
     public void SetTimer(string name, StoredTimer timer, DateTimeOffset wake) =>
-        SetDue(ValueNames.Timer, name, timer, wake.ToUnixTimeMilliseconds());
+        SetDue(ValueKind.Timer, name, timer, wake.ToUnixTimeMilliseconds());
 
     /// <inheritdoc cref="WorkValues.CutJournal"/>
     public void CutJournal(TurnIdentity turn, int pages)
@@ -160,10 +160,10 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     }
 
     /// <summary>The values that the turn has set or deleted so far, whose names have a prefix.</summary>
-    public List<KeyValuePair<string, StoredValue?>> List(string prefix)
+    public List<Change> List(string prefix)
     {
         lock (gate)
-            return [.. values.Where(one => one.Key.StartsWith(prefix, StringComparison.Ordinal))];
+            return [.. values.Where(one => one.Key.Name.StartsWith(prefix, StringComparison.Ordinal))];
     }
 
     /// <summary>Bundles the messages if the transaction has no room for them, or if earlier bundles wait.</summary>
@@ -192,7 +192,8 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
             if (events is not null)
                 EventLog.Append(context, transaction, Entity, events, Set);
             EndTimers(transaction);
-            WriteValues(transaction);
+            foreach (var change in values)
+                transaction.Apply(change);
             if (erasure is null)
                 Collections?.WriteTo(transaction, context.RoomIn(transaction) - (journals?.Count ?? 0) - 1);
             RemoveEndedWork(transaction);
@@ -218,17 +219,6 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
             LastEvent = CountOf(transaction.Find(EventLog.CounterKeyOf(Entity))),
             Incarnation = Incarnations.Read(transaction.Find(Incarnations.KeyOf(Entity))),
         };
-    }
-
-    private void WriteValues(ShardTransaction transaction)
-    {
-        foreach (var (name, value) in values)
-        {
-            if (value is null)
-                transaction.Remove(new(key, name));
-            else
-                transaction.Store(new(key, name), value);
-        }
     }
 
     /// <summary>The method of a <c>Send</c>, <c>Schedule</c> or <c>Run</c> has been chosen.</summary>
@@ -262,7 +252,7 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
             return;
         foreach (var (name, input) in endedTimers)
         {
-            var timer = new StateKey(key, ValueNames.Of(type, ValueNames.Timer, name));
+            var timer = new StateKey(key, ValueNames.Of(type, ValueKind.Timer, name));
             if (transaction.Find(timer)?.ToWork(timer, context.NowMs) is { Turn: { } turn } work
                 && WorkMachine.Next(work.State, input) == WorkStep.Remove)
                 (journals ??= []).Add((turn, 0));

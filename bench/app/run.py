@@ -10,6 +10,8 @@ http      64 connections to three processes in equal parts, 1,000 keys: the firs
           the latency at 500 requests a second. "divvy" uses RequireShard and ShardStore, "entities" an entity.
 keyed     the same load on an entity with a new Idempotency-Key in each request, beside Orleans without one. Use RELEASE=568fec7c.
           "postgres" is the application "entities" with its values in PostgreSQL.
+cold      the first 10 s of "http" on PostgreSQL
+records   memory of a node with the default limits for RECORDS (3,600,000) keyed requests, and the time of its restart
 writes    durable writes by call (bench/nodes/store.sh)
 transfers an entity changes its state and sends a message to another
 calls     typed calls and a routed HttpClient (bench/peers), beside Orleans and a bare HttpClient
@@ -32,6 +34,7 @@ from build import APPS, HERE, PARTS, RELEASE, ROOT, run
 from cluster import Cluster, now
 
 KEYS = int(os.environ.get("KEYS", 1_000_000))
+RECORDS = int(os.environ.get("RECORDS", 3_600_000))
 
 
 def start(system):
@@ -72,6 +75,31 @@ def keyed(system):
         warm_up(load)
         made, costs = cluster.counted(lambda: 8 * load(8))
         return {"first 10 s, /s": cold, "warm, /s": made / 8, **costs}
+
+
+def cold(system):
+    with Cluster(system, 3) as cluster:
+        cluster.start_all()
+        return {"first 10 s, /s": cluster.load(10)}
+
+
+def records(system):
+    """One node holds all records, as each member of the embedded store does. The load fails if new keys are rejected."""
+    with Cluster(system, 1) as cluster:
+        cluster.start_all()
+        began, made, sizes = now(), 0, []
+        for wanted in RECORDS // 10, RECORDS:
+            while made < wanted:
+                made += 10 * cluster.load(10, connections=512, is_keyed=True)
+            # Meanwhile, the node releases the end of its log.
+            time.sleep(35)
+            sizes.append((made, cluster.post(0, "/heap")))
+        assert now() - began < 3600, "the first records have expired"
+        (early, early_heap), (_, heap) = sizes
+        found = {"records": made, "heap bytes a record": (heap - early_heap) / (made - early), "MB": cluster.megabytes(),
+                 "MB at most": cluster.peak_megabytes(), "MB counted by the store": cluster.post(0, "/size") / 1e6}
+        cluster.kill(0)
+        return found | {"after kill -9, s": cluster.start(0)}
 
 
 def writes(system):
@@ -190,6 +218,7 @@ SCRIPTS = {"calls": (["BURSTS=5", *PEERS], "calls orleans multiplex bare divvy")
            "gateway": ([f"DIVVY={ROOT}/divvy", HERE.parent / "gateway/compare.sh"], "3")}
 ROWS = {"start": (start, "divvy divvy@ empty"), "http": (requests, "entities entities@ divvy divvy@ orleans"),
         "keyed": (keyed, "entities entities@ postgres postgres@ orleans"),
+        "cold": (cold, "postgres postgres@"), "records": (records, "entities postgres"),
         "writes": (writes, "divvy divvy@ orleans-postgres"), "transfers": (transfers, "entities entities@"),
         "rest": (rest, "divvy divvy@ orleans"), "keys": (keys, "divvy divvy@"), "timers": (timers, "entities"),
         "demand": (demand, "entities entities@"), "scale": (scale, "divvy"), "size": (size, "divvy divvy@")}

@@ -11,4 +11,5 @@ app.MapPost("/timers", Loads.SetTimersAsync);
 app.MapPost("/lateness", () => Alarm.Lateness.ToArray());
 app.MapPost("/values", Loads.FillAsync);
 app.MapPost("/size", Loads.StoreBytes);
+app.MapPost("/heap", () => GC.GetTotalMemory(forceFullCollection: true));
 app.Run();

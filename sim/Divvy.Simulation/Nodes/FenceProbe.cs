@@ -6,8 +6,11 @@ namespace Divvy.Simulation.Nodes;
 
 /// <summary>When a new owner is told of its shard, and before it has touched the store, writes in the generation before
 /// through every node, some of which have not heard of the change. None may be taken. It also carries the store's notes.</summary>
-internal sealed class FenceProbe(IShardHandler inner, NodeRun run, SimProcess process) : IShardHandler
+internal sealed class FenceProbe(IShardHandler inner, NodeRun run, SimProcess process) : IHandlerWrapper
 {
+    /// <summary>As in a real host, the loading of values is then no suspect after a crash.</summary>
+    public IReadOnlyList<IShardHandler> Wrapped => [inner];
+
     public ValueTask PrepareAddAsync(ShardContext shard, CancellationToken cancellationToken) =>
         inner.PrepareAddAsync(shard, cancellationToken);
 

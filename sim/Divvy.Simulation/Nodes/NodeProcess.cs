@@ -41,7 +41,7 @@ internal sealed class NodeProcess : Distribution.Node
             DrainTimeout = TimeSpan.FromSeconds(5),
             PeerHandler = new SimHttpHandler(run.Network, process, TimeSpan.FromSeconds(2)),
         };
-        var handler = new FenceProbe(new StoringHandler(new NoHandler(), shards, () => false), run, process);
+        var handler = new FenceProbe(new StoringHandler(new GuardedHandler(new NoHandler()), shards, () => false), run, process);
         host = new ShardHost(options, handler, channels, process.Clock, new Logger<ShardHost>(world.Logs), world.Random);
         store = new ShardStore(shards, () => host.HasSession);
         run.Network.Listen(process, Loop);

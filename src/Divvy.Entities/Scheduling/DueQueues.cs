@@ -13,13 +13,12 @@ internal sealed class DueQueues
 
     private const int MaxForOneEntity = 16;
 
-    /// <summary>Besides the attempts that the limiter of a class allows, these store outcomes or run handlers.
-    /// </summary>
+    /// <summary>Besides the attempts that the limiter of a class allows, these store outcomes.</summary>
     private const int ExtraEffects = 16;
 
     private readonly IReadOnlyDictionary<string, HostedEffect> classes;
     private readonly int maxQueued;
-    private readonly Dictionary<string, WakeQueue> effects = [];
+    private readonly Dictionary<string, EffectQueues> effects = [];
 
     /// <summary>The store's index has the work that is due at once before all other work, whenever it was stored. So
     /// each queue merges two backlogs.</summary>
@@ -47,7 +46,7 @@ internal sealed class DueQueues
     {
         var (queue, name) = kind switch
         {
-            ValueKind.Effect => (OfEffects(EffectNames.ClassOf(tail)), EffectNames.LaneOf(value.Name)),
+            ValueKind.Effect => (OfEffects(EffectNames.ClassOf(tail)).Attempts, EffectNames.LaneOf(value.Name)),
             ValueKind.Outbox => (Messages, value.Name[..(value.Name.LastIndexOf('/') + 1)]),
             ValueKind.Mark or ValueKind.Bundle or ValueKind.Part => (Messages, value.Name),
             _ => (Timers, value.Name),
@@ -59,12 +58,17 @@ internal sealed class DueQueues
     public long StartsUntilMs(WakeQueue queue, long nowMs) =>
         Math.Min(backlogs[(queue, true)].StartsUntilMs(nowMs), backlogs[(queue, false)].StartsUntilMs(nowMs));
 
-    private WakeQueue OfEffects(string name)
+    public EffectQueues OfLane(StateKey lane) =>
+        OfEffects(EffectNames.ClassOf(ValueNames.Parse(lane.Name)!.Value.Tail));
+
+    private EffectQueues OfEffects(string name)
     {
-        if (effects.TryGetValue(name, out var queue))
-            return queue;
+        if (effects.TryGetValue(name, out var known))
+            return known;
         var running = (classes.GetValueOrDefault(name)?.Options.MaxConcurrency ?? 0) + ExtraEffects;
-        return effects[name] = Register(new(running, running, static _ => ""));
+        var attempts = Register(new(running, running, static _ => ""));
+        var handlers = Register(new(Math.Max(running, MaxRunning), MaxForOneEntity, static lane => lane.Key));
+        return effects[name] = new(attempts, handlers, maxQueued);
     }
 
     private WakeQueue Register(WakeQueue queue)

@@ -46,8 +46,11 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
 
     /// <summary>Runs the oldest effect of a lane, or the handler of its outcome. The entity is not kept in memory
     /// meanwhile.</summary>
+    /// <param name="lane">The lane.</param>
+    /// <param name="tryPass">Gets whether the entry is a handler, and its due time. True: another queue runs it.
+    /// </param>
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
-    public async Task<long?> RunEffectAsync(StateKey lane)
+    public async Task<long?> RunEffectAsync(StateKey lane, Func<bool, long, bool> tryPass)
     {
         if (await effects.FindFirstAsync(lane).ConfigureAwait(false) is not var (value, stored)
             || stored.DueMs is not { } dueMs)
@@ -56,6 +59,8 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
             return dueMs;
         var own = new Address { Type = ValueNames.Parse(value.Name)!.Value.Type, Key = value.Key };
         var message = Message.Parser.ParseFrom(stored.Memory.Span);
+        if (tryPass(message.Effect is null, dueMs))
+            return null;
         if (message.Effect is null && await RunAsync(value).ConfigureAwait(false) is { } againMs)
             return againMs;
         if (message.Effect is not null && !await effects.RunAsync(own, value, message, dueMs).ConfigureAwait(false))

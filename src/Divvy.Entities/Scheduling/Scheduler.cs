@@ -185,7 +185,13 @@ internal sealed partial class Scheduler(
     {
         if (queue == queues.Timers)
             return context.Timers.RunAsync(() => work.RunAsync(value));
-        return queue == queues.Messages ? work.RunAsync(value) : work.RunEffectAsync(value);
+        return queue == queues.Messages ? work.RunAsync(value) : work.RunEffectAsync(value, TryPass);
+
+        bool TryPass(bool isHandler, long dueMs)
+        {
+            lock (gate)
+                return queues.OfLane(value).TryPass(queue, value, isHandler, DueTimes.RankOf(dueMs, context.NowMs));
+        }
     }
 
     private async Task WorkAsync(WakeQueue queue, StateKey value)

@@ -19,11 +19,16 @@ internal sealed class WakeQueue(int maxRunning, int maxInGroup, Func<StateKey, s
 
     public int RunningCount => running.Count;
 
+    public bool HasFreePlace => running.Count < maxRunning;
+
     /// <summary>When the first work is due, except what waits for its group.</summary>
     public long EarliestMs => order.TryPeek(out _, out var next) ? next.DueMs : long.MaxValue;
 
     /// <summary>When <see cref="TryTake"/> may next succeed, unless something is added or ends.</summary>
-    public long NextMs => running.Count < maxRunning ? EarliestMs : long.MaxValue;
+    public long NextMs => HasFreePlace ? EarliestMs : long.MaxValue;
+
+    /// <summary>Whether the work is waiting or running.</summary>
+    public bool Contains(StateKey work) => due.ContainsKey(work) || running.Contains(work);
 
     /// <summary>The earlier of two times counts. Work that finds itself early adds itself again.</summary>
     public void Add(StateKey work, long dueMs)

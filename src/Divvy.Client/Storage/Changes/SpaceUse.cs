@@ -44,10 +44,13 @@ internal struct SpaceUse
     /// <summary>What a value counts towards the limits; 0 if there is none.</summary>
     public static int RoomOf(StateKey key, StoredValue? value) => value is null ? 0 : RoomOf(key, value.Memory.Length);
 
-    /// <summary>The same for a value of some length. The record of a request counts no overhead, because it is kept
-    /// packed, and not as objects.</summary>
-    public static int RoomOf(StateKey key, int bytes) =>
-        StoredValue.SizeOf(key, null) + bytes - (key.Name == ValueNames.Record ? StoredValue.Overhead : 0);
+    /// <summary>The same for a value of some length. A short record of a request counts no overhead, because it is
+    /// kept packed, and not as objects.</summary>
+    public static int RoomOf(StateKey key, int bytes)
+    {
+        var isPacked = bytes <= byte.MaxValue && key.Name == ValueNames.Record;
+        return StoredValue.SizeOf(key, null) + bytes - (isPacked ? StoredValue.Overhead : 0);
+    }
 
     public static long ReserveOf(long limit) => limit / ReserveDivisor;
 

@@ -33,8 +33,8 @@ public sealed class EntityOptions
     public TimeSpan IdempotencyRetention { get; set; } = TimeSpan.FromHours(1);
 
     /// <summary>The space for the records of HTTP requests with an idempotency key, in bytes for the whole namespace.
-    /// Beyond it, requests with a new key get status 429. Default: 0, which means half of the space for values, or no
-    /// limit for values that are loaded on demand from a database.</summary>
+    /// Beyond it, requests with a new key get status 429. Default: 0, which means up to half of the space for values,
+    /// or no limit for values that are loaded on demand from a database.</summary>
     public long MaxIdempotencyBytes { get; set; }
 
     /// <summary>How many events of an entity are kept for subscribers that resume. Default: 1,000.</summary>

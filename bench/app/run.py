@@ -91,8 +91,8 @@ def records(system):
         for wanted in RECORDS // 10, RECORDS:
             while made < wanted:
                 made += 10 * cluster.load(10, connections=512, is_keyed=True)
-            # Meanwhile, the node releases the end of its log.
-            time.sleep(35)
+            # Meanwhile, the node releases the end of its log, and forgets which keys it has written lately.
+            time.sleep(65)
             sizes.append((made, cluster.post(0, "/heap")))
         assert now() - began < 3600, "the first records have expired"
         (early, early_heap), (_, heap) = sizes

@@ -38,7 +38,7 @@ internal sealed class RecordBudget(long limit)
         if (isDatabase && store.Loading == ValueLoading.OnDemand)
             return long.MaxValue;
 
-        // An owner's packed record takes up to twice its counted size, and one instance might own every shard.
+        // One instance might own every shard, and a record that is not packed takes more than its counted size.
         if (isDatabase)
             return Math.Min(store.MaxBytes / 2, heapBytes / 8);
 

@@ -29,6 +29,9 @@ internal sealed class PackedLeaf(ArraySegment<byte> slot)
     /// <summary>How many walks have yet to read the leaf. While there are any, nobody may change it.</summary>
     public int Readers { get; set; }
 
+    /// <summary>It is no longer part of its map.</summary>
+    public bool IsRemoved { get; set; }
+
     /// <summary>Its place in <see cref="LeafMemory"/>.</summary>
     public int Slot { get; set; }
 

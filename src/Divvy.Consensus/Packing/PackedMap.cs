@@ -9,7 +9,7 @@ namespace Divvy.Consensus.Packing;
 internal sealed class PackedMap(EntryCompressor? compressor = null)
 {
     /// <summary>The least that is worth moving into a neighbor.</summary>
-    private const int MinSharedBytes = PackedLeaf.FullBytes / 16;
+    private const int MinSharedBytes = PackedLeaf.FullBytes / 48;
 
     /// <summary>So many neighbors become one less if their entries then fit.</summary>
     private const int RepackedLeaves = 6;
@@ -59,6 +59,7 @@ internal sealed class PackedMap(EntryCompressor? compressor = null)
     public void Set(Place place, ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value, bool mayCompress = true)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(key.Length, PackedLeaf.MaxKeyBytes);
+        memory.Collect();
         if (leaves.Count == 0)
             leaves.Add(memory.Add());
         var (index, position, exists) = place;
@@ -103,6 +104,7 @@ internal sealed class PackedMap(EntryCompressor? compressor = null)
         if (!exists)
             return;
 
+        memory.Collect();
         var leaf = Writable(index);
         compressor?.Remove(leaf.KeyAt(position));
         leaf.Remove(position);
@@ -144,11 +146,11 @@ internal sealed class PackedMap(EntryCompressor? compressor = null)
     public PackedWalk Walk(byte[] first, byte[]? end)
     {
         if (leaves.Count == 0)
-            return new PackedWalk([], first, end, null);
+            return new PackedWalk(memory, [], first, end, null);
         var start = IndexOf(first);
         var last = end is null ? leaves.Count - 1 : Math.Max(start, IndexOf(end));
         var walked = CollectionsMarshal.AsSpan(leaves)[start..(last + 1)];
-        return new PackedWalk([.. walked], first, end, compressor?.CreateExpander());
+        return new PackedWalk(memory, [.. walked], first, end, compressor?.CreateExpander());
     }
 
     /// <summary>The last leaf that begins at or before the key, or else the first.</summary>

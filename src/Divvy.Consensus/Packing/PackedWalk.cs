@@ -4,6 +4,7 @@ namespace Divvy.Consensus.Packing;
 /// while the map changes, but its calls must be serialized with the map's.</summary>
 internal sealed class PackedWalk
 {
+    private readonly LeafMemory memory;
     private readonly PackedLeaf[] leaves;
     private readonly byte[]? end;
     private readonly EntryExpander? expander;
@@ -11,8 +12,9 @@ internal sealed class PackedWalk
     private PackedLeaf.Position current;
     private PackedLeaf.Position next;
 
-    public PackedWalk(PackedLeaf[] leaves, byte[] first, byte[]? end, EntryExpander? expander)
+    public PackedWalk(LeafMemory memory, PackedLeaf[] leaves, byte[] first, byte[]? end, EntryExpander? expander)
     {
+        this.memory = memory;
         this.leaves = leaves;
         this.end = end;
         this.expander = expander;
@@ -47,17 +49,16 @@ internal sealed class PackedWalk
         return false;
     }
 
-    /// <summary>Ends the walk early, so that the map need not copy its leaves.</summary>
+    /// <summary>Ends the walk early. Until its end, the map keeps the leaves that it has yet to read.</summary>
     public void Release()
     {
         while (index < leaves.Length)
             LeaveLeaf();
     }
 
-    /// <summary>A leaf that the map has replaced is garbage from here on.</summary>
     private void LeaveLeaf()
     {
-        leaves[index].Readers--;
+        memory.EndReading(leaves[index]);
         leaves[index++] = null!;
     }
 }

@@ -58,12 +58,37 @@ public sealed class PackedMapTests
 
         var paused = map.Walk([], null);
         keys[..100_000].ForEach(key => map.Remove(key));
-        (100L * 100_000 * EntryBytes / map.Bytes).ShouldBeGreaterThanOrEqualTo(66);
         var intact = 0;
         map.Visit([], null, (key, value) => value.Span.StartsWith(key) && ++intact > 0);
         while (paused.MoveNext() && paused.Value.Span.StartsWith(paused.Key))
             intact++;
         intact.ShouldBe(300_000);
+
+        // The next change frees the leaves that the walk has kept.
+        map.Remove(keys[^1]);
+        (100L * 100_000 * EntryBytes / map.Bytes).ShouldBeGreaterThanOrEqualTo(66);
+    }
+
+    [Fact]
+    public void WritesJustAheadOfAWalk_ReuseTheLeavesThatItHasPassed()
+    {
+        var map = new PackedMap();
+        var keys = Enumerable.Range(0, 50_000).Select(number => System.Text.Encoding.ASCII.GetBytes($"{number:D8}")).ToList();
+        keys.ForEach(key => map.Set(key, new byte[100]));
+        var changed = Enumerable.Repeat((byte)1, 100).ToArray();
+        var bytes = map.Bytes;
+        var walk = map.Walk([], null);
+        var unchanged = 0;
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        foreach (var key in keys)
+        {
+            map.Set(key, changed);
+            unchanged += walk.MoveNext() && walk.Value.Span[0] == 0 ? 1 : 0;
+        }
+
+        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBeLessThan(bytes / 10);
+        unchanged.ShouldBe(keys.Count);
     }
 
     [Fact]

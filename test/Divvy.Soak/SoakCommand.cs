@@ -32,7 +32,7 @@ public static class SoakCommand
     {
         var root = new RootCommand(
             "Runs generated programs on three node processes while it kills, freezes and partitions them, and checks the"
-            + " outcomes against the model. Exits with 1 if a round fails, and with 2 if an argument is invalid.")
+            + " outcomes against the model. Exits with 1 if a round fails or a resource grows after the first hour, and with 2 if an argument is invalid.")
         {
             engine, duration, seed, roundLength, programs, node, previous, artifacts, keepGoing,
         };

@@ -28,11 +28,12 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
     private readonly Outside outside = new(TimeProvider.System);
     private readonly Journal journal = new();
     private readonly Tally tally = new();
+    private readonly ResourceHistory resources = new();
     private Script? script;
     private int rounds;
     private int failedRounds;
 
-    /// <summary>Returns whether no round has failed. Cancellation abandons the round in progress.</summary>
+    /// <summary>Returns whether no round has failed and no resource keeps growing. Cancellation abandons the round in progress.</summary>
     public async Task<bool> RunAsync(CancellationToken cancellationToken)
     {
         output.WriteLine($"Seed {options.Seed} on {options.Engine}: {settings}");
@@ -58,10 +59,13 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
             ReportFailures(fleet, verdict: null);
         }
 
+        var growth = resources.FindGrowth();
+        output.WriteLine(resources);
+        growth.ForEach(output.WriteLine);
         output.WriteLine(tally);
         output.WriteLine($"Performed: {journal.Summarize()}");
         output.WriteLine($"{rounds} rounds on {options.Engine} in {clock.Elapsed.TotalMinutes:F1} minutes, {failedRounds} failed");
-        return failedRounds == 0;
+        return failedRounds == 0 && growth.Count == 0;
     }
 
     private async Task RunRoundsAsync(Fleet fleet, CancellationToken cancellationToken)
@@ -75,6 +79,8 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
             if (upgrade is not null)
                 cluster.Upgrade = upgrade.StepAsync(options.RoundLength * Random.Shared.NextDouble());
             await RunRoundAsync(fleet, cluster, cancellationToken);
+            if (await ResourceMeter.TryMeasureAsync(fleet, cluster).WaitAsync(maxOvertime, cancellationToken) is { } sample)
+                resources.Add(clock.Elapsed, sample);
         }
         while (clock.Elapsed < options.Duration && (failedRounds == 0 || options.KeepGoing));
     }
@@ -89,8 +95,8 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
         script = Swarm.Draw(seed, settings, swarm);
         var runner = new ScriptRunner(cluster, outside, script, rounds);
         var verdict = await runner.RunAsync().WaitAsync(options.RoundLength + maxOvertime, cancellationToken);
-        tally.Add(seed, verdict);
-        var byIsOfRelease = verdict.Failures.ToLookup(finding => options.Previous is not null && ReleaseFaults.Excuse(finding));
+        tally.Add(verdict);
+        var byIsOfRelease = verdict.Findings.ToLookup(finding => options.Previous is not null && ReleaseFaults.Excuse(finding));
         foreach (var finding in byIsOfRelease[false])
             journal.Failures.Enqueue($"{finding}");
 

@@ -14,9 +14,6 @@ public sealed partial record Finding(string Check, string Problem, string Entity
 
     public string Message => $"{Problem}: {LineBreaks().Replace(Details, " ")}";
 
-    /// <summary>The name of the open fault that excuses it; null: it is a new one.</summary>
-    public string? Excuse => OpenFault.All.FirstOrDefault(fault => fault.Excuses(this))?.Name;
-
     public override string ToString() => $"{Check}: {Message}";
 
     [GeneratedRegex(@"[\r\n]+")]

@@ -1,10 +1,8 @@
 namespace Divvy.Programs.Findings;
 
-/// <summary>Sums up the verdicts of many scripts: how much has run, which open faults have shown, and in how many
-/// entities each pair of features has met.</summary>
+/// <summary>Sums up the verdicts of many scripts: how much has run, and in how many entities each pair of features has met.</summary>
 public sealed class Tally
 {
-    private readonly SortedDictionary<string, (ulong FirstSeed, int Scripts)> openFaults = new(StringComparer.Ordinal);
     private readonly Dictionary<(Feature, Feature), int> meetings = PairsOf(Enum.GetValues<Feature>()).ToDictionary(pair => pair, _ => 0);
     private int scripts;
     private long turns;
@@ -15,7 +13,7 @@ public sealed class Tally
     /// <summary>The pairs of features that have never met in one entity.</summary>
     public IReadOnlyList<string> MissingPairs => [.. meetings.Where(pair => pair.Value == 0).Select(pair => $"{pair.Key}")];
 
-    public void Add(ulong seed, Verdict verdict)
+    public void Add(Verdict verdict)
     {
         scripts++;
         Programs += verdict.Programs;
@@ -23,11 +21,6 @@ public sealed class Tally
         parked += verdict.Parked;
         foreach (var pair in verdict.Meetings.SelectMany(PairsOf))
             meetings[pair]++;
-        foreach (var name in verdict.Findings.Select(finding => finding.Excuse).OfType<string>().Distinct())
-        {
-            var seen = openFaults.GetValueOrDefault(name, (FirstSeed: seed, Scripts: 0));
-            openFaults[name] = (seen.FirstSeed, seen.Scripts + 1);
-        }
     }
 
     public override string ToString()
@@ -37,7 +30,6 @@ public sealed class Tally
         [
             $"{scripts} scripts, {Programs} programs, {turns} turns, {parked} items left parked",
             $"{meetings.Count - MissingPairs.Count} of {meetings.Count} pairs of features met; the rarest, {rarest.Key}, in {rarest.Value} entities",
-            .. openFaults.Select(fault => $"open fault {fault.Key}: in {fault.Value.Scripts} scripts, first with seed {fault.Value.FirstSeed}"),
         ];
         return string.Join('\n', lines);
     }

@@ -11,15 +11,10 @@ public sealed class Verdict
     {
         this.history = history;
         Findings = findings;
-        Failures = [.. findings.Where(finding => finding.Excuse is null)];
         Meetings = meetings;
     }
 
-    /// <summary>All findings, including those of open faults.</summary>
     public IReadOnlyList<Finding> Findings { get; }
-
-    /// <summary>The findings that no open fault excuses.</summary>
-    public IReadOnlyList<Finding> Failures { get; }
 
     public int Programs => history.Script.Programs;
 

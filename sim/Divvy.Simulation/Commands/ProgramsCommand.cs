@@ -41,8 +41,8 @@ internal static class ProgramsCommand
             var run = ScriptRun.Of(script);
             effort += new Effort(run.Result.Simulated, run.Result.Processor);
             if (run.Verdict is not null)
-                tally.Add(seed, run.Verdict);
-            foreach (var failure in run.Findings.Where(finding => finding.Excuse is null).DistinctBy(finding => (finding.Check, finding.Problem)))
+                tally.Add(run.Verdict);
+            foreach (var failure in run.Findings.DistinctBy(finding => (finding.Check, finding.Problem)))
             {
                 Console.WriteLine($"FAILED seed {seed}: {failure}");
                 if (kinds.Add((failure.Check, failure.Problem)) && tries > 0)

@@ -1,18 +1,17 @@
 using System.CommandLine;
-using Divvy.Programs.Findings;
 using Divvy.Programs.Language;
 using Divvy.Simulation.Interpreters;
 
 namespace Divvy.Simulation.Commands;
 
-/// <summary><c>divvy-sim replay</c>: scripts from files, or those of open faults.</summary>
+/// <summary><c>divvy-sim replay</c>: scripts from files.</summary>
 internal static class ReplayCommand
 {
     public static Command Create()
     {
         var names = new Argument<string[]>("scripts")
         {
-            Description = "Files with scripts, or names in sim/open-faults.txt.",
+            Description = "Files with scripts.",
             Arity = ArgumentArity.OneOrMore,
         };
         var runs = new Option<bool>("--runs") { Description = "Print each run of a method, with what it has seen." };
@@ -33,10 +32,10 @@ internal static class ReplayCommand
             Console.WriteLine(run.Verdict?.Describe());
         var findings = run.Findings;
         foreach (var finding in findings)
-            Console.WriteLine($"{name}: {(finding.Excuse is { } fault ? $"open fault {fault}" : "FAILED")}: {finding}");
+            Console.WriteLine($"{name}: FAILED: {finding}");
         if (findings.Count == 0)
             Console.WriteLine($"{name}: no finding in {run.Verdict!.Turns} turns");
-        return findings.Exists(finding => finding.Excuse is null) ? SimulatorCommand.Violated : SimulatorCommand.Clean;
+        return findings.Count > 0 ? SimulatorCommand.Violated : SimulatorCommand.Clean;
     }
 
     /// <summary>Null: it cannot be read, and the cause is printed.</summary>
@@ -44,7 +43,7 @@ internal static class ReplayCommand
     {
         try
         {
-            var script = OpenFault.All.FirstOrDefault(fault => fault.Name == name)?.Script ?? Script.Parse(File.ReadAllText(name));
+            var script = Script.Parse(File.ReadAllText(name));
             return script.Steps.Count > 0 ? script : throw new FormatException("the script has no steps");
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or FormatException or ArgumentException)

@@ -16,7 +16,7 @@ internal static class ShrinkCommand
         var tries = Tries();
         var matching = new Option<string?>("--finding")
         {
-            Description = "Of entities: shrink the first finding that has this text, or that this open fault excuses. Default: the first new one.",
+            Description = "Of entities: shrink the first finding that has this text. Default: the first one.",
         };
         var options = new RunOptions();
         var command = new Command("shrink", "Make a failing run smaller: fewer faults, fewer clients, shorter.")
@@ -43,7 +43,7 @@ internal static class ShrinkCommand
     private static int ShrinkScript(SimulationOptions options, string? text, string? timeline, int tries)
     {
         var first = ScriptRun.Of(ProgramWorkload.ScriptOf(options));
-        var finding = first.Findings.Find(one => one.Excuse == text || (text is not null && $"{one}".Contains(text, StringComparison.Ordinal)));
+        var finding = first.Findings.Find(one => $"{one}".Contains(text ?? "", StringComparison.Ordinal));
         if (finding is null)
         {
             Console.Error.WriteLine($"divvy-sim: seed {options.Seed} has no such finding: there is nothing to shrink");

@@ -45,8 +45,7 @@ internal sealed class ProgramWorkload(Script? given = null) : IWorkload
         Verdict = await new ScriptRunner(cluster, outside, script).RunAsync();
         report.Count("programs", Verdict.Programs);
         report.Count("turns", Verdict.Turns);
-        report.Count("findings of open faults", Verdict.Findings.Count - Verdict.Failures.Count);
-        foreach (var failure in Verdict.Failures)
+        foreach (var failure in Verdict.Findings)
             report.Violated(failure.Check, failure.Message);
     }
 }

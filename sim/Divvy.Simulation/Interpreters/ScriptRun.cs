@@ -40,5 +40,5 @@ internal sealed record ScriptRun(Script Script, RunResult Result, Verdict? Verdi
     public string Describe(Finding finding) => $"# {FindLike(finding)}\n{Script}";
 
     private Finding? FindLike(Finding other) =>
-        Findings.Find(one => (one.Check, one.Problem) == (other.Check, other.Problem) && one.Excuse == other.Excuse);
+        Findings.Find(one => (one.Check, one.Problem) == (other.Check, other.Problem));
 }

@@ -1,4 +1,3 @@
-using Divvy.Programs.Findings;
 using Divvy.TestKit;
 
 namespace Divvy.Simulation.Tests.Commands;
@@ -34,20 +33,6 @@ public sealed class ProgramsCommandTests : IDisposable
 
         exitCode.ShouldBe(1, output);
         output.ShouldContain("pairs of features never met in one entity");
-    }
-
-    [Fact]
-    [Trait("Category", "Essential")]
-    public async Task Replay_EachOpenFault_StillShows()
-    {
-        // The command needs a script, also while no fault is open.
-        var example = Path.Combine(Checkout.Root, "sim", "scripts", "example.txt");
-
-        var (exitCode, output) = await SimulatorProcess.RunAsync(patience, ["replay", example, .. OpenFault.All.Select(fault => fault.Name)]);
-
-        exitCode.ShouldBe(0, output);
-        OpenFault.All.Select(fault => fault.Name).Where(name => !output.Contains($"{name}: open fault {name}: "))
-            .ShouldBeEmpty("Move the script of a fault that is fixed from sim/open-faults.txt to sim/scripts.");
     }
 
     [Fact]

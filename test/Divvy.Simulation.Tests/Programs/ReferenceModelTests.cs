@@ -5,7 +5,7 @@ using static Divvy.Simulation.Tests.Programs.HistoryBuilder;
 namespace Divvy.Simulation.Tests.Programs;
 
 /// <summary>Each test writes two histories that differ in one point. The model must allow the one, and name the problem
-/// of the other. Mutants and open faults show the remaining rules on the product itself.</summary>
+/// of the other. Mutants show the remaining rules on the product itself.</summary>
 public sealed class ReferenceModelTests
 {
     private static readonly TimeSpan minute = TimeSpan.FromMinutes(1);

@@ -29,6 +29,12 @@ internal sealed class Fleet : IAsyncDisposable
 
     public bool HasDatabase => postgres is not null;
 
+    /// <summary>The size of the database, or else of the nodes' directories.</summary>
+    /// <exception cref="IOException">A file was deleted meanwhile.</exception>
+    public async Task<long> MeasureDiskAsync() => postgres is null
+        ? new DirectoryInfo(data.Path).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length)
+        : long.Parse(await postgres.AskAsync("SELECT pg_database_size(current_database())"));
+
     /// <exception cref="IOException">No node is running.</exception>
     public NodePorts ChooseRunning(int number)
     {

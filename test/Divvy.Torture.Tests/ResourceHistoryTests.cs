@@ -1,0 +1,35 @@
+using Divvy.Soak;
+
+namespace Divvy.Torture.Tests;
+
+public sealed class ResourceHistoryTests
+{
+    [Fact]
+    public void Growth_InTheSecondHour_Fails_AndAWarmUpOrASpikeDoesNot() =>
+        Record(minutes: 120).FindGrowth().ShouldBe(["FAILED: leak: 460 after the first hour, and 510 at the end."]);
+
+    [Fact]
+    public void ShortRun_SaysThatItIsNotJudged()
+    {
+        var history = Record(minutes: 30);
+
+        history.FindGrowth().ShouldBeEmpty();
+        history.ToString().ShouldEndWith("Growth is judged only in a run of two hours.");
+    }
+
+    private static ResourceHistory Record(int minutes)
+    {
+        var history = new ResourceHistory();
+        for (var minute = 0; minute <= minutes; minute++)
+        {
+            history.Add(TimeSpan.FromMinutes(minute), new Dictionary<string, double>
+            {
+                ["leak"] = 400 + minute,
+                ["warm-up"] = Math.Min(60, minute),
+                ["spike"] = minute == minutes ? 900 : 100,
+            });
+        }
+
+        return history;
+    }
+}

@@ -54,12 +54,10 @@ internal sealed class ClusterServer : IAsyncDisposable
         layout.Status(space, new InstanceId(instance)), StoreCodec.Encode(new StatusRecord(OperatorStatus.Cordoned)));
 
     /// <summary>In one revision, so that the first plan sees all instances and is the same in every run.</summary>
-    public async Task UncordonAllAsync(string space)
-    {
-        var deleted = await server.Store.DeleteAsync(EtcdRange.Prefix(layout.StatusPrefix(space)))
-            .ConfigureAwait(false);
-        await server.Coordination.AdminServices.SeeAsync(deleted.Revision, default).ConfigureAwait(false);
-    }
+    public Task UncordonAllAsync(string space) => DeleteAsync(EtcdRange.Prefix(layout.StatusPrefix(space)));
+
+    public Task UncordonAsync(IEnumerable<ShardHost> hosts) =>
+        Task.WhenAll(hosts.Select(host => DeleteAsync(EtcdRange.Key(layout.Status(host.Namespace, host.InstanceId)))));
 
     public Task MoveAsync(string space, ShardId shard, string instance) =>
         new ShardAdmin(server.Coordination.AdminServices).MoveAsync(space, shard.Value, instance, default);
@@ -93,6 +91,19 @@ internal sealed class ClusterServer : IAsyncDisposable
         .Select(group => FindUnserved(State.Get(group.Key), [.. group]))
         .FirstOrDefault(problem => problem is not null));
 
+    /// <summary>Waits until there is no problem, or throws a <see cref="TimeoutException"/> that names it.</summary>
+    public async Task WaitAsync(Func<string?> findProblem)
+    {
+        var began = Stopwatch.GetTimestamp();
+        while (findProblem() is { } problem)
+        {
+            var waited = Stopwatch.GetElapsedTime(began);
+            if (waited > timeout && !Debugger.IsAttached)
+                throw new TimeoutException($"After {timeout.TotalSeconds} s in the test cluster, {problem}");
+            await Task.Delay((int)Math.Clamp(waited.TotalMilliseconds / 10, 1, 50)).ConfigureAwait(false);
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await direct.DisposeAsync().ConfigureAwait(false);
@@ -112,16 +123,10 @@ internal sealed class ClusterServer : IAsyncDisposable
                 + hosts.Select(host => host.LoadProblem?.Error).FirstOrDefault(error => error is not null);
     }
 
-    private async Task WaitAsync(Func<string?> findProblem)
+    private async Task DeleteAsync(EtcdRange range)
     {
-        var began = Stopwatch.GetTimestamp();
-        while (findProblem() is { } problem)
-        {
-            var waited = Stopwatch.GetElapsedTime(began);
-            if (waited > timeout && !Debugger.IsAttached)
-                throw new TimeoutException($"After {timeout.TotalSeconds} s in the test cluster, {problem}");
-            await Task.Delay((int)Math.Clamp(waited.TotalMilliseconds / 10, 1, 50)).ConfigureAwait(false);
-        }
+        var deleted = await server.Store.DeleteAsync(range).ConfigureAwait(false);
+        await server.Coordination.AdminServices.SeeAsync(deleted.Revision, default).ConfigureAwait(false);
     }
 
     private void FailCommit()

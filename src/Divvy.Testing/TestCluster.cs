@@ -6,7 +6,6 @@ using Divvy.Client.Storage;
 using Divvy.Core.Assignment;
 using Divvy.Core.Keys;
 using Divvy.Entities;
-using Divvy.Entities.Hosting;
 using Divvy.Testing.Transport;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.AspNetCore.Mvc.Testing.Handlers;
@@ -203,6 +202,10 @@ public sealed class TestCluster : IAsyncDisposable
 
     internal Task WaitUntilServedAsync() => Server.WaitUntilServedAsync([.. running.SelectMany(one => one.Hosts)]);
 
+    internal ShardRecord ShardOf(string key, string space) =>
+        Server.State.Get(space).Shards.Values.Select(shard => shard.Record)
+            .First(shard => shard.Range.Contains(KeyHash.Of(key)));
+
     private static void Launch<TProgram>(WebApplicationFactory<TProgram> factory, TestInstance instance)
         where TProgram : class
     {
@@ -239,8 +242,10 @@ public sealed class TestCluster : IAsyncDisposable
         await Server.WaitForSessionsAsync(hosts).ConfigureAwait(false);
         await Server.WaitForVerdictsAsync(hosts).ConfigureAwait(false);
         await ThrowIfRejectedAsync(added, hosts).ConfigureAwait(false);
-        await Task.WhenAll(hosts.Select(host => host.Namespace).Distinct().Select(Server.UncordonAllAsync))
-            .ConfigureAwait(false);
+        var uncordoned = Options.HasOneOwner
+            ? Server.UncordonAsync(added[0].Hosts)
+            : Task.WhenAll(hosts.Select(host => host.Namespace).Distinct().Select(Server.UncordonAllAsync));
+        await uncordoned.ConfigureAwait(false);
         running = running.AddRange(added);
         await WaitUntilServedAsync().ConfigureAwait(false);
     }
@@ -259,15 +264,11 @@ public sealed class TestCluster : IAsyncDisposable
     }
 
     private long? StartedIfIdle() => running
-        .SelectMany(one => one.Hosts.Select(host => one.Services.GetKeyedService<EntityHost>(host.Namespace)))
-        .SelectMany(host => host?.Shards ?? [])
+        .SelectMany(one => one.EntityHosts)
+        .SelectMany(host => host.Shards)
         .Aggregate((long?)0, (sum, shard) => sum + shard.StartedIfIdle);
 
     private string NamespaceOf(string? space) => HostedNamespaces.Resolve(
         running is [var first, ..] ? first.Services : throw new InvalidOperationException("No instance is running."),
         space, "The test", "space: \"...\"");
-
-    private ShardRecord ShardOf(string key, string space) =>
-        Server.State.Get(space).Shards.Values.Select(shard => shard.Record)
-            .First(shard => shard.Range.Contains(KeyHash.Of(key)));
 }

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Testing;
 
@@ -24,4 +25,10 @@ public sealed class TestClusterOptions
     /// <summary>How long an operation waits until every shard is served. It does not apply while a debugger is
     /// attached. Default: 60 seconds.</summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(60);
+
+    /// <summary>Only the first instance gets shards, and the others stay cordoned.</summary>
+    internal bool HasOneOwner { get; set; }
+
+    /// <summary>Adds services to one instance, after all others.</summary>
+    internal Action<TestInstance, IServiceCollection>? ConfigureInstance { get; set; }
 }

@@ -1,4 +1,5 @@
 using Divvy.Client.Hosting;
+using Divvy.Entities.Hosting;
 using Divvy.Rpc;
 using Divvy.Server;
 using Divvy.Testing.Transport;
@@ -34,6 +35,10 @@ public sealed class TestInstance
     public IServiceProvider Services { get; private set; } = null!;
 
     internal ShardHost[] Hosts { get; private set; } = [];
+
+    internal EntityHost[] EntityHosts { get; private set; } = [];
+
+    internal bool IsDown => machine.IsDown;
 
     internal HttpMessageInvoker Invoker { get; }
 
@@ -86,17 +91,31 @@ public sealed class TestInstance
                 provider => new NamespaceSetup(provider, cluster.Server, Name, cluster.Options.Shards));
             if (cluster.Options.TimeProvider is { } time)
                 services.AddSingleton(time);
+            cluster.Options.ConfigureInstance?.Invoke(this, services);
         });
     }
 
-    internal void Attach(IAsyncDisposable started, IServiceProvider services) =>
+    internal void Attach(IAsyncDisposable started, IServiceProvider services)
+    {
         (application, Services, Hosts) = (started, services, HostedNamespaces.HostsOf(services));
+        var entityHosts = Hosts.Select(host => services.GetKeyedService<EntityHost>(host.Namespace));
+        EntityHosts = [.. entityHosts.OfType<EntityHost>()];
+    }
 
-    internal async Task KillAsync()
+    /// <summary>Breaks its connections to clients and other instances.</summary>
+    internal void Disconnect() => machine.Disconnect();
+
+    /// <summary>Ends its part in the cluster, without stopping the application.</summary>
+    internal async Task IsolateAsync()
     {
         machine.Disconnect();
         await channel.DisposeAsync().ConfigureAwait(false);
         Array.ForEach(Hosts, host => host.Kill());
+    }
+
+    internal async Task KillAsync()
+    {
+        await IsolateAsync().ConfigureAwait(false);
         await StopAsync().ConfigureAwait(false);
     }
 

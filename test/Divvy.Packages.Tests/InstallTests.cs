@@ -147,7 +147,7 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : 
         await feed.RunAsync("dotnet", "new", template, "-o", feed.Place(name));
         var shapes = Directory.GetFiles(feed.Place(name), "*.shapes.json").ToDictionary(path => path, File.ReadAllText);
 
-        (await feed.RunAsync("dotnet", "test", feed.Place($"{name}/Tests"))).ShouldMatch($@"Passed: +{1 + shapes.Count}\b");
+        (await feed.RunAsync("dotnet", "test", feed.Place($"{name}/Tests"))).ShouldMatch($@"Passed: +{(shapes.Count > 0 ? 3 : 1)}\b");
         shapes.ShouldAllBe(file => File.ReadAllText(file.Key) == file.Value);
     }
 

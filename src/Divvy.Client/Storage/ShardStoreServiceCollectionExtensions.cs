@@ -87,6 +87,7 @@ public static class ShardStoreServiceCollectionExtensions
             : TimeProvider.System;
         var logger = provider.GetService<ILogger<ShardStore>>()?.Escaped();
         var shards = new OpenShards(servers, options, clock, logger, engine);
+        shards.Client.Interceptor = provider.GetService<ICommitInterceptor>();
         shards.Shapes.Declare(() => ValuePlaces.Of(provider, space));
         return shards;
     }

@@ -56,7 +56,7 @@ internal sealed class EffectAttempt
         counter.AddRunning(1);
         try
         {
-            reply = Reject() ?? await InvokeAsync(stop, closed).ConfigureAwait(false);
+            reply = Reject() ?? await StartAsync(stop, closed).ConfigureAwait(false);
         }
         finally
         {
@@ -94,6 +94,10 @@ internal sealed class EffectAttempt
             $"The owner's version of {invocation.Method} takes {method.ArgumentCount} arguments, but has got"
                 + $" {invocation.RequiredArguments}.");
     }
+
+    private Task<EntityReply> StartAsync(CancellationToken stop, CancellationToken closed) =>
+        context.StepInterceptor?.AttemptAsync(run, hosted!.Class, method!, () => InvokeAsync(stop, closed))
+        ?? InvokeAsync(stop, closed);
 
     private async Task<EntityReply> InvokeAsync(CancellationToken stop, CancellationToken closed)
     {

@@ -201,6 +201,7 @@ public static class EntityServiceCollectionExtensions
             Sources = [.. provider.GetKeyedServices<HostedSource>(space)],
             Filters = [.. provider.GetKeyedServices<FilterRegistration>(space).Select(one => one.Class).Distinct()],
             EffectInterceptor = provider.GetService<IEffectInterceptor>(),
+            StepInterceptor = provider.GetService<IStepInterceptor>(),
             Services = provider,
             Dates = shards.Time is ExpiryClock ? provider.GetRequiredService<TimeProvider>() : shards.Time,
             HasSession = () => host.HasSession,

@@ -237,6 +237,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
             activation.PendingBytes += changes.WriteTo(transaction, turn.Source);
             if (!changes.DeletesEntity)
                 IdleMark.Keep(turn, transaction);
+            turn.Context.StepInterceptor?.NoteTurn(turn, !reply.IsDone, transaction.Changes);
         });
         return reply;
     }

@@ -55,7 +55,7 @@ public sealed class TutorialTests : IAsyncLifetime
         output.ShouldContain(line => line.Contains("The card was declined."));
         await stage.UntilAsync("the returned items", async () =>
             (await stage.Http.GetStringAsync($"http://127.0.0.1:{ports["5001"]}/stock/tea")).Contains("\"count\":8"));
-        output.ShouldContain(line => Regex.IsMatch(line, @"Failed: +0, Passed: +3\b"));
+        output.ShouldContain(line => Regex.IsMatch(line, @"Failed: +0, Passed: +4\b"));
     }
 
     private async Task FollowAsync(IEnumerable<(string Language, string Code)> blocks)

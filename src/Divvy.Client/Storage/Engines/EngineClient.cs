@@ -36,6 +36,9 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
     /// <summary>Null: the engine has no leases, or the instance has not started.</summary>
     public DatabaseGuard? Guard { get; set; }
 
+    /// <summary>Null: no test explores the application.</summary>
+    public ICommitInterceptor? Interceptor { get; set; }
+
     /// <summary>Why the last attempt failed; null: it succeeded, or is too old to say anything.</summary>
     public string? Problem =>
         Guard?.Health.Problem
@@ -139,7 +142,10 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
         var start = time.GetTimestamp();
         try
         {
-            var isStored = await SendAsync(claim, batch, cancellationToken).ConfigureAwait(false);
+            var sending = Interceptor is null
+                ? SendAsync(claim, batch, cancellationToken)
+                : InterceptAsync(claim, batch, cancellationToken);
+            var isStored = await sending.ConfigureAwait(false);
             Commits.Record(claim.Namespace, batch, time.GetElapsedTime(start), null);
             if (!Succeeded(isStored))
                 return Fenced(claim);
@@ -159,6 +165,9 @@ internal sealed partial class EngineClient(IStateEngine engine, TimeSpan timeout
         tries == 1 ? TimeSpan.Zero : tries <= QuickRetries || !IsDatabase ? quickPause : slowPause,
         time,
         cancellationToken);
+
+    private ValueTask<bool> InterceptAsync(ShardClaim claim, WriteBatch batch, CancellationToken closed) =>
+        new(Interceptor!.CommitAsync(claim, batch, () => SendAsync(claim, batch, closed), closed));
 
     private ValueTask<bool> SendAsync(ShardClaim claim, WriteBatch batch, CancellationToken cancellationToken)
     {

@@ -29,6 +29,10 @@ public sealed class EffectRun
 
     internal Address Entity { get; }
 
+    internal string Namespace => context.Transport.Namespace;
+
+    internal bool HasFailureHandler => message.OnFailure is not null;
+
     internal CallerContext? Context => message.Invocation.Context;
 
     internal Guid Id => Guid.Parse(message.Effect.Id);

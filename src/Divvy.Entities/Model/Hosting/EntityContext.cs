@@ -41,6 +41,9 @@ internal sealed class EntityContext
     /// <summary>Null: the application is not under test.</summary>
     public IEffectInterceptor? EffectInterceptor { get; init; }
 
+    /// <summary>Null: no test explores the application.</summary>
+    public IStepInterceptor? StepInterceptor { get; init; }
+
     public required IServiceProvider Services { get; init; }
 
     /// <summary>The clock of timers, which a test can replace. Timeouts use the transport's.</summary>

@@ -19,4 +19,19 @@ public sealed class AccountTests
 
         Assert.Equal("30", await client.GetStringAsync("/accounts/bob"));
     }
+
+    [Fact]
+    public Task Transfer_SurvivesEveryFault() => FaultExplorer.RunAsync(async run =>
+    {
+        await run.StartAsync<Program>();
+        var client = run.CreateClient();
+        await client.PostAsync("/accounts/ann/deposit?amount=100", null);
+        client.DefaultRequestHeaders.Add("Idempotency-Key", "transfer-1");
+        await client.PostAsync("/accounts/ann/transfer?to=bob&amount=30", null);
+
+        await run.SettleAsync();
+
+        Assert.Equal("70", await client.GetStringAsync("/accounts/ann"));
+        Assert.Equal("30", await client.GetStringAsync("/accounts/bob"));
+    });
 }

@@ -1,0 +1,15 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+
+namespace Divvy.Entities;
+
+/// <summary>Lets a test follow turns and effects, and inject faults between them. Thread-safe.</summary>
+internal interface IStepInterceptor
+{
+    /// <summary>Names the turn that a transaction belongs to. It is called under the shard's lock.</summary>
+    void NoteTurn(EntityTurn turn, bool hasFailed, ChangeSet changes);
+
+    /// <summary>Returns the outcome of an attempt, whose method <paramref name="invoke"/> runs.</summary>
+    Task<EntityReply> AttemptAsync(
+        EffectRun run, Type effectClass, EffectMethod method, Func<Task<EntityReply>> invoke);
+}

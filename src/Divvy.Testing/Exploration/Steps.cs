@@ -1,0 +1,57 @@
+using System.Reflection;
+using Divvy.Client.Storage;
+using Divvy.Entities;
+using Divvy.Entities.Protocol;
+using Divvy.Records;
+
+namespace Divvy.Testing.Exploration;
+
+/// <summary>Names the steps of a run, and says which faults each can have.</summary>
+internal static class Steps
+{
+    private static readonly FaultKind[] ofCommit = [FaultKind.CrashBefore, FaultKind.CrashAfter, FaultKind.Move];
+    private static readonly FaultKind[] ofEffect = [.. ofCommit, FaultKind.Timeout];
+
+    /// <summary>Without a handler, an effect that fails for good is parked, and the application has no part in that.
+    /// </summary>
+    private static readonly FaultKind[] ofHandledEffect = [.. ofEffect, FaultKind.FinalTimeout, FaultKind.Outage];
+
+    public static Step Request { get; } =
+        new("request", "", [FaultKind.LostResponse, FaultKind.Repeat, FaultKind.LateRepeat]);
+
+    public static Step OfTurn(Type entityClass, string method, string key) =>
+        new($"{entityClass.Name}.{method}", key, ofCommit) { Method = Find(entityClass, method) };
+
+    public static Step OfEffect(Type effectClass, string method, EffectRun run) =>
+        new($"{effectClass.Name}.{method}", run.Entity.Key, run.HasFailureHandler ? ofHandledEffect : ofEffect)
+        {
+            Method = Find(effectClass, method),
+        };
+
+    /// <summary>The step of a transaction that ends no turn; null: it only cleans up, at no particular time.</summary>
+    public static Step? OfWrite(ChangeSet changes) => changes.Select(OfChange).FirstOrDefault(step => step is not null);
+
+    private static Step? OfChange(Change change) => change switch
+    {
+        { Kind: ValueKind.Application } => new("store:write", change.Key.Key, ofCommit),
+        { Kind: ValueKind.Effect } => OfEntity(change.Key, "outcome"),
+        { Value: null } => null,
+        { Kind: ValueKind.Run } => OfEntity(change.Key, "journal"),
+        { Kind: ValueKind.Once } => OfEntity(change.Key, "claim"),
+        { Kind: ValueKind.Request } => new($"request:{PhaseOf(change.Value)}", "", ofCommit),
+        _ => null,
+    };
+
+    private static Step OfEntity(StateKey value, string part) =>
+        new($"{ValueNames.Parse(value.Name)!.Value.Type}:{part}", value.Key, ofCommit);
+
+    private static string PhaseOf(StoredValue record) => RequestRecord.Parser.ParseFrom(record.Memory.Span) switch
+    {
+        { Response: not null } => "response",
+        { Updates: 0 } => "claim",
+        _ => "journal",
+    };
+
+    private static MethodInfo? Find(Type type, string method) =>
+        Array.Find(type.GetMethods(), one => one.Name == method);
+}

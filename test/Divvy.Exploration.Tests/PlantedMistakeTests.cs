@@ -1,0 +1,75 @@
+using System.Text.RegularExpressions;
+using Divvy.Exploration.Theater;
+using Divvy.Testing;
+using Divvy.TestKit;
+using Xunit.Abstractions;
+
+namespace Divvy.Exploration.Tests;
+
+/// <summary>One mistake changes a static field, which every other exploration of the theater would notice.</summary>
+[Collection(nameof(Theater))]
+[Trait("Category", "Slow")]
+public sealed class PlantedMistakeTests(ITestOutputHelper output)
+{
+    [Theory]
+    [InlineData(Mistake.ChargeWithoutId)]
+    [InlineData(Mistake.RandomKeyInHandler)]
+    [InlineData(Mistake.MissingRefund)]
+    [InlineData(Mistake.MailInTurn)]
+    [InlineData(Mistake.SeatsNotReleased)]
+    [InlineData(Mistake.StateInSingleton)]
+    [InlineData(Mistake.RefundWithoutId)]
+    [InlineData(Mistake.EndpointWithoutKey)]
+    [InlineData(Mistake.TimeInCall)]
+    [InlineData(Mistake.ProviderInHandler)]
+    public async Task Mistake_IsFound_WithItsPlace_AndReplays(Mistake mistake)
+    {
+        var scenario = Scenarios.For(mistake);
+
+        var found = await Should.ThrowAsync<ExplorationException>(FaultExplorer.RunAsync(scenario, new() { Combinations = 300 }));
+        output.WriteLine(found.Message);
+        var again = await Should.ThrowAsync<ExplorationException>(FaultExplorer.RunAsync(scenario, new() { Replay = found.Replay }));
+
+        again.Replay.ShouldBe(found.Replay);
+        found.Replay.Split(';').Length.ShouldBe(mistake == Mistake.RefundWithoutId ? 2 : 1);
+        var places = Regex.Matches(found.Message, @"(\w+\.cs):line (\d+)");
+        places.SelectMany(LinesFrom).ShouldContain(line => line.EndsWith($"// {mistake}"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task CorrectVersion_Passes(bool books)
+    {
+        var combinations = RunLength.Pick(20, 1000);
+
+        var result = await FaultExplorer.RunAsync(
+            run => books ? Scenarios.BookAsync(run, Mistake.None) : Scenarios.GiveAsync(run, Mistake.None),
+            new() { Combinations = combinations, Seed = 1 });
+
+        output.WriteLine($"{result}");
+        result.Runs.Count(line => line.Contains(';')).ShouldBe(combinations);
+        result.Runs.ShouldContain(books ? "move Providers.Mail#1" : "crash-after Wallet.Add@bob#1");
+    }
+
+    [Fact]
+    public async Task ShardStore_BehindAKeyedRequest_CountsOnce()
+    {
+        var result = await FaultExplorer.RunAsync(async run =>
+        {
+            await run.StartTheaterAsync();
+            using var client = run.CreateClient();
+            client.DefaultRequestHeaders.Add("Idempotency-Key", "visit");
+            await client.PostAsync("/visits/ann", null);
+            await run.SettleAsync();
+            (await client.GetStringAsync("/visits/ann")).ShouldBe("1");
+        });
+
+        result.Runs.ShouldContain("crash-after store:write#1");
+    }
+
+    private static IEnumerable<string> LinesFrom(Match place) => File
+        .ReadLines(Path.Combine(Checkout.Root, "test/Divvy.Exploration.Theater", place.Groups[1].Value))
+        .Skip(int.Parse(place.Groups[2].Value) - 1)
+        .Take(7);
+}

@@ -189,19 +189,22 @@ internal sealed class OpenShards : IShardServices, IDisposable
     public void Trim() => trimmer?.Trim(all);
 
     /// <summary>The servers fence only a former owner. A database also fences the owner, after a failover that has lost
-    /// writes. A new claim tells the two apart, because it succeeds only for the owner.</summary>
-    public void Fence(OpenShard shard, ShardStoreException? verdict)
+    /// writes. A new claim tells the two apart, because it succeeds only for the owner. After an unexpected
+    /// exception, as for lack of memory, the shard is still owned on any engine, and is loaded again too.</summary>
+    public void Fence(OpenShard shard, Exception? cause)
     {
+        var verdict = cause as ShardStoreException;
+        var unexpected = verdict is null ? cause : null;
         CancellationTokenSource? stop = null;
         lock (gate)
         {
-            if (Client.IsDatabase && shard.IsOpen && all.Contains(shard))
+            if ((Client.IsDatabase || unexpected is not null) && shard.IsOpen && all.Contains(shard))
                 stop = reloader.TryBegin(shard);
         }
 
         shard.Close(verdict);
         if (stop is not null)
-            _ = reloader.ReloadAsync(shard, stop.Token);
+            _ = reloader.ReloadAsync(shard, unexpected, stop.Token);
     }
 
     public void Dispose()

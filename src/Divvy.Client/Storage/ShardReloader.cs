@@ -3,11 +3,11 @@ using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Storage;
 
-/// <summary>Claims and loads a shard again after the database has fenced its owner, or has begun another era.
-/// Thread-safe.</summary>
+/// <summary>Claims and loads a shard again after the database has fenced its owner or has begun another era, or after
+/// a commit has failed unexpectedly. Thread-safe.</summary>
 /// <param name="gate">The lock of <see cref="OpenShards"/>.</param>
 /// <param name="lifecycle">Loads the shard.</param>
-/// <param name="client">The database.</param>
+/// <param name="client">The engine.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
 internal sealed partial class ShardReloader(
@@ -36,8 +36,16 @@ internal sealed partial class ShardReloader(
     }
 
     /// <summary>Retries until the shard is loaded, has another owner, or the reload is cancelled.</summary>
-    public async Task ReloadAsync(OpenShard fenced, CancellationToken stop)
+    public async Task ReloadAsync(OpenShard fenced, Exception? unexpected, CancellationToken stop)
     {
+        if (unexpected is not null)
+        {
+            // The cause may last, and the shard's due work would meet it again at once.
+            await Task.Delay(retryDelay, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!stop.IsCancellationRequested)
+                LogCommitFailed(logger, unexpected, fenced.Shard);
+        }
+
         while (!await TryReloadAsync(fenced, stop).ConfigureAwait(false) && !stop.IsCancellationRequested)
             await Task.Delay(retryDelay, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (gate)
@@ -59,12 +67,19 @@ internal sealed partial class ShardReloader(
         }
     }
 
-    /// <summary>Returns false if the database does not respond, and the shard has not moved away yet.</summary>
+    /// <summary>Returns false if the database does not respond or memory is short, so that a retry can help.</summary>
     private async Task<bool> TryReloadAsync(OpenShard fenced, CancellationToken stop)
     {
         var shard = fenced.Shard;
         try
         {
+            stop.ThrowIfCancellationRequested();
+            if (!client.IsDatabase)
+            {
+                await lifecycle.LoadAsync(shard, null, stop).ConfigureAwait(false);
+                return true;
+            }
+
             // The connection may now lead to another copy of the database.
             if (client.Guard is { } guard && !await guard.RenewAsync().ConfigureAwait(false))
                 return false;
@@ -77,6 +92,10 @@ internal sealed partial class ShardReloader(
             LogReloaded(logger, shard);
         }
         catch (ShardStoreException) when (client.Guard?.Health.GivesUp == true)
+        {
+            return false;
+        }
+        catch (OutOfMemoryException)
         {
             return false;
         }
@@ -94,6 +113,9 @@ internal sealed partial class ShardReloader(
         Message = "The database has lost acknowledged writes of {Shard}, as in a failover to an asynchronous replica."
             + " The shard continues with what the database has.")]
     private static partial void LogReloaded(ILogger logger, ShardContext shard);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "A write of {Shard} failed unexpectedly; loading it again.")]
+    private static partial void LogCommitFailed(ILogger logger, Exception failure, ShardContext shard);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{Shard} could not be loaded again.")]
     private static partial void LogReloadFailed(ILogger logger, Exception failure, ShardContext shard);

@@ -93,8 +93,8 @@ internal sealed class Committer(
         }
         catch (Exception end)
         {
-            // The shard is fenced or closed, or the engine is gone. Memory no longer shows what is stored.
-            services.Fence(shard, end as ShardStoreException);
+            // The shard is fenced or closed, or a step has failed halfway. Memory no longer shows what is stored.
+            services.Fence(shard, end);
         }
     }
 

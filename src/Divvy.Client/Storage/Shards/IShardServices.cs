@@ -20,8 +20,8 @@ internal interface IShardServices
     /// <summary>Evicts idle keys until the shards fit their budget. Call it without a shard's lock.</summary>
     void Trim();
 
-    /// <summary>Closes a shard whose claim the engine no longer has.</summary>
+    /// <summary>Closes a shard whose values in memory may differ from the stored ones.</summary>
     /// <param name="shard">The shard.</param>
-    /// <param name="verdict">How its batch in flight has failed, if that is known.</param>
-    void Fence(OpenShard shard, ShardStoreException? verdict);
+    /// <param name="cause">How its batch in flight has failed, if that is known.</param>
+    void Fence(OpenShard shard, Exception? cause);
 }

@@ -264,8 +264,7 @@ public sealed class TestCluster : IAsyncDisposable
     }
 
     private long? StartedIfIdle() => running
-        .SelectMany(one => one.EntityHosts)
-        .SelectMany(host => host.Shards)
+        .SelectMany(one => one.EntityShards)
         .Aggregate((long?)0, (sum, shard) => sum + shard.StartedIfIdle);
 
     private string NamespaceOf(string? space) => HostedNamespaces.Resolve(

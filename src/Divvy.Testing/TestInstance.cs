@@ -1,4 +1,5 @@
 using Divvy.Client.Hosting;
+using Divvy.Client.Storage;
 using Divvy.Entities.Hosting;
 using Divvy.Rpc;
 using Divvy.Server;
@@ -20,6 +21,7 @@ public sealed class TestInstance
     private readonly SocketsHttpHandler peers;
     private readonly IRpcChannel channel;
     private IAsyncDisposable? application;
+    private OpenShards[] stores = [];
 
     internal TestInstance(TestCluster cluster, string name)
     {
@@ -36,7 +38,9 @@ public sealed class TestInstance
 
     internal ShardHost[] Hosts { get; private set; } = [];
 
-    internal EntityHost[] EntityHosts { get; private set; } = [];
+    /// <summary>It can also be read while the application is being disposed.</summary>
+    internal IEnumerable<EntityShard> EntityShards =>
+        stores.SelectMany(store => store.All).Select(shard => shard.Worker).OfType<EntityShard>();
 
     internal bool IsDown => machine.IsDown;
 
@@ -98,8 +102,7 @@ public sealed class TestInstance
     internal void Attach(IAsyncDisposable started, IServiceProvider services)
     {
         (application, Services, Hosts) = (started, services, HostedNamespaces.HostsOf(services));
-        var entityHosts = Hosts.Select(host => services.GetKeyedService<EntityHost>(host.Namespace));
-        EntityHosts = [.. entityHosts.OfType<EntityHost>()];
+        stores = [.. Hosts.Select(host => services.GetKeyedService<OpenShards>(host.Namespace)).OfType<OpenShards>()];
     }
 
     /// <summary>Breaks its connections to clients and other instances.</summary>

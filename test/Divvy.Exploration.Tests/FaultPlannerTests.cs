@@ -1,4 +1,4 @@
-using Divvy.Testing.Exploration;
+using Divvy.Testing;
 
 namespace Divvy.Exploration.Tests;
 

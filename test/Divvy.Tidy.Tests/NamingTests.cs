@@ -11,6 +11,7 @@ public sealed class NamingTests
     private static readonly Dictionary<string, string> KeptNamespaces = new()
     {
         ["src/Divvy.Rpc/Contract"] = "Divvy.Rpc",
+        ["src/Divvy.Testing/Exploration"] = "Divvy.Testing",
         ["src/Divvy.Ownership/Settings"] = "Divvy.Coordination",
         ["src/Divvy.Client/Requests/Shard.cs"] = "Divvy.Client.AspNetCore",
         ["src/Divvy.Client/Registration/AspNetCore"] = "Divvy.Client.AspNetCore",

@@ -43,10 +43,6 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
     public IEnumerable<EntityShard> Shards => shards.All.Select(shard => (EntityShard)shard.Worker!);
 
     /// <summary>The handler of the calls, with the authorization of the hosted classes.</summary>
-    /// <summary>The application's classes of entities and effects.</summary>
-    public IEnumerable<Type> Classes =>
-        context.Types.Values.Select(type => type.Class).Concat(context.Effects.Values.Select(effect => effect.Class));
-
     public CallMethod ToCallMethod() => new CallMethod<EntityRequest, EntityReply>(this)
     {
         Guards = new EntityGuards(context.Types.Values, context.Sources.Select(source => source.Name)),

@@ -24,6 +24,7 @@ internal sealed class EntityShard : IShardWorker
         IReadOnlyList<SourceHost> sources)
     {
         this.limiters = limiters;
+        Context = context;
         Turns = new(context, shard);
         Receiver = new(context, shard, Turns);
         Sources = new(context, shard, sources);
@@ -35,6 +36,8 @@ internal sealed class EntityShard : IShardWorker
         WorkCounter = new(context, shard, Scheduler);
         FollowsChanges = projectors.Count > 0;
     }
+
+    public EntityContext Context { get; }
 
     public bool IsActive => !Scheduler.IsPaused;
 

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>Writes the message of a failed run.</summary>
 internal static partial class FailureReport

@@ -1,11 +1,11 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>A fault at one step of a run.</summary>
 /// <param name="Kind">What goes wrong.</param>
-/// <param name="Step">The <see cref="Exploration.Step.Id"/> or the <see cref="Exploration.Step.IdWithKey"/>.</param>
+/// <param name="Step">The <see cref="Testing.Step.Id"/> or the <see cref="Testing.Step.IdWithKey"/>.</param>
 internal sealed partial record Fault(FaultKind Kind, string Step)
 {
     /// <summary>The most faults of one run. Each can need an instance.</summary>

@@ -1,4 +1,4 @@
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>What can go wrong at a step. A line for a replay has these names in kebab case.</summary>
 internal enum FaultKind

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>Chooses the faults of runs. The choice depends on the steps and the seed, and not on the order of the
 /// steps. Reads no clock, sends nothing, not thread-safe.</summary>

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>Runs a scenario with one set of faults after another, until a run fails. Not thread-safe.</summary>
 internal sealed class FaultSearch(Func<ScenarioRun, Task> scenario, ExplorationOptions options) : IAsyncDisposable

@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>Injects the faults of keyed requests, and retries those after a fault as a careful client does.</summary>
 internal sealed class FaultyClientHandler(FaultyCluster cluster) : HttpMessageHandler

@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>The test cluster of one run, with the crashes and moves that its steps ask for. Thread-safe.</summary>
 /// <remarks>One instance starts with all shards and runs the keyed requests, so a fault does the same whatever the
@@ -64,7 +64,7 @@ internal sealed class FaultyCluster(RunLog log, ICollection<string> ignoredStati
         foreach (var spare in cluster.Instances.Skip(1).Take(spareCount))
             spares.Enqueue(spare);
         await cluster.WaitForEntitiesAsync().ConfigureAwait(false);
-        var classes = Front.EntityHosts.SelectMany(host => host.Classes).Append(typeof(TProgram));
+        var classes = Worker.EntityShards.SelectMany(shard => ClassesOf(shard.Context)).Append(typeof(TProgram));
         Application = classes.Select(type => type.Assembly).ToHashSet();
         statics = new(Application, ignoredStatics);
         started.SetResult();
@@ -154,6 +154,9 @@ internal sealed class FaultyCluster(RunLog log, ICollection<string> ignoredStati
         if (cluster is not null)
             await cluster.DisposeAsync().ConfigureAwait(false);
     }
+
+    private static IEnumerable<Type> ClassesOf(EntityContext context) =>
+        context.Types.Values.Select(type => type.Class).Concat(context.Effects.Values.Select(effect => effect.Class));
 
     private void AddServices(TestInstance instance, IServiceCollection services)
     {

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Controllers;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>Adds the responses to keyed requests to the timeline, with the place of their handlers.</summary>
 internal sealed class HandlerTracer(RunLog log, TestInstance instance) : IStartupFilter

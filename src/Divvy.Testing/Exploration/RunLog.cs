@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>Records what happens in one run, and says which step gets which fault. Thread-safe.</summary>
 internal sealed class RunLog(IReadOnlyList<Fault> plan)

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>A clock that runs, and can also skip ahead. So a scenario that waits for a retry by itself does not hang,
 /// and code that runs again never reads the same time. Its timers ignore the skips. Thread-safe.</summary>

@@ -5,7 +5,7 @@ using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
 using System.Runtime.CompilerServices;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>Finds code in the debug symbols. Each result has the form of a stack trace, which test runners turn into a
 /// link, and is empty without symbols.</summary>

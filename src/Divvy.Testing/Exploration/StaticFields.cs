@@ -3,7 +3,7 @@ using System.Collections;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>Finds the static fields of an application that change. A crash would lose them, but the instances of a test
 /// cluster share them, so no injected fault can show that.</summary>

@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>A commit, an attempt of an effect, or a keyed request. Steps are counted by name, so that they keep their
 /// identifiers when concurrent ones happen in another order.</summary>

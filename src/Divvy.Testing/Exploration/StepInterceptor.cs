@@ -3,7 +3,7 @@ using Divvy.Client.Storage;
 using Divvy.Entities;
 using Divvy.Entities.Protocol;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>Injects the faults at the commits and effects of one instance. Once that has crashed, none of them starts
 /// or returns. Thread-safe.</summary>

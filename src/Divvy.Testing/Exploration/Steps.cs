@@ -4,7 +4,7 @@ using Divvy.Entities;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>Names the steps of a run, and says which faults each can have.</summary>
 internal static class Steps

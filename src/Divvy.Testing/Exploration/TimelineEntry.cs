@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>One line of the report of a failed run.</summary>
 /// <param name="Text">What has happened.</param>

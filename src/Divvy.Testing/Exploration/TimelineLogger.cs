@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>Adds to the timeline the exceptions that have passed the application's code, and all errors.</summary>
 internal sealed class TimelineLogger(FaultyCluster cluster, TestInstance instance) : ILoggerProvider, ILogger

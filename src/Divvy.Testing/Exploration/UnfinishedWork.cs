@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Divvy.Client.Storage;
 using Divvy.Records;
 
-namespace Divvy.Testing.Exploration;
+namespace Divvy.Testing;
 
 /// <summary>Follows the commits of a run, to know the stored work that is due or waits for a retry. Thread-safe.
 /// </summary>

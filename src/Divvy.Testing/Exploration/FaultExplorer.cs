@@ -1,5 +1,3 @@
-using Divvy.Testing.Exploration;
-
 namespace Divvy.Testing;
 
 /// <summary>Runs a scenario again and again in a new test cluster, with a fault at each of its steps.</summary>

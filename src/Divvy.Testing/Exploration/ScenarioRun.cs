@@ -1,5 +1,4 @@
 using Divvy.Entities;
-using Divvy.Testing.Exploration;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

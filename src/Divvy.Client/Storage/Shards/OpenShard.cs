@@ -25,6 +25,7 @@ internal sealed class OpenShard
     {
         Shard = shard;
         Claim = ShardClaim.Of(shard) with { Tenancy = tenancy };
+        ClaimSequence = claimed;
         this.values = values;
         this.services = services;
         committer = new Committer(this, gate, values, watchers, claimed, services);
@@ -38,6 +39,9 @@ internal sealed class OpenShard
     public ShardContext Shard { get; }
 
     public ShardClaim Claim { get; }
+
+    /// <summary>Tells apart the times that this instance has loaded the shard in one generation.</summary>
+    public long ClaimSequence { get; }
 
     /// <summary>The only <see cref="Tenancy.Era"/> in which it can write; 0: it is bound to none.</summary>
     public long Era => Claim.Tenancy.Era;

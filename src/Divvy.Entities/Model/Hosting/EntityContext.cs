@@ -103,10 +103,11 @@ internal sealed class EntityContext
     public int RoomIn(ShardTransaction transaction) =>
         ValueMethods.MaxChanges - transaction.Changes.Count - Projections.Count - 1;
 
-    /// <summary>Differs for each owner that a shard has had, also across an import into another cluster, and for
-    /// each era of its database.</summary>
+    /// <summary>Differs for each owner that a shard has had, also across an import into another cluster, for each
+    /// era of its database, and each time that one owner loads it.</summary>
     public ulong OwnershipOf(OpenShard shard) =>
-        KeyHash.Of(Cluster() ?? "") + (ulong)shard.Shard.Generation.Value + (ulong)shard.Era;
+        KeyHash.Of(Cluster() ?? "") + (ulong)shard.Shard.Generation.Value + (ulong)shard.Era
+        + ulong.RotateLeft((ulong)shard.ClaimSequence, 32);
 
     /// <summary>Serializes an entity's state; null: it has none.</summary>
     public byte[]? Save(Entity entity)

@@ -287,6 +287,26 @@ public sealed class TurnTests
     }
 
     [Fact]
+    public async Task Object_OfAFailedTurn_IsReleased_WhileTheEntityStaysBusy()
+    {
+        await using var world = await World.StartAsync(1, more: services => services.AddEntity<Kept>());
+        var kept = world.ClientFor("k").Get<Kept>("k");
+        var discarded = await kept.TouchAsync();
+        var first = world.Script.Hold("first");
+        var second = world.Script.Hold("second");
+        var failing = kept.WaitAsync("first");
+        await Eventually.Until(() => world.Script.RunsOf("first") == 1, "the first turn");
+        var next = kept.WaitAsync("second");
+
+        first.SetException(new FormatException());
+
+        await Should.ThrowAsync<EntityException>(failing);
+        await Eventually.Until(() => Scoped.Disposed.ContainsKey(discarded), "the end of the object");
+        second.SetResult();
+        await next;
+    }
+
+    [Fact]
     public async Task Entity_ThatOnlyATimerHasLoaded_DoesNotStayInMemory()
     {
         await using var world = await World.StartAsync(options: options => options.IdleTimeout = TimeSpan.FromDays(1), more: services => services.AddEntity<Kept>());

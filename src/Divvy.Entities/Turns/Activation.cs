@@ -5,7 +5,9 @@ namespace Divvy.Entities.Turns;
 /// <summary>An entity that is in memory: its queue of turns, and its object. Guarded by its own monitor.</summary>
 internal sealed class Activation(string type, string key)
 {
-    private List<Resident>? retired;
+    /// <summary>Objects to dispose, each with the turns that were running when it was retired.</summary>
+    private Queue<(Resident Resident, Ticket[] Users)>? retired;
+
     private int counted;
 
     public (string Type, string Key) Id => (type, key);
@@ -45,7 +47,7 @@ internal sealed class Activation(string type, string key)
     public void Retire()
     {
         if (Resident is not null)
-            (retired ??= []).Add(Resident);
+            Discard(Resident);
         Resident = null;
     }
 
@@ -66,16 +68,16 @@ internal sealed class Activation(string type, string key)
         if (isCurrent && Resident is null)
             Resident = resident;
         else
-            (retired ??= []).Add(resident);
+            Discard(resident);
     }
 
-    /// <summary>The objects to dispose, once no turn can use them.</summary>
+    /// <summary>The objects that no turn can use any longer. A busy entity may never be without a turn.</summary>
     public List<Resident>? TakeRetired()
     {
-        if (retired is null || Queue.Running.Count > 0)
-            return null;
-        (var all, retired) = (retired, null);
-        return all;
+        List<Resident>? unused = null;
+        while (retired?.Count > 0 && !retired.Peek().Users.Any(Queue.Running.Contains))
+            (unused ??= []).Add(retired.Dequeue().Resident);
+        return unused;
     }
 
     /// <summary>By how much its memory has changed since the last call.</summary>
@@ -83,5 +85,11 @@ internal sealed class Activation(string type, string key)
     {
         var before = counted;
         return (counted = Resident?.Size ?? 0) - before;
+    }
+
+    private void Discard(Resident resident)
+    {
+        if (resident.IsDisposable)
+            (retired ??= []).Enqueue((resident, [.. Queue.Running]));
     }
 }

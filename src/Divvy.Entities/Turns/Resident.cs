@@ -67,6 +67,8 @@ internal sealed class Resident
     /// <summary>An object takes more memory than its serialized state.</summary>
     public int Size => Overhead + (3 * (Loaded?.Length ?? 0));
 
+    public bool IsDisposable => Holder is IDisposable or IAsyncDisposable;
+
     public static bool AreEqual(byte[]? one, byte[]? other) =>
         one == other || (one is not null && other is not null && one.AsSpan().SequenceEqual(other));
 
@@ -89,7 +91,7 @@ internal sealed class Resident
     /// <summary>The application's code runs on no thread that holds a lock or reads calls.</summary>
     public void DisposeLater(ILogger log)
     {
-        if (Holder is IDisposable or IAsyncDisposable)
+        if (IsDisposable)
             ThreadPool.UnsafeQueueUserWorkItem(entity => _ = DisposeAsync(entity, log).AsTask(), Holder, false);
     }
 

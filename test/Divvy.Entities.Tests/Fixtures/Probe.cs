@@ -158,6 +158,8 @@ public sealed class Kept(Script script) : Entity<List<string>>, IDisposable
 
     public void Throw() => throw new FormatException("It was told to.");
 
+    public Task Wait(string step) => script.RunAsync(step, default);
+
     [ReadOnly]
     public List<string> Items() => State;
 

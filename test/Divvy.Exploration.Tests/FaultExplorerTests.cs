@@ -1,5 +1,6 @@
 using Divvy.Exploration.Theater;
 using Divvy.Testing;
+using Divvy.TestKit;
 
 namespace Divvy.Exploration.Tests;
 
@@ -30,6 +31,40 @@ public sealed class FaultExplorerTests
             failure.ShouldBeOfType<ExplorationException>().Message.ShouldContain("(paid, 2, 400, 1)");
         else
             failure.ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task CrashAtAnEffect_ComesAfterTheRequestThatHasCausedIt()
+    {
+        var result = await FaultExplorer.RunAsync(ScenarioAsync, new() { Replay = "crash-before Providers.Charge#1" });
+
+        result.MissedFaults.ShouldBe(0);
+
+        static async Task ScenarioAsync(ScenarioRun run)
+        {
+            // This mistake shows only if the request runs twice. The delay stands for a handler that is slower than its effect.
+            var outside = await run.StartTheaterAsync(Mistake.RandomKeyInHandler);
+            outside.AfterBooking = () => Task.Delay(200);
+            await run.PostAsync("/bookings", new BookingState { Seats = 2 });
+            await run.SettleAsync();
+        }
+    }
+
+    [Fact]
+    public async Task Request_ThatWaitsForItsEffect_IsExplored()
+    {
+        var result = await FaultExplorer.RunAsync(ScenarioAsync, new() { Replay = "crash-before Providers.Charge#1" });
+
+        result.MissedFaults.ShouldBe(0);
+
+        static async Task ScenarioAsync(ScenarioRun run)
+        {
+            var outside = await run.StartTheaterAsync();
+            outside.AfterBooking = () => Eventually.Until(() => outside.Charged > 0, "the payment");
+            await run.PostAsync("/bookings", new BookingState { Seats = 2 });
+            await run.SettleAsync();
+            outside.Charged.ShouldBe(200);
+        }
     }
 
     [Fact]

@@ -9,6 +9,9 @@ public sealed class Outside(Mistake mistake)
 
     public ConcurrentDictionary<Guid, string> Mails { get; } = [];
 
+    /// <summary>What the handler of a booking awaits before it responds.</summary>
+    public Func<Task> AfterBooking { get; set; } = () => Task.CompletedTask;
+
     public int Charged => Payments.Values.Sum();
 
     public bool Has(Mistake planted) => mistake == planted;

@@ -17,6 +17,7 @@ app.MapPost("/bookings", async (BookingState wish, EntityClient entities) =>
 {
     var id = outside.Has(Mistake.RandomKeyInHandler) ? Guid.NewGuid() : entities.NewId(); // RandomKeyInHandler
     await entities.Get<Booking>($"{id}").PlaceAsync(wish.Address, wish.Seats);
+    await outside.AfterBooking();
     return $"{id}";
 }).WithIdempotencyKey();
 

@@ -47,6 +47,8 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<EntityReply> StartAsync(EntityTurn turn, CancellationToken cancellationToken)
     {
+        if (context.StepInterceptor is { } test && !turn.Source.IsCall)
+            await test.BeforeWorkAsync().ConfigureAwait(false);
         var ticket = new Ticket(turn);
         var activation = Activations.Enter(ticket);
         KeyLoader.Hold? hold = null;

@@ -13,6 +13,7 @@ internal sealed class FaultSearch(Func<ScenarioRun, Task> scenario, ExplorationO
     private readonly Queue<Task> stopping = [];
     private readonly HashSet<string> usualProblems = [];
     private readonly List<string> runs = [];
+    private readonly RequestPriority priority = new();
     private int missed;
 
     public async Task<ExplorationResult> RunAsync()
@@ -101,7 +102,7 @@ internal sealed class FaultSearch(Func<ScenarioRun, Task> scenario, ExplorationO
         if (stopping.Count == MaxStopping)
             await stopping.Dequeue().ConfigureAwait(false);
         var log = new RunLog(plan);
-        var cluster = new FaultyCluster(log, options.IgnoredStatics);
+        var cluster = new FaultyCluster(log, priority, options.IgnoredStatics);
         try
         {
             await PlayAsync(cluster).ConfigureAwait(false);

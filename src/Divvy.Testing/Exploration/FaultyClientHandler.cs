@@ -22,10 +22,18 @@ internal sealed class FaultyClientHandler(FaultyCluster cluster) : HttpMessageHa
         var original = await CopyAsync(request).ConfigureAwait(false);
         var (step, fault) = Log.Reach(Steps.Request);
         Log.Add($"{step} is {request.Method} {request.RequestUri?.PathAndQuery}");
-        var response = await SendWithAsync(fault, () => RetryAsync(original, step)).WaitAsync(cancellationToken)
-            .ConfigureAwait(false);
-        response.RequestMessage = request;
-        return response;
+        cluster.Priority.BeginRequest();
+        try
+        {
+            var response = await SendWithAsync(fault, () => RetryAsync(original, step)).WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            response.RequestMessage = request;
+            return response;
+        }
+        finally
+        {
+            cluster.Priority.EndRequest();
+        }
     }
 
     private static async Task<HttpRequestMessage> CopyAsync(HttpRequestMessage request)

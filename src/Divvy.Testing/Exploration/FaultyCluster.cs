@@ -16,7 +16,8 @@ namespace Divvy.Testing;
 /// <remarks>One instance starts with all shards and runs the keyed requests, so a fault does the same whatever the
 /// hashes of the keys are. Each crash and each move takes a spare instance. The last instance only makes calls.
 /// </remarks>
-internal sealed class FaultyCluster(RunLog log, ICollection<string> ignoredStatics) : IAsyncDisposable
+internal sealed class FaultyCluster(RunLog log, RequestPriority priority, ICollection<string> ignoredStatics)
+    : IAsyncDisposable
 {
     private const int DefaultShards = 4;
     private const long MinSkipMs = 1000;
@@ -32,6 +33,8 @@ internal sealed class FaultyCluster(RunLog log, ICollection<string> ignoredStati
     private bool hasSettled;
 
     public RunLog Log => log;
+
+    public RequestPriority Priority => priority;
 
     public UnfinishedWork Work { get; } = new(log);
 

@@ -21,6 +21,9 @@ internal sealed class RunLog(IReadOnlyList<Fault> plan)
 
     public IReadOnlyList<Fault> Injected => Copy(injected);
 
+    /// <summary>Whether a planned crash or move is still to come.</summary>
+    public bool AwaitsNewOwner => plan.Except(Injected).Any(fault => fault.NeedsInstance);
+
     /// <summary>What fails the run whatever its invariant says, unless it also happens without faults.</summary>
     public IReadOnlyList<string> Problems => Copy(problems);
 

@@ -15,6 +15,8 @@ internal sealed class StepInterceptor(FaultyCluster cluster, TestInstance instan
 
     private RunLog Log => cluster.Log;
 
+    public Task BeforeWorkAsync() => Log.AwaitsNewOwner ? cluster.Priority.WaitForRequestsAsync() : Task.CompletedTask;
+
     public void NoteTurn(EntityTurn turn, bool hasFailed, ChangeSet changes)
     {
         if (turn is { Hosted: { } type, Method: { } method })
@@ -58,6 +60,7 @@ internal sealed class StepInterceptor(FaultyCluster cluster, TestInstance instan
     public async Task<EntityReply> AttemptAsync(
         EffectRun run, Type effectClass, EffectMethod method, Func<Task<EntityReply>> invoke)
     {
+        await BeforeWorkAsync().ConfigureAwait(false);
         await HaltIfDownAsync(default).ConfigureAwait(false);
         if (!cluster.Started.IsCompleted)
             return await invoke().ConfigureAwait(false);

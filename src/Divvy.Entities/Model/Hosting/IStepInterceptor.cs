@@ -6,6 +6,9 @@ namespace Divvy.Entities;
 /// <summary>Lets a test follow turns and effects, and inject faults between them. Thread-safe.</summary>
 internal interface IStepInterceptor
 {
+    /// <summary>Completes when a turn that no call has caused, such as that of a message, may start.</summary>
+    Task BeforeWorkAsync();
+
     /// <summary>Names the turn that a transaction belongs to. It is called under the shard's lock.</summary>
     void NoteTurn(EntityTurn turn, bool hasFailed, ChangeSet changes);
 

@@ -25,13 +25,10 @@ internal sealed class EntryCompressor
     private SampleCodec? codec;
     private byte tag;
 
-    public EntryCompressor() => Expander = CreateExpander();
+    public EntryCompressor() => Expander = new(samples);
 
     /// <summary>Reads the current entries.</summary>
     public EntryExpander Expander { get; private set; }
-
-    /// <summary>Creates a reader of the entries that exist now, which also works after they were removed.</summary>
-    public EntryExpander CreateExpander() => new(samples);
 
     /// <summary>Returns the stored form of a new entry, which is valid until the next call.</summary>
     public (ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value) Add(
@@ -80,6 +77,6 @@ internal sealed class EntryCompressor
         samples[free] = better.Samples;
         codec = better;
         tag = (byte)free;
-        Expander = CreateExpander();
+        Expander = new(samples);
     }
 }

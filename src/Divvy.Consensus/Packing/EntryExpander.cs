@@ -7,8 +7,13 @@ internal sealed class EntryExpander(byte[]?[] samples)
 {
     private const int PlainBytes = EntryCompressor.PlainKeyBytes;
 
+    private readonly byte[]?[] samples = samples;
     private byte[]? key;
     private byte[]? value;
+
+    /// <summary>Returns an expander for the same entries that has buffers of its own: the given one, if it fits.
+    /// </summary>
+    public EntryExpander CopyUnlessLike(EntryExpander? other) => other?.samples == samples ? other : new(samples);
 
     public ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> storedKey)
     {

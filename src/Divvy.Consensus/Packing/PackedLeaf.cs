@@ -26,12 +26,6 @@ internal sealed class PackedLeaf(ArraySegment<byte> slot)
     /// <summary>The bytes that are in use.</summary>
     public int Length { get; private set; }
 
-    /// <summary>How many walks have yet to read the leaf. While there are any, nobody may change it.</summary>
-    public int Readers { get; set; }
-
-    /// <summary>It is no longer part of its map.</summary>
-    public bool IsRemoved { get; set; }
-
     /// <summary>Its place in <see cref="LeafMemory"/>.</summary>
     public int Slot { get; set; }
 

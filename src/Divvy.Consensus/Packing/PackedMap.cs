@@ -4,7 +4,7 @@ namespace Divvy.Consensus.Packing;
 
 /// <summary>An ordered map from bytes to bytes that has no object for a small entry. Not thread-safe.</summary>
 /// <remarks>Entries are changed in place, so a write leaves no garbage. A <see cref="PackedWalk"/> reads the map as it
-/// was when the walk began: a leaf that a walk still needs is copied before it is changed.</remarks>
+/// was when the walk began, so each change is first reported to the open walks.</remarks>
 /// <param name="compressor">Null: entries are stored as they are.</param>
 internal sealed class PackedMap(EntryCompressor? compressor = null)
 {
@@ -17,18 +17,25 @@ internal sealed class PackedMap(EntryCompressor? compressor = null)
     /// <summary>How far they are filled. The rest keeps the next additions from splitting them again.</summary>
     private const int RepackedBytes = PackedLeaf.FullBytes * 85 / 100;
 
+    private readonly List<PackedWalk> walks = [];
+
     /// <summary>In key order. None is empty.</summary>
-    private readonly List<PackedLeaf> leaves = [];
+    private List<PackedLeaf> leaves = [];
 
     private LeafMemory memory = new();
 
     /// <summary>The result of the last search, which the next one often repeats.</summary>
     private int lastIndex;
 
+    /// <summary>The place of the lowest key, unless the map is empty.</summary>
+    public static Place First => new(0, default, Exists: true);
+
+    public bool IsEmpty => leaves.Count == 0;
+
     /// <summary>The memory of the leaves, without large values.</summary>
     public long Bytes => memory.Bytes;
 
-    private EntryExpander? Expander => compressor?.Expander;
+    public EntryExpander? Expander => compressor?.Expander;
 
     /// <summary>Finds a value, which is valid until the next read or change.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
@@ -48,6 +55,9 @@ internal sealed class PackedMap(EntryCompressor? compressor = null)
         return new(index, position, exists);
     }
 
+    /// <summary>The key of an entry that exists. It is valid until the next read of a key, or change.</summary>
+    public ReadOnlySpan<byte> KeyAt(Place place) => leaves[place.Leaf].KeyAt(place.Position, Expander);
+
     /// <summary>Empty if the key does not exist.</summary>
     public ReadOnlyMemory<byte> ValueAt(Place place) =>
         place.Exists ? leaves[place.Leaf].ValueAt(place.Position, Expander) : default;
@@ -59,11 +69,12 @@ internal sealed class PackedMap(EntryCompressor? compressor = null)
     public void Set(Place place, ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value, bool mayCompress = true)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(key.Length, PackedLeaf.MaxKeyBytes);
-        memory.Collect();
+        foreach (var walk in walks)
+            walk.NoteChange(key, place, isRemoval: false);
         if (leaves.Count == 0)
             leaves.Add(memory.Add());
         var (index, position, exists) = place;
-        var leaf = Writable(index);
+        var leaf = leaves[index];
         var storedKey = key;
         if (compressor is not null)
         {
@@ -83,7 +94,7 @@ internal sealed class PackedMap(EntryCompressor? compressor = null)
         if (leaf.Length > 0 && leaf.Length + size > PackedLeaf.FullBytes && TryShare(index))
         {
             index = IndexOf(key);
-            leaf = Writable(index);
+            leaf = leaves[index];
             leaf.Search(key, Expander, out position);
         }
 
@@ -104,8 +115,9 @@ internal sealed class PackedMap(EntryCompressor? compressor = null)
         if (!exists)
             return;
 
-        memory.Collect();
-        var leaf = Writable(index);
+        foreach (var walk in walks)
+            walk.NoteChange(KeyAt(place), place, isRemoval: true);
+        var leaf = leaves[index];
         compressor?.Remove(leaf.KeyAt(position));
         leaf.Remove(position);
         if (leaf.Length == 0)
@@ -116,7 +128,11 @@ internal sealed class PackedMap(EntryCompressor? compressor = null)
 
     public void Clear()
     {
-        leaves.Clear();
+        // The walks keep the leaves, which no longer change.
+        foreach (var walk in walks)
+            walk.FindPlace();
+        walks.Clear();
+        leaves = [];
         compressor?.Clear();
         memory = new();
     }
@@ -145,13 +161,13 @@ internal sealed class PackedMap(EntryCompressor? compressor = null)
     /// <summary>Begins to read the entries from one key up to another, which it excludes. Null: to the end.</summary>
     public PackedWalk Walk(byte[] first, byte[]? end)
     {
-        if (leaves.Count == 0)
-            return new PackedWalk(memory, [], first, end, null);
-        var start = IndexOf(first);
-        var last = end is null ? leaves.Count - 1 : Math.Max(start, IndexOf(end));
-        var walked = CollectionsMarshal.AsSpan(leaves)[start..(last + 1)];
-        return new PackedWalk(memory, [.. walked], first, end, compressor?.CreateExpander());
+        var walk = new PackedWalk(this, leaves, first, end);
+        walks.Add(walk);
+        return walk;
     }
+
+    /// <summary>Stops telling a walk of changes.</summary>
+    public void Forget(PackedWalk walk) => walks.Remove(walk);
 
     /// <summary>The last leaf that begins at or before the key, or else the first.</summary>
     private int IndexOf(ReadOnlySpan<byte> key)
@@ -176,13 +192,6 @@ internal sealed class PackedMap(EntryCompressor? compressor = null)
         return lastIndex;
     }
 
-    private PackedLeaf Writable(int index)
-    {
-        if (leaves[index].Readers > 0)
-            leaves[index] = memory.Replace(leaves[index]);
-        return leaves[index];
-    }
-
     private void RemoveLeaf(int index)
     {
         memory.Remove(leaves[index]);
@@ -199,9 +208,9 @@ internal sealed class PackedMap(EntryCompressor? compressor = null)
         if (Math.Max(forLeft, forRight) < MinSharedBytes || leaf.Length > PackedLeaf.FullBytes)
             return false;
         if (forLeft >= forRight)
-            leaf.MoveHeadTo(Writable(index - 1), forLeft);
+            leaf.MoveHeadTo(leaves[index - 1], forLeft);
         else
-            leaf.MoveTailTo(Writable(index + 1), forRight);
+            leaf.MoveTailTo(leaves[index + 1], forRight);
         return true;
     }
 
@@ -228,7 +237,7 @@ internal sealed class PackedMap(EntryCompressor? compressor = null)
         if (index < 0 || index + 1 >= leaves.Count
             || leaves[index].Length + leaves[index + 1].Length > PackedLeaf.FullBytes / 2)
             return false;
-        Writable(index).Append(leaves[index + 1]);
+        leaves[index].Append(leaves[index + 1]);
         RemoveLeaf(index + 1);
         return true;
     }
@@ -248,14 +257,14 @@ internal sealed class PackedMap(EntryCompressor? compressor = null)
             var next = leaves[index + 1];
             if (leaves[index].Length + next.Length <= PackedLeaf.FullBytes)
             {
-                Writable(index).Append(next);
+                leaves[index].Append(next);
                 RemoveLeaf(index + 1);
                 return;
             }
 
             var room = RepackedBytes - leaves[index].Length;
             if (room >= MinSharedBytes)
-                Writable(index + 1).MoveHeadTo(Writable(index), room);
+                leaves[index + 1].MoveHeadTo(leaves[index], room);
         }
     }
 

@@ -63,32 +63,81 @@ public sealed class PackedMapTests
         while (paused.MoveNext() && paused.Value.Span.StartsWith(paused.Key))
             intact++;
         intact.ShouldBe(300_000);
-
-        // The next change frees the leaves that the walk has kept.
-        map.Remove(keys[^1]);
         (100L * 100_000 * EntryBytes / map.Bytes).ShouldBeGreaterThanOrEqualTo(66);
     }
 
+    [Theory]
+    [InlineData(1, 20, false)]
+    [InlineData(2, 500, false)]
+    [InlineData(3, 20, true)]
+    [InlineData(4, 2000, true)]
+    public void Walks_ThatMoveBetweenChanges_SeeNone(int seed, int keys, bool compresses)
+    {
+        var dice = new Random(seed);
+        var map = new PackedMap(compresses ? new() : null);
+        var model = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var walks = new (PackedWalk Walk, Queue<KeyValuePair<string, string>> Expected)?[4];
+        for (var step = 1; step <= 30_000; step++)
+        {
+            Change(step);
+            ref var open = ref walks[dice.Next(walks.Length)];
+            var (walk, expected) = open ??= Begin(NextKey(), dice.Next(2) == 0 ? null : NextKey());
+            for (var moves = dice.Next(4); moves > 0 && open is not null; moves--)
+            {
+                walk.MoveNext().ShouldBe(expected.Count > 0);
+                map.TryGet(Bytes(NextKey()), out _);
+                if (expected.TryDequeue(out var entry))
+                    (Encoding.ASCII.GetString(walk.Key), Encoding.ASCII.GetString(walk.Value.Span)).ShouldBe((entry.Key, entry.Value));
+                else
+                    open = null;
+            }
+        }
+
+        string NextKey() => $"{KeyOf(dice.Next(keys))}/a-common-name";
+
+        (PackedWalk, Queue<KeyValuePair<string, string>>) Begin(string first, string? end)
+        {
+            var between = model.Where(one => string.CompareOrdinal(one.Key, first) >= 0 && string.CompareOrdinal(one.Key, end ?? "~") < 0);
+            return (map.Walk(Bytes(first), end is null ? null : Bytes(end)), new(between));
+        }
+
+        void Change(int step)
+        {
+            var key = NextKey();
+            if (step % 7000 == 0)
+            {
+                model.Clear();
+                map.Clear();
+            }
+            else if (dice.Next(100) < (step / 1500 % 2 == 0 ? 85 : 20))
+            {
+                model[key] = $"{step}".PadRight(dice.GetItems([0, 40, 40, 200, 1022, 1023], 1)[0], (char)('g' + (step / 3000)));
+                map.Set(Bytes(key), Bytes(model[key]));
+            }
+            else
+            {
+                model.Remove(key);
+                map.Remove(Bytes(key));
+            }
+        }
+    }
+
     [Fact]
-    public void WritesJustAheadOfAWalk_ReuseTheLeavesThatItHasPassed()
+    public void ScatteredWrites_DuringAWalk_DoNotCopyTheirLeaves()
     {
         var map = new PackedMap();
-        var keys = Enumerable.Range(0, 50_000).Select(number => System.Text.Encoding.ASCII.GetBytes($"{number:D8}")).ToList();
+        var keys = Enumerable.Range(0, 50_000).Select(number => Bytes($"{number:D8}")).ToList();
         keys.ForEach(key => map.Set(key, new byte[100]));
         var changed = Enumerable.Repeat((byte)1, 100).ToArray();
         var bytes = map.Bytes;
         var walk = map.Walk([], null);
-        var unchanged = 0;
 
         var before = GC.GetAllocatedBytesForCurrentThread();
-        foreach (var key in keys)
-        {
-            map.Set(key, changed);
-            unchanged += walk.MoveNext() && walk.Value.Span[0] == 0 ? 1 : 0;
-        }
+        for (var index = 0; index < keys.Count; index += 30)
+            map.Set(keys[index], changed);
 
         (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBeLessThan(bytes / 10);
-        unchanged.ShouldBe(keys.Count);
+        Read(walk).Count(entry => entry.Value[0] == 0).ShouldBe(keys.Count);
     }
 
     [Fact]

@@ -1,4 +1,4 @@
-// Collections, fan-out, deletion and expiry. run.py drives it.
+// Collections, fan-out, deletion and expiry. suite.py drives it.
 using System.Diagnostics;
 
 var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });

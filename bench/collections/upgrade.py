@@ -1,8 +1,10 @@
 """Builds samples/Notebooks from packages in two versions, and replaces one with the other while two tenants use it."""
-import collections, http.client, pathlib, random, shutil, subprocess, threading, time, uuid
-from cluster import APP, Cluster, call, free_port, until
+import collections, http.client, random, shutil, threading, time, uuid
+from harness.builds import APPS, ROOT, feed, publish
+from harness.cluster import Cluster
+from harness.network import call, free_port, until
 
-SAMPLE = pathlib.Path(__file__).resolve().parents[2] / "samples" / "Notebooks"
+SAMPLE = ROOT / "samples" / "Notebooks"
 PROJECTS = {
     "Contracts": ("", '<PackageReference Include="Divvy.Entities" Version="*-*" />'),
     "Host": (".Web", '<PackageReference Include="Divvy.Sdk" Version="*-*" /><ProjectReference Include="../Contracts/Contracts.csproj" />'),
@@ -18,8 +20,8 @@ CHANGES = [
 ]
 
 
-def build(feed, version):
-    work = APP.with_name(f"notebooks-{version}")
+def build(version):
+    work = APPS / f"notebooks-{version}"
     shutil.rmtree(work, ignore_errors=True)
     shutil.copytree(SAMPLE, work, ignore=shutil.ignore_patterns("bin", "obj", "divvy-data", "*.csproj"))
     for name, (sdk, references) in PROJECTS.items():
@@ -31,8 +33,7 @@ def build(feed, version):
         assert old in text, old
         (work / file).write_text(text.replace(old, new))
     for name in "Host", "Front":
-        subprocess.run(["dotnet", "publish", work / name, "-o", work / f"{name}-out", "-v", "quiet", f"-p:RestoreAdditionalProjectSources={feed}",
-                        f"-p:RestorePackagesPath={APP.with_name('notebooks-packages')}"], check=True)
+        publish(work / name, work / f"{name}-out", feed())
     return work
 
 
@@ -47,9 +48,8 @@ def status_of(port, method, path, tenant):
         connection.close()
 
 
-def upgrade(feed):
-    shutil.rmtree(APP.with_name("notebooks-packages"), ignore_errors=True)
-    builds = {version: build(feed, version) for version in (1, 2)}
+def upgrade():
+    builds = {version: build(version) for version in (1, 2)}
     books = [(tenant, f"/{tenant}/notebooks/{uuid.UUID(int=number)}") for tenant in "ab" for number in range(20)]
     results, added, stopped, front = collections.Counter(), collections.Counter(), threading.Event(), []
 
@@ -82,8 +82,7 @@ def upgrade(feed):
             thread.start()
         for node in cluster.nodes:
             time.sleep(4)
-            node.process.terminate()
-            node.process.wait()
+            node.stop(gently=True)
             start_host(node, 2)
         start_front(2)
         time.sleep(2)

@@ -1,4 +1,4 @@
-// Preloaded by faults.py. Gives each system call on a file below $FAULT_ROOT a name, such as "fsync:.member.wal.N-N.wal".
+// Preloaded by suite.py. Gives each system call on a file below $FAULT_ROOT a name, such as "fsync:.member.wal.N-N.wal".
 // It records the name in $FAULT_SEEN, and fails the call once if $FAULT_ARMED contains a symbolic link of that name.
 // The link's target is the error number.
 #define _GNU_SOURCE

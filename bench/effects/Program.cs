@@ -1,4 +1,4 @@
-// A shop with logins and tenants, a payment provider and two projected tables. run.py drives it.
+// A shop with logins and tenants, a payment provider and two projected tables. suite.py drives it.
 using System.Security.Claims;
 using Microsoft.EntityFrameworkCore;
 using Shop;

@@ -1,4 +1,4 @@
-// A shop with logins and tenants, and the loads that run.py puts on it.
+// A shop with logins and tenants, and the loads that suite.py puts on it.
 using System.Security.Claims;
 using Shop;
 
@@ -28,7 +28,7 @@ app.Use((context, next) =>
     return next(context);
 });
 
-app.MapGet("/owner/{key}", () => Environment.ProcessId).RequireShard("key");
+app.MapPost("/owner/{key}", () => Environment.ProcessId).RequireShard("key");
 app.MapGet("/heap", () => GC.GetTotalMemory(forceFullCollection: true));
 app.MapPost("/counters/{key}", (string key) => entities.Get<Counter>(key).AddAsync()).WithIdempotencyKey();
 app.MapPost("/turns", (string kind, int keys, int seconds) => TurnLoad.RunAsync(entities, kind, keys, seconds));

@@ -10,7 +10,9 @@ RATE (default 500) is the number of writes per second. DIVVY names another build
 """
 import asyncio, collections, contextlib, itertools, json, os, pathlib, statistics, subprocess, sys
 sys.dont_write_bytecode = True
-from faults import KEYS, TTL, Cluster, Load, free_port, http, now, owners, settled
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+from harness.network import free_port, now, opener
+from suite import KEYS, TTL, Load, NodeList, owners, settled
 
 
 def ip(arguments, launcher=()):
@@ -76,7 +78,7 @@ async def read_on(node, keys, served):
 async def survives_any_zone(nodes):
     """Waits until all nodes are ready, no shard moves, and `divvy safe` has no warning about a zone."""
     def verdict():
-        return json.load(http.open(f"http://{nodes[0].admin}/api/v1/safety", timeout=10))
+        return json.load(opener.open(f"http://{nodes[0].admin}/api/v1/safety", timeout=10))
 
     async with asyncio.timeout(180):
         while True:
@@ -90,7 +92,7 @@ async def survives_any_zone(nodes):
 
 async def lose(zone, zones, nodes, load):
     inside, owner_of = [node for node in nodes if node.zone is zone], await owners(nodes[0])
-    leads = any(b"etcd_server_is_leader 1" in http.open(f"http://{node.admin}/metrics").read() for node in inside)
+    leads = any(b"etcd_server_is_leader 1" in opener.open(f"http://{node.admin}/metrics").read() for node in inside)
     lost, served = [key for key in KEYS if any(owner_of[key] == node.name for node in inside)], []
     readers = [asyncio.create_task(read_on(node, [key for key in lost if owner_of[key] == node.name], served))
                for node in inside]
@@ -118,7 +120,7 @@ async def main(rounds=3):
     ip("link set lo up")
     pathlib.Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
     zones = [Zone(number) for number in range(3)]
-    async with Cluster(6) as nodes:
+    async with NodeList(6) as nodes:
         for number, node in enumerate(nodes):
             node.zone = zones[number // 2]
             node.host, node.launcher, node.admin = node.zone.host, node.zone.launcher, f"{node.zone.host}:{free_port()}"

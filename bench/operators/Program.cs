@@ -1,4 +1,4 @@
-// A billing service with logins and tenants, in which every part can be made to fail. run.py drives it.
+// A billing service with logins and tenants, in which every part can be made to fail. suite.py drives it.
 using System.Diagnostics;
 using System.Security.Claims;
 using Billing;

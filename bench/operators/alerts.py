@@ -1,13 +1,13 @@
 """Makes every shipped alert fire in Prometheus, with its real durations. Each kind of fault has a cluster of its own."""
-import base64, collections, contextlib, json, os, pathlib, re, signal, threading, time
+import base64, collections, contextlib, json, re, signal, threading, time
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
-from cluster import Cluster, ask, call, free_port, now, until
-from outside import Postgres
+from harness.builds import DIVVY, ROOT
+from harness.cluster import Cluster
+from harness.network import ask, call, free_port, now, until
+from harness.postgres import Postgres
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 RULES = ROOT / "deploy/prometheus/alerts.yml"
-DIVVY = os.environ.get("DIVVY", ROOT / "src/Divvy.Cli/bin/Release/net10.0/divvy")
 SPACE = "/api/v1/namespaces/platform"
 EXPECTED = {
     "entities": "WorkIsParked MessagesAreLate TimersAreLate EffectsKeepFailing ProjectionLags MethodFails NamespaceIsPaused ShardFillsUp HandlersFail",
@@ -64,8 +64,7 @@ def stay_healthy(run, cluster):
         node = cluster.nodes[number % 3]
         call(node.port, "POST", f"/remind/r{number % 5}", timeout=20)
         if number in (30, 46, 62):
-            node.process.terminate()
-            node.process.wait()
+            node.stop(gently=True)
             cluster.start(node)
             until(lambda: cluster.owners(node), f"{node.name} again")
 

@@ -1,4 +1,4 @@
-// Uses the console in Chromium for run.py: node browse.js CONSOLE_URL repair|time
+// Uses the console in Chromium for suite.py: node browse.js CONSOLE_URL repair|time
 const { chromium } = require(process.env.PLAYWRIGHT);
 const [root, scenario] = process.argv.slice(2);
 

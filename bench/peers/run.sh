@@ -3,7 +3,7 @@
 # over HTTP/2), multiplex (the same with Multiplex)
 # and bare (HttpClient and Kestrel alone; f, g and h only). With web- before its name (f only), a plain HttpClient asks a
 # random process, which calls the owner or (web-divvy) forwards the request; Divvy's processes are nodes then, without a server.
-# SYSTEM@VERSION runs another build, such as the release that bench/app/run.py publishes.
+# SYSTEM@VERSION runs another build, such as the release that bench/run.py app publishes.
 #   run.sh build                           builds them; needs the package registry, and redis-server for Orleans' membership
 #   run.sh SCENARIOS [ROUNDS] [SYSTEM...]  runs the systems in turns, 5 rounds by default, and prints the medians
 # Scenarios are letters. f (or "table"): a closed loop. At 500 requests/s, a: SIGTERM of one, b: rolling restart, c: kill -9,

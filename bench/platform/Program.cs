@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-// An ordinary service, with endpoints that make its process busy. run.py drives it.
+// An ordinary service, with endpoints that make its process busy. suite.py drives it.
 var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
 if (builder.Configuration["Divvy:Servers"] is null)
     builder.AddShardNode("platform");

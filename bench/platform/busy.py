@@ -1,10 +1,10 @@
 """Makes nodes busy, and counts the sessions that they lose and the elections of the store."""
-import contextlib, os, pathlib, sys, time
+import contextlib, os, pathlib, time
 from concurrent.futures import ThreadPoolExecutor
-from cluster import Cluster, Load, ask, now, until
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "peers"))
-import hogs
+from harness.cluster import Cluster
+from harness.network import ask, now, until
+from load import Load
+from peers import hogs
 
 STARVE_SECONDS = int(os.environ.get("STARVE_SECONDS", 10))
 

@@ -1,6 +1,7 @@
 """Runs nodes as containers would: as a user without an account, on a read-only root, and with addresses that change."""
 import os
-from cluster import Cluster, ask, call, until
+from harness.cluster import Cluster
+from harness.network import ask, call, until
 
 USER = 16540
 
@@ -44,8 +45,7 @@ def swap():
         await_members()
         added = [ask(cluster.nodes[0].port, "POST", "/add/a")[1]]
         for node in cluster.nodes:
-            node.process.kill()
-            node.process.wait()
+            node.stop()
         first, second, _ = cluster.nodes
         first.raft, second.raft = second.raft, first.raft
         cluster.start_all()

@@ -1,6 +1,8 @@
 """Puts nginx or HAProxy in front of every node's application port, as a sidecar would be."""
 import os, statistics, subprocess, time
-from cluster import KEYS, Cluster, Load, ask, free_port
+from harness.cluster import Cluster, KEYS
+from harness.network import ask, free_port
+from load import Load
 
 # Both reject every upgrade but a WebSocket, as Istio's sidecar does, unless the name ends in -open.
 NGINX = """
@@ -84,8 +86,7 @@ def restart(setup):
             time.sleep(2)
             for node in cluster.nodes:
                 load.remove(node)
-                node.process.terminate()
-                node.process.wait()
+                node.stop(gently=True)
                 cluster.start(node)
                 cluster.wait_until_balanced()
                 load.entries.append(node)

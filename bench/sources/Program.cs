@@ -1,4 +1,4 @@
-// Totals by tenant and customer from a log, with logins. run.py drives it.
+// Totals by tenant and customer from a log, with logins. suite.py drives it.
 using System.Diagnostics;
 using System.Net;
 using System.Security.Claims;

@@ -1,45 +1,21 @@
 """Three members of the embedded store or of etcd on loopback, for the scripts beside this file."""
-import contextlib, json, os, pathlib, socket, subprocess, tempfile, time
+import json, os, pathlib, subprocess, sys
 
-DIVVY = os.environ.get("DIVVY") or str(pathlib.Path(__file__).resolve().parents[2] / "src/Divvy.Cli/bin/Release/net10.0/divvy")
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+from harness.builds import DIVVY, run
+from harness.network import free_port, until
+from harness.processes import Processes
+
 os.environ["PATH"] = os.pathsep.join(filter(None, [os.environ.get("DIVVY_ETCD"), os.environ["PATH"]]))
 
 
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
-
-
-def run(*command):
-    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
-
-
-def until(condition, what, seconds=120):
-    deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline:
-        with contextlib.suppress(OSError):
-            if result := condition():
-                return result
-        time.sleep(0.2)
-    raise SystemExit(f"not within {seconds} s: {what}")
-
-
-class Members(contextlib.ExitStack):
-    """Stops its processes and deletes their data at the end of a `with`."""
-
+class Members(Processes):
     def __init__(self, system, count=3):
         super().__init__()
-        self.system, self.folder = system, self.enter_context(tempfile.TemporaryDirectory(prefix="divvy-members-"))
+        self.system, self.folder = system, self.directory
         self.clients, self.peers = ([f"http://127.0.0.1:{free_port()}" for _ in range(count)] for _ in range(2))
         self.cluster = ",".join(f"m{number}={url}" for number, url in enumerate(self.peers))
         self.endpoints, self.processes, self.login = ",".join(self.clients), [], []
-
-    def spawn(self, name, *command):
-        with open(f"{self.folder}/{name}.log", "a") as log:
-            process = subprocess.Popen(command, stdout=log, stderr=log)
-        self.callback(lambda: (process.kill(), process.wait()))
-        return process
 
     def start(self):
         for number, (client, peer) in enumerate(zip(self.clients, self.peers)):

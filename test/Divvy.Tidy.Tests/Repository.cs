@@ -8,8 +8,8 @@ internal static class Repository
 {
     private static readonly string[] GeneratedFolders = ["bin", "obj", "node_modules", "artifacts"];
 
-    /// <summary>Applications for others to begin with, the site, and programs that need other systems' packages: they are no part of the
-    /// solution.</summary>
+    /// <summary>Applications for others to begin with, the site, and benchmarks that are built as a user builds them: they have build
+    /// settings of their own.</summary>
     private static readonly string[] Apart =
         ["templates/content/", "eng/site/", "bench/app/", "bench/chat/", "bench/collections/", "bench/effects/", "bench/operators/", "bench/entities/", "bench/nodes/", "bench/peers/", "bench/platform/", "bench/sources/"];
 

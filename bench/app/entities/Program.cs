@@ -1,4 +1,4 @@
-// The README's program with an entity, and the loads that run.py starts in a node. It also builds against 16519ce7.
+// The README's program with an entity, and the loads that suite.py starts in a node. It also builds against 16519ce7.
 var builder = WebApplication.CreateBuilder(args);
 builder.AddShardNode("game").Services.AddEntity<Player>().AddEntity<Account>().AddEntity<Alarm>();
 var app = builder.Build();

@@ -2,7 +2,7 @@ using Divvy.TestKit;
 
 namespace Divvy.Packages.Tests.Platforms;
 
-/// <summary>A sample of bench/disks/faults.py, which fails system calls of real processes.</summary>
+/// <summary>A sample of bench/run.py disks faults, which fails system calls of real processes.</summary>
 [Trait("Category", "Slow")]
 public sealed class DiskFaultTests
 {
@@ -16,7 +16,7 @@ public sealed class DiskFaultTests
 
     private static async Task ExitsAsync(int faults, params string[] arguments)
     {
-        await using var run = ChildProcess.Start(PackageFeed.Repository("bench/disks/faults.py"), arguments);
+        await using var run = ChildProcess.Start(PackageFeed.Repository("bench/run.py"), ["disks", "faults", .. arguments]);
         (await run.WaitForExitAsync(2 * Stage.Patience)).ShouldBe(0, run.Tail(40));
         run.Lines[^1].ShouldEndWith($": {faults} exited; 0 writes lost");
     }

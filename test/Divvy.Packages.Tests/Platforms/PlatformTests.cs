@@ -3,7 +3,7 @@ using Divvy.TestKit;
 
 namespace Divvy.Packages.Tests.Platforms;
 
-/// <summary>Samples of bench/platform/run.py, which puts real processes under a starved pool, proxies and a read-only root.</summary>
+/// <summary>Samples of bench/run.py platform, which puts real processes under a starved pool, proxies and a read-only root.</summary>
 [Trait("Category", "Slow")]
 public sealed class PlatformTests(PlatformTests.Application application) : IClassFixture<PlatformTests.Application>
 {
@@ -41,7 +41,7 @@ public sealed class PlatformTests(PlatformTests.Application application) : IClas
             ["STARVE_SECONDS"] = "6",
             ["Divvy__Node__ElectionTimeout"] = "2s",
         };
-        await using var run = ChildProcess.Start(PackageFeed.Repository("bench/platform/run.py"), arguments, environment);
+        await using var run = ChildProcess.Start(PackageFeed.Repository("bench/run.py"), ["platform", .. arguments], environment);
         (await run.WaitForExitAsync(3 * Stage.Patience)).ShouldBe(0, run.Tail(120));
         return run.Tail();
     }

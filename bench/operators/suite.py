@@ -1,36 +1,33 @@
-#!/usr/bin/env python3
 """What operators see of a billing service that is built from packages, on three nodes.
 
-usage: bench/operators/run.py build [FEED]                      builds it, by default from this checkout
-       bench/operators/run.py outage [MESSAGES [MINUTES]]       parks messages through a kill, restarts all nodes, waits, and retries them
-       bench/operators/run.py errors                            how soon a method is named of which 5 % of the turns throw
-       bench/operators/run.py scale ENGINE [ENTITIES [PARKED]]  counts through kills and splits, and the times of the pages;
+usage: bench/run.py operators build                             builds it
+       bench/run.py operators outage [MESSAGES [MINUTES]]       parks messages through a kill, restarts all nodes, waits, and retries them
+       bench/run.py operators errors                            how soon a method is named of which 5 % of the turns throw
+       bench/run.py operators scale ENGINE [ENTITIES [PARKED]]  counts through kills and splits, and the times of the pages;
                                                                 ENGINE is embedded or postgres
-       bench/operators/run.py turns NEW OLD [ROUNDS]            turns per second of two builds of bench/effects, given by their directories
-       bench/operators/run.py backlog [PARKED [ROUNDS]]         turns per second with parked messages, against a cluster without
-       bench/operators/run.py database                          what divvy doctor says about bloat and an asynchronous replica
-       bench/operators/run.py alerts [NAME ...]                 every shipped alert in 15 minutes, or some, such as WorkIsParked
+       bench/run.py operators turns NEW OLD [ROUNDS]            turns per second of two builds of bench/effects, given by their directories
+       bench/run.py operators backlog [PARKED [ROUNDS]]         turns per second with parked messages, against a cluster without
+       bench/run.py operators database                          what divvy doctor says about bloat and an asynchronous replica
+       bench/run.py operators alerts [NAME ...]                 every shipped alert in 15 minutes, or some, such as WorkIsParked
 
 Exits with 1 if a target is missed. `outage` and `scale` drive Chromium: set PLAYWRIGHT to the directory of playwright-core, and PICTURES to one
 for screenshots. `alerts` needs Prometheus, PostgreSQL's programs, and the built divvy command or its path in DIVVY.
 """
-import json, os, pathlib, re, statistics, subprocess, sys, tempfile, threading, time
+import json, os, pathlib, re, subprocess, tempfile, threading, time
 from concurrent.futures import ThreadPoolExecutor
-
-HERE = pathlib.Path(__file__).resolve().parent
-sys.dont_write_bytecode = True
-sys.path += [str(HERE.parent / "platform"), str(HERE.parent / "effects")]
-os.environ.setdefault("APP", f"{tempfile.gettempdir()}/divvy-operators/app")
 from alerts import SPACE, alerts
-from cluster import Cluster, build_app, call, now, until
-from outside import Postgres
+from harness.builds import BENCH, ROOT, build_app
+from harness.cluster import Cluster
+from harness.comparing import report_ratio, take_turns
+from harness.network import call, now, until
+from harness.postgres import Postgres
 
-BUILT_PLAYWRIGHT = HERE.parents[1] / "test/Divvy.WebConsole.Tests/bin/Release/net10.0/.playwright/package"
+BUILT_PLAYWRIGHT = ROOT / "test/Divvy.WebConsole.Tests/bin/Release/net10.0/.playwright/package"
 
 
 def browse(node, scenario):
     environment = {"PLAYWRIGHT": str(BUILT_PLAYWRIGHT), **os.environ}
-    return subprocess.run(["node", HERE / "browse.js", f"http://127.0.0.1:{node.admin}/console/", scenario], env=environment).returncode == 0
+    return subprocess.run(["node", BENCH / "operators/browse.js", f"http://127.0.0.1:{node.admin}/console/", scenario], env=environment).returncode == 0
 
 
 def parked(node):
@@ -48,8 +45,7 @@ def await_count(cluster, count, what, seconds=120):
 
 def kill_and_start(cluster, nodes):
     for node in nodes:
-        node.process.kill()
-        node.process.wait()
+        node.stop()
     for node in nodes:
         cluster.start(node)
     for node in nodes:
@@ -129,15 +125,11 @@ def scale(engine, entities=1_000_000, messages=100_000):
 
 
 def compare(first, second, path, warm_ups, rounds):
-    """Both clusters stay up and take turns, so a slow minute of the machine affects them alike."""
     rate = lambda cluster, seconds: call(cluster.nodes[0].port, "POST", f"{path}seconds={seconds}")
     for cluster in [first, second] * warm_ups:
         rate(cluster, 15)
-    pairs = [(rate(first, 2), rate(second, 2)) for _ in range(rounds)]
-    ratios = sorted(one / other for one, other in pairs)
-    print(f"{statistics.median(pair[0] for pair in pairs):.0f} turns per second against {statistics.median(pair[1] for pair in pairs):.0f};"
-          f" ratio {statistics.median(ratios):.2f} ({ratios[0]:.2f} to {ratios[-1]:.2f})")
-    return statistics.median(ratios) >= 0.97
+    pairs = take_turns(lambda cluster: rate(cluster, 2), [second, first], rounds)
+    return report_ratio("turns per second", pairs) >= 0.97
 
 
 def turns(new, old, rounds=21):
@@ -179,9 +171,5 @@ def database():
         return True
 
 
-COMMANDS = {"build": lambda feed=None: build_app(HERE, feed), "outage": outage, "errors": errors, "scale": scale, "turns": turns,
+COMMANDS = {"build": lambda: build_app("operators"), "outage": outage, "errors": errors, "scale": scale, "turns": turns,
             "backlog": backlog, "database": database, "alerts": alerts}
-
-if __name__ == "__main__":
-    command = COMMANDS.get(sys.argv[1] if len(sys.argv) > 1 else "") or sys.exit(__doc__)
-    sys.exit(0 if command(*(int(word) if word.isdigit() else word for word in sys.argv[2:])) else 1)

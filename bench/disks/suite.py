@@ -1,40 +1,33 @@
-#!/usr/bin/env python3
 """Fails each system call that real servers and nodes make on their data directory, one call at a time.
 
-usage: bench/disks/faults.py [server|node] [1|3] [PATTERN...]    (needs Linux, gcc, etcdctl and a Release build)
+usage: bench/run.py disks faults [server|node] [1|3] [PATTERN...]    (needs Linux, gcc, etcdctl and a Release build)
 
 A run without faults finds the calls of each phase. Each call whose "PHASE CALL:FILE" matches a PATTERN then fails once.
 The process must recover, or exit without a crash and name the file; after a restart it must have every acknowledged write.
 Exits with 1 otherwise. DIVVY selects another binary.
 """
-import contextlib, errno, itertools, json, os, pathlib, random, re, shutil, socket, subprocess, sys, tempfile, time
+import errno, itertools, json, os, re, shutil, subprocess, sys, tempfile
+from harness.builds import BENCH, DIVVY, run
+from harness.network import free_port, until
+from harness.processes import Processes
 
-HERE = pathlib.Path(__file__).resolve().parent
-DIVVY = os.environ.get("DIVVY", HERE.parents[1] / "src/Divvy.Cli/bin/Release/net10.0/divvy")
 PATIENCE = 180
 ERRORS = {"open": errno.EMFILE, "write": errno.ENOSPC, "mkdir": errno.EROFS, "unlink": errno.EACCES}  # otherwise EIO
 LARGE = "x" * 1_500_000
-unused_ports = random.sample(range(10_000, 32_000), 22_000)
 keys = (f"/acknowledged/{number}" for number in itertools.count())
 
 
 def free_address():
-    while True:
-        with socket.socket() as probe, contextlib.suppress(OSError):
-            probe.bind(("127.0.0.1", unused_ports.pop()))
-            return "%s:%d" % probe.getsockname()
+    return f"127.0.0.1:{free_port()}"
 
 
-def until(what, holds):
-    deadline = time.monotonic() + PATIENCE
-    while not (result := holds()):
-        assert time.monotonic() < deadline, f"timed out waiting for {what}"
-        time.sleep(0.02)
-    return result
+def wait_for(what, holds):
+    return until(holds, what, PATIENCE, delay=0.02)
 
 
 class Member:
-    def __init__(self, name, folder):
+    def __init__(self, name, processes):
+        self.processes, folder = processes, processes.directory
         self.name, self.client, self.peer, self.process, self.arguments = name, free_address(), free_address(), None, []
         self.data, self.seen, self.armed, self.log = (folder / f"{name}.{use}" for use in ("data", "seen", "armed", "log"))
         self.environment = dict(
@@ -43,9 +36,9 @@ class Member:
         self.seen.mkdir(), self.armed.mkdir()
 
     def start(self):
-        with open(self.log, "w") as log:
-            self.process = subprocess.Popen(
-                [DIVVY, *self.arguments, "--supervised"], env=self.environment, stdin=subprocess.PIPE, stdout=log, stderr=log)
+        self.log.write_text("")
+        self.process = self.processes.spawn(
+            self.name, DIVVY, *self.arguments, "--supervised", env=self.environment, stdin=subprocess.PIPE)
 
     def kill(self):
         if self.process:
@@ -64,7 +57,7 @@ class Member:
             client = subprocess.Popen(
                 ["etcdctl", "--endpoints", self.client, "--command-timeout", "20s", *arguments],
                 stdin=given, stdout=output, stderr=subprocess.DEVNULL)
-            until("etcdctl", lambda: client.poll() is not None or self.exited())
+            wait_for("etcdctl", lambda: client.poll() is not None or self.exited())
             client.kill(), output.seek(0)
             return output.read() if client.wait() == 0 else None
 
@@ -75,9 +68,11 @@ class Member:
         return (status := self.status()) and status.get("leader") == status["header"]["member_id"]
 
 
-class Cluster:
-    def __init__(self, kind, count, folder):
-        self.members, self.acknowledged = [Member(f"{kind}-{count}-{number}", folder) for number in range(count)], set()
+class FaultRun:
+    """Fails the calls of one store, and remembers the writes that it has acknowledged."""
+
+    def __init__(self, kind, count, processes):
+        self.members, self.acknowledged = [Member(f"{kind}-{count}-{number}", processes) for number in range(count)], set()
         for one in self.members:
             one.arguments = [
                 "server", "--name", one.name, "--data-dir", one.data, "--listen", one.client, "--no-http",
@@ -108,9 +103,9 @@ class Cluster:
             if not member.process or member.exited():
                 member.start()
         for member in self.members:
-            until(f"a write at {member.name}", lambda: member.exited() or (member.is_ready() and self.write(member)))
+            wait_for(f"a write at {member.name}", lambda: member.exited() or (member.is_ready() and self.write(member)))
             assert not member.exited(), f"{member.name} does not start again"
-            found = until("a read", lambda: member.call("get", "--prefix", "--keys-only", "/acknowledged/"))
+            found = wait_for("a read", lambda: member.call("get", "--prefix", "--keys-only", "/acknowledged/"))
             lost = self.acknowledged - set(found.split())
             assert not lost, f"{member.name} lost {sorted(lost)}"
 
@@ -118,14 +113,14 @@ class Cluster:
         """Returns the member whose calls fail."""
         if phase != "first-start":
             self.heal()
-        victim = self.members[0] if phase != "running" else until("a leader", lambda: next(filter(Member.leads, self.members), None))
+        victim = self.members[0] if phase != "running" else wait_for("a leader", lambda: next(filter(Member.leads, self.members), None))
         if phase != "running":
             victim.kill()
         if phase == "first-start":
             shutil.rmtree(victim.data, ignore_errors=True), self.acknowledged.clear()
         if phase == "catching-up":  # The others restart from snapshots, without the log that the victim lacks.
             for other in self.members[1:]:
-                until("a snapshot", lambda: self.write(other) and other.call("defrag"))
+                wait_for("a snapshot", lambda: self.write(other) and other.call("defrag"))
             for other in self.members[1:]:
                 other.kill(), other.start()
         return victim
@@ -141,14 +136,14 @@ class Cluster:
             self.churn(victim, fired)
         else:
             victim.start()
-        until("an exit or a write", lambda: victim.exited() or (victim.is_ready() and self.write(victim)))
+        wait_for("an exit or a write", lambda: victim.exited() or (victim.is_ready() and self.write(victim)))
         if not fired():
             trigger.unlink()
             assert not victim.exited(), "it exited without a fault"
             return "not reached" if call else set(os.listdir(victim.seen))
         if call.startswith("fsync") and not call.endswith(".part"):  # An incoming snapshot is discarded and sent again.
             assert not all(self.write(victim) for _ in range(100)), "it acknowledges writes after a failed sync"
-            until("an exit after a failed sync", victim.exited)
+            wait_for("an exit after a failed sync", victim.exited)
         outcome, log = "exited" if victim.exited() else "recovered", victim.log.read_text()
         if outcome == "exited" and (victim.process.returncode <= 0 or str(victim.data) not in log.strip().splitlines()[-1]):
             outcome = f"FAILED with exit code {victim.process.returncode}, expected an error that names the file: {log[-2000:]}"
@@ -156,8 +151,8 @@ class Cluster:
         return outcome
 
 
-def check(kind, count, pattern, folder):
-    cluster, known, outcomes = Cluster(kind, count, folder), set(), []
+def check(kind, count, pattern, processes):
+    cluster, known, outcomes = FaultRun(kind, count, processes), set(), []
     try:
         for phase in ("first-start", "restart", "running") if count == 1 else ("restart", "running", "catching-up"):
             if not any(re.match(part.split()[0], phase) for part in pattern):
@@ -168,9 +163,6 @@ def check(kind, count, pattern, folder):
                 print(f"{kind} {count} {phase} {call}", end=" ", flush=True)
                 outcomes.append(cluster.run(phase, call))
                 print(outcomes[-1], flush=True)
-    except AssertionError as failure:
-        tails = (f"{one.name}: {one.log.read_text()[-2000:]}" for one in cluster.members if one.process)
-        sys.exit("\n".join([f"FAILED: {failure}", *tails]))
     finally:
         for member in cluster.members:
             member.kill()
@@ -179,9 +171,13 @@ def check(kind, count, pattern, folder):
     print(f"{kind} {count}: {', '.join(f'{outcomes.count(one)} {one}' for one in sorted(set(outcomes)))}; 0 writes lost")
 
 
-with tempfile.TemporaryDirectory(prefix="divvy-disks-") as name:
-    words, folder = sys.argv[1:], pathlib.Path(name).resolve()
-    subprocess.run(["gcc", "-shared", "-fPIC", "-O1", "-o", folder / "faults.so", HERE / "faults.c"], check=True)
-    kinds, counts = ([one for one in every if one in words] or every for every in (["server", "node"], ["1", "3"]))
-    for count, kind in itertools.product(counts, kinds):
-        check(kind, int(count), [word for word in words if word not in kinds + counts] or [".*"], folder)
+def faults(*words):
+    kinds, counts = ([one for one in every if one in words] or every for every in (["server", "node"], [1, 3]))
+    patterns = [str(word) for word in words if word not in kinds + counts] or [".*"]
+    with Processes() as processes:
+        run("gcc", "-shared", "-fPIC", "-O1", "-o", processes.directory / "faults.so", BENCH / "disks/faults.c")
+        for count, kind in itertools.product(counts, kinds):
+            check(kind, count, patterns, processes)
+
+
+COMMANDS = {"faults": faults}

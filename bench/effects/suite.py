@@ -1,24 +1,22 @@
-#!/usr/bin/env python3
 """Effects and projections in a shop that is built from packages, on three nodes.
 
-usage: bench/effects/run.py build [FEED]                             builds it, by default from this checkout
-       bench/effects/run.py faults ENGINE [ROUNDS [ORDERS [ITEMS]]]  payments and projections through kills, pauses, moves,
+usage: bench/run.py effects build                                    builds it
+       bench/run.py effects faults ENGINE [ROUNDS [ORDERS [ITEMS]]]  payments and projections through kills, pauses, moves,
                                                                      splits and an outage; ENGINE is embedded or postgres
-       bench/effects/run.py lag [ITEMS [RATE [SECONDS [WARM_UP]]]]   fills a new projection, and measures its lag
-       bench/effects/run.py slow [EFFECTS [SECONDS]]                 calls beside long effects, and a rolling restart
-       bench/effects/run.py turns [ROUNDS [KEYS]]                    turns per second with a projection and without
+       bench/run.py effects lag [ITEMS [RATE [SECONDS [WARM_UP]]]]   fills a new projection, and measures its lag
+       bench/run.py effects slow [EFFECTS [SECONDS]]                 calls beside long effects, and a rolling restart
+       bench/run.py effects turns [ROUNDS [KEYS]]                    turns per second with a projection and without
 
 Exits with 1 if something is lost or happens twice. Needs PostgreSQL's programs. LOG names a directory for the logs.
 """
-import collections, itertools, os, pathlib, random, signal, statistics, sys, tempfile, threading, time
+import collections, itertools, random, signal, statistics, threading, time
 from concurrent.futures import ThreadPoolExecutor
-
-HERE = pathlib.Path(__file__).resolve().parent
-sys.dont_write_bytecode = True
-sys.path.append(str(HERE.parent / "platform"))
-os.environ.setdefault("APP", f"{tempfile.gettempdir()}/divvy-effects/app")
-from cluster import Cluster, build_app, call, now, until
-from outside import Postgres, Provider
+from harness.builds import build_app
+from harness.cluster import Cluster
+from harness.comparing import report_ratio, take_turns
+from harness.network import call, now, until
+from harness.postgres import Postgres
+from provider import Provider
 
 SHARDS = "/api/v1/namespaces/platform/shards"
 ITEMS = "CREATE TABLE items (id text PRIMARY KEY, value bigint, changed_at timestamptz);"
@@ -38,8 +36,7 @@ def create_tables(cluster, postgres):
 
 
 def restart(cluster, node):
-    node.process.terminate()
-    node.process.wait()
+    node.stop(gently=True)
     cluster.start(node)
     until(lambda: cluster.owners(node), f"{node.name} again")
 
@@ -48,8 +45,7 @@ def disturb(cluster, kind):
     """Returns whether the fault has happened."""
     node = random.choice(cluster.nodes)
     if kind == "kill":
-        node.process.kill()
-        node.process.wait()
+        node.stop()
         cluster.start(node)
         return until(lambda: cluster.owners(node), f"{node.name} again")
     if kind == "pause":
@@ -192,8 +188,7 @@ def slow(effects=1000, seconds=60):
 
 
 def turns(rounds=21, keys=1000):
-    """Both clusters stay up and take turns, so a slow minute of the machine affects them alike. PostgreSQL
-    shares the processors."""
+    """PostgreSQL shares the processors."""
     with Postgres() as postgres, Cluster() as plain, Cluster() as projected:
         add_tables(projected, postgres)
 
@@ -206,15 +201,9 @@ def turns(rounds=21, keys=1000):
         create_tables(projected, postgres)
         for cluster in plain, projected:
             rate(cluster, 30)
-        pairs = [(rate(plain, 2), rate(projected, 2)) for _ in range(rounds)]
-        ratios = sorted(new / old for old, new in pairs)
-        print(f"turns on {keys} keys: {statistics.median(pair[1] for pair in pairs):.0f} per second with a projection,"
-              f" {statistics.median(pair[0] for pair in pairs):.0f} without; ratio {statistics.median(ratios):.2f} ({ratios[0]:.2f} to {ratios[-1]:.2f})")
+        pairs = take_turns(lambda cluster: rate(cluster, 2), [plain, projected], rounds)
+        report_ratio(f"turns per second on {keys} keys, with a projection against without", pairs)
         return True
 
 
-COMMANDS = {"build": lambda feed=None: build_app(HERE, feed), "faults": faults, "lag": lag, "slow": slow, "turns": turns}
-
-if __name__ == "__main__":
-    command = COMMANDS.get(sys.argv[1] if len(sys.argv) > 1 else "") or sys.exit(__doc__)
-    sys.exit(0 if command(*(int(word) if word.isdigit() else word for word in sys.argv[2:])) else 1)
+COMMANDS = {"build": lambda: build_app("effects"), "faults": faults, "lag": lag, "slow": slow, "turns": turns}

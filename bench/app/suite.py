@@ -1,14 +1,13 @@
-#!/usr/bin/env python3
-"""A durable counter as a user builds it, beside commit 16519ce7, the same on Orleans with PostgreSQL, and an empty application.
+"""A durable counter as a user builds it, beside the last release, the same on Orleans with PostgreSQL, and an empty application.
 
-usage: bench/app/run.py build [PART...]            publishes the applications: current, release, peers and tools
-       bench/app/run.py ROW [RUNS [SYSTEM...]]     runs the systems in turns, 5 times by default, and prints the medians
-       bench/app/run.py all [RUNS]                 all rows, which takes about five hours
+usage: bench/run.py app build [PART...]            publishes the applications: current, release, peers, callers and tools
+       bench/run.py app ROW [RUNS [SYSTEM...]]     runs the systems in turns, 5 times by default, and prints the medians
+       bench/run.py app all [RUNS]                 all rows, which takes about five hours
 
 start     from process start to the first response, with a new data directory and with an existing one
 http      64 connections to three processes in equal parts, 1,000 keys: the first 10 s, warm, the cost of a request, and
           the latency at 500 requests a second. "divvy" uses RequireShard and ShardStore, "entities" an entity.
-keyed     the same load on an entity with a new Idempotency-Key in each request, beside Orleans without one. Use RELEASE=568fec7c.
+keyed     the same load on an entity, with a new Idempotency-Key in each request and without, beside Orleans without one.
           "postgres" is the application "entities" with its values in PostgreSQL.
 cold      the first 10 s of "http" on PostgreSQL
 records   memory of a node with the default limits for RECORDS (3,600,000) keyed requests, and the time of its restart
@@ -25,37 +24,38 @@ timers    memory of a node of three with KEYS timers, and their lateness at 1,00
 demand    an idle node of three that loads KEYS values on demand, and how soon it deletes expired ones
 
 Needs wrk, haproxy, redis-server and PostgreSQL's server programs, and perf to count system calls and commits.
-Uses loopback ports from 23500. RELEASE names another commit to compare with. APPS names the folder of the applications. FEED and RELEASE_FEED name packages that are built already.
 """
-import os, re, statistics, sys, time
-
-sys.dont_write_bytecode = True
-from build import APPS, HERE, PARTS, RELEASE, ROOT, run
-from cluster import Cluster, now
+import contextlib, functools, os, re, sys, time
+from applications import PARTS
+from counters import Counters
+from harness.builds import APPS, BENCH, RELEASE, ROOT, run
+from harness.comparing import report_ratio, show, summarize, take_turns
+from harness.network import now
+from harness.processes import wait_until_idle
 
 KEYS = int(os.environ.get("KEYS", 1_000_000))
 RECORDS = int(os.environ.get("RECORDS", 3_600_000))
 
 
 def start(system):
-    with Cluster(system, 1) as cluster:
-        first = cluster.start(0)
-        cluster.kill(0, gently=True)
-        return {"first start, s": first, "restart, s": cluster.start(0)}
+    with Counters(system, 1) as cluster:
+        first = cluster.time_start(0)
+        cluster.nodes[0].stop(gently=True)
+        return {"first start, s": first, "restart, s": cluster.time_start(0)}
 
 
-def warm_up(load):
-    """The runtime optimises hot code in the background, and needs pauses for that on a small machine."""
-    for _ in range(int(os.environ.get("BURSTS", 10))):
+def warm_up(cluster, load):
+    """The runtime optimizes hot code in several stages, and needs pauses for that on a small machine."""
+    for _ in range(int(os.environ.get("BURSTS", 8))):
         load(1)
-        time.sleep(2)
+        wait_until_idle(cluster.processes, 20)
 
 
 def requests(system):
-    with Cluster(system, 3) as cluster:
+    with Counters(system, 3) as cluster:
         cluster.start_all()
         cold = cluster.load(10)
-        warm_up(cluster.load)
+        warm_up(cluster, cluster.load)
         made, costs = cluster.counted(lambda: 8 * cluster.load(8))
         costs |= cluster.traced(lambda: 2 * cluster.load(2))
         cluster.latencies(500, 2)
@@ -64,28 +64,41 @@ def requests(system):
                 "p50 at 500/s, ms": times[len(times) // 2], "p99 at 500/s, ms": times[len(times) * 99 // 100]}
 
 
-def keyed(system):
-    with Cluster(system, 3) as cluster:
-        cluster.start_all()
+def keyed(rounds=5, *systems):
+    """All systems stay up once they are warm, and take turns."""
+    with contextlib.ExitStack() as stack:
+        loads = {}
+        for system in name_versions(systems or ["entities", "entities@", "postgres", "postgres@", "orleans"]):
+            cluster = stack.enter_context(Counters(system, 3))
+            cluster.start_all()
+            kinds = [False] if system == "orleans" else [True, False]
+            print(f"{system}, first 10 s: {show(cluster.load(10, is_keyed=kinds[0]))}", flush=True)
+            warm_up(cluster, lambda seconds: [cluster.load(seconds, is_keyed=kind) for kind in kinds])
+            loads |= {system + " with a key" * kind: (cluster, kind) for kind in kinds}
 
-        def load(seconds):
-            return cluster.load(seconds, is_keyed=system != "orleans")
+        def measure(name):
+            cluster, is_keyed = loads[name]
+            made, costs = cluster.counted(lambda: 4 * cluster.load(4, is_keyed=is_keyed))
+            wait_until_idle(cluster.processes, 20)
+            return {"warm, /s": made / 4, **costs}
 
-        cold = load(10)
-        warm_up(load)
-        made, costs = cluster.counted(lambda: 8 * load(8))
-        return {"first 10 s, /s": cold, "warm, /s": made / 8, **costs}
+        results = report_turns(measure, list(loads), rounds)
+    rates = {name: [one["warm, /s"] for one in found] for name, found in results.items()}
+    for name in [one for one in rates if "@" not in one and one != "orleans"]:
+        system, space, kind = name.partition(" ")
+        for reference in filter(rates.get, [f"{system}@{RELEASE}{space}{kind}", "orleans"]):
+            report_ratio(f"{name} against {reference}", list(zip(rates[reference], rates[name])))
 
 
 def cold(system):
-    with Cluster(system, 3) as cluster:
+    with Counters(system, 3) as cluster:
         cluster.start_all()
         return {"first 10 s, /s": cluster.load(10)}
 
 
 def records(system):
     """One node holds all records, as each member of the embedded store does. The load fails if new keys are rejected."""
-    with Cluster(system, 1) as cluster:
+    with Counters(system, 1) as cluster:
         cluster.start_all()
         began, made, sizes = now(), 0, []
         for wanted in RECORDS // 10, RECORDS:
@@ -98,19 +111,19 @@ def records(system):
         (early, early_heap), (_, heap) = sizes
         found = {"records": made, "heap bytes a record": (heap - early_heap) / (made - early), "MB": cluster.megabytes(),
                  "MB at most": cluster.peak_megabytes(), "MB counted by the store": cluster.post(0, "/size") / 1e6}
-        cluster.kill(0)
-        return found | {"after kill -9, s": cluster.start(0)}
+        cluster.nodes[0].stop()
+        return found | {"after kill -9, s": cluster.time_start(0)}
 
 
 def writes(system):
     kind, at, version = system.partition("@")
-    report = run("env", "ONLY=writes", f"BENCH={APPS}/writes{at}{version}", HERE.parent / "nodes/store.sh", 8, kind)
+    report = run("env", "ONLY=writes", f"BENCH={APPS}/writes{at}{version}", BENCH / "nodes/store.sh", 8, kind)
     return {f"{what}, /s": int(rate.replace(",", "")) for what, rate in re.findall(r"writes, (.+?) +([\d,]+) /s", report)}
 
 
 def transfers(system):
     """A transfer counts when its message is applied. The warm load also pays for the cleanup of earlier ones."""
-    with Cluster(system, 3) as cluster:
+    with Counters(system, 3) as cluster:
         cluster.start_all()
         sent, taken = 0, []
 
@@ -124,13 +137,13 @@ def transfers(system):
             return made
 
         load(10)
-        warm_up(load)
+        warm_up(cluster, load)
         _, costs = cluster.counted(lambda: load(8))
         return {"first 10 s, /s": taken[0], "warm, /s": taken[-1], **costs, **cluster.traced(lambda: load(2))}
 
 
 def rest(system):
-    with Cluster(system, 3) as cluster:
+    with Counters(system, 3) as cluster:
         cluster.start_all()
         time.sleep(int(os.environ.get("WAIT", 55)))
         before = cluster.processor_seconds()
@@ -139,7 +152,7 @@ def rest(system):
 
 
 def keys(system):
-    with Cluster(system, 3) as cluster:
+    with Counters(system, 3) as cluster:
         cluster.start_all()
         stored, rate, sizes = 0, 0, []
         for wanted in KEYS // 4, KEYS:
@@ -150,16 +163,16 @@ def keys(system):
             time.sleep(int(os.environ.get("WAIT", 30)))
             sizes.append((stored, cluster.megabytes()))
         (early, early_size), (_, rested) = sizes
-        cluster.kill(2, gently=True)
-        restarted = cluster.start(2)
+        cluster.nodes[2].stop(gently=True)
+        restarted = cluster.time_start(2)
         time.sleep(10)
-        cluster.kill(1)
+        cluster.nodes[1].stop()
         return {"keys": stored, "MB at once": loaded, "MB after 30 s": rested, "bytes a further key": (rested - early_size) * 1e6 / (stored - early),
-                "restart, s": restarted, "after kill -9, s": cluster.start(1)}
+                "restart, s": restarted, "after kill -9, s": cluster.time_start(1)}
 
 
 def timers(system):
-    with Cluster(system, 3) as cluster:
+    with Counters(system, 3) as cluster:
         cluster.start_all()
         began, tomorrow, share = now(), int(time.time() + 86_400) * 1000, -(-KEYS // 3)
         cluster.post_to_all(lambda number: f"/timers?prefix=alarm&first={number * share}&count={share}&startMs={tomorrow}")
@@ -177,7 +190,7 @@ def timers(system):
 
 
 def demand(system):
-    with Cluster(system, 3, flags=["--Divvy:Store:Loading=OnDemand"]) as cluster:
+    with Counters(system, 3, flags=["--Divvy:Store:Loading=OnDemand"]) as cluster:
         cluster.start_all()
         stored = sum(cluster.post_to_all(lambda _: f"/values?prefix=value&count={KEYS}&bytes=8"))
         expires = int(time.time() + 60)
@@ -186,7 +199,7 @@ def demand(system):
         for number in range(3):
             cluster.processes[number].kill()
         for number in range(3):
-            cluster.kill(number)
+            cluster.nodes[number].stop()
         cluster.start_together()
         time.sleep(max(0, expires - 22 - time.time()))
         before, allocated = cluster.processor_seconds(), cluster.allocated()
@@ -201,7 +214,7 @@ def demand(system):
 
 
 def scale(_):
-    report = run(HERE.parent / "coordination/scale.sh")
+    report = run(BENCH / "coordination/scale.sh")
     assert "expired" not in report, report
     active, _, drained = (int(ms) / 1000 for ms in re.findall(r"(\d+) ms, server", report))
     return {"all active, s": active, "drain, s": drained}
@@ -211,42 +224,54 @@ def size(system):
     return {"precompiled, MB": sum(file.stat().st_size for file in (APPS / system).glob("*.dll")) / 1e6}
 
 
-PEERS = [f"PEERS={APPS}/peers", "WARM=1", "CLOSED=5", HERE.parent / "peers/run.sh", "f"]
+PEERS = [f"PEERS={APPS}/peers", "WARM=1", "CLOSED=5", BENCH / "peers/run.sh", "f"]
 # These take turns and print medians themselves. A command is followed by the number of runs, and by its arguments.
 SCRIPTS = {"calls": (["BURSTS=5", *PEERS], "calls orleans multiplex bare divvy"),
            "forward": (["BURSTS=15", *PEERS], f"web-divvy web-divvy@{RELEASE} web-calls web-orleans"),
-           "gateway": ([f"DIVVY={ROOT}/divvy", HERE.parent / "gateway/compare.sh"], "3")}
+           "gateway": ([f"DIVVY={ROOT}/divvy", BENCH / "gateway/compare.sh"], "3")}
 ROWS = {"start": (start, "divvy divvy@ empty"), "http": (requests, "entities entities@ divvy divvy@ orleans"),
-        "keyed": (keyed, "entities entities@ postgres postgres@ orleans"),
         "cold": (cold, "postgres postgres@"), "records": (records, "entities postgres"),
         "writes": (writes, "divvy divvy@ orleans-postgres"), "transfers": (transfers, "entities entities@"),
         "rest": (rest, "divvy divvy@ orleans"), "keys": (keys, "divvy divvy@"), "timers": (timers, "entities"),
         "demand": (demand, "entities entities@"), "scale": (scale, "divvy"), "size": (size, "divvy divvy@")}
 
 
-def report_row(row, runs, systems):
+def report_row(row, runs=5, *systems):
+    print(f"== {row}", flush=True)
     if row in SCRIPTS:
         command, usual = SCRIPTS[row]
         return print(run("env", *command, runs, *(systems or usual.split())))
-    measure, usual = ROWS.get(row) or sys.exit(__doc__)
-    results = {system + RELEASE * system.endswith("@"): [] for system in systems or usual.split()}
-    show = lambda value: f"{value:,.0f}" if value >= 100 else f"{value:.2f}"
-    for _ in range(int(runs)):
-        for system, found in results.items():
-            found.append(measure(system))
-            print(system, *(f"{name}: {show(value)};" for name, value in found[-1].items()), file=sys.stderr, flush=True)
+    measure, usual = ROWS[row]
+    report_turns(measure, name_versions(systems or usual.split()), runs)
+
+
+def name_versions(systems):
+    return [system + RELEASE * system.endswith("@") for system in systems]
+
+
+def report_turns(measure, systems, runs):
+    """Prints the medians, and returns the results of each system."""
+    def measure_aloud(system):
+        found = measure(system)
+        print(system, *(f"{name}: {show(value)};" for name, value in found.items()), file=sys.stderr, flush=True)
+        return found
+
+    results = dict(zip(systems, zip(*take_turns(measure_aloud, systems, runs))))
     for system, found in results.items():
         for name in found[0]:
-            values = [one[name] for one in found if name in one]
-            print(f"{system:20}{name:22}{show(statistics.median(values)):>10}  ({show(min(values))} to {show(max(values))})")
+            print(f"{system:30}{name:26}{summarize([one[name] for one in found if name in one])}")
+    return results
 
 
-if __name__ == "__main__":
-    if sys.argv[1:2] == ["build"]:
-        for part in sys.argv[2:] or PARTS:
-            (PARTS.get(part) or sys.exit(__doc__))()
-        sys.exit()
-    chosen, count, *named = sys.argv[1:] + ["5"] if len(sys.argv) == 2 else sys.argv[1:] or sys.exit(__doc__)
-    for one in [*ROWS, *SCRIPTS] if chosen == "all" else [chosen]:
-        print(f"== {one}", flush=True)
-        report_row(one, count, named)
+def report_all(runs=5):
+    keyed(runs)
+    for row in *ROWS, *SCRIPTS:
+        report_row(row, runs)
+
+
+def build(*parts):
+    for part in parts or PARTS:
+        (PARTS.get(part) or sys.exit(__doc__))()
+
+
+COMMANDS = {"build": build, "all": report_all, "keyed": keyed, **{row: functools.partial(report_row, row) for row in (*ROWS, *SCRIPTS)}}

@@ -1,27 +1,24 @@
-#!/usr/bin/env python3
 """Collections, fan-out, deletion and expiry in an application that is built from packages, on three nodes.
 
-usage: bench/collections/run.py build [FEED]                builds it, by default from this checkout
-       bench/collections/run.py items ENGINE [ROUNDS]       changes one item of collections of several sizes
-       bench/collections/run.py samples [PLAYERS [LINES]]   fills the leaderboard and the chat room of samples/Entities
-       bench/collections/run.py fanout ENGINE [MESSAGES]    one turn sends them all; then again while nodes are killed
-       bench/collections/run.py erase                       deletes a customer, and searches the database and an export
-       bench/collections/run.py expire [ENTITIES]           calls while that many entities expire
-       bench/collections/run.py upgrade FEED                upgrades both services of samples/Notebooks under load
+usage: bench/run.py collections build                       builds it
+       bench/run.py collections items ENGINE [ROUNDS]       changes one item of collections of several sizes
+       bench/run.py collections samples [PLAYERS [LINES]]   fills the leaderboard and the chat room of samples/Entities
+       bench/run.py collections fanout ENGINE [MESSAGES]    one turn sends them all; then again while nodes are killed
+       bench/run.py collections erase                       deletes a customer, and searches the database and an export
+       bench/run.py collections expire [ENTITIES]           calls while that many entities expire
+       bench/run.py collections upgrade                     upgrades both services of samples/Notebooks under load
 
 ENGINE is embedded or postgres; the other commands but the last use PostgreSQL, and need its programs. `erase` needs the
-command in DIVVY. Exits with 1 if something is lost, stays or happens twice. LOG names a directory for the logs.
+built divvy command. Exits with 1 if something is lost, stays or happens twice. LOG names a directory for the logs.
 Further settings come from the environment, such as Divvy__Store__CacheBytes.
 """
-import base64, contextlib, os, pathlib, statistics, subprocess, sys, tempfile, time
+import base64, contextlib, statistics, subprocess, sys, time
 from concurrent.futures import ThreadPoolExecutor
-
-HERE = pathlib.Path(__file__).resolve().parent
-sys.dont_write_bytecode = True
-sys.path += [str(HERE.parent / "platform"), str(HERE.parent / "effects")]
-os.environ.setdefault("APP", f"{tempfile.gettempdir()}/divvy-collections/app")
-from cluster import Cluster, ask, build_app, call, now, until
-from outside import Postgres
+from harness.builds import DIVVY, build_app
+from harness.cluster import Cluster
+from harness.comparing import report_ratio
+from harness.network import ask, call, now, until
+from harness.postgres import Postgres
 from upgrade import upgrade
 
 
@@ -109,8 +106,7 @@ def fanout(engine, count=10_000):
         for _ in range(3):
             time.sleep(0.3)
             node = owner_of(cluster, "sender")
-            node.process.kill()
-            node.process.wait()
+            node.stop()
             cluster.start(node)
             until(lambda: cluster.owners(node), f"{node.name} again")
         await_round(5)
@@ -129,7 +125,7 @@ def erase():
 
         def in_export():
             file = cluster.directory / f"export-{now()}.jsonl"
-            subprocess.run([os.environ["DIVVY"], "values", "export", file, "--namespace", "platform", "--server",
+            subprocess.run([DIVVY, "values", "export", file, "--namespace", "platform", "--server",
                             f"http://127.0.0.1:{cluster.nodes[0].admin}"], check=True, capture_output=True)
             return sum(address in line or any(text in line for text in base64_forms(address)) for line in file.open())
         assert all(order(once)[0] == 200 for once in range(120))
@@ -177,9 +173,7 @@ def expire(count=1_000_000):
             pause("POST")
             time.sleep(1)
         left, began = marks(), now()
-        ratios = sorted(new / old for old, new in pairs)
-        print(f"calls per second: {statistics.median(pair[0] for pair in pairs):.0f} while paused, {statistics.median(pair[1] for pair in pairs):.0f}"
-              f" while entities expire; ratio {statistics.median(ratios):.2f} ({ratios[0]:.2f} to {ratios[-1]:.2f}); {left} are left", flush=True)
+        report_ratio(f"calls per second while entities expire, of which {left} are left, against a pause", pairs)
         pause("DELETE")
         until(lambda: rows("%Visit%") == 0, "the end of the entities", 3600)
         print(f"no row of them is left after {now() - began:.0f} s")
@@ -187,9 +181,5 @@ def expire(count=1_000_000):
         return True
 
 
-COMMANDS = {"build": lambda feed=None: build_app(HERE, feed), "items": items, "samples": samples, "fanout": fanout, "erase": erase,
+COMMANDS = {"build": lambda: build_app("collections"), "items": items, "samples": samples, "fanout": fanout, "erase": erase,
             "expire": expire, "upgrade": upgrade}
-
-if __name__ == "__main__":
-    command = COMMANDS.get(sys.argv[1] if len(sys.argv) > 1 else "") or sys.exit(__doc__)
-    sys.exit(0 if command(*(int(word) if word.isdigit() else word for word in sys.argv[2:])) else 1)

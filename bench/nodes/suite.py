@@ -1,46 +1,33 @@
-#!/usr/bin/env python3
 """Real `divvy node` processes on loopback under faults. Exits with 1 when a bar is missed.
 
-usage: bench/nodes/faults.py starts|kills|pauses|minority|rolling|probed|seven|hot|hung|replaced|twenty [ROUNDS]
+usage: bench/run.py nodes starts|kills|pauses|minority|rolling|probed|seven|hot|hung|replaced|twenty [ROUNDS]
         (after a Release build of src/Divvy.Cli)
 RATE (default 500) is the number of requests per second. Lower it if the nodes saturate the processors.
 With REST=1 the load pauses while a killed node comes back, which halves the time.
 For twenty, the argument is the member limit, and MEGABYTES (default 100) is the size of the values.
 """
-import asyncio, collections, contextlib, json, os, pathlib, random, re, shutil, signal, socket, statistics, subprocess
-import sys, tempfile, time, urllib.request
+import asyncio, collections, contextlib, functools, json, os, pathlib, random, re, signal, statistics, subprocess, urllib.request
+from harness.builds import DIVVY
+from harness.network import free_port, now, opener
+from harness.processes import Processes, megabytes, processor_seconds
 
-DIVVY = os.environ.get("DIVVY") or pathlib.Path(__file__).resolve().parents[2] / "src/Divvy.Cli/bin/Release/net10.0/divvy"
 TTL, RATE, KEYS = 4, int(os.environ.get("RATE", 500)), [f"key-{number}" for number in range(100)]
 MEGABYTES = int(os.environ.get("MEGABYTES", 100))
-now, http = time.monotonic, urllib.request.build_opener(urllib.request.ProxyHandler({}))
 failures = collections.Counter()
-unused_ports = random.sample(range(10_000, 32_000), 22_000)
-
-
-def free_port():
-    while True:
-        with socket.socket() as probe:
-            try:
-                probe.bind(("127.0.0.1", unused_ports.pop()))
-                return probe.getsockname()[1]
-            except OSError:
-                pass
 
 
 class Node:
-    def __init__(self, name, folder):
-        self.name, self.folder, self.port, self.raft = name, folder, free_port(), free_port()
+    def __init__(self, name, processes):
+        self.name, self.processes, self.port, self.raft = name, processes, free_port(), free_port()
         self.environment, self.host, self.launcher = dict(os.environ), "127.0.0.1", []
         self.process, self.idle, self.flags, self.is_called = None, [], [], True
 
     def start(self):
         self.idle = []
-        with open(f"{self.folder}/{self.name}.log", "a") as log:
-            self.process = subprocess.Popen(
-                [*self.launcher, DIVVY, "node", "--supervised", "--raft-id", self.name, "--raft-dir", f"{self.folder}/{self.name}",
-                 "--node-address", f"{self.host}:{self.port}", "--raft-address", f"{self.host}:{self.raft}", *self.flags],
-                stdin=subprocess.PIPE, stdout=log, stderr=log, env=self.environment)
+        self.process = self.processes.spawn(
+            self.name, *self.launcher, os.path.abspath(DIVVY), "node", "--supervised", "--raft-id", self.name,
+            "--raft-dir", self.processes.directory / self.name, "--node-address", f"{self.host}:{self.port}",
+            "--raft-address", f"{self.host}:{self.raft}", *self.flags, stdin=subprocess.PIPE, env=self.environment)
 
     async def end(self, how=signal.SIGKILL):
         if self.process:
@@ -74,24 +61,26 @@ class Node:
             raise
 
     def is_ready(self):
-        with contextlib.suppress(OSError), http.open(f"http://{self.host}:{self.port}/ready", timeout=2):
+        with contextlib.suppress(OSError), opener.open(f"http://{self.host}:{self.port}/ready", timeout=2):
             return True
         return False
 
 
-class Cluster(list):
+class NodeList(list):
+    """The nodes that a scenario currently uses. The end of an `async with` also stops those that it has removed."""
+
     def __init__(self, count, *flags):
-        self.folder = tempfile.mkdtemp(prefix="divvy-nodes-")
-        super().__init__(Node(f"node-{number}", self.folder) for number in range(count))
+        self.processes = Processes()
+        self.folder = self.processes.directory
+        super().__init__(Node(f"node-{number}", self.processes) for number in range(count))
         for node in self:
             node.flags = ["--peer-addresses", ",".join(f"127.0.0.1:{peer.raft}" for peer in self), *flags]
 
     async def __aenter__(self):
         return self
 
-    async def __aexit__(self, failure, *_):
-        await asyncio.gather(*(node.end() for node in self))
-        print(f"logs are in {self.folder}") if failure else shutil.rmtree(self.folder)
+    async def __aexit__(self, *failure):
+        self.processes.__exit__(*failure)
 
     async def start(self):
         for node in self:
@@ -172,7 +161,7 @@ async def starts(rounds=200):
         node.start()
 
     for number in range(rounds):
-        async with Cluster(3) as nodes:
+        async with NodeList(3) as nodes:
             # In every other round one peer never comes.
             some, spread = random.sample(nodes, 3 - number % 2), random.choice([0, 0.3, 3, 10])
             await asyncio.gather(*(start(node, random.uniform(0, spread)) for node in some))
@@ -181,14 +170,14 @@ async def starts(rounds=200):
 
 
 async def disturb(rounds, fault, prepare=lambda nodes: None):
-    async with Cluster(3) as nodes:
+    async with NodeList(3) as nodes:
         for node in nodes:
             node.admin = f"127.0.0.1:{free_port()}"
             node.flags += ["--admin", node.admin]
         prepare(nodes)
         await nodes.start()
         # Otherwise each round waits for the shards that have just moved.
-        http.open(urllib.request.Request(
+        opener.open(urllib.request.Request(
             f"http://{nodes[0].admin}/api/v1/namespaces/default", b'{"moveCooldownMs": 1000}',
             {"Content-Type": "application/json"}, method="PATCH"))
         load, results = Load(nodes), []
@@ -255,7 +244,7 @@ async def minority(rounds=3):
 
 async def hot(rounds=1):
     for _ in range(rounds):
-        async with Cluster(3) as nodes, asyncio.timeout(180):
+        async with NodeList(3) as nodes, asyncio.timeout(180):
             await nodes.start()
             await asyncio.sleep(3)
             keys = [key for key, owner in (await owners(nodes[0])).items() if owner == nodes[0].name]
@@ -278,7 +267,7 @@ async def rolling(rounds=10):
 
 async def probed(rounds=10):
     """A rolling restart of five nodes that looks at nothing but /ready: the next stops when the last is ready."""
-    async with Cluster(5) as nodes:
+    async with NodeList(5) as nodes:
         await nodes.start()
         load, began = Load(nodes), now()
         for node in nodes * rounds:
@@ -296,7 +285,7 @@ async def probed(rounds=10):
 
 
 async def seven(rounds=2):
-    async with Cluster(7, "--dead-after", "5s") as nodes:
+    async with NodeList(7, "--dead-after", "5s") as nodes:
         await nodes.start()
         for _ in range(min(rounds, 4)):
             voters = [member["name"] for member in (await nodes[0].ask("GET", "/node"))["members"] if member["isVoter"]]
@@ -325,7 +314,7 @@ async def hung(rounds=6):
             node.environment |= {"LD_PRELOAD": library, "HANG_FILE": f"{nodes.folder}/{node.name}.hang"}
 
     async def hang(node, load):
-        leads = b"etcd_server_is_leader 1" in http.open(f"http://{node.admin}/metrics").read()
+        leads = b"etcd_server_is_leader 1" in opener.open(f"http://{node.admin}/metrics").read()
         flag = pathlib.Path(node.environment["HANG_FILE"])
         flag.touch()
         gap = await load.answered_since(now())
@@ -342,7 +331,7 @@ async def hung(rounds=6):
 
 async def replaced(rounds=10):
     """In each round all three nodes are replaced by new ones, each stopped as soon as its successor is ready."""
-    async with Cluster(3) as nodes:
+    async with NodeList(3) as nodes:
         peers = pathlib.Path(nodes.folder, "peers")
         flags = ["--peer-addresses", f"file:{peers}", "--bootstrap-expect", "3"]
 
@@ -356,7 +345,7 @@ async def replaced(rounds=10):
         await nodes.start()
         load = Load(nodes)
         for number in range(3, 3 + 3 * rounds):
-            old, new = nodes[0], Node(f"node-{number}", nodes.folder)
+            old, new = nodes[0], Node(f"node-{number}", nodes.processes)
             new.flags, new.is_called = flags, False
             nodes.append(new)
             announce(nodes)
@@ -394,26 +383,20 @@ def medians(role_of, measure, unit):
 
 
 def resident(role_of):
-    def megabytes(node):
-        return int(pathlib.Path(f"/proc/{node.process.pid}/status").read_text().split("RssAnon:")[1].split()[0]) / 1000
-
-    return medians(role_of, megabytes, "MB")
+    return medians(role_of, lambda node: megabytes(node.process, "RssAnon"), "MB")
 
 
 async def idle_use(role_of):
-    def seconds(node):
-        return sum(map(int, pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().split()[13:15])) / os.sysconf("SC_CLK_TCK")
-
-    before = {node: seconds(node) for node in role_of}
+    before = {node: processor_seconds(node.process) for node in role_of}
     await asyncio.sleep(10)
-    return medians(role_of, lambda node: 10 * (seconds(node) - before[node]), "% of a core")
+    return medians(role_of, lambda node: 10 * (processor_seconds(node.process) - before[node]), "% of a core")
 
 
 async def twenty(limit=15):
     """20 nodes start at once, two of them with --memberless. The session TTL is 10 s
     and the JIT compiler does not optimize, because the nodes share one machine."""
     flags = "--max-members", str(limit), "--shards", "60", "--session-ttl", "10s", "--dead-after", "20s"
-    async with Cluster(20, *flags) as nodes:
+    async with NodeList(20, *flags) as nodes:
         for node in nodes[-2:]:
             node.flags.append("--memberless")
         began = now()
@@ -444,7 +427,7 @@ async def twenty(limit=15):
 
 
 def sessions(nodes):
-    return [pathlib.Path(node.folder, f"{node.name}.log").read_text().count(f"{node.name} has session") for node in nodes]
+    return [node.processes.log_of(node.name).read_text().count(f"{node.name} has session") for node in nodes]
 
 
 async def kill_for_good(nodes, role_of, limit):
@@ -484,9 +467,8 @@ async def restart_all(nodes, limit):
     assert not load.failed, {cause: count for cause, count in failures.items() if cause[0] == "POST"}
 
 
-if __name__ == "__main__":
-    scenarios = {one.__name__: one for one in (
-        starts, kills, pauses, minority, rolling, probed, seven, hot, hung, replaced, twenty)}
-    if len(sys.argv) not in (2, 3) or sys.argv[1] not in scenarios or not all(map(str.isdigit, sys.argv[2:])):
-        sys.exit(__doc__)
-    asyncio.run(scenarios[sys.argv[1]](*map(int, sys.argv[2:])))
+def command_of(scenario):
+    return functools.wraps(scenario)(lambda *arguments: asyncio.run(scenario(*arguments)))
+
+
+COMMANDS = {one.__name__: command_of(one) for one in (starts, kills, pauses, minority, rolling, probed, seven, hot, hung, replaced, twenty)}

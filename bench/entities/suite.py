@@ -1,24 +1,19 @@
-#!/usr/bin/env python3
 """Measures entities in a shop that is built from packages, on three nodes with the embedded store.
 With Divvy__Store__ConnectionString in the environment, backlog, keyed and crash use nodes without disks.
 
-usage: bench/entities/run.py build [FEED [RELEASED_FEED]]     packs this checkout and the release, unless their packages are given
-       bench/entities/run.py start [ROUNDS]                   from the start of one node to its first response, beside the release
-       bench/entities/run.py turns [ROUNDS [SECONDS [NODES]]] calls per second without a key, beside the release
-       bench/entities/run.py close [STARTS [NODES]]           the same over several starts, for versions that differ by a few percent
-       bench/entities/run.py work [ROUNDS [STARTS [NODES]]]   writes, transfers, effects and messages per second, beside the release
-       bench/entities/run.py due KIND [SHARDS [SECONDS [SIZE...]]]
+usage: bench/run.py entities build                            builds it for this checkout and for the release
+       bench/run.py entities turns [ROUNDS [SECONDS [NODES]]] calls per second without a key, beside the release
+       bench/run.py entities close [STARTS [NODES]]           the same over several starts, for versions that differ by a few percent
+       bench/run.py entities work [ROUNDS [STARTS [NODES]]]   writes, transfers, effects and messages per second, beside the release
+       bench/run.py entities due KIND [SHARDS [SECONDS [SIZE...]]]
                                                               the time for each item of a backlog of effects, timers or messages
-       bench/entities/run.py database [ROUNDS [SECONDS]]      durable writes to the PostgreSQL in CONNECTION, beside the release
-       bench/entities/run.py fill [ENTITIES [SECONDS]]        stored bytes and writes while a new projection fills; needs psql and a URL in CONNECTION
-       bench/entities/run.py backlog [SENDERS [MS]]           one slow receiver, whose owner is stopped halfway
-       bench/entities/run.py keyed [RATE [SECONDS [NODES]]]   requests with new idempotency keys to one entity
-       bench/entities/run.py crash [ORDERS]                   two tenants repeat their orders while a node is killed
+       bench/run.py entities database [ROUNDS [SECONDS]]      durable writes to the PostgreSQL in CONNECTION, beside the release
+       bench/run.py entities fill [ENTITIES [SECONDS]]        stored bytes and writes while a new projection fills; needs psql and a URL in CONNECTION
+       bench/run.py entities backlog [SENDERS [MS]]           one slow receiver, whose owner is stopped halfway
+       bench/run.py entities keyed [RATE [SECONDS [NODES]]]   requests with new idempotency keys to one entity
+       bench/run.py entities crash [ORDERS]                   two tenants repeat their orders while a node is killed
 
-RELEASE names the commit to compare with (default: 16519ce7, version 0.2.0). APPS names the directory of the builds
-(default: artifacts/bench-entities). The packages of each release are kept there, so build packs them only once.
-
-work needs a release that has effects, such as RELEASE=568fec7c. It starts each version STARTS times (default: 3) and
+work needs a release that has effects. It starts each version STARTS times (default: 3) and
 runs the loads one after another while the nodes are cold. Then the warm versions alternate ROUNDS times (default: 15).
 A transfer changes one entity and calls another. An effect counts when its handler runs, and a message when it is applied.
 
@@ -32,102 +27,36 @@ of them during the fill, for at most SECONDS (default: 60), and compares that wi
 
 Further settings come from the environment, such as Divvy__Entities__MaxIdempotencyBytes. Run nothing else meanwhile.
 """
-import concurrent.futures, contextlib, http.client, itertools, json, os, pathlib, re, shutil, socket, statistics, subprocess, sys
-import tempfile, time, urllib.error, urllib.request
+import concurrent.futures, contextlib, http.client, itertools, json, os, re, statistics, subprocess, sys, time, urllib.request
+from harness.builds import RELEASE, app_directory, build_app
+from harness.cluster import Cluster
+from harness.comparing import report_ratio, take_turns
+from harness.network import free_port, opener, until
+from harness.processes import megabytes, wait_until_idle
 
-HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parent.parent
-OUT = pathlib.Path(os.environ.get("APPS", ROOT / "artifacts" / "bench-entities")).resolve()
-VERSION_0_2 = "16519ce7"
-RELEASE = os.environ.get("RELEASE", VERSION_0_2)
+IS_BESIDE_0_2 = RELEASE.startswith("16519ce")
 STORED_WORK = "effects", "timers", "messages"
 
 
-def directory_of(version):
-    """A release is kept under its commit, because a name such as HEAD~1 moves."""
-    if version == "current":
-        return OUT / version
-    return OUT / subprocess.check_output(["git", "-C", ROOT, "rev-parse", "--short=8", RELEASE], text=True).strip()
-
-
-def pack_release():
-    feed = directory_of("released") / "feed"
-    if not feed.exists():
-        with tempfile.TemporaryDirectory() as source:
-            subprocess.run(f"git -C '{ROOT}' archive {RELEASE} | tar -x -C '{source}'", shell=True, check=True)
-            subprocess.run([f"{source}/eng/pack.sh", f"{source}/feed"], check=True)
-            shutil.copytree(f"{source}/feed", feed)
-    return feed
-
-
-def build(feed=None, released_feed=None):
-    if not feed:
-        shutil.rmtree(feed := directory_of("current") / "feed", ignore_errors=True)
-        subprocess.run([ROOT / "eng/pack.sh", feed], check=True)
-    for version, packages in ("current", feed), ("released", released_feed or pack_release()):
-        packages = pathlib.Path(packages).resolve()
-        shutil.rmtree(shop := directory_of(version) / "shop", ignore_errors=True)
-        source = shutil.copytree(HERE, shop / "source")
-        constants = ["-p:DefineConstants=VERSION_0_2"] if directory_of(version).name == VERSION_0_2 else []
-        subprocess.run(
-            ["dotnet", "build", source, "-c", "Release", "-v", "quiet", "--nologo", "-o", shop / "bin",
-             f"-p:RestoreAdditionalProjectSources={packages}", *constants],
-            check=True, env=os.environ | {"NUGET_PACKAGES": str(shop / "packages")})
+def build():
+    build_app("entities")
+    build_app("entities", True, *["-p:DefineConstants=VERSION_0_2"] * IS_BESIDE_0_2)
 
 
 def program_of(version):
-    program = directory_of(version) / "shop/bin/shop.dll"
-    return program if program.exists() else sys.exit(f"{program} is missing; run build first")
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
-
-
-class Node:
-    def __init__(self, version, directory, node_port, arguments):
-        self.url = f"http://127.0.0.1:{free_port()}"
-        self.log = pathlib.Path(directory, f"{self.url.split(':')[-1]}.log")
-        with self.log.open("w") as log:
-            self.process = subprocess.Popen(
-                ["dotnet", program_of(version), "--urls", self.url, f"--Divvy:Node:Port={node_port}", *arguments],
-                cwd=directory, stdout=log, stderr=log)
-
-    def ask(self, path, method="GET", headers={}):
-        with urllib.request.urlopen(urllib.request.Request(self.url + path, method=method, headers=headers), timeout=600) as response:
-            return json.loads(response.read() or "null")
-
-
-def until(what, condition, seconds=120, delay=0.5):
-    deadline = time.time() + seconds
-    while time.time() < deadline:
-        with contextlib.suppress(OSError):
-            if condition():
-                return
-        time.sleep(delay)
-    sys.exit(f"timed out waiting for {what}")
+    return app_directory(version == "released") / "app.dll"
 
 
 @contextlib.contextmanager
 def cluster(version="current", count=3, arguments=()):
-    nodes, node_port = [], free_port()
-    with tempfile.TemporaryDirectory() as directory:
-        try:
-            for _ in range(count):
-                nodes.append(Node(version, directory, node_port, arguments))
-                until("a node", lambda: nodes[-1].ask("/owner/x"))
-            until("a balance", lambda: len({nodes[0].ask(f"/owner/{key}") for key in range(40)}) == count)
-            # The node port of a node without a disk is encrypted.
-            until("the voters", lambda: "Divvy__Store__ConnectionString" in os.environ
-                  or b'"isVoter":false' not in urllib.request.urlopen(f"http://127.0.0.1:{node_port}/node").read())
-            time.sleep(3)
-            yield nodes
-        finally:
-            for node in nodes:
-                node.process.kill()
-                node.process.wait()
+    with Cluster(count, program_of(version), arguments, as_in_readme=True) as running:
+        running.start_all()
+        # The node port of a node without a disk is encrypted.
+        if "Divvy__Store__ConnectionString" not in os.environ:
+            view = f"http://127.0.0.1:{running.first_port}/node"
+            until(lambda: b'"isVoter":false' not in opener.open(view).read(), "the voters")
+        time.sleep(3)
+        yield running.nodes
 
 
 def finished(nodes):
@@ -153,24 +82,12 @@ def rate(nodes, kind, keys, seconds):
     return calls / elapsed
 
 
-def wait_until_idle(nodes):
-    """The JIT keeps compiling after a load has ended, which would slow down the other version."""
-    def ticks():
-        return sum(int(field) for node in nodes for field in pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().split()[13:15])
-
-    def is_idle():
-        before = ticks()
-        time.sleep(1)
-        return ticks() - before < 15
-
-    until("idle nodes", is_idle)
+def rest(nodes):
+    wait_until_idle([node.process for node in nodes])
 
 
 def report(kind, keys, warmth, pairs):
-    ratios = sorted(new / old for old, new in pairs)
-    old, new = map(statistics.median, zip(*pairs))
-    print(f"{kind} on {keys} keys, {warmth}: {new:.0f} against {old:.0f} per second; ratio {statistics.median(ratios):.2f}"
-          f" ({ratios[0]:.2f} to {ratios[-1]:.2f})", flush=True)
+    report_ratio(f"{kind} per second on {keys} keys, {warmth}", pairs)
 
 
 def compare_all(loads, rounds, seconds, count, arguments=lambda version: ()):
@@ -182,38 +99,14 @@ def compare_all(loads, rounds, seconds, count, arguments=lambda version: ()):
             clusters.append(nodes)
             cold.append(rate(nodes, *loads[0], 10))
             warming.append(rate(nodes, *loads[0], 15))
-            wait_until_idle(nodes)
+            rest(nodes)
         report(*loads[0], "cold", [cold])
         report(*loads[0], "warming up", [warming])
         for load in loads:
             for nodes in clusters:
                 rate(nodes, *load, 8)
-                wait_until_idle(nodes)
-            orders = [1 if round % 2 else -1 for round in range(rounds)]
-            report(*load, "warm", [[rate(nodes, *load, seconds) for nodes in clusters[::order]][::order] for order in orders])
-
-
-def time_start(version, directory, node_port):
-    began = time.monotonic()
-    node = Node(version, directory, node_port, ())
-    try:
-        until("a response", lambda: node.ask("/wallets/x"), delay=0.01)
-        return time.monotonic() - began
-    finally:
-        node.process.terminate()
-        node.process.wait()
-
-
-def start(rounds=21):
-    times = {"released": [], "current": []}
-    for number in range(rounds):
-        for version in sorted(times, reverse=number % 2):
-            with tempfile.TemporaryDirectory() as directory:
-                node_port = free_port()
-                times[version].append([time_start(version, directory, node_port) for _ in range(2)])
-    for index, kind in enumerate(("first start", "restart")):
-        old, new = (statistics.median(run[index] for run in runs) for runs in times.values())
-        print(f"{kind}: {new:.3f} against {old:.3f} s; ratio {new / old:.3f}")
+                rest(nodes)
+            report(*load, "warm", take_turns(lambda nodes: rate(nodes, *load, seconds), clusters, rounds))
 
 
 def turns(rounds=31, seconds=1, count=3):
@@ -236,7 +129,7 @@ def close(starts=8, count=3):
                 measure(version, "writes", "cold", 3)
                 for kind in ["reads", "writes"] * 3:
                     rate(clusters[version], kind, 1000, 1)
-                    wait_until_idle(clusters[version])
+                    rest(clusters[version])
             for kind, version in itertools.product(["writes", "reads"], (versions + versions[::-1]) * 2):
                 measure(version, kind, "warm", 1)
         for load, found in rates.items():
@@ -263,20 +156,19 @@ def work(rounds=15, starts=3, count=3):
 def paused(admin):
     def ask(method, query="", body=None):
         url = f"http://{admin}/api/v1/namespaces/shop/pause{query}"
-        with urllib.request.urlopen(urllib.request.Request(url, body, {"Content-Type": "application/json"}, method=method)) as response:
+        with opener.open(urllib.request.Request(url, body, {"Content-Type": "application/json"}, method=method)) as response:
             return json.load(response)
 
     pause = ask("POST", body=b"{}")
-    until("the pause", lambda: not ask("GET", f"?id={pause['id']}")["waitingFor"])
+    until(lambda: not ask("GET", f"?id={pause['id']}")["waitingFor"], "the pause")
     yield
     ask("DELETE")
 
 
 def describe_memory(node, admin):
-    peak = re.search(r"VmHWM:\s+(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())[1]
-    with urllib.request.urlopen(f"http://{admin}/metrics") as metrics:
+    with opener.open(f"http://{admin}/metrics") as metrics:
         stored = re.search(r"^divvy_store_used_bytes\S* (\S+)", metrics.read().decode(), re.M)[1]
-    return f"peak memory {int(peak) >> 10} MiB, embedded store {float(stored) / 2**20:.1f} MiB"
+    return f"peak memory {megabytes(node.process, 'VmHWM'):.0f} MB, embedded store {float(stored) / 2**20:.1f} MiB"
 
 
 def time_per_item(kind, shards, seconds, size):
@@ -287,7 +179,7 @@ def time_per_item(kind, shards, seconds, size):
     with cluster("current", 1, arguments) as nodes:
         for _ in range(4):
             rate(nodes, kind, 1000, 2)
-            wait_until_idle(nodes)
+            rest(nodes)
         before = finished(nodes)
         nodes[0].ask("/seconds", "POST")
         with paused(admin):
@@ -321,7 +213,7 @@ def in_database(version):
     """A new schema. The nodes keep their disks, as those of version 0.2.0 must."""
     connection = os.environ.get("CONNECTION") or sys.exit("set CONNECTION to the URL of a PostgreSQL database")
     arguments = [f"--Divvy:Store:ConnectionString={connection}", f"--Divvy:Store:Schema={version}_{time.time_ns()}"]
-    return arguments + ["--Divvy:Node:Diskless=false"] if directory_of(version).name != VERSION_0_2 else arguments
+    return arguments if version == "released" and IS_BESIDE_0_2 else [*arguments, "--Divvy:Node:Diskless=false"]
 
 
 def database(rounds=31, seconds=1):
@@ -354,12 +246,12 @@ def fill(count=1_000_000, seconds=60):
         # The fill waits for its table, so the node is warm when it begins.
         write(20)
         sql(f"CREATE TABLE {table} (id text PRIMARY KEY, count bigint)")
-        until("the fill to begin", lambda: status()["progress"] > 0)
+        until(lambda: status()["progress"] > 0, "the start of the fill", delay=0.5)
         began, rates = time.monotonic(), [write(2)]
         while not status()["isFilled"] and time.monotonic() - began < seconds:
             rates.append(write(2))
         progress = status()["progress"]
-        until("the fill to end", lambda: status()["isFilled"], 900)
+        until(lambda: status()["isFilled"], "the end of the fill", 900, delay=0.5)
         elapsed = time.monotonic() - began
         # The marks of the 1,000 counters that are being written count too.
         growth = stored_bytes("name ~ '/(change|fill):'") / stored_bytes("name = 'Counter'")
@@ -372,13 +264,12 @@ def fill(count=1_000_000, seconds=60):
 
 def backlog(senders=10_000, ms=20):
     with cluster() as nodes:
-        pid = nodes[0].ask("/owner/mail")
+        pid = nodes[0].ask("/owner/mail", "POST")
         owner = next(node for node in nodes if node.process.pid == pid)
         others = [node for node in nodes if node is not owner]
         others[0].ask(f"/backlog?senders={senders}&ms={ms}", "POST")
         time.sleep(max(0, senders / 2 - len(owner.ask("/mails"))) * ms / 1000)
-        owner.process.terminate()
-        owner.process.wait()
+        owner.stop(gently=True)
         before = json.loads(next(line for line in owner.log.read_text().splitlines() if line.startswith("mails "))[6:])
         runs = before
         while len({order for order, _, end in runs if end}) < senders:
@@ -392,12 +283,13 @@ def backlog(senders=10_000, ms=20):
 
 def keyed(per_second=1000, seconds=600, count=3):
     with cluster(count=count) as nodes:
-        load = lambda lasts: subprocess.run(["dotnet", program_of("current"), "keyed", str(per_second), str(lasts), *(node.url for node in nodes)], check=True)
+        urls = [f"http://127.0.0.1:{node.port}" for node in nodes]
+        load = lambda lasts: subprocess.run(["dotnet", program_of("current"), "keyed", str(per_second), str(lasts), *urls], check=True)
         heap = lambda: [node.ask("/heap") >> 20 for node in nodes]
         before = heap()
         load(seconds)
-        resident = [int(pathlib.Path(f"/proc/{node.process.pid}/statm").read_text().split()[1]) * 4 >> 10 for node in nodes]
-        print(f"the counter is at {nodes[0].ask('/counters/hot', 'POST') - 1}; heaps from {before} to {heap()} MiB; resident {resident} MiB")
+        resident = [round(megabytes(node.process)) for node in nodes]
+        print(f"the counter is at {nodes[0].ask('/counters/hot', 'POST') - 1}; heaps from {before} to {heap()} MiB; resident {resident} MB")
 
 
 def crash(orders=600):
@@ -429,10 +321,7 @@ def crash(orders=600):
         charged = sorted(order for wallet in {result["wallet"] for result in results} for order in nodes[0].ask(f"/wallets/{wallet}")["orders"])
         print(f"{orders} orders, {len(paid)} reported as paid, {len(charged)} charged; failed attempts:",
               {code: repeats.count(code) for code in set(repeats)})
-        sys.exit(0 if paid == charged else "the charges differ from the responses")
+        assert paid == charged, "the charges differ from the responses"
 
 
-commands = {command.__name__: command for command in (build, start, turns, close, work, due, database, fill, backlog, keyed, crash)}
-if len(sys.argv) < 2 or sys.argv[1] not in commands:
-    sys.exit(__doc__)
-commands[sys.argv[1]](*(int(word) if word.isdigit() else word for word in sys.argv[2:]))
+COMMANDS = {command.__name__: command for command in (build, turns, close, work, due, database, fill, backlog, keyed, crash)}

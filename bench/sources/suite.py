@@ -1,24 +1,18 @@
-#!/usr/bin/env python3
 """Records of a log into 1,000 entities, in an application that is built from packages, on three nodes.
 
-usage: bench/sources/run.py build [FEED]              builds it, by default from this checkout
-       bench/sources/run.py rate ENGINE [ROUNDS]      records from memory against durable calls; ENGINE is embedded or postgres
-       bench/sources/run.py memory ENGINE [RECORDS]   the heaps while a backlog is read, and then one of ten times its size
-       bench/sources/run.py rabbit [RECORDS]          through RabbitMQ, with kills, a restart of the broker and a recreated stream
+usage: bench/run.py sources build                     builds it
+       bench/run.py sources rate ENGINE [ROUNDS]      records from memory against durable calls; ENGINE is embedded or postgres
+       bench/run.py sources memory ENGINE [RECORDS]   the heaps while a backlog is read, and then one of ten times its size
+       bench/run.py sources rabbit [RECORDS]          through RabbitMQ, with kills, a restart of the broker and a recreated stream
 
 Exits with 1 if a target is missed. `rabbit` needs eng/install-peers.sh, and the built divvy command or its path in DIVVY.
 """
-import os, pathlib, signal, statistics, subprocess, sys, tempfile, time
+import os, signal, statistics, subprocess, time
+from harness.builds import DIVVY, ROOT, build_app
+from harness.cluster import Cluster
+from harness.network import call, free_port, now, until
+from harness.postgres import Postgres
 
-HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parents[1]
-sys.dont_write_bytecode = True
-sys.path += [str(HERE.parent / "platform"), str(HERE.parent / "effects")]
-os.environ.setdefault("APP", f"{tempfile.gettempdir()}/divvy-sources/app")
-from cluster import Cluster, build_app, call, free_port, now, until
-from outside import Postgres
-
-DIVVY = os.environ.get("DIVVY", ROOT / "src/Divvy.Cli/bin/Release/net10.0/divvy")
 STREAMS = ["orders-0", "orders-1", "orders-2"]
 
 
@@ -126,8 +120,7 @@ def rabbit(records=1_000_000):
                 broker.kill()
                 broker.start()
             else:
-                victim.process.kill()
-                victim.process.wait()
+                victim.stop()
                 cluster.start(victim)
                 until(lambda: cluster.owners(victim), f"{victim.name} again", 300)
         until(lambda: offsets(cluster, STREAMS) == records, "all records", 900)
@@ -145,8 +138,4 @@ def rabbit(records=1_000_000):
         return audit(cluster, records + 10_000) and is_exact
 
 
-COMMANDS = {"build": lambda feed=None: build_app(HERE, feed), "rate": rate, "memory": memory, "rabbit": rabbit}
-
-if __name__ == "__main__":
-    command = COMMANDS.get(sys.argv[1] if len(sys.argv) > 1 else "") or sys.exit(__doc__)
-    sys.exit(0 if command(*(int(word) if word.isdigit() else word for word in sys.argv[2:])) else 1)
+COMMANDS = {"build": lambda: build_app("sources"), "rate": rate, "memory": memory, "rabbit": rabbit}

@@ -17,8 +17,9 @@ public sealed class ScriptRunner
 
     private static readonly TimeSpan repeatAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a script may continue after its last step. Every generated program ends.</summary>
-    private static readonly TimeSpan limit = TimeSpan.FromMinutes(15);
+    /// <summary>How long a script may continue after its last step. Every generated program ends, but a hundred messages to one
+    /// receiver can each wait for the retries of those before it.</summary>
+    private static readonly TimeSpan limit = TimeSpan.FromMinutes(45);
 
     /// <summary>Owners look for what has expired every ten seconds.</summary>
     private static readonly TimeSpan sweepTime = TimeSpan.FromSeconds(12);

@@ -95,16 +95,27 @@ public abstract class ProjectionOwnerTests(Postgres postgres) : IClassFixture<Po
     [InstalledFact("initdb")]
     public async Task Table_OfAReleaseWithoutOwners_GoesOnlyToTheValuesThatHaveFilledIt()
     {
-        List<StateEntry> values;
-        await using (var owner = await StartOwnerAsync())
-            values = await owner.ExportAsync();
+        var values = await ExportWithoutClaimAsync();
         await postgres.AskAsync(DeleteOwner);
-        values.RemoveAll(one => one.Key.Key == FillRecord.Key);
-        values.Add(new(new(FillRecord.Key, FillRecord.NameOf("rows")), new FillRecord { Build = 7, Cluster = "former" }.ToByteArray()));
 
         await using var next = await StartAsync();
         (await RowsAsync()).ShouldBe(Untouched);
         await next.ImportAsync(values);
+        await NoteAsync(next, "a");
+
+        (await RowsAsync()).ShouldBe("a=2 own, b=1 own");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Table_OfAReleaseWithoutOwners_StaysWithItsValues_AfterARebuildBeforeTheFirstClaim()
+    {
+        var values = await ExportWithoutClaimAsync();
+        await using var next = await StartAsync();
+        await next.ImportAsync(values);
+
+        // The table's former owner holds back the first claim until the rebuild has begun.
+        await next.ClientFor("a").RebuildProjectionAsync("rows");
+        await postgres.AskAsync(DeleteOwner);
         await NoteAsync(next, "a");
 
         (await RowsAsync()).ShouldBe("a=2 own, b=1 own");
@@ -148,6 +159,16 @@ public abstract class ProjectionOwnerTests(Postgres postgres) : IClassFixture<Po
             DROP SCHEMA public CASCADE; CREATE SCHEMA public; {db.Database.GenerateCreateScript()}
             CREATE TABLE remarks (id text REFERENCES rows ON DELETE CASCADE, remark text DEFAULT 'own')
             """);
+    }
+
+    private async Task<List<StateEntry>> ExportWithoutClaimAsync()
+    {
+        List<StateEntry> values;
+        await using (var owner = await StartOwnerAsync())
+            values = await owner.ExportAsync();
+        values.RemoveAll(one => one.Key.Key == FillRecord.Key);
+        values.Add(new(new(FillRecord.Key, FillRecord.NameOf("rows")), new FillRecord { Build = 7, Cluster = "former" }.ToByteArray()));
+        return values;
     }
 
     private async Task<World> StartOwnerAsync()

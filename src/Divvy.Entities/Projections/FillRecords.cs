@@ -25,7 +25,12 @@ internal static class FillRecords
             return EntityReply.Failed(Outcome.UnknownMethod, "The namespace has no projection with this name.");
         if (operation.Rebuild)
         {
-            transaction.Remove(key);
+            // Until the target has an owner, only this record shows that its rows come from these values.
+            var provesOwner = stored is not null && !FillRecord.Parser.ParseFrom(stored.Memory.Span).NeedsClaim;
+            if (provesOwner)
+                transaction.Store(key, NewRecordWithoutClaim(context));
+            else
+                transaction.Remove(key);
             return new() { Fill = new() };
         }
 
@@ -45,6 +50,9 @@ internal static class FillRecords
             reply.Ranges.Add(unfilled);
         return new() { Fill = reply };
     }
+
+    private static StoredValue NewRecordWithoutClaim(EntityContext context) =>
+        new(new FillRecord { Build = context.Transport.Random.NextInt64() }.ToByteArray(), 0);
 
     private static bool TakeDueRebuild(ShardTransaction transaction, FillOperation operation, long nowMs)
     {

@@ -203,6 +203,19 @@ public sealed class TimerTests
     }
 
     [Theory]
+    [InlineData(MissedOccurrences.Skip)]
+    [InlineData(MissedOccurrences.FireOnce)]
+    public void NextOccurrence_AfterTheClockWasSetBack_IsNoEarlierOne(MissedOccurrences missed)
+    {
+        var due = new DateTimeOffset(2030, 1, 1, 12, 0, 0, TimeSpan.Zero);
+        foreach (var hourly in new[] { Recurrence.Cron("0 * * * *", "UTC", missed), Recurrence.Every(TimeSpan.FromHours(1), missed) })
+        {
+            TimerPolicy.Next(new() { Schedule = hourly.Schedule, DueTicks = due.UtcTicks, Message = new() }, due.AddMinutes(-90))
+                .ShouldBe(due.AddHours(1));
+        }
+    }
+
+    [Theory]
     [InlineData("61 * * * *", "UTC", "Minutes")]
     [InlineData("0 0 30 2 *", "UTC", "never occurs")]
     [InlineData("0 0 * * *", "Mars/Olympus", "Mars/Olympus")]

@@ -55,7 +55,8 @@ internal static class TimerPolicy
         if (timer.Schedule is not { } schedule)
             return null;
         var due = DueOf(timer);
-        var after = schedule.Missed == (int)MissedOccurrences.FireAll ? due
+        // The clock can have been set back while the occurrence was running.
+        var after = schedule.Missed == (int)MissedOccurrences.FireAll || now < due ? due
             : IsSkipped(timer, now) ? now - missedAfter
             : now;
         var phase = schedule.IntervalTicks > 0 ? (after - due).Ticks % schedule.IntervalTicks : 0;

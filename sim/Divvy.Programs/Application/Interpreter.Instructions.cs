@@ -13,6 +13,9 @@ public abstract partial class Interpreter
     /// <summary>For how many intervals a recurring timer runs its block.</summary>
     private const int Occurrences = 4;
 
+    /// <summary>How many more it can have after the clock was set back.</summary>
+    private const int EarlierOccurrences = 40;
+
     internal static readonly TimeSpan ZoneOffset = TimeSpan.FromHours(9);
 
     internal static readonly DateTimeOffset DistantDate = new(2200, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -96,7 +99,8 @@ public abstract partial class Interpreter
                 CancelEffect(State.Effects.GetValueOrDefault(one.Name));
                 break;
             case var op when op.IsTimer():
-                Arm(one, job with { Timer = one.Name, Until = op.IsRecurring() ? Now + (Occurrences * one.Duration) : null });
+                TimeSpan? interval = op.IsRecurring() ? one.Duration : null;
+                Arm(one, job with { Timer = one.Name, Since = Now - (EarlierOccurrences * interval), Until = Now + (Occurrences * interval) });
                 break;
             default:
                 throw new NotSupportedException($"A turn cannot execute '{one}'.");

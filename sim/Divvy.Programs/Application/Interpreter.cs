@@ -27,7 +27,7 @@ public abstract partial class Interpreter(ProgramHost host) : Entity<Interpreter
     {
         // After the clock was set back, two occurrences can have the same due time.
         var cause = job.Until is null ? job.Path : $"{job.Path}@{DueAt?.UtcDateTime:MMddHHmmssfff}-{$"{TurnId:N}"[..4]}";
-        var code = DueAt > job.Until ? $"{new Instruction(Op.Disarm, job.Timer!)}" : job.Code;
+        var code = DueAt > job.Until || DueAt < job.Since ? $"{new Instruction(Op.Disarm, job.Timer!)}" : job.Code;
         return RunAsync(new(Role.Timer, job, cause, code), token);
     }
 

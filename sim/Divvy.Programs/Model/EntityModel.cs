@@ -181,12 +181,19 @@ internal sealed class EntityModel(Evidence evidence, string key)
         foreach (var timer in current.Timers.All.Where(timer => timer.Attempts.Count > 0))
         {
             var occurrence = timer.Attempts.FindAll(attempt => attempt.Cause == timer.Attempts[^1].Cause);
+            if (timer.Op.IsRecurring() && occurrence.TrueForAll(HasFoundNoRoom))
+                continue;
             if (!occurrence.Exists(attempt => attempt.IsCommitted) && !timer.MayHaveFailed(occurrence))
                 return ("a timer that was being retried is removed", $"lacks {timer}");
         }
 
         return null;
     }
+
+    /// <summary>Nothing of such a run is stored, so its occurrence counts as one that has not begun.</summary>
+    private bool HasFoundNoRoom(Run run) =>
+        run.HasReturned && history.Happened(run.Began, run.Ended, Op.FullShard, Op.FullStore)
+        && !history.Runs.Exists(other => other.IsCommitted && other.Cause.StartsWith(run.Cause, StringComparison.Ordinal));
 
     private void End(string how)
     {

@@ -30,5 +30,10 @@ public sealed record Job(string Path, long Parent, string Code)
     /// <summary>Of a recurring timer: an occurrence after this time cancels it.</summary>
     public DateTimeOffset? Until { get; init; }
 
+    /// <summary>Of a recurring timer: an occurrence before this time cancels it too. A clock that is set far back would
+    /// otherwise add hundreds.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? Since { get; init; }
+
     public static string WorkOf(string path, long parent) => parent == 0 ? path : $"#{parent}{path[path.LastIndexOf('.')..]}";
 }

@@ -18,6 +18,13 @@ def show_usage(usage, problem=None):
     sys.exit(2 if problem else 0)
 
 
+def check_arguments(command, arguments):
+    signature = inspect.signature(command)
+    for name, value in signature.bind(*arguments).arguments.items():
+        if isinstance(signature.parameters[name].default, int) and not isinstance(value, int):
+            raise TypeError(f"{name} must be a whole number, not '{value}'")
+
+
 def main(suite=None, name=None, *words):
     if suite not in SUITES:
         summaries = [f"{one:13}{usage.splitlines()[0]}" for one, usage in SUITES.items()]
@@ -31,7 +38,7 @@ def main(suite=None, name=None, *words):
         show_usage(SUITES[suite], f"{suite} has no command '{name}'.")
     arguments = [int(word) if word.isdecimal() else word for word in words]
     try:
-        inspect.signature(commands[name]).bind(*arguments)
+        check_arguments(commands[name], arguments)
     except TypeError as failure:
         show_usage(SUITES[suite], f"{name}: {failure}.")
     # An exit, unlike the signal's default action, stops the processes that the command has started.

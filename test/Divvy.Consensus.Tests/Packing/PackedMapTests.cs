@@ -141,6 +141,28 @@ public sealed class PackedMapTests
     }
 
     [Fact]
+    public void WritesJustAheadOfAWalk_ReuseTheMemoryOfThoseThatItHasPassed()
+    {
+        var map = new PackedMap();
+        var keys = Enumerable.Range(0, 50_000).Select(number => System.Text.Encoding.ASCII.GetBytes($"{number:D8}")).ToList();
+        keys.ForEach(key => map.Set(key, new byte[100]));
+        var changed = Enumerable.Repeat((byte)1, 100).ToArray();
+        var bytes = map.Bytes;
+        var walk = map.Walk([], null);
+        var unchanged = 0;
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        foreach (var key in keys)
+        {
+            map.Set(key, changed);
+            unchanged += walk.MoveNext() && walk.Value.Span[0] == 0 ? 1 : 0;
+        }
+
+        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBeLessThan(bytes / 10);
+        unchanged.ShouldBe(keys.Count);
+    }
+
+    [Fact]
     public void Overwrite_AfterAWalkHasEnded_AllocatesNothing()
     {
         var map = new PackedMap();

@@ -150,6 +150,21 @@ public sealed class ProjectionTests
         (await Should.ThrowAsync<EntityException>(world.ClientFor("k").RebuildProjectionAsync("a/b"))).Reason.ShouldContain("no projection");
     }
 
+    [Fact]
+    public async Task Rebuild_WithADamagedRecord_ReplacesIt()
+    {
+        await using var world = await StartAsync(1);
+        await world.Clerk("k").NoteAsync("a");
+        await world.AdvanceAsync(TimeSpan.FromMinutes(1), times: 2);
+        table.Truncate();
+        await world.WriteAsync(FillRecord.Key, FillRecord.NameOf("table"), new([0xff], 0));
+
+        await world.ClientFor("k").RebuildProjectionAsync("table");
+
+        await world.AdvanceAsync(TimeSpan.FromSeconds(10));
+        table.Rows.ShouldHaveSingleItem();
+    }
+
     [Theory]
     [InlineData(ValueLoading.Resident)]
     [InlineData(ValueLoading.OnDemand)]

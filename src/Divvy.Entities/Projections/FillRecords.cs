@@ -25,9 +25,7 @@ internal static class FillRecords
             return EntityReply.Failed(Outcome.UnknownMethod, "The namespace has no projection with this name.");
         if (operation.Rebuild)
         {
-            // Until the target has an owner, only this record shows that its rows come from these values.
-            var provesOwner = stored is not null && !FillRecord.Parser.ParseFrom(stored.Memory.Span).NeedsClaim;
-            if (provesOwner)
+            if (stored is not null && ProvesOwner(stored))
                 transaction.Store(key, NewRecordWithoutClaim(context));
             else
                 transaction.Remove(key);
@@ -49,6 +47,19 @@ internal static class FillRecords
         if (FillRanges.FindUnfilled(next, report.Shard) is { } unfilled)
             reply.Ranges.Add(unfilled);
         return new() { Fill = reply };
+    }
+
+    /// <summary>Until a target has an owner, only the record shows that its rows come from these values.</summary>
+    private static bool ProvesOwner(StoredValue record)
+    {
+        try
+        {
+            return !FillRecord.Parser.ParseFrom(record.Memory.Span).NeedsClaim;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return false;
+        }
     }
 
     private static StoredValue NewRecordWithoutClaim(EntityContext context) =>

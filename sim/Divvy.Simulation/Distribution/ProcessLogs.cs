@@ -38,12 +38,20 @@ internal sealed class ProcessLogs(SimProcess process, RunReport report) : ILogge
         if (never.Contains(eventId.Name))
             report.Violated("no failure of the code", $"{process.Name}: {formatter(state, exception)} {exception}");
         if (eventId.Name is "LogQuarantined" && !report.HasDeadlyWork)
-            report.Violated("innocent work", $"{process.Name}: {formatter(state, exception)}");
+            JudgeQuarantine(formatter(state, exception));
         process.World.Trace.Add(
             TraceKind.Decision, process.Name, eventId.Id, () => $"{logLevel}: {formatter(state, exception)}");
     }
 
     public void Dispose()
     {
+    }
+
+    private void JudgeQuarantine(string message)
+    {
+        if (report.Kills.Explains(message))
+            report.Count("quarantines of work that two kills have hit");
+        else
+            report.Violated("innocent work", $"{process.Name}: {message}");
     }
 }

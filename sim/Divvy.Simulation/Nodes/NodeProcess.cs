@@ -30,7 +30,13 @@ internal sealed class NodeProcess : Distribution.Node
             config = config with { Discovery = null, BootstrapExpect = 0, Database = new(leased.Leases, shared.Name) };
         Loop = new NodeLoop(config, world);
         Logs = world.Logs;
-        var channels = Channels = new ServerChannels([new UnsureChannel(Loop.Channel, process, run.Random) { Rejects = run.RejectsWrite }]);
+        run.Report.Kills.Watch(process);
+        var channel = new UnsureChannel(Loop.Channel, process, run.Random)
+        {
+            Rejects = run.RejectsWrite,
+            ListSent = list => run.Report.Kills.NoteSent(process, list),
+        };
+        var channels = Channels = new ServerChannels([channel]);
         shards = new OpenShards(channels, run.Values.NewOptions(), process.Clock, run.Database is null ? null : Logs, engine);
         var options = new ShardHostOptions
         {

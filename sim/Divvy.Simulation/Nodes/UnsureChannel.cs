@@ -21,6 +21,8 @@ internal sealed class UnsureChannel(IRpcChannel inner, SimProcess process, SimRa
 
     public Func<bool> Rejects { get; init; } = () => false;
 
+    public Action<RunList>? ListSent { get; init; }
+
     /// <summary>Sends a write from a process; <paramref name="taken"/> is called if the store takes it.</summary>
     public static async Task SendAsync(IRpcChannel channel, WriteValuesRequest write, Action? taken = null)
     {
@@ -45,6 +47,8 @@ internal sealed class UnsureChannel(IRpcChannel inner, SimProcess process, SimRa
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
+        if (request is SyncCrashesRequest { Runs: { } runs })
+            ListSent?.Invoke(runs);
         if (request is WriteValuesRequest { Changes.Count: > 0 } && Rejects())
             return RejectAsync<RpcCall<TRequest, TResponse>>();
         if (request is SyncShapesRequest { Swap: not null } swap && random.Chance(0.2))

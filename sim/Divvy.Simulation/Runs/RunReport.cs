@@ -12,8 +12,10 @@ internal sealed class RunReport(SimWorld world)
 
     public IReadOnlyList<Violation> Violations => violations;
 
-    /// <summary>False: no work ends its process, so none may be quarantined.</summary>
+    /// <summary>False: no work ends its process, so only <see cref="Kills"/> can explain a quarantine.</summary>
     public bool HasDeadlyWork { get; set; }
+
+    public KillBook Kills { get; } = new();
 
     /// <summary>What happened how often: a run that counts no acknowledged write proves nothing.</summary>
     public IReadOnlyDictionary<string, long> Counters => counters;

@@ -1,0 +1,48 @@
+using Divvy.Rpc.Sharding;
+using Divvy.Simulation.World;
+
+namespace Divvy.Simulation.Runs;
+
+/// <summary>Remembers the work that each kill has interrupted, to judge the quarantine of innocent work (E27).</summary>
+/// <remarks>Deadly work must be found by its third crash. Three kills that leave exactly the same evidence cannot be told
+/// from that, and they are the only excuse.</remarks>
+internal sealed class KillBook
+{
+    /// <summary>The last two lists of each process. Either can be the stored one, because the last may be on its way.</summary>
+    private readonly Dictionary<SimProcess, RunList[]> sent = [];
+
+    /// <summary>The lists that each process had when any was killed. That can stop the store, which then keeps them.</summary>
+    private readonly Dictionary<SimProcess, RunList[]> atKills = [];
+
+    private readonly List<RunList[]> kills = [];
+
+    public void Watch(SimProcess process) => process.Crashed += () => NoteEnd(process);
+
+    public void NoteSent(SimProcess process, RunList list) =>
+        sent[process] = [.. sent.GetValueOrDefault(process, []).Where(other => !ReferenceEquals(other, list)).TakeLast(1), list];
+
+    /// <summary>Whether, after a first kill, one has found the work running and the next has found it executing alone.</summary>
+    /// <param name="message">The log entry that names the quarantined work.</param>
+    public bool Explains(string message) => kills.Skip(1).Zip(kills.Skip(2)).Any(pair => pair.Second
+        .Select(FindSoleSuspect).OfType<WorkName>()
+        .Any(work => message.Contains(work.Text, StringComparison.Ordinal) && pair.First.Any(list => IsRunning(work, list))));
+
+    /// <summary>Activations follow every kill, so they are never excused.</summary>
+    private static WorkName? FindSoleSuspect(RunList list) =>
+        list.Trials.Where(trial => trial.IsExecuting).ToList() is [{ Work.Kind: not RunKind.Activation } sole] ? sole.Work : null;
+
+    private static bool IsRunning(WorkName work, RunList list) => list.Running.Any(id => id.Group == work.Id.Group && !id.IsInBatch);
+
+    private void NoteEnd(SimProcess process)
+    {
+        if (!process.HasExited)
+        {
+            foreach (var (sender, lists) in sent)
+                atKills[sender] = [.. atKills.GetValueOrDefault(sender, []), .. lists];
+        }
+
+        sent.Remove(process);
+        if (atKills.Remove(process, out var evidence) && !process.HasExited)
+            kills.Add(evidence);
+    }
+}

@@ -74,13 +74,15 @@ $long || export DOTNET_EnableWriteXorExecute=0
 hang_timeout=20m
 $long && hang_timeout=60m
 # run NAME [COMMAND...]: runs the tests of one project, through the command if there is one.
+# NAME.Alone stands for those of its tests that need the machine for themselves.
 run() {
-  local name=$1 began=$SECONDS
+  local name=$1 project=${1%.Alone} began=$SECONDS part='Category!=Alone'
   shift
+  [ "$name" = "$project" ] || part='Category=Alone'
   # These start hundreds of processes, which then optimize a method after 8,192 calls (hexadecimal 2000) instead of 30.
   case "$name" in Divvy.Cli.Tests|Divvy.Packages.Tests) set -- env DOTNET_TC_CallCountThreshold=2000 "$@" ;; esac
-  "$@" dotnet test "test/$name/bin/Release/net10.0/$name.dll" --nologo --logger "trx;LogFileName=$name.trx" \
-    --results-directory "$results" --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type none --filter "$filter" \
+  "$@" dotnet test "test/$project/bin/Release/net10.0/$project.dll" --nologo --logger "trx;LogFileName=$name.trx" \
+    --results-directory "$results" --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type none --filter "$filter&$part" \
     >"$results/$name.log" 2>&1
   echo $? >"$results/$name.code"
   echo $((SECONDS - began)) >"$results/$name.seconds"
@@ -119,6 +121,12 @@ if $all && is_chosen Divvy.Packages.Tests; then
 fi
 for _ in 1 2 3; do { waiting_lane; computing_lane; } & done
 wait
+for name in "${names[@]}"; do
+  if $all && grep -rqF --include='*.cs' '"Category", "Alone"' "test/$name"; then
+    run "$name.Alone"
+    names+=("$name.Alone")
+  fi
+done
 
 passed=0 failed=0 skipped=0
 count() { grep -o "<Counters [^>]*" "$1" | grep -o " $2=\"[0-9]*\"" | grep -o '[0-9]*'; }
@@ -150,6 +158,10 @@ done
 
 echo "== the ten slowest classes, by the sum of their tests"
 eng/slowest-classes.sh "$results"/*.trx
+if [ "$failed" -gt 0 ]; then
+  echo "== the failed tests"
+  grep -hE -A 6 '^  Failed ' "$results"/*.log | cut -c 1-200 | head -n 48
+fi
 echo "== took $SECONDS s"
 $all || echo "   Left out: analyzers, and slow tests such as those of packages, browsers, Wine, proxies and upgrades. ./test.sh --all runs them."
 echo

@@ -21,6 +21,7 @@ public abstract class DeadlyRecordTests(EmulatorFixture emulator, string store) 
     [EmulatorTheory]
     [InlineData("overflow", 20)]
     [InlineData("failfast", 130)]
+    [Trait("Category", "Alone")]
     public async Task DeadlyRecord_StopsOnlyItsShard_UntilItIsReleased(string how, int position)
     {
         const int Each = 200;

@@ -22,6 +22,7 @@ public sealed class HotShardTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Category", "Alone")]
     public async Task ShardAtFiveTimesTheMean_IsSplitAndSpreadWithinTenSeconds_AndMergedAfterwards()
     {
         var config = new NamespaceConfig { Layout = NamespaceLayout.Ranges, Shards = Shards, MergeAfterMs = 2_000 };

@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace Divvy.Torture.Tests.Containment;
 
 /// <summary>Real crashes of real processes (E27). The long run has every kind of work in every setup.</summary>
+/// <remarks>Three crashes suffice only while no other session ends, so the tests that count them run alone.</remarks>
 [Trait("Category", "Slow")]
 public sealed class DeadlyWorkTests(ITestOutputHelper output)
 {
@@ -12,12 +13,15 @@ public sealed class DeadlyWorkTests(ITestOutputHelper output)
     private static readonly string[] bugs = ["overflow", "failfast", "memory"];
 
     [InstalledFact("initdb")]
+    [Trait("Category", "Alone")]
     public Task Work_OnNodesWithPostgreSql_IsQuarantined() => RunAsync("postgresql", round: 1);
 
     [Fact]
+    [Trait("Category", "Alone")]
     public Task Work_OnNodes_IsQuarantined() => RunAsync("embedded", round: 0);
 
     [Fact]
+    [Trait("Category", "Alone")]
     public Task Work_WithASeparateServer_IsQuarantined() => RunAsync("servers", round: 2);
 
     [InstalledFact("initdb")]

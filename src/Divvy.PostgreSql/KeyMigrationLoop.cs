@@ -44,7 +44,7 @@ internal sealed partial class KeyMigrationLoop(Database database, Statements sql
                         return;
                 }
             }
-            catch (Exception failure) when (failure is not OutOfMemoryException)
+            catch (Exception failure)
             {
                 if (!stop.IsCancellationRequested)
                     LogFailed(logger, failure, sql.Name);

@@ -81,7 +81,7 @@ internal sealed partial class DiscoveredKeys(DiscoveryClient client, TimeProvide
         {
             return (null, $"no response within {FetchTimeout.TotalSeconds} s");
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             // Whatever an issuer returns, the periodic refresh must go on.
             return (null, failure.Message);

@@ -66,7 +66,7 @@ internal sealed class ConnectionPool<TConnection>(
             promise.SetException(new HttpRequestException(
                 $"{address} did not respond within {timeout.TotalSeconds:0.###} s", late));
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             promise.SetException(failure as HttpRequestException
                 ?? new HttpRequestException($"no connection to {address}: {failure.SafeMessage()}", failure));

@@ -73,7 +73,7 @@ internal abstract class InboundConnection(Stream stream, int maxMessageBytes, Ti
         {
             OnInvalidData(invalid);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception)
         {
             // The sender has gone.
         }

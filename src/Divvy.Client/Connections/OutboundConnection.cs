@@ -94,7 +94,7 @@ internal abstract class OutboundConnection<TRequest> : IPooledConnection
             }
             reason = new IOException("the instance closed the connection");
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             reason = failure;
         }

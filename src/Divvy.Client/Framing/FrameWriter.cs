@@ -117,7 +117,7 @@ internal sealed class FrameWriter(Stream stream, TimeProvider? clock = null) : I
             {
                 await stream.WriteAsync(batch).ConfigureAwait(false);
             }
-            catch (Exception failure) when (failure is not OutOfMemoryException)
+            catch (Exception)
             {
                 // The line's reader notices the same, and says so.
                 Close();

@@ -77,7 +77,7 @@ internal sealed class TrafficOutbox(ServerChannels servers, int server, bool isF
             return await rotation.Current.UnaryAsync(HistoryMethods.ReportTraffic, report, Call, cancellationToken)
                 .ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception)
         {
             // The session or the routing stream logs why a server is away.
             return null;

@@ -239,7 +239,7 @@ public sealed class ShardRouter : IAsyncDisposable
             {
                 return;
             }
-            catch (Exception failure) when (failure is not OutOfMemoryException)
+            catch (Exception failure)
             {
                 // An update that cannot be read, or a mistake of ours: without its loop the router would stay as it is.
                 logger.StreamFailed(failure, options.Namespace, channel.Target);

@@ -32,7 +32,7 @@ internal sealed class WorkCounter(EntityContext context, OpenShard shard, Schedu
             countedVersion = version;
             Problem = null;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             // Only the store's own messages are fit for every role.
             Problem = failure is ShardStoreException ? failure.SafeMessage() : $"counting throws {failure.GetType()}";

@@ -42,7 +42,7 @@ internal sealed class PendingLoad<TValue>(Func<CancellationToken, Task<LoadedVal
         {
             return await load(abandoned.Token).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             // Whoever waits has to hear of it, whatever it is.
             return new LoadedValue<TValue>(null, 0, TimeSpan.Zero) { Failure = failure };

@@ -120,7 +120,7 @@ internal sealed partial class Replica : IPeerReceiver, IUrgentReceiver
             var (snapshot, source) = await state.SnapshotForPeerAsync().ConfigureAwait(false);
             through.SendSnapshot(message with { Snapshot = snapshot }, source);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception)
         {
             // Whatever went wrong, Raft hears of it and asks again; a broken disk is reported by the log's thread.
             ((IPeerReceiver)this).SnapshotSent(message.To, succeeded: false);

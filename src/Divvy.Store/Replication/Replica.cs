@@ -354,7 +354,7 @@ internal sealed partial class Replica : IAsyncDisposable
 
             Drive();
         }
-        catch (Exception failure) when (failure is not (Rpc.RpcException or OutOfMemoryException))
+        catch (Exception failure) when (failure is not Rpc.RpcException)
         {
             Fail(failure);
         }

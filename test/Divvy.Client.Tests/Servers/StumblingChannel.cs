@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace Divvy.Client.Tests.Servers;
 
-/// <summary>A channel that makes a mistake when the first call is opened.</summary>
+/// <summary>A channel that runs out of memory when the first call is opened.</summary>
 internal sealed class StumblingChannel(IRpcChannel inner) : IRpcChannel
 {
     private int opened;
@@ -38,6 +38,6 @@ internal sealed class StumblingChannel(IRpcChannel inner) : IRpcChannel
     private void Stumble()
     {
         if (Interlocked.Increment(ref opened) == 1)
-            throw new NotSupportedException("the channel made a mistake");
+            throw new InsufficientMemoryException("the channel made a mistake");
     }
 }

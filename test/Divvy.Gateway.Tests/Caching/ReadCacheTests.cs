@@ -163,6 +163,8 @@ public sealed class ReadCacheTests
     {
         Expect().SetException(new InvalidOperationException());
         (await ReadAsync()).Outcome.ShouldBe(ReadOutcome.Failed);
+        Expect().SetException(new InsufficientMemoryException());
+        (await ReadAsync().Within("the failure")).Outcome.ShouldBe(ReadOutcome.Failed);
         Expect().SetResult(Value("a"));
         (await ReadAsync()).Value.ShouldBe("a");
     }

@@ -40,6 +40,16 @@ public sealed class CommitCountTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task DeferredWrite_ThatRunsOutOfMemory_FailsAlone()
+    {
+        var deferred = Shard.WriteLaterAsync("first", _ => throw new InsufficientMemoryException());
+
+        await store.SetAsync("other", 1);
+
+        await Should.ThrowAsync<InsufficientMemoryException>(deferred.Within("the failure"));
+    }
+
+    [Fact]
     public async Task DeferredWrite_Alone_IsSentAtTheNextTick()
     {
         var deferred = Shard.WriteLaterAsync("first", transaction => transaction.Delete("first"));
@@ -133,6 +143,7 @@ public sealed class CommitCountTests : IAsyncLifetime
         batches.Clear();
         bench.AfterWrite = batch => batch.Shard == "0" ? release.Task : Task.CompletedTask;
         _ = store.SetAsync(keys[0], 0);
+        await Eventually.Until(() => !batches.IsEmpty, "the first batch");
         return (keys, release);
     }
 }

@@ -117,7 +117,7 @@ internal sealed class SessionLoop(
             {
                 return;
             }
-            catch (Exception failure) when (failure is not OutOfMemoryException)
+            catch (Exception failure)
             {
                 // A message that cannot be read, or a mistake of ours. Without its loop the host would lose its session
                 // and never register again.

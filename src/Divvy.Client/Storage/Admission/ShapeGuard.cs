@@ -119,7 +119,7 @@ internal sealed partial class ShapeGuard
             await RunRoundAsync().ConfigureAwait(false);
             return null;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             mustListSessions = true;
             // The session and the database's guard report what is unavailable.

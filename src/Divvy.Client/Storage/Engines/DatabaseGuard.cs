@@ -114,7 +114,7 @@ internal sealed partial class DatabaseGuard(
         {
             return !await TrySyncAsync().ConfigureAwait(false) || await TryRenewAsync().ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             // Without its loop, the instance would never use its database again.
             LogRoundFailed(logger, failure, host.Namespace);

@@ -32,6 +32,9 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
 
     private long lastNowMs;
 
+    /// <summary>The writes that have begun to enter a batch, and are not whole in it.</summary>
+    private int partialWrites;
+
     public KeyCache? Cache => cache;
 
     /// <inheritdoc cref="ResidentValues.Table"/>
@@ -39,6 +42,9 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
 
     /// <summary>Whether a batch waits to be sent, and none is in flight.</summary>
     public bool HasReady => batches is [{ IsSent: false }, ..];
+
+    /// <summary>Memory has run out while a write was entering its batch, so no batch may be sent.</summary>
+    public bool IsTorn => partialWrites > 0;
 
     public int Count { get; private set; }
 
@@ -213,8 +219,11 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
     }
 
     /// <summary>The batch to send; null: there is none, or one is on its way.</summary>
+    /// <exception cref="InvalidOperationException">A batch is torn.</exception>
     public WriteBatch? TakeReady()
     {
+        if (IsTorn)
+            throw new InvalidOperationException("Memory has run out while a transaction was being queued.");
         if (batches is not [{ IsSent: false } first, ..])
             return null;
         first.IsSent = true;
@@ -391,6 +400,7 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
 
     private WriteBatch Enqueue(in QueuedWrite write)
     {
+        partialWrites++;
         if (FindOpenBatch(write) is not { } batch)
         {
             batch = new WriteBatch();
@@ -412,6 +422,7 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
         if (write.Space.Demand > batch.Demand)
             batch.Demand = write.Space.Demand;
         comingBytes += write.Space.Growth;
+        partialWrites--;
         return batch;
     }
 }

@@ -124,6 +124,7 @@ internal sealed class Committer(
                 (hasExpired, canWait) = values.FindExpired(shard.NowMs);
             // A send looks for the table when it ends.
             canWait &= source == Table?.Source;
+            canWait &= !values.IsTorn;
         }
 
         if (!canWait && hasExpired)

@@ -37,7 +37,7 @@ internal sealed class DeferredWrites(OpenShard shard)
             {
                 run.SetResult(shard.Write(key, body));
             }
-            catch (Exception failure) when (failure is not OutOfMemoryException)
+            catch (Exception failure)
             {
                 run.SetException(failure);
             }

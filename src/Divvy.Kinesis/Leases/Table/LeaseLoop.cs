@@ -173,7 +173,7 @@ internal sealed partial class LeaseLoop : IDisposable
             using var timeout = NewTimeout();
             answer = await table.WriteAsync(write, timeout.Token).ConfigureAwait(false);
         }
-        catch (Exception unforeseen) when (unforeseen is not OutOfMemoryException)
+        catch (Exception unforeseen)
         {
             // The rules count the writes that are under way: each has to end for them.
             answer = new LeaseAnswer(LeaseOutcome.Unknown, null, unforeseen);
@@ -271,7 +271,7 @@ internal sealed partial class LeaseLoop : IDisposable
         {
             await holder!.YieldAsync(held.Term, held.Forced).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             LogYieldFailed(failure, held.Key);
         }

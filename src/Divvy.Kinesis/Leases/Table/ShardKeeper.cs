@@ -236,8 +236,8 @@ internal sealed partial class ShardKeeper(
         {
             await step(cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException
-            && (failure is not OperationCanceledException || !cancellationToken.IsCancellationRequested))
+        catch (Exception failure)
+            when (failure is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
         {
             // Whatever it was: without this loop shards would come that nobody reads.
             LogSyncFailed(failure.SafeMessage());

@@ -58,7 +58,7 @@ internal sealed partial class ShardKeeper(
             {
                 return;
             }
-            catch (Exception failure) when (failure is not OutOfMemoryException)
+            catch (Exception failure)
             {
                 // Whatever it was: without this loop shards would come that nobody reads.
                 LogFailed(failure.SafeMessage());

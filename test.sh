@@ -76,13 +76,13 @@ $long && hang_timeout=60m
 # run NAME [COMMAND...]: runs the tests of one project, through the command if there is one.
 # NAME.Alone stands for those of its tests that need the machine for themselves.
 run() {
-  local name=$1 project=${1%.Alone} began=$SECONDS part='Category!=Alone'
+  local name=$1 project=${1%.Alone} began=$SECONDS part=
   shift
-  [ "$name" = "$project" ] || part='Category=Alone'
+  if [ "$name" != "$project" ]; then part='&Category=Alone'; elif $all; then part='&Category!=Alone'; fi
   # These start hundreds of processes, which then optimize a method after 8,192 calls (hexadecimal 2000) instead of 30.
   case "$name" in Divvy.Cli.Tests|Divvy.Packages.Tests) set -- env DOTNET_TC_CallCountThreshold=2000 "$@" ;; esac
   "$@" dotnet test "test/$project/bin/Release/net10.0/$project.dll" --nologo --logger "trx;LogFileName=$name.trx" \
-    --results-directory "$results" --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type none --filter "$filter&$part" \
+    --results-directory "$results" --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type none --filter "$filter$part" \
     >"$results/$name.log" 2>&1
   echo $? >"$results/$name.code"
   echo $((SECONDS - began)) >"$results/$name.seconds"

@@ -51,6 +51,7 @@ public sealed class ShardGatewayTests
     }
 
     [Fact]
+    [Trait("Category", "Alone")]
     public async Task Read_AfterAWriteThroughTheGateway_IsNew()
     {
         await using var cluster = await ValueCluster.StartAsync(configure: options =>
@@ -68,6 +69,7 @@ public sealed class ShardGatewayTests
     }
 
     [Fact]
+    [Trait("Category", "Alone")]
     public async Task Read_AfterAWritePastTheGateway_IsNew()
     {
         static void Configure(ShardGatewayOptions options) =>

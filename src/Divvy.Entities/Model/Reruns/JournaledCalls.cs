@@ -71,7 +71,12 @@ internal abstract class JournaledCalls
         }
 
         var reply = await sent.ConfigureAwait(false);
-        return reply.HasEraEnded ? throw (stopped ??= ExceptionOfEndedEra(reply)) : reply;
+        if (!reply.HasEraEnded)
+            return reply;
+        // What has stopped the run earlier does not say whether this call may have run.
+        var failure = ExceptionOfEndedEra(reply);
+        stopped ??= failure;
+        throw failure;
     }
 
     /// <summary>The code has returned or thrown. Completes when the calls that it has begun are on their way.</summary>

@@ -27,4 +27,6 @@ public sealed class Verdict
 
     /// <summary>The timeline of all runs, commands and faults.</summary>
     public string Describe() => history.Describe();
+
+    public Verdict Without(Func<Finding, bool> isExcused) => new(history, [.. Findings.Where(finding => !isExcused(finding))], Meetings);
 }

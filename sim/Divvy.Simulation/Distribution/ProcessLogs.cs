@@ -49,7 +49,7 @@ internal sealed class ProcessLogs(SimProcess process, RunReport report) : ILogge
 
     private void JudgeQuarantine(string message)
     {
-        if (report.Kills.Explains(message))
+        if (report.Kills.TryExcuse(message))
             report.Count("quarantines of work that two kills have hit");
         else
             report.Violated("innocent work", $"{process.Name}: {message}");

@@ -42,10 +42,16 @@ internal sealed class ProgramWorkload(Script? given = null) : IWorkload
         var cluster = new SimulatedCluster(new(world, script.Settings, outside, report));
         await cluster.HealAsync();
         await world.Delay(warmUp);
-        Verdict = await new ScriptRunner(cluster, outside, script).RunAsync();
+        var verdict = await new ScriptRunner(cluster, outside, script).RunAsync();
+        Verdict = verdict.Without(finding => FollowsFromQuarantine(finding, report.Kills));
         report.Count("programs", Verdict.Programs);
         report.Count("turns", Verdict.Turns);
         foreach (var failure in Verdict.Findings)
             report.Violated(failure.Check, failure.Message);
     }
+
+    /// <summary>The model knows no quarantine, which parks work at once and keeps it from running.</summary>
+    private static bool FollowsFromQuarantine(Finding finding, KillBook kills) =>
+        kills.KeysWithParkedWork.Contains(finding.Entity)
+        && finding.Problem is "work is parked before its last attempt" or "work that has a failure handler is parked" or "work does not run";
 }

@@ -16,16 +16,30 @@ internal sealed class KillBook
 
     private readonly List<RunList[]> kills = [];
 
+    /// <summary>The keys whose stored work an accepted quarantine has parked.</summary>
+    public HashSet<string> KeysWithParkedWork { get; } = [];
+
     public void Watch(SimProcess process) => process.Crashed += () => NoteEnd(process);
 
     public void NoteSent(SimProcess process, RunList list) =>
         sent[process] = [.. sent.GetValueOrDefault(process, []).Where(other => !ReferenceEquals(other, list)).TakeLast(1), list];
 
-    /// <summary>Whether, after a first kill, one has found the work running and the next has found it executing alone.</summary>
+    /// <summary>Accepts a quarantine if, after a first kill, one has found the work running and the next has found it
+    /// executing alone.</summary>
     /// <param name="message">The log entry that names the quarantined work.</param>
-    public bool Explains(string message) => kills.Skip(1).Zip(kills.Skip(2)).Any(pair => pair.Second
-        .Select(FindSoleSuspect).OfType<WorkName>()
-        .Any(work => message.Contains(work.Text, StringComparison.Ordinal) && pair.First.Any(list => IsRunning(work, list))));
+    public bool TryExcuse(string message)
+    {
+        var hitTwice =
+            from pair in kills.Skip(1).Zip(kills.Skip(2))
+            from work in pair.Second.Select(FindSoleSuspect).OfType<WorkName>()
+            where pair.First.Any(list => IsRunning(work, list))
+            select work;
+        if (hitTwice.FirstOrDefault(work => message.Contains(work.Text, StringComparison.Ordinal)) is not { } named)
+            return false;
+        if (named.CanBeParked)
+            KeysWithParkedWork.Add(named.Key);
+        return true;
+    }
 
     /// <summary>Activations follow every kill, so they are never excused.</summary>
     private static WorkName? FindSoleSuspect(RunList list) =>

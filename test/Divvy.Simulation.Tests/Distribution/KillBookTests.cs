@@ -15,7 +15,7 @@ public sealed class KillBookTests
     [InlineData("absent running waiting", false)]
     [InlineData("absent batched executing", false)]
     [InlineData("absent running executing", false, false)]
-    public void Explains_OnlyTheEvidenceOfDeadlyWork(string series, bool isExplained, bool areKilled = true)
+    public void TryExcuse_OnlyTheEvidenceOfDeadlyWork(string series, bool isExplained, bool areKilled = true)
     {
         var world = new SimWorld(seed: 1, keepTrace: false);
         var work = new WorkName { Kind = RunKind.Message, Key = "shop", Method = "Catalog.Index" };
@@ -32,8 +32,8 @@ public sealed class KillBookTests
                 process.Exit();
         }
 
-        book.Explains(work.Text).ShouldBe(isExplained);
-        book.Explains(new WorkName(work) { Key = "other" }.Text).ShouldBeFalse();
+        book.TryExcuse(work.Text).ShouldBe(isExplained);
+        book.TryExcuse(new WorkName(work) { Key = "other" }.Text).ShouldBeFalse();
     }
 
     private static RunList ListOf(WorkName work, string state) => state switch

@@ -3,6 +3,7 @@ using Divvy.Entities.Tests.Fixtures;
 using Divvy.Records;
 using Divvy.TestKit;
 using Divvy.TestKit.Databases;
+using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Entities.Tests;
@@ -66,6 +67,25 @@ public sealed class TimerTests
         await world.AdvanceAsync(0.5 * Hour);
 
         (await world["k"].ItemsAsync()).Count.ShouldBe(fired + 1);
+    }
+
+    [Theory]
+    [InlineData("Probe.Gone", 0)]
+    [InlineData("Probe.Other", 1)]
+    public async Task RecurringTimer_OfAMissingMethod_IsParked_AndEndsIfThatWasDropped(string dropped, int timers)
+    {
+        await using var world = await World.StartAsync(
+            1, options => options.MaxAttempts = 1, more: services => services.AddShardStore(World.Space, store => store.Drop(dropped)));
+        await world["k"].EveryAsync("tick", Hour);
+        var (name, stored) = (await world.ValuesAsync("k", ValueKind.Timer)).Single();
+        var timer = StoredTimer.Parser.ParseFrom(stored.Bytes);
+        timer.Message.Invocation.Method = "Gone";
+        await world.WriteAsync("k", ValueNames.Of(nameof(Probe), ValueKind.Timer, name), StoredValue.Due(timer.ToByteArray(), stored.TimeMs));
+
+        await world.AdvanceAsync(Hour);
+
+        (await world.ValuesAsync("k", ValueKind.Parked)).Count.ShouldBe(1);
+        (await world.ValuesAsync("k", ValueKind.Timer)).Count.ShouldBe(timers);
     }
 
     [Fact]

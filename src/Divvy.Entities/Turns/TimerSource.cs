@@ -71,9 +71,15 @@ internal sealed class TimerSource(string name) : WorkSource
     /// <summary>A failure has discarded the change that <see cref="Begin"/> has made.</summary>
     protected override void Remove(EntityTurn turn, EntityReply reply)
     {
-        if (!reply.IsDone)
+        if (reply.Outcome == Outcome.UnknownMethod && IsDropped(turn))
+            turn.Changes.Delete(ValueKind.Timer, name);
+        else if (!reply.IsDone)
             Advance(turn, turn.Context.Now);
     }
+
+    /// <summary>Whether its method was removed on purpose, so that every later occurrence would fail too.</summary>
+    private bool IsDropped(EntityTurn turn) =>
+        turn.Context.Store.Dropped.Overlaps([turn.Type, $"{turn.Type}.{Invocation.Method}"]);
 
     private void Advance(EntityTurn turn, DateTimeOffset now)
     {

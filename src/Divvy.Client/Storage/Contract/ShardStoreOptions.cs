@@ -114,7 +114,8 @@ public sealed class ShardStoreOptions
     }
 
     /// <summary>Declares that something which earlier versions have stored was removed on purpose. It deletes no
-    /// values. The declaration can be deleted once it has been deployed.</summary>
+    /// state. The declaration can be deleted once it has been deployed, and each recurring timer of a dropped method
+    /// has been parked once, which ends it.</summary>
     /// <param name="name">A class, an exception or the type of a value, such as <c>Account</c>, or a method or
     /// collection, such as <c>Account.Deposit</c>.</param>
     public ShardStoreOptions Drop(string name)

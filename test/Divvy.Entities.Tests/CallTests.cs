@@ -1,8 +1,10 @@
 using System.Text;
+using Divvy.Client.Calls;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.Records;
+using Divvy.TestKit;
 using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -237,6 +239,23 @@ public sealed class CallTests
         var reply = await SendAsync(world, 1, isRetry: false, method, arguments);
 
         (reply.IsDone ? "Done" : reply.Error).ShouldStartWith(expected);
+    }
+
+    [Theory]
+    [InlineData(true, null)]
+    [InlineData(false, 503)]
+    public async Task Call_ThatTheOwnerDoesNotKnow_IsUnavailableOnlyAtAnInstanceThatIsNotAdmitted(bool isAdmitted, int? status)
+    {
+        await using var world = await World.StartAsync(2);
+        var probe = world["k"];
+        await Eventually.Until(() => world.ClientFor("k").Transport.Shapes.Hosted!.Record is not null, "the admission");
+        if (!isAdmitted)
+            world.ClientFor("k").Transport.Shapes.Hosted = new(new());
+
+        var failure = await Should.ThrowAsync<EntityException>(EntityInvocation.Of(probe, "New").CallAsync(probe, isReadOnly: false, default));
+
+        failure.Failure.ShouldBe(EntityFailure.UnknownMethod);
+        (((IHttpFailure)failure).Response?.Status).ShouldBe(status);
     }
 
     [Fact]

@@ -113,6 +113,12 @@ public readonly struct EntityInvocation
             if (codec.Binding.FindConflict(PlaceKind.Exception, data.Type, "") is null)
                 reply.Thrown = method.Failures.Read(reply, codec);
         }
+        var isMismatch = reply is { Outcome: Outcome.Unreadable or Outcome.UnknownMethod, MayHaveRun: false };
+        if (isMismatch && call.Transport.Shapes.Hosted is { Record: null })
+        {
+            var message = $"{call}: {reply.Cause} This instance is still starting, or its build is rejected.";
+            return new EntityException(message, reply, mayHaveRun: false) { IsOfUnadmittedBuild = true };
+        }
         return reply.Thrown ?? new EntityException($"{call}: {reply.Cause}", reply, reply.MayHaveRun);
     }
 

@@ -30,6 +30,7 @@ public sealed class EntityException : Exception, IHttpFailure
         EntityFailure.KeyReused when !MayHaveRun => StatusCodes.Status422UnprocessableEntity,
         EntityFailure.TooLarge when !MayHaveRun => StatusCodes.Status413PayloadTooLarge,
         EntityFailure.Forbidden when !MayHaveRun && Is<UnauthorizedAccessException>() => StatusCodes.Status403Forbidden,
+        _ when IsOfUnadmittedBuild => StatusCodes.Status503ServiceUnavailable,
         _ when Reply.IsFault => 0,
         _ when MayHaveRun => StatusCodes.Status504GatewayTimeout,
         EntityFailure.Full => StatusCodes.Status507InsufficientStorage,
@@ -39,6 +40,10 @@ public sealed class EntityException : Exception, IHttpFailure
     } is > 0 and var status ? (status, Failure.ToString()) : null;
 
     internal EntityReply Reply { get; }
+
+    /// <summary>The owner does not know the shapes of the calling instance, so another one can serve the request.
+    /// </summary>
+    internal bool IsOfUnadmittedBuild { get; init; }
 
     /// <summary>Whether the method threw exactly this type of exception.</summary>
     public bool Is<TException>()

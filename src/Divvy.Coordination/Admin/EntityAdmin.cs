@@ -30,9 +30,11 @@ internal sealed class EntityAdmin(AdminServices services)
         }
 
         var view = EntityView.Of(type, values, omitted);
-        return view.IsEmpty
-            ? throw AdminException.NotFound($"{type} '{key}' has no state, timers or messages")
-            : view;
+        if (!view.IsEmpty)
+            return view;
+        var others = string.Join(", ", values.Select(value => value.Name ?? "").Where(ValueNames.IsName).Take(5));
+        var hint = others is "" ? "" : $"; the key has a state under the stored name {others}";
+        throw AdminException.NotFound($"{type} '{key}' has no state, timers or messages{hint}");
     }
 
     /// <summary>A page of the matching work. It can exceed <paramref name="limit"/> by up to 1,000.</summary>

@@ -15,7 +15,9 @@ namespace Divvy.Node.Network;
 internal sealed class NodeSecurity(
     ReloadedFiles<TlsMaterial>? tls, PeerTlsOptions? members, TimeProvider time, ILogger logger)
 {
-    public const string DifferentSecret = "it has a different secret, or certificates instead of one";
+    public const string DifferentSecret =
+        "it has a different secret, or certificates instead of one. That is normal while either node is starting and"
+        + " has not yet read the secret from its database";
 
     /// <summary>Nodes retry several times a second.</summary>
     private static readonly TimeSpan repeatAfter = TimeSpan.FromSeconds(30);

@@ -119,7 +119,9 @@ internal static class ChangeTexts
             ? $"copy the former type as {owner.Text}V1 and declare"
                 + $" store.AddMigration<{owner.Text}V1, {owner.Text}>(convert, revert)"
             : "keep the former type, and add a class, method or collection with the new one";
-        if (difference.Owner is null && read.Kind == TypeKind.Object && written.Kind != TypeKind.Object)
+        var becomesObject = read.Kind == TypeKind.Object && written.Kind != TypeKind.Object;
+        var wasScalar = written.Kind is TypeKind.Boolean or TypeKind.Number or TypeKind.Text;
+        if (becomesObject && (wasScalar || difference.Owner is null))
             migrate = $"declare store.AddMigration<{written.Text}, {read.Text}>(convert, revert)";
         var remove = $"If it was removed on purpose, add [RemovedMembers(\"{member}\")] to {read.Text}.";
         return kind switch
@@ -147,6 +149,7 @@ internal static class ChangeTexts
             DifferenceKind.OtherNumber => "Keep the two enums apart, or migrate to a property with another name.",
             DifferenceKind.OtherZero => "Keep the enum's first member first.",
             _ when read is { Kind: TypeKind.Opaque, Form: not "" } => "Undo that change.",
+            _ when becomesObject && wasScalar => Sentence(migrate),
             _ => Sentence(difference.Owner is null ? migrate : $"give the member another name, {migrate}"),
         };
     }

@@ -38,7 +38,7 @@ public sealed class EntitiesCommandTests
         await Eventually.Until(async () => await cluster.RunAsync("entities parked -o json") == "[]", "the retry");
         (await cluster.RunAsync("entities show Door front")).ShouldContain("""guests":["ann"]""");
         (await cluster.RunAsync($"entities retry Door front {ids[0]}", ExitCode.NotFound)).ShouldContain("has no parked message");
-        (await cluster.RunAsync("entities show door front", ExitCode.NotFound)).ShouldContain("has no state");
+        (await cluster.RunAsync("entities show door front", ExitCode.NotFound)).ShouldContain("has no state, timers or messages; the key has a state under the stored name Door");
     }
 
     [Fact]

@@ -65,6 +65,7 @@ internal sealed class DistributionCluster
         Sightings.Start();
         Store = new StoreCluster(world, Network, settings.Store, report, options.Members);
         Store.Overloads = new(world, "load", Store.Members.Select(member => member.Name));
+        Owners.ExtensionLeftAt = Store.Overloads.ExtensionLeftAt;
         bounds = new SessionBounds(world, LeftOf, report);
         Records.SessionEnded += bounds.Ended;
         bounds.Start();

@@ -104,6 +104,7 @@ internal sealed class DistributionWorkload : IWorkload
         SimWorld world, DistributionCluster cluster, RunReport report, string when, TimeSpan within)
     {
         var (began, progressed, least) = (world.Now, world.Now, int.MaxValue);
+        Dictionary<string, int> highest = [];
         while (Convergence.Missing(cluster) is { } missing)
         {
             // The budget of moves decides how long balancing takes. A dead end, or a cycle, brings no new minimum.
@@ -113,6 +114,13 @@ internal sealed class DistributionWorkload : IWorkload
             var needed = cluster.Settings.IsReshaped ? 1 : cluster.Settings.Namespace.Shards;
             if (most < least && cluster.Records.Shards.Count >= needed)
                 (progressed, least) = (world.Now, most);
+            // With weights, an instance can be filling up while the largest keeps its shards.
+            foreach (var (instance, count) in cluster.Records.Shards.Values.CountBy(shard => shard.Record.Owner?.Instance.Value ?? ""))
+            {
+                if (instance is not "" && count > highest.GetValueOrDefault(instance))
+                    (progressed, highest[instance]) = (world.Now, count);
+            }
+
             if (world.Now - progressed > within)
             {
                 report.Violated("everything works again", $"{within.TotalSeconds:0} s {when}: {missing}");

@@ -39,6 +39,9 @@ internal sealed class OwnershipBook(SimWorld world, Weather weather, Distributio
     /// <summary>Whether a shard took the place of others in a generation.</summary>
     public Func<ShardId, Generation, bool> IsHeir { get; set; } = (_, _) => false;
 
+    /// <inheritdoc cref="Stores.Overloads.ExtensionLeftAt"/>
+    public Func<TimeSpan, TimeSpan> ExtensionLeftAt { get; set; } = _ => TimeSpan.Zero;
+
     /// <summary>Names the present calm, in which nothing is broken and everything works; null: there is none.</summary>
     public int? Calm => weather.Calm;
 
@@ -178,8 +181,9 @@ internal sealed class OwnershipBook(SimWorld world, Weather weather, Distributio
             loads += decision;
         if (settings.Dawdling > 0)
             loads += 2 * DistributionSettings.Dawdle;
+        var ttl = new[] { settings.SessionTtl, ExtensionLeftAt(since) }.Max();
         var bound = calm is not null && calm == weather.Calm ? TimeSpan.FromSeconds(2) + loads
-            : steady is not null && steady == weather.Steady ? (settings.SessionTtl * 1.1) + decision + loads
+            : steady is not null && steady == weather.Steady ? (ttl * 1.1) + decision + loads
             : TimeSpan.MaxValue;
         var gap = world.Now - since;
         if (gap > bound)

@@ -6,6 +6,8 @@ namespace Divvy.Simulation.Stores;
 /// others, and extends sessions if it leads.</summary>
 internal sealed class Overloads
 {
+    private static readonly TimeSpan extendedTtl = TimeSpan.FromSeconds(12);
+
     private readonly SimWorld world;
     private readonly Dictionary<string, (TimeSpan From, TimeSpan Until)> periods = [];
 
@@ -19,6 +21,13 @@ internal sealed class Overloads
             periods[machine] = (from, from + TimeSpan.FromSeconds(random.Between(5, 20)));
         }
     }
+
+    /// <summary>How much of an extension a session can have left at some time (R33).</summary>
+    public TimeSpan ExtensionLeftAt(TimeSpan time) => periods.Values
+        .Where(period => period.From <= time)
+        .Select(period => time < period.Until ? extendedTtl : period.Until + extendedTtl - time)
+        .Append(TimeSpan.Zero)
+        .Max();
 
     public TimeSpan ExpectedPause(string machine)
     {

@@ -122,6 +122,8 @@ internal sealed partial class RunRecorder(GuardConfig config, RunQueue queue, Su
     private async Task SyncAsync(SyncCrashesRequest request, bool isPoll)
     {
         Describe(request, isPoll);
+        // The first list can be stored although its request fails, and must then be withdrawn like any other.
+        Interlocked.CompareExchange(ref listedSession, request.Session, 0);
         var canSend = request.Session != 0 && !config.Ended.IsCancellationRequested;
         var response = canSend ? await TrySendAsync(request).ConfigureAwait(false) : null;
         if (isPoll)

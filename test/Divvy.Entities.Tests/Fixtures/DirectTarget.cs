@@ -1,3 +1,4 @@
+using Divvy.TestKit;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Entities.Tests.Fixtures;
@@ -24,10 +25,24 @@ internal sealed class DirectTarget : IAsyncDisposable
         version++;
         await using var scope = Services.CreateAsyncScope();
         var target = (IProjection<List<string>>)projection.Create(scope.ServiceProvider);
-        await target.ApplyAsync([.. changes.Select(Parse)], default);
+        await Eventually.Until(() => TryApplyAsync(target, [.. changes.Select(Parse)]), "a batch without a timeout");
     }
 
     public ValueTask DisposeAsync() => Services.DisposeAsync();
+
+    /// <summary>A target gives up on a slow database, and relies on its caller to send the batch again.</summary>
+    private static async Task<bool> TryApplyAsync(IProjection<List<string>> target, List<EntityChange<List<string>>> batch)
+    {
+        try
+        {
+            await target.ApplyAsync(batch, default);
+            return true;
+        }
+        catch (Exception failure) when (failure.GetBaseException() is TimeoutException)
+        {
+            return false;
+        }
+    }
 
     private EntityChange<List<string>> Parse(string change) => change.Split('=') is [var key, var notes]
         ? new(key, version, [.. notes.Split(',', StringSplitOptions.RemoveEmptyEntries)], false)

@@ -12,7 +12,8 @@ public sealed class Postgres : IAsyncLifetime, IAsyncDisposable
 
     public int Port { get; } = FreePort.Probe();
 
-    public string Connection => ConnectionTo($"127.0.0.1:{Port}");
+    /// <summary>A busy machine can need more than Divvy's five seconds to connect. <see cref="ConnectionTo"/> keeps those.</summary>
+    public string Connection => $"{ConnectionTo($"127.0.0.1:{Port}")};Timeout=60";
 
     /// <summary>Settings as <c>name=value</c>. By default it does not sync, which only a crash of the machine shows.</summary>
     public string[] Settings { get; init; } = ["fsync=off"];

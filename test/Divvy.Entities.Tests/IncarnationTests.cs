@@ -54,6 +54,41 @@ public sealed class IncarnationTests
     }
 
     [Fact]
+    public async Task Refund_ThatChangesOnlyItsDeletedSender_IsParked_UntilItGoesElsewhere()
+    {
+        await using var world = await StartAsync(attempts: 3);
+        world.Script.Fail("x");
+        await PurchaseOf(world).PayAndDeleteAsync("x");
+        await world.AdvanceAsync(Day, times: 4);
+        await PurchaseOf(world).CreateAsync(500);
+        await world.RetryParkedAsync("k", nameof(Purchase));
+
+        var parked = (await world.ValuesAsync("k", ValueKind.Parked, nameof(Purchase))).Values.ShouldHaveSingleItem();
+        WorkGroup.CauseOf(Parked.Parser.ParseFrom(parked.Bytes).Message.Error).ShouldBe("SenderDeleted");
+        world.Script.RunsOf("refund").ShouldBe(2);
+
+        world.Script.Steps["forwards"] = _ => Task.CompletedTask;
+        await world.RetryParkedAsync("k", nameof(Purchase));
+
+        (await world.Clerk("log").NotesAsync()).ShouldBe(["x"]);
+        (await PurchaseOf(world).ShowAsync()).ShouldBe("500 1 1");
+        (await world.ValuesAsync("k", ValueKind.Parked, nameof(Purchase))).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task HandlerOfAnEffect_ThatChangesOnlyItsDeletedEntity_LeavesNothing()
+    {
+        await using var world = await StartAsync();
+        world.Script.Fail("x");
+        await PurchaseOf(world).ChargeAndDeleteAsync("x");
+
+        await world.AdvanceAsync(Day, times: 6);
+
+        world.Script.RunsOf("refund").ShouldBe(1);
+        (await world.ExportAsync()).Where(value => value.Key.Key == "k").Select(value => value.Key.Name).ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task Handler_ThatWasParkedAfterTheDeletion_ChangesNothingInItsRetry()
     {
         await using var world = await StartAsync();

@@ -180,8 +180,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         if (turn.IsOfFormerIncarnation)
         {
             Retire(activation);
-            if (reply.IsDone && turn.Changes.KeepOnlyWork())
-                EntityLog.ChangeAfterDeletion(context.Log, turn);
+            reply = LateOutcome.Confine(turn, reply);
         }
 
         try

@@ -31,6 +31,8 @@ internal abstract class WorkSource : ITurnSource
 
     public long? Incarnation => State.Kind == WorkKind.Outcome ? Message.StartedIn : null;
 
+    public string Origin => ParkedAs.Origin;
+
     /// <summary>The work as it was before this attempt.</summary>
     protected abstract Message Message { get; }
 

@@ -30,6 +30,26 @@ public sealed class Purchase : Entity<int>
         Send<Purchase>(Key).Create(-2);
     }
 
+    public void PayAndDelete(string step)
+    {
+        Send<Clerk>("to").OnFailure(Refund).Try(step);
+        DeleteEntity();
+    }
+
+    public void ChargeAndDelete(string step)
+    {
+        Run<Outside>().Brief(step).OnFailure(Refund);
+        DeleteEntity();
+    }
+
+    public async Task Refund(FinalFailure failure, string step, [Microsoft.AspNetCore.Mvc.FromServices] Script script)
+    {
+        await script.RunAsync("refund", default);
+        State++;
+        if (script.Steps.ContainsKey("forwards"))
+            Send<Clerk>("log").Note(step);
+    }
+
     public void Delete() => DeleteEntity();
 
     [ReadOnly]

@@ -43,6 +43,9 @@ internal interface ITurnSource
     /// <summary>The only incarnation that the turn can change; null: the current one.</summary>
     long? Incarnation => null;
 
+    /// <summary>Who has sent the stored work, as operators see it; null: it is not stored work.</summary>
+    string? Origin => null;
+
     /// <summary>The effect whose outcome the turn handles.</summary>
     Guid? EffectId => null;
 

@@ -40,7 +40,7 @@ internal static class StatusCommands
             new TextTable("METHOD", "RUNS IN 10 S", "ERRORS", "P50 MS", "P99 MS", "RUNNING").AddAll(view.Methods, one =>
                 [$"{one.Class}.{one.Method}", one.Runs, one.Errors, Round(one.P50Ms), Round(one.P99Ms), one.Running]),
             new TextTable("PROJECTION", "BACKLOG", "OLDEST", "PROBLEM").AddAll(
-                view.Projections, one => [one.Name, one.Backlog, TimeOf(one.Oldest), one.Rejection]),
+                view.Projections, one => [one.Name, one.Backlog, TimeOf(one.Oldest), one.Rejection ?? one.Failure]),
             new TextTable("SOURCE", "PARTITION", "OFFSET", "BACKLOG", "PROBLEM", "SINCE").AddAll(view.Partitions, one =>
                 [one.Source, one.Partition, one.Offset, one.Backlog, one.Problem, TimeOf(one.Since)]),
         ];

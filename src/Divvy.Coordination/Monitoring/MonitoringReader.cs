@@ -99,7 +99,8 @@ internal sealed class MonitoringReader(StoreReportRegistry registry, NamespaceSn
         orderby same.Key
         select new ProjectionView(
             same.Key, same.First().Class, same.Sum(one => one.Backlog), same.Min(one => TimeOf(one.OldestMs)),
-            same.FirstOrDefault(one => one.Rejection is not "")?.Rejection);
+            same.FirstOrDefault(one => one.Rejection is not "")?.Rejection,
+            same.FirstOrDefault(one => one.Failure is not "")?.Failure);
 
     /// <summary>During a move two instances report a partition, and the one that is further is right.</summary>
     private static IEnumerable<PartitionView> PartitionsOf(List<EntitiesReport> all) =>

@@ -31,6 +31,8 @@ internal sealed partial class ProjectionTarget(EntityContext context, HostedProj
     private readonly KeyValuePair<string, object?>[] tags =
         [new("namespace", context.Transport.Namespace), new("projection", projection.Name)];
 
+    private long lastErrorMs;
+
     /// <summary>The cause of the last failure; null: there was none.</summary>
     public string? LastError { get; private set; }
 
@@ -101,11 +103,16 @@ internal sealed partial class ProjectionTarget(EntityContext context, HostedProj
             LogFailed(context.Log, failure, projection.Name, $"{projection.Type}/{key}", failure.SafeMessage());
     }
 
+    /// <summary>The type of the last failure, which has no data of users. Empty: none has happened since.</summary>
+    public string FailureSince(long sinceMs) =>
+        Volatile.Read(ref lastErrorMs) >= sinceMs && LastError is { } cause ? WorkGroup.CauseOf(cause) : "";
+
     public void RecordLag(long lagMs) => lag.Measure(lagMs / 1000.0, tags);
 
     public void CountFailure(string cause)
     {
         LastError = cause;
+        Volatile.Write(ref lastErrorMs, context.NowMs);
         failures.Measure(1, tags);
     }
 

@@ -82,6 +82,7 @@ internal sealed class Projector(EntityContext context, HostedProjection projecti
                 Backlog = count,
                 OldestMs = oldestMs,
                 Rejection = Guard.Rejection ?? "",
+                Failure = count > 0 ? Target.FailureSince(oldestMs) : "",
             };
         }
     }

@@ -29,6 +29,30 @@ public sealed class ProjectionCommandTests
         await cluster.RunAsync("entities adopt doors --yes", ExitCode.NotFound);
     }
 
+    [Fact]
+    public async Task Target_ThatFails_IsReportedWithoutItsMessage_UntilItRecovers()
+    {
+        await using var cluster = await ValueCluster.StartAsync("--shards 2");
+        var target = new FailingTarget();
+        cluster.ConfigureServices = services => services.AddProjection<Door>("doors").To(_ => target);
+        var instance = await cluster.AddInstanceAsync("a");
+        await instance.Services.GetRequiredService<EntityClient>().Get<Door>("front").OpenAsync(true);
+
+        await Eventually.HoldsAsync(async () => (await cluster.RunAsync("entities status")).ShouldMatch("doors +1 .*FormatException"));
+        (await cluster.RunAsync("entities status")).ShouldNotContain("Rose Street");
+        target.IsUp = true;
+
+        await Eventually.HoldsAsync(async () => (await cluster.RunAsync("entities status")).ShouldNotContain("FormatException"));
+    }
+
+    private sealed class FailingTarget : IProjection<Door.Hall>
+    {
+        public bool IsUp { get; set; }
+
+        public Task ApplyAsync(IReadOnlyList<EntityChange<Door.Hall>> changes, CancellationToken cancellationToken) =>
+            IsUp ? Task.CompletedTask : throw new FormatException("12 Rose Street");
+    }
+
     /// <summary>Has one row, of a cluster whose clock was far ahead.</summary>
     private sealed class ForeignTarget : IProjection<Door.Hall>, IProjectionOwnership
     {

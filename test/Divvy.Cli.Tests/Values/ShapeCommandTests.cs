@@ -8,6 +8,7 @@ using Divvy.TestKit.Clusters;
 using Divvy.TestKit.Databases;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace Divvy.Cli.Tests.Values;
 
@@ -56,6 +57,19 @@ public sealed class ShapeCommandTests(Postgres postgres) : IClassFixture<Postgre
 
         await Eventually.HoldsAsync(async () =>
             (await Should.ThrowAsync<EntityException>(ClientOf(app).Get<Pass>("ann").PayAsync())).Message.ShouldContain("The class Ticket is gone"));
+    }
+
+    [Fact]
+    public async Task RejectedInstance_LogsEachChange_InAnEntryOfItsOwn()
+    {
+        await using var cluster = await ValueCluster.StartAsync("--shards 2");
+        await ServeAsync(cluster, "a", First + Renamed);
+        using var log = new CollectedLog(LogLevel.Error);
+
+        await AddAsync(cluster, "b", services => services.AddLogging(logging => logging.AddProvider(log)));
+
+        await Eventually.Until(() => log.Lines.Any(line => line.Contains("The class Ticket is gone")), "the last change");
+        log.Lines.First(line => line.Contains("The class Pass is gone")).ShouldNotContain("Ticket");
     }
 
     [InstalledFact("initdb")]

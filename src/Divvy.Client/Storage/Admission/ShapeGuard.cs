@@ -48,9 +48,7 @@ internal sealed partial class ShapeGuard
     public ShapeStorage Storage { get; }
 
     /// <summary>Why the instance serves no shard, and what to do; null: it is not rejected.</summary>
-    public string? Rejection => verdict?.Decision.Rejection is { } causes
-        ? $"Its build does not fit the stored data.\n{causes}\n{ShapeAdvice.Of(host.Namespace, causes)}"
-        : null;
+    public string? Rejection => verdict?.Decision.Rejection is { } causes ? Explain(causes) : null;
 
     /// <inheritdoc cref="ShapeDecision.Report"/>
     public string Report => verdict?.Decision.Report ?? "";
@@ -195,10 +193,13 @@ internal sealed partial class ShapeGuard
         shapes.Revoke();
         if (former is null)
             Volatile.Write(ref firstRejectedSession, scope.Session);
-        if (decision.Rejection != former)
-            LogRejected(logger, host.Namespace, Rejection!.ReplaceLineEndings(" "));
+        foreach (var cause in decision.Rejection == former ? [] : decision.Rejection.Split('\n'))
+            LogRejected(logger, host.Namespace, Explain(cause).ReplaceLineEndings(" "));
         DropShards();
     }
+
+    private string Explain(string causes) =>
+        $"Its build does not fit the stored data.\n{causes}\n{ShapeAdvice.Of(host.Namespace, causes)}";
 
     private void Use(AdmissionScope scope, ShapeRecord record)
     {

@@ -25,6 +25,7 @@ internal abstract class InboundConnection(Stream stream, int maxMessageBytes, Ti
     /// <param name="stopped">The instance has stopped, and takes only the requests that are on their way.</param>
     protected async Task ServeAsync(CancellationToken stopped)
     {
+        Writer.Failed += _ => End();
         StartReader();
         await using var leaving = stopped.UnsafeRegister(
             static state => _ = ((InboundConnection)state!).LeaveAsync(), this).ConfigureAwait(false);

@@ -33,6 +33,7 @@ internal abstract class OutboundConnection<TRequest> : IPooledConnection
         this.stream = stream;
         this.time = time;
         Writer = writer;
+        Writer.Failed += Close;
         Incoming = new FrameBuffer(maxMessageBytes);
         heardMs = time.NowMs();
     }

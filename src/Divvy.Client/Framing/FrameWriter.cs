@@ -31,6 +31,9 @@ internal sealed class FrameWriter(Stream stream, TimeProvider? clock = null) : I
     private bool isBusy;
     private bool isClosed;
 
+    /// <summary>Raised when it has closed because of a failure that the connection's reader cannot notice.</summary>
+    public event Action<Exception>? Failed;
+
     /// <summary>Puts a frame into the queue. False: the line is closed.</summary>
     /// <param name="kind">What it is.</param>
     /// <param name="number">The call.</param>
@@ -111,21 +114,29 @@ internal sealed class FrameWriter(Stream stream, TimeProvider? clock = null) : I
 
     private async ValueTask SendAsync()
     {
-        while (Take(out var batch))
+        try
         {
-            try
+            while (Take(out var batch))
             {
                 await stream.WriteAsync(batch).ConfigureAwait(false);
+                EndLeavingStays();
             }
-            catch (Exception)
-            {
-                // The line's reader notices the same, and says so.
-                Close();
-            }
-            foreach (var stay in leavingStays)
-                stay.Admission.Dispose();
-            leavingStays.Clear();
         }
+        catch (Exception failure)
+        {
+            Close();
+            EndLeavingStays();
+            // The reader notices a broken stream itself, after the frames that have already arrived.
+            if (failure is OutOfMemoryException)
+                Failed?.Invoke(failure);
+        }
+    }
+
+    private void EndLeavingStays()
+    {
+        foreach (var stay in leavingStays)
+            stay.Admission.Dispose();
+        leavingStays.Clear();
     }
 
     private bool Take(out ReadOnlyMemory<byte> batch)

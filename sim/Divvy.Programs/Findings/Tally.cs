@@ -5,6 +5,7 @@ public sealed class Tally
 {
     private readonly Dictionary<(Feature, Feature), int> meetings = PairsOf(Enum.GetValues<Feature>()).ToDictionary(pair => pair, _ => 0);
     private int scripts;
+    private int cutShort;
     private long turns;
     private long parked;
 
@@ -16,6 +17,12 @@ public sealed class Tally
     public void Add(Verdict verdict)
     {
         scripts++;
+        if (verdict.IsCutShort)
+        {
+            cutShort++;
+            return;
+        }
+
         Programs += verdict.Programs;
         turns += verdict.Turns;
         parked += verdict.Parked;
@@ -31,7 +38,8 @@ public sealed class Tally
             $"{scripts} scripts, {Programs} programs, {turns} turns, {parked} items left parked",
             $"{meetings.Count - MissingPairs.Count} of {meetings.Count} pairs of features met; the rarest, {rarest.Key}, in {rarest.Value} entities",
         ];
-        return string.Join('\n', lines);
+        var omitted = cutShort == 0 ? "" : $"\nThe model has not checked {cutShort} of the scripts, whose programs are not counted.";
+        return string.Join('\n', lines) + omitted;
     }
 
     private static IEnumerable<(Feature, Feature)> PairsOf(IEnumerable<Feature> features) =>

@@ -16,6 +16,9 @@ public sealed class Verdict
 
     public IReadOnlyList<Finding> Findings { get; }
 
+    /// <summary>The script has not ended, so the model has not checked it.</summary>
+    public bool IsCutShort { get; internal init; }
+
     public int Programs => history.Script.Programs;
 
     public int Turns => history.Runs.Count(run => run.IsTurn);
@@ -28,5 +31,6 @@ public sealed class Verdict
     /// <summary>The timeline of all runs, commands and faults.</summary>
     public string Describe() => history.Describe();
 
-    public Verdict Without(Func<Finding, bool> isExcused) => new(history, [.. Findings.Where(finding => !isExcused(finding))], Meetings);
+    public Verdict Without(Func<Finding, bool> isExcused) =>
+        new(history, [.. Findings.Where(finding => !isExcused(finding))], Meetings) { IsCutShort = IsCutShort };
 }

@@ -65,7 +65,7 @@ public sealed class ScriptRunner
                 _ when running.IsCompleted => new("liveness", "the nodes do not recover", "", timeout.Message),
                 _ => new("liveness", "the script does not end", last?.Entity ?? "", $"its last run is {last} in {{ {last?.Start.Code} }}"),
             };
-            return new(history, [finding], []);
+            return new(history, [finding], []) { IsCutShort = true };
         }
     }
 

@@ -14,15 +14,29 @@ internal sealed class KillBook
     /// <summary>The lists that each process had when any was killed. That can stop the store, which then keeps them.</summary>
     private readonly Dictionary<SimProcess, RunList[]> atKills = [];
 
-    private readonly List<RunList[]> kills = [];
+    /// <summary>The evidence by the time of its kill. Processes that die together count as one kill.</summary>
+    private readonly SortedDictionary<TimeSpan, RunList[]> kills = [];
 
     /// <summary>The keys whose stored work an accepted quarantine has parked.</summary>
     public HashSet<string> KeysWithParkedWork { get; } = [];
 
-    public void Watch(SimProcess process) => process.Crashed += () => NoteEnd(process);
+    public void Watch(SimProcess process) => process.Crashed += () => NoteEnd(process, process.World.Now);
 
     public void NoteSent(SimProcess process, RunList list) =>
         sent[process] = [.. sent.GetValueOrDefault(process, []).Where(other => !ReferenceEquals(other, list)).TakeLast(1), list];
+
+    public void NoteEnd(SimProcess process, TimeSpan now)
+    {
+        if (!process.HasExited)
+        {
+            foreach (var (sender, lists) in sent)
+                atKills[sender] = [.. atKills.GetValueOrDefault(sender, []), .. lists];
+        }
+
+        sent.Remove(process);
+        if (atKills.Remove(process, out var evidence) && !process.HasExited)
+            kills[now] = [.. kills.GetValueOrDefault(now, []), .. evidence];
+    }
 
     /// <summary>Accepts a quarantine if, after a first kill, one has found the work running and the next has found it
     /// executing alone.</summary>
@@ -30,7 +44,7 @@ internal sealed class KillBook
     public bool TryExcuse(string message)
     {
         var hitTwice =
-            from pair in kills.Skip(1).Zip(kills.Skip(2))
+            from pair in kills.Values.Skip(1).Zip(kills.Values.Skip(2))
             from work in pair.Second.Select(FindSoleSuspect).OfType<WorkName>()
             where pair.First.Any(list => IsRunning(work, list))
             select work;
@@ -46,17 +60,4 @@ internal sealed class KillBook
         list.Trials.Where(trial => trial.IsExecuting).ToList() is [{ Work.Kind: not RunKind.Activation } sole] ? sole.Work : null;
 
     private static bool IsRunning(WorkName work, RunList list) => list.Running.Any(id => id.Group == work.Id.Group && !id.IsInBatch);
-
-    private void NoteEnd(SimProcess process)
-    {
-        if (!process.HasExited)
-        {
-            foreach (var (sender, lists) in sent)
-                atKills[sender] = [.. atKills.GetValueOrDefault(sender, []), .. lists];
-        }
-
-        sent.Remove(process);
-        if (atKills.Remove(process, out var evidence) && !process.HasExited)
-            kills.Add(evidence);
-    }
 }

@@ -15,7 +15,8 @@ public sealed class KillBookTests
     [InlineData("absent running waiting", false)]
     [InlineData("absent batched executing", false)]
     [InlineData("absent running executing", false, false)]
-    public void TryExcuse_OnlyTheEvidenceOfDeadlyWork(string series, bool isExplained, bool areKilled = true)
+    [InlineData("absent running executing", false, true, 0)]
+    public void TryExcuse_OnlyTheEvidenceOfDeadlyWork(string series, bool isExplained, bool areKilled = true, int secondsApart = 1)
     {
         var world = new SimWorld(seed: 1, keepTrace: false);
         var work = new WorkName { Kind = RunKind.Message, Key = "shop", Method = "Catalog.Index" };
@@ -24,12 +25,12 @@ public sealed class KillBookTests
         foreach (var (index, state) in series.Split(' ').Index())
         {
             var process = world.Start($"node-{index}");
-            book.Watch(process);
             book.NoteSent(process, ListOf(work, state));
             if (areKilled)
                 process.Crash();
             else
                 process.Exit();
+            book.NoteEnd(process, TimeSpan.FromSeconds(index * secondsApart));
         }
 
         book.TryExcuse(work.Text).ShouldBe(isExplained);

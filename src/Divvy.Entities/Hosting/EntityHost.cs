@@ -30,6 +30,9 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         polls = new(context);
         shards.Shapes.CallSerializer = context.Transport.Serializer;
         shards.Shapes.Declare(() => EntityPlaces.OfHost(context));
+        // Such an instance can get a shard although it has never replied to this one.
+        var older = context.Transport.OlderInstances;
+        shards.Shapes.OlderReleaseSeen = () => older.ObserveOwner(EntityRequest.RecordsProtocol);
         context.Transport.Shapes.Hosted = shards.Shapes;
         var limiters = context.Effects.ToDictionary(
             one => one.Key, one => new EffectLimiter(one.Value.Options.MaxConcurrency, context.Transport.CountOwners));

@@ -72,6 +72,23 @@ public sealed class ShapeCommandTests(Postgres postgres) : IClassFixture<Postgre
         log.Lines.First(line => line.Contains("The class Pass is gone")).ShouldNotContain("Ticket");
     }
 
+    /// <summary>Version 0.3.0 ignores causes, so a turn that moves there would get another <c>TurnId</c>.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Instance_BesideAnOlderOneThatHasNeverReplied_PassesNoCauses(bool isOlder)
+    {
+        await using var cluster = await ValueCluster.StartAsync("--shards 2");
+        await cluster.AddInstanceAsync("a", hasStore: false);
+        if (isOlder)
+            await cluster.MakeSessionOlderAsync();
+
+        var app = await AddAsync(cluster, "b", First);
+        await Eventually.Until(() => !app.GetHost().Options.AwaitsShapes!(), "a verdict");
+
+        ClientOf(app).Transport.OlderInstances.MayLackCauses.ShouldBe(isOlder);
+    }
+
     [InstalledFact("initdb")]
     public async Task Import_BetweenEngines_KeepsTheMeaningOfEnums()
     {

@@ -1,10 +1,14 @@
 using System.Net;
+using System.Net.Http.Json;
+using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Divvy.Access.Users;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
 using Divvy.Commands.Output;
+using Divvy.Coordination.Layout;
 using Divvy.Server;
 using Divvy.Server.Addresses;
 using Divvy.TestKit;
@@ -98,6 +102,21 @@ internal sealed class ValueCluster() : LocalCluster(Space)
         var session = instances.Single(one => one.GetProperty("id").GetString() == id).GetProperty("session").GetString();
         using var http = new HttpClient { BaseAddress = storeAddress, DefaultRequestHeaders = { Authorization = new("Bearer", "admin") } };
         using var response = await http.PostAsync("v3/lease/revoke", new StringContent($$"""{"ID":"{{Convert.ToInt64(session, 16)}}"}"""));
+        response.EnsureSuccessStatusCode();
+    }
+
+    /// <summary>Makes the only session look like one of version 0.3.0.</summary>
+    public async Task MakeSessionOlderAsync()
+    {
+        using var http = new HttpClient { BaseAddress = storeAddress, DefaultRequestHeaders = { Authorization = new("Bearer", "admin") } };
+        var prefix = new StoreLayout().ServicePrefix(Space);
+        var range = new { key = Encoding.UTF8.GetBytes(prefix), range_end = Encoding.UTF8.GetBytes($"{prefix}~") };
+        using var found = await http.PostAsJsonAsync("v3/kv/range", range);
+        var session = (await found.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("kvs")[0];
+        var record = JsonNode.Parse(session.GetProperty("value").GetBytesFromBase64())!.AsObject();
+        record.Remove("checksShapes").ShouldBeTrue($"{record}");
+        var put = new { key = session.GetProperty("key"), value = JsonSerializer.SerializeToUtf8Bytes(record), ignore_lease = true };
+        using var response = await http.PostAsJsonAsync("v3/kv/put", put);
         response.EnsureSuccessStatusCode();
     }
 

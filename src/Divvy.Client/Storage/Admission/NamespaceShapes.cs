@@ -26,6 +26,10 @@ internal sealed class NamespaceShapes
     /// <summary>Reads the record again, because another instance has a later one.</summary>
     public Func<CancellationToken, Task> RefreshAsync { get; set; } = static _ => Task.CompletedTask;
 
+    /// <summary>Called before the first shard opens, and repeatedly afterwards, while the sessions show a process of
+    /// version 0.3.0 or earlier. Set it before the host starts.</summary>
+    public Action? OlderReleaseSeen { get; set; }
+
     /// <summary>What the build stores. Its first use describes all types.</summary>
     public ShapeSet Build => build.Value.Set;
 

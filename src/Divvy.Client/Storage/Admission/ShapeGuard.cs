@@ -32,6 +32,7 @@ internal sealed partial class ShapeGuard
     private volatile Verdict? verdict;
     private volatile bool mustListSessions;
     private bool hasOlderServers;
+    private bool hasOlderRelease;
     private bool hasSeenNoRecord;
     private long firstRejectedSession;
 
@@ -139,6 +140,9 @@ internal sealed partial class ShapeGuard
         {
             var scope = Storage.RequireScope();
             var seen = await Storage.ReadAsync(scope).ConfigureAwait(false);
+            hasOlderRelease = seen.ShowsOlderRelease;
+            if (hasOlderRelease)
+                shapes.OlderReleaseSeen?.Invoke();
             var decision = Decide(scope, seen);
             var isStored = decision.Packed == seen.Packed
                 || await Storage.SwapAsync(scope, seen.Packed, decision.Packed).ConfigureAwait(false);
@@ -153,7 +157,7 @@ internal sealed partial class ShapeGuard
 
     private async Task<bool> IsUnchangedAsync()
     {
-        if (mustListSessions || hasOlderServers || !IsCurrent)
+        if (mustListSessions || hasOlderServers || hasOlderRelease || !IsCurrent)
             return false;
         var packed = await Storage.ReadRecordAsync(verdict!.Scope).ConfigureAwait(false);
         return packed is not null && packed.AsSpan().SequenceEqual(verdict.Decision.Packed);

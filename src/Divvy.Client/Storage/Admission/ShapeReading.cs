@@ -12,6 +12,9 @@ internal sealed record ShapeReading(byte[] Packed, IReadOnlyList<LiveSession>? S
     /// </summary>
     public bool HidesNumbers { get; init; }
 
+    /// <summary>Whether an instance, or the server at which it has registered, runs version 0.3.0 or earlier.</summary>
+    public bool ShowsOlderRelease => Sessions?.Any(one => !one.ChecksShapes) == true;
+
     /// <summary>Tells an applicant who else runs. Without a list, every recorded session may.</summary>
     public ShapeApplicant Inform(ShapeApplicant applicant, ShapeRecord record)
     {

@@ -1,4 +1,4 @@
-# From the root of the checkout: docker build -f deploy/Dockerfile -t divvy:0.3.0 .
+# From the root of the checkout: docker build -f deploy/Dockerfile -t divvy:0.4.0 .
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 COPY . /source
 RUN dotnet publish /source/src/Divvy.Cli --use-current-runtime -p:PublishReadyToRun=true -o /app

@@ -1,4 +1,4 @@
-# Publishes the packages and the site for a tag such as v0.3.0. This workflow passes actionlint, but has never run.
+# Publishes the packages and the site for a tag such as v0.4.0. This workflow passes actionlint, but has never run.
 # It needs:
 # - GitHub Pages with the source "GitHub Actions", and a rule for the tags v* in the environment github-pages.
 # - A trusted publishing policy on nuget.org for release.yml and the environment nuget, and its user in the secret NUGET_USER.

@@ -35,7 +35,7 @@ spec:
             matchLabels: {app: divvy}
       containers:
         - name: divvy
-          image: registry.example.com/divvy:0.3.0
+          image: registry.example.com/divvy:0.4.0
           args:
             - server
             - --name=$(POD_NAME)

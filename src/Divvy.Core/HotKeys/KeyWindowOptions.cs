@@ -13,7 +13,7 @@ public sealed record KeyWindowOptions
 
     /// <summary>The number of keys tracked per interval. A power of two from 8 to 65,536, at 32 bytes per key. Default:
     /// 256 (8 KB), enough to find every key with 1% of the accesses among a million (see
-    /// docs/reference/performance.md).</summary>
+    /// HotKeyReport in bench/Divvy.Benchmarks).</summary>
     public int Keys { get; init; } = 256;
 
     /// <summary>Whether requests are sampled at high rates. One in 8 is counted above 50,000 per second, and one in 64

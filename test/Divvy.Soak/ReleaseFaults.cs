@@ -27,6 +27,7 @@ internal static class ReleaseFaults
         @"timers: DueAt does not show the time of its schedule:",
         @"residue: journals have grown with the attempts:",
         @"\w+: work has neither ended nor is it parked: .*, before a deletion$",
+        @"\w+: work has neither ended nor is it parked: .*, and an occurrence has had two identifiers$",
         @"failures: MayHaveRun is wrongly false: .* after #\d+ \(effect ",
     ];
 

@@ -6,7 +6,7 @@ public sealed class ResourceHistory
     private const double MaxGrowth = 0.1;
     private const int MinutesInRow = 10;
 
-    /// <summary>Records of requests pile up for this long.</summary>
+    /// <summary>Values pile up until their retentions have passed.</summary>
     private static readonly TimeSpan warmUp = TimeSpan.FromHours(1);
 
     /// <summary>Restarts make single samples differ, so medians of this period are compared.</summary>

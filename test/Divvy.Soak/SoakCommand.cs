@@ -75,6 +75,8 @@ public static class SoakCommand
             return $"'{options.Engine}' is not an engine: use embedded or postgres.";
         if (options.HasDatabase && InstalledFactAttribute.Find("initdb") is null)
             return "PostgreSQL is not installed: run eng/install-peers.sh.";
+        if (InstalledFactAttribute.Find("gcc") is null)
+            return "gcc is not installed: run eng/install-peers.sh.";
         if (options.RoundLength.TotalSeconds is < 1 or > 3600)
             return "--round-length must be from 1s to 1h.";
         try

@@ -16,6 +16,9 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
     /// <summary>A round that takes this much longer than its script hangs.</summary>
     private static readonly TimeSpan maxOvertime = TimeSpan.FromMinutes(10);
 
+    /// <summary>Each round uses new keys, and deleted entities leave marks for up to nine days. Those pass in 36 rounds.</summary>
+    private static readonly TimeSpan skippedBeforeRound = TimeSpan.FromHours(6);
+
     private readonly Settings settings = Swarm.DrawSettings(options.Seed) with
     {
         Nodes = Fleet.Size,
@@ -46,6 +49,7 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
         {
             if (postgres is not null)
                 await postgres.InitializeAsync();
+            await fleet.Clock.BuildAsync();
             await RunRoundsAsync(fleet, cancellationToken);
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
@@ -76,11 +80,15 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
         var clock = Stopwatch.StartNew();
         do
         {
+            fleet.Clock.Advance(skippedBeforeRound);
             if (upgrade is not null)
                 cluster.Upgrade = upgrade.StepAsync(options.RoundLength * Random.Shared.NextDouble());
             await RunRoundAsync(fleet, cluster, cancellationToken);
             if (await ResourceMeter.TryMeasureAsync(fleet, cluster).WaitAsync(maxOvertime, cancellationToken) is { } sample)
+            {
                 resources.Add(clock.Elapsed, sample);
+                output.WriteLine($"  {string.Join("; ", sample.Select(one => $"{one.Key}: {one.Value:F0}"))}");
+            }
         }
         while (clock.Elapsed < options.Duration && (failedRounds == 0 || options.KeepGoing));
     }

@@ -25,11 +25,11 @@ public sealed class SoakCommandTests
         output.ToString().Trim().Split('\n').ShouldHaveSingleItem().ShouldStartWith("Divvy.Soak: ");
     }
 
-    [Fact]
+    [InstalledFact("gcc")]
     [Trait("Category", "Slow")]
     public Task Invoke_OneRoundOnTheEmbeddedStore_Passes() => RunOneRoundAsync("embedded");
 
-    [InstalledFact("initdb")]
+    [InstalledFact("gcc", "initdb")]
     [Trait("Category", "Slow")]
     public Task Invoke_OneRoundOnPostgreSql_Passes() => RunOneRoundAsync("postgres");
 

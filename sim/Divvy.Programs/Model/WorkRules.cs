@@ -47,6 +47,8 @@ internal sealed class WorkRules(Evidence evidence)
         var details = $"{work}, with {work.Attempts.Count} attempts and {work.Handlers.Count} runs of handlers";
         if (work.Attempts.Where(run => run.Role == Role.Effect).Concat(work.Handlers).Any(IsDeletedAfter))
             details += ", before a deletion";
+        else if (work.Op.IsRecurring() && occurrences.DistinctBy(runs => runs.First().Start.DueAt).Count() < occurrences.Count)
+            details += ", and an occurrence has had two identifiers";
         var check = hasFailed ? "failures" : work.Check;
         var finding = new Finding(check, "work has neither ended nor is it parked", work.Parent?.Entity ?? work.Entity, details);
         // No stored value shows that a record is still to come.

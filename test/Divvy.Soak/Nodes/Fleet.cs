@@ -18,7 +18,7 @@ internal sealed class Fleet : IAsyncDisposable
     public Fleet(string executable, string[] arguments, Postgres? postgres, Journal journal)
     {
         this.postgres = postgres;
-        Nodes = Array.ConvertAll(ports, node => new NodeProcess(node, [.. arguments, .. ArgumentsOf(node)], journal)
+        Nodes = Array.ConvertAll(ports, node => new NodeProcess(node, [.. arguments, .. ArgumentsOf(node)], Clock, journal)
         {
             Executable = executable,
             OpenProxies = () => [.. OpenProxies(node)],
@@ -26,6 +26,8 @@ internal sealed class Fleet : IAsyncDisposable
     }
 
     public IReadOnlyList<NodeProcess> Nodes { get; }
+
+    public NodeClock Clock { get; } = new();
 
     public bool HasDatabase => postgres is not null;
 
@@ -55,6 +57,7 @@ internal sealed class Fleet : IAsyncDisposable
     {
         foreach (var node in Nodes)
             await node.DisposeAsync();
+        Clock.Dispose();
         data.Dispose();
     }
 

@@ -5,7 +5,7 @@ namespace Divvy.Soak.Nodes;
 /// <summary>Keeps the process of one node running, except during faults. Thread-safe.</summary>
 /// <remarks>Faults can overlap, so a kill also hits a node that is starting, stopping or frozen. The node starts again
 /// when the last outage has ended, and continues when the last freeze of its process has.</remarks>
-internal sealed class NodeProcess(NodePorts ports, string[] arguments, Journal journal) : IAsyncDisposable
+internal sealed class NodeProcess(NodePorts ports, string[] arguments, NodeClock clock, Journal journal) : IAsyncDisposable
 {
     private const string Listening = "Listening with Divvy ";
 
@@ -42,7 +42,7 @@ internal sealed class NodeProcess(NodePorts ports, string[] arguments, Journal j
             if (outages > 0 || process is not null)
                 return;
             var proxies = OpenProxies();
-            var child = ChildProcess.Start(Executable, arguments, workingDirectory: Path.GetDirectoryName(Executable));
+            var child = ChildProcess.Start(Executable, arguments, clock.Variables, workingDirectory: Path.GetDirectoryName(Executable));
             process = child;
             ProcessId = child.Id;
             exited = Task.Run(() => WatchAsync(child, proxies));

@@ -27,9 +27,11 @@ def check_arguments(command, arguments):
 
 def main(suite=None, name=None, *words):
     if suite not in SUITES:
-        summaries = [f"{one:13}{usage.splitlines()[0]}" for one, usage in SUITES.items()]
+        summaries = [f"{one:14}{usage.splitlines()[0]}" for one, usage in SUITES.items()]
         show_usage("\n".join([__doc__, *summaries]), suite not in HELP and f"There is no suite '{suite}'.")
     os.environ.setdefault("APP", str(APPS / f"{suite}-bench"))
+    os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
+    os.environ["PATH"] = os.pathsep.join(filter(None, [os.environ.get("DIVVY_ETCD"), os.environ["PATH"]]))
     sys.path.insert(0, str(BENCH / suite))
     commands = importlib.import_module("suite").COMMANDS
     if name in HELP or set(words) & set(HELP):

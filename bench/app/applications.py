@@ -29,18 +29,4 @@ def peers():
     publish(HERE / "orleans", APPS / "orleans")
 
 
-def callers():
-    """The programs of the rows that measure calls instead of HTTP requests."""
-    for root, suffix in (ROOT, ""), (release_sources(), f"@{RELEASE}"):
-        publish(root / "bench/nodes", APPS / f"writes{suffix}")
-        publish(root / "bench/peers/divvy", APPS / f"peers/divvy{suffix}")
-    for name in "orleans", "bare":
-        publish(BENCH / "peers" / name, APPS / "peers" / name)
-
-
-def tools():
-    run("dotnet", "build", BENCH / "gateway/Peer", "-c", "Release")
-    run(ROOT / "divvy", "--version")
-
-
-PARTS = {"current": lambda: publish_version(False), "release": lambda: publish_version(True), "peers": peers, "callers": callers, "tools": tools}
+PARTS = {"current": lambda: publish_version(False), "release": lambda: publish_version(True), "peers": peers}

@@ -21,7 +21,7 @@ class Counters(Cluster):
         self.system, self.size = system, count
         self.postgres = self.enter_context(Postgres()) if system.startswith(("orleans", "postgres")) else None
         if system == "orleans":
-            self.postgres.ask((BENCH / "nodes/orleans.sql").read_text())
+            self.postgres.ask((BENCH / "writes/orleans.sql").read_text())
             self.flags += [f"--primary={self.nodes[0].raft}",
                            f"--database={self.postgres.socket_connection};Max Auto Prepare=8;No Reset On Close=true"]
             for node in self.nodes:

@@ -1,8 +1,8 @@
 """A durable counter as a user builds it, beside the last release, the same on Orleans with PostgreSQL, and an empty application.
 
-usage: bench/run.py app build [PART...]            publishes the applications: current, release, peers, callers and tools
+usage: bench/run.py app build [PART...]            publishes the applications: current, release and peers
        bench/run.py app ROW [RUNS [SYSTEM...]]     runs the systems in turns, 5 times by default, and prints the medians
-       bench/run.py app all [RUNS]                 all rows, which takes about five hours
+       bench/run.py app all [RUNS]                 all rows, which takes several hours
 
 start     from process start to the first response, with a new data directory and with an existing one
 http      64 connections to three processes in equal parts, 1,000 keys: the first 10 s, warm, the cost of a request, and
@@ -11,25 +11,20 @@ keyed     the same load on an entity, with a new Idempotency-Key in each request
           "postgres" is the application "entities" with its values in PostgreSQL.
 cold      the first 10 s of "http" on PostgreSQL
 records   memory of a node with the default limits for RECORDS (3,600,000) keyed requests, and the time of its restart
-writes    durable writes by call (bench/nodes/store.sh)
 transfers an entity changes its state and sends a message to another
-calls     typed calls and a routed HttpClient (bench/peers), beside Orleans and a bare HttpClient
-forward   in memory through a random node (bench/peers): RequireShard, a call behind an endpoint, and Orleans behind one
-scale     100,000 shards on 100 instances (bench/coordination/scale.sh)
-gateway   beside HAProxy (bench/gateway/compare.sh)
 size      the application's assemblies
 rest      processor time and memory of a node of three, a minute after its start, beside an idle silo
 keys      memory of a node of three with KEYS (1,000,000) keys, and the time from its restart until it serves them
 timers    memory of a node of three with KEYS timers, and their lateness at 1,000 a second
 demand    an idle node of three that loads KEYS values on demand, and how soon it deletes expired ones
 
-Needs wrk, haproxy, redis-server and PostgreSQL's server programs, and perf to count system calls and commits.
+Needs wrk and PostgreSQL's server programs, and perf to count system calls and commits.
 """
-import contextlib, functools, os, re, sys, time
+import contextlib, functools, os, sys, time
 from applications import PARTS
 from counters import Counters
-from harness.builds import APPS, BENCH, RELEASE, ROOT, run
-from harness.comparing import report_ratio, show, summarize, take_turns
+from harness.builds import APPS, RELEASE, name_versions
+from harness.comparing import report, report_ratio, report_turns
 from harness.network import now
 from harness.processes import wait_until_idle
 
@@ -51,6 +46,11 @@ def warm_up(cluster, load):
         wait_until_idle(cluster.processes, 20)
 
 
+def measure_latency(cluster, seconds):
+    times = cluster.latencies(500, seconds)
+    return {"p50 at 500/s, ms": times[len(times) // 2], "p99 at 500/s, ms": times[len(times) * 99 // 100]}
+
+
 def requests(system):
     with Counters(system, 3) as cluster:
         cluster.start_all()
@@ -59,9 +59,7 @@ def requests(system):
         made, costs = cluster.counted(lambda: 8 * cluster.load(8))
         costs |= cluster.traced(lambda: 2 * cluster.load(2))
         cluster.latencies(500, 2)
-        times = cluster.latencies(500, 6)
-        return {"first 10 s, /s": cold, "warm, /s": made / 8, **costs,
-                "p50 at 500/s, ms": times[len(times) // 2], "p99 at 500/s, ms": times[len(times) * 99 // 100]}
+        return {"first 10 s, /s": cold, "warm, /s": made / 8, **costs, **measure_latency(cluster, 6)}
 
 
 def keyed(rounds=5, *systems):
@@ -72,7 +70,7 @@ def keyed(rounds=5, *systems):
             cluster = stack.enter_context(Counters(system, 3))
             cluster.start_all()
             kinds = [False] if system == "orleans" else [True, False]
-            print(f"{system}, first 10 s: {show(cluster.load(10, is_keyed=kinds[0]))}", flush=True)
+            report(f"{system}{' with a key' * kinds[0]}: first 10 s, /s", [cluster.load(10, is_keyed=kinds[0])])
             warm_up(cluster, lambda seconds: [cluster.load(seconds, is_keyed=kind) for kind in kinds])
             loads |= {system + " with a key" * kind: (cluster, kind) for kind in kinds}
 
@@ -80,7 +78,7 @@ def keyed(rounds=5, *systems):
             cluster, is_keyed = loads[name]
             made, costs = cluster.counted(lambda: 4 * cluster.load(4, is_keyed=is_keyed))
             wait_until_idle(cluster.processes, 20)
-            return {"warm, /s": made / 4, **costs}
+            return {"warm, /s": made / 4, **costs, **({} if is_keyed else measure_latency(cluster, 2))}
 
         results = report_turns(measure, list(loads), rounds)
     rates = {name: [one["warm, /s"] for one in found] for name, found in results.items()}
@@ -113,12 +111,6 @@ def records(system):
                  "MB at most": cluster.peak_megabytes(), "MB counted by the store": cluster.post(0, "/size") / 1e6}
         cluster.nodes[0].stop()
         return found | {"after kill -9, s": cluster.time_start(0)}
-
-
-def writes(system):
-    kind, at, version = system.partition("@")
-    report = run("env", "ONLY=writes", f"BENCH={APPS}/writes{at}{version}", BENCH / "nodes/store.sh", 8, kind)
-    return {f"{what}, /s": int(rate.replace(",", "")) for what, rate in re.findall(r"writes, (.+?) +([\d,]+) /s", report)}
 
 
 def transfers(system):
@@ -213,59 +205,26 @@ def demand(system):
         return found
 
 
-def scale(_):
-    report = run(BENCH / "coordination/scale.sh")
-    assert "expired" not in report, report
-    active, _, drained = (int(ms) / 1000 for ms in re.findall(r"(\d+) ms, server", report))
-    return {"all active, s": active, "drain, s": drained}
-
-
 def size(system):
     return {"precompiled, MB": sum(file.stat().st_size for file in (APPS / system).glob("*.dll")) / 1e6}
 
 
-PEERS = [f"PEERS={APPS}/peers", "WARM=1", "CLOSED=5", BENCH / "peers/run.sh", "f"]
-# These take turns and print medians themselves. A command is followed by the number of runs, and by its arguments.
-SCRIPTS = {"calls": (["BURSTS=5", *PEERS], "calls orleans multiplex bare divvy"),
-           "forward": (["BURSTS=15", *PEERS], f"web-divvy web-divvy@{RELEASE} web-calls web-orleans"),
-           "gateway": ([f"DIVVY={ROOT}/divvy", BENCH / "gateway/compare.sh"], "3")}
 ROWS = {"start": (start, "divvy divvy@ empty"), "http": (requests, "entities entities@ divvy divvy@ orleans"),
         "cold": (cold, "postgres postgres@"), "records": (records, "entities postgres"),
-        "writes": (writes, "divvy divvy@ orleans-postgres"), "transfers": (transfers, "entities entities@"),
+        "transfers": (transfers, "entities entities@"),
         "rest": (rest, "divvy divvy@ orleans"), "keys": (keys, "divvy divvy@"), "timers": (timers, "entities"),
-        "demand": (demand, "entities entities@"), "scale": (scale, "divvy"), "size": (size, "divvy divvy@")}
+        "demand": (demand, "entities entities@"), "size": (size, "divvy divvy@")}
 
 
 def report_row(row, runs=5, *systems):
     print(f"== {row}", flush=True)
-    if row in SCRIPTS:
-        command, usual = SCRIPTS[row]
-        return print(run("env", *command, runs, *(systems or usual.split())))
     measure, usual = ROWS[row]
     report_turns(measure, name_versions(systems or usual.split()), runs)
 
 
-def name_versions(systems):
-    return [system + RELEASE * system.endswith("@") for system in systems]
-
-
-def report_turns(measure, systems, runs):
-    """Prints the medians, and returns the results of each system."""
-    def measure_aloud(system):
-        found = measure(system)
-        print(system, *(f"{name}: {show(value)};" for name, value in found.items()), file=sys.stderr, flush=True)
-        return found
-
-    results = dict(zip(systems, zip(*take_turns(measure_aloud, systems, runs))))
-    for system, found in results.items():
-        for name in found[0]:
-            print(f"{system:30}{name:26}{summarize([one[name] for one in found if name in one])}")
-    return results
-
-
 def report_all(runs=5):
     keyed(runs)
-    for row in *ROWS, *SCRIPTS:
+    for row in ROWS:
         report_row(row, runs)
 
 
@@ -274,4 +233,4 @@ def build(*parts):
         (PARTS.get(part) or sys.exit(__doc__))()
 
 
-COMMANDS = {"build": build, "all": report_all, "keyed": keyed, **{row: functools.partial(report_row, row) for row in (*ROWS, *SCRIPTS)}}
+COMMANDS = {"build": build, "all": report_all, "keyed": keyed, **{row: functools.partial(report_row, row) for row in ROWS}}

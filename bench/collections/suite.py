@@ -17,6 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 from harness.builds import DIVVY, build_app
 from harness.cluster import Cluster
 from harness.comparing import report_ratio
+from harness.figures import record
 from harness.network import ask, call, now, until
 from harness.postgres import Postgres
 from upgrade import upgrade
@@ -59,6 +60,7 @@ def items(engine, rounds=11):
         loads = [(count, count) for count in counts] + [(count, 1000) for count in counts[2:]]
         medians = [[change(count, 1, among)["median"] for count, among in loads] for _ in range(rounds)]
         for index, (count, among) in enumerate(loads):
+            record(f"{among} of {count}, ms", *(row[index] for row in medians))
             written = ""
             if postgres:
                 position = lambda: number(postgres, "SELECT pg_current_wal_insert_lsn() - '0/0'")

@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from harness.builds import build_app
 from harness.cluster import Cluster
 from harness.comparing import report_ratio, take_turns
+from harness.figures import record
 from harness.network import call, now, until
 from harness.postgres import Postgres
 from provider import Provider
@@ -155,6 +156,8 @@ def lag(items=100_000, rate=1000, seconds=60, warm_up=30):
         [[rows, *quantiles]] = postgres.ask(
             "SELECT count(*), percentile_cont(0.5) WITHIN GROUP (ORDER BY seconds), percentile_cont(0.99) WITHIN GROUP (ORDER BY seconds),"
             " max(seconds) FROM lags")
+        record("p50, s", float(quantiles[0]))
+        record("p99, s", float(quantiles[1]))
         print(f"{changes} changes in {seconds} s, {rows} rows written; lag from the turn to the commit of its row:",
               "median {:.2f} s, p99 {:.2f} s, longest {:.2f} s".format(*map(float, quantiles)))
         return True

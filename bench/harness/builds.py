@@ -18,6 +18,16 @@ def run(*command, **options):
     return ended.stdout
 
 
+def require(*programs):
+    if missing := [str(program) for program in programs if not shutil.which(program)]:
+        sys.exit(f"{', '.join(missing)}: not found. See bench/README.md, and run the suite's command 'build' if it has one.")
+
+
+def name_versions(systems):
+    """A name that ends with @ stands for the release."""
+    return [system + RELEASE * system.endswith("@") for system in systems]
+
+
 @functools.cache
 def release_sources():
     """They are kept under their commit, because a name such as HEAD~1 moves."""

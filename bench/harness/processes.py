@@ -1,5 +1,6 @@
 """Starts and stops processes, and reads what they use."""
 import contextlib, os, pathlib, re, shutil, subprocess, tempfile, time
+from .network import until
 
 
 class Processes(contextlib.ExitStack):
@@ -24,6 +25,16 @@ class Processes(contextlib.ExitStack):
         self.enter_context(process)
         self.callback(process.kill)
         return process
+
+    def wait_for_log(self, name, process, pattern, seconds=150):
+        """Returns the first match in the log of a process, which must keep running until then."""
+        def find():
+            has_exited = process.poll() is not None
+            found = re.search(pattern, self.log_of(name).read_text(errors="replace"), re.M)
+            assert found or not has_exited, f"{name} has exited"
+            return found
+
+        return until(find, f"'{pattern}' in the log of {name}", seconds)
 
     def show_logs(self, has_failed, *_):
         for log in sorted(self.directory.glob("*.log")) if has_failed else []:

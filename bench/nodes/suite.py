@@ -1,10 +1,11 @@
 """Real `divvy node` processes on loopback under faults. Exits with 1 when a bar is missed.
 
-usage: bench/run.py nodes starts|kills|pauses|minority|rolling|probed|seven|hot|hung|replaced|twenty [ROUNDS]
+usage: bench/run.py nodes starts|kills|pauses|minority|rolling|probed|seven|hot|hung|replaced|twenty|zones [ROUNDS]
         (after a Release build of src/Divvy.Cli)
 RATE (default 500) is the number of requests per second. Lower it if the nodes saturate the processors.
 With REST=1 the load pauses while a killed node comes back, which halves the time.
 For twenty, the argument is the member limit, and MEGABYTES (default 100) is the size of the values.
+zones cuts off each of three zones in turn, and needs ip, unshare and nsenter.
 """
 import asyncio, collections, contextlib, functools, json, os, pathlib, random, re, signal, statistics, subprocess, urllib.request
 from harness.builds import DIVVY
@@ -471,4 +472,11 @@ def command_of(scenario):
     return functools.wraps(scenario)(lambda *arguments: asyncio.run(scenario(*arguments)))
 
 
-COMMANDS = {one.__name__: command_of(one) for one in (starts, kills, pauses, minority, rolling, probed, seven, hot, hung, replaced, twenty)}
+def zones(rounds=3):
+    # That module imports this one.
+    from zones import run_isolated
+    run_isolated(rounds)
+
+
+COMMANDS = {"zones": zones}
+COMMANDS |= {one.__name__: command_of(one) for one in (starts, kills, pauses, minority, rolling, probed, seven, hot, hung, replaced, twenty)}

@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
 """Six `divvy node` processes in three zones, each zone cut off in turn. Exits with 1 when a target is missed.
-
-usage: bench/nodes/zones.py [ROUNDS]      (after a Release build of src/Divvy.Cli; needs ip, unshare and nsenter)
 
 Each zone is a network namespace behind a veth pair. The script runs in a new namespace of its own, which routes between
 them, so it changes nothing on the host. A partition silently drops the packets between one zone and the other two. The
@@ -9,8 +6,6 @@ script still reaches all nodes, and keeps reading from those that are cut off to
 RATE (default 500) is the number of writes per second. DIVVY names another build of the command.
 """
 import asyncio, collections, contextlib, itertools, json, os, pathlib, statistics, subprocess, sys
-sys.dont_write_bytecode = True
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 from harness.network import free_port, now, opener
 from suite import KEYS, TTL, Load, NodeList, owners, settled
 
@@ -116,7 +111,7 @@ async def lose(zone, zones, nodes, load):
     return gap
 
 
-async def main(rounds=3):
+async def main(rounds):
     ip("link set lo up")
     pathlib.Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
     zones = [Zone(number) for number in range(3)]
@@ -142,9 +137,8 @@ async def main(rounds=3):
         assert not late and not watch.violations, watch.violations[:5]
 
 
-if len(sys.argv) > 2 or not all(map(str.isdigit, sys.argv[1:])):
-    sys.exit(__doc__)
-if os.environ.get("ZONES_PID") != str(os.getpid()):
-    user = ["--map-root-user"] if os.geteuid() else []
-    os.execvpe("unshare", ["unshare", *user, "--net", sys.executable, *sys.argv], os.environ | {"ZONES_PID": str(os.getpid())})
-asyncio.run(main(*map(int, sys.argv[1:])))
+def run_isolated(rounds):
+    if os.environ.get("ZONES_PID") != str(os.getpid()):
+        user = ["--map-root-user"] if os.geteuid() else []
+        os.execvpe("unshare", ["unshare", *user, "--net", sys.executable, *sys.argv], os.environ | {"ZONES_PID": str(os.getpid())})
+    asyncio.run(main(rounds))

@@ -1,16 +1,4 @@
-// Long runs of ShardStore on a real PostgreSQL, with a server and three instances as processes. From the repository's root:
-//   dotnet run -c Release --project bench/postgres -- faults [ROUNDS]        kills, pauses, splits, merges, restarts, failovers
-//   dotnet run -c Release --project bench/postgres -- scale [KEYS [SECONDS]] memory, moves and a takeover with many keys
-//   dotnet run -c Release --project bench/postgres -- recovery               the server's store is restored, and lost
-//   dotnet run -c Release --project bench/postgres -- bank [ROUNDS]          entities' transfers, timers and events through the faults
-//   dotnet run -c Release --project bench/postgres -- bank-embedded [ROUNDS] the same on the server's store
-//   dotnet run -c Release --project bench/postgres -- nodes [ROUNDS]         nodes with only a connection string are replaced
-//   dotnet run -c Release --project bench/postgres -- silent [SECONDS]       their primary goes silent, and its standby is promoted
-//   dotnet run -c Release --project bench/postgres -- back [ROUNDS]          lossy failovers, restores and changes of the engine
-//   dotnet run -c Release --project bench/postgres -- grow [KILLS]           three nodes grow from 20 to 200 shards under load; 0: no kill
-//   dotnet run -c Release --project bench/postgres -- grow-embedded [KILLS]  the same on their own store
-//   dotnet run -c Release --project bench/postgres -- starved                the lease of a node whose thread pool is blocked
-// DIVVY names the divvy command (./divvy). The exit code is 1 if a check fails.
+// The runs that suite.py describes, and the processes that they start.
 using Divvy.PostgresBench;
 using Divvy.PostgresBench.GoingBack;
 

@@ -10,6 +10,7 @@ Exits with 1 if a target is missed. `rabbit` needs eng/install-peers.sh, and the
 import os, signal, statistics, subprocess, time
 from harness.builds import DIVVY, ROOT, build_app
 from harness.cluster import Cluster
+from harness.figures import record
 from harness.network import call, free_port, now, until
 from harness.postgres import Postgres
 
@@ -65,6 +66,7 @@ def rate(engine, rounds=5):
         for _ in range(3):
             measure()
         results = [measure() for _ in range(rounds)]
+        record("records/s", *(result[0] for result in results))
         ratios = [statistics.median(result[0] / result[column] for result in results) for column in (1, 2)]
         medians = map(statistics.median, zip(*results))
         print("warm: {:,.0f} records per second; {:,.0f} calls with 64 callers, {:,.0f} with 256; ratios {:.1f} and {:.1f}".format(*medians, *ratios))

@@ -1,16 +1,11 @@
-#!/usr/bin/env python3
 """Runs kube-apiserver on three members of the embedded store and of etcd: objects, paging, watches, streaming lists,
 compaction and a killed leader. Fails if a check does, or if the store causes more errors in the log than etcd.
 Errors before the API server is ready are shown and not counted, because its own controllers race with each other there.
-
-usage: bench/store/kubernetes.py [SYSTEM...]        divvy and etcd by default
-
-Needs kube-apiserver 1.34 (conda-forge: kubernetes-server), openssl, and etcd 3.5 on the PATH or in the directory DIVVY_ETCD.
-Builds nothing: run ./divvy --help once before.
 """
 import json, re, secrets, ssl, sys, threading, time, urllib.error, urllib.request
-sys.dont_write_bytecode = True
-from members import Members, free_port, run, until
+from harness.builds import run
+from harness.network import free_port, until
+from members import Members
 
 MAPS, COUNT = "/api/v1/namespaces/default/configmaps", 300
 
@@ -100,10 +95,10 @@ def check(members):
     return len(errors)
 
 
-if __name__ == "__main__":
+def kubernetes(*systems):
     counts = {}
-    for system in sys.argv[1:] or ["divvy", "etcd"]:
-        with Members(system if system in ("divvy", "etcd") else sys.exit(__doc__)) as cluster:
+    for system in systems or ["divvy", "etcd"]:
+        with Members(system if system in ("divvy", "etcd") else sys.exit(f"'{system}' is neither divvy nor etcd.")) as cluster:
             cluster.start()
             counts[system] = check(cluster)
-    sys.exit(int(counts.get("divvy", 0) > counts.get("etcd", float("inf"))))
+    return counts.get("divvy", 0) <= counts.get("etcd", float("inf"))

@@ -1,12 +1,8 @@
-"""Three members of the embedded store or of etcd on loopback, for the scripts beside this file."""
-import json, os, pathlib, subprocess, sys
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+"""Three members of the embedded store or of etcd on loopback."""
+import json, subprocess
 from harness.builds import DIVVY, run
 from harness.network import free_port, until
 from harness.processes import Processes
-
-os.environ["PATH"] = os.pathsep.join(filter(None, [os.environ.get("DIVVY_ETCD"), os.environ["PATH"]]))
 
 
 class Members(Processes):

@@ -1,15 +1,11 @@
-#!/usr/bin/env python3
 """Moves a cluster with leases and users from etcd to the embedded store and back, by the documented procedures. Compares
 the dumps, and prints how long each way takes from saving the snapshot until all members are healthy.
-
-usage: bench/store/migrate.py [KEYS [MEMBERS]]      1,000,000 keys of 256 bytes on 3 members by default
-
-Needs etcd 3.5 on the PATH or in the directory DIVVY_ETCD. Builds nothing: run ./divvy --help once before.
 """
-import base64, concurrent.futures, hashlib, json, sys, time, urllib.request
-sys.dont_write_bytecode = True
-from members import DIVVY, Members, run
+import base64, concurrent.futures, hashlib, json, os, time, urllib.request
+from harness.builds import DIVVY, require, run
+from members import Members
 
+KEYS = int(os.environ.get("KEYS", 1_000_000))
 encode = lambda text: base64.b64encode(text.encode()).decode()
 key_of = lambda number: f"key/{number * 7919 % KEYS:07}"
 
@@ -65,9 +61,8 @@ def move(old, new):
     print(f"{old.system} to {new.system}: {time.monotonic() - began:.1f} s", flush=True)
 
 
-if __name__ == "__main__":
-    given = [int(text) if text.isdigit() else sys.exit(__doc__) for text in sys.argv[1:]]
-    KEYS, count = given + [1_000_000, 3][len(given):]
+def migrate(count=3):
+    require(DIVVY, "etcd", "etcdutl")
     with Members("etcd", count) as source, Members("divvy", count) as store, Members("etcd", count) as back:
         source.start()
         fill(source)

@@ -11,7 +11,7 @@ internal static class Repository
     /// <summary>Applications for others to begin with, the site, and benchmarks that are built as a user builds them: they have build
     /// settings of their own.</summary>
     private static readonly string[] Apart =
-        ["templates/content/", "eng/site/", "bench/app/", "bench/chat/", "bench/collections/", "bench/effects/", "bench/operators/", "bench/entities/", "bench/nodes/", "bench/peers/", "bench/platform/", "bench/sources/"];
+        ["templates/content/", "eng/site/", "bench/app/", "bench/chat/", "bench/collections/", "bench/effects/", "bench/operators/", "bench/entities/", "bench/writes/", "bench/peers/", "bench/platform/", "bench/sources/"];
 
     private static readonly CSharpParseOptions ParseOptions = new(LanguageVersion.Preview);
 

@@ -9,7 +9,6 @@ namespace Divvy.Benchmarks.Planning;
 
 /// <summary>Plans for 100,000 shards with a standby each on 1,000 instances: the first one of all, the one after losing
 /// an instance, and the one of a cluster at rest.</summary>
-[ShortRunJob]
 [MemoryDiagnoser]
 public class PlannerBench
 {

@@ -8,7 +8,7 @@ using Google.Protobuf;
 
 namespace Divvy.Benchmarks.Routing;
 
-/// <summary>Connects many routers to a server at once, for bench/coordination/scale.sh. One is real. The others read
+/// <summary>Connects many routers to a server at once, for bench/coordination. One is real. The others read
 /// their streams and discard them, because one machine cannot hold all their tables.</summary>
 internal static class RouterCrowd
 {

@@ -4,7 +4,7 @@ using Divvy.Core.Identity;
 
 namespace Divvy.Benchmarks.Routing;
 
-/// <summary>Runs the SDK's traffic meters and reporters for many instances, for bench/coordination/history.sh. It
+/// <summary>Runs the SDK's traffic meters and reporters for many instances, for bench/coordination. It
 /// records requests without making them, so the servers get nothing but the reports.</summary>
 internal static class TrafficCrowd
 {

@@ -1,4 +1,4 @@
-// What compare.sh measures gateways with:
+// What suite.py measures gateways with:
 //   gateway-peer instance PORT SERVER   an instance of namespace "bench" that answers 1 KB to GET /kb/{key}
 //   gateway-peer yarp PORT TARGET       YARP as its documentation sets it up, one route and one destination
 using System.Globalization;

@@ -1,4 +1,4 @@
-// One of three processes of store.sh. The last one calls counters that are spread over all three.
+// One of three processes of suite.py. The last one calls counters that are spread over all three.
 using System.Diagnostics;
 using System.Net;
 using Divvy.Client.AspNetCore;

@@ -1,9 +1,10 @@
 """Reads the times of `divvy lab failover`."""
-import json, os, pathlib, re, shutil, subprocess, tempfile
+import json, os, pathlib, re, shutil, subprocess, sys, tempfile
 from harness.builds import DIVVY, require
 from harness.comparing import report_turns
 
 OVERLOADED = 7
+STORES = {"embedded": [], "etcd": ["--etcd", "start"]}
 
 
 def run_lab(command, scenarios, *flags):
@@ -21,13 +22,14 @@ def run_lab(command, scenarios, *flags):
 
 def moves(runs=5, *stores):
     def measure(store):
-        flags = {"embedded": [], "etcd": ["--etcd", "start"]}[store]
-        code, found = run_lab([DIVVY], "first,drain,scale,kill,controller", *flags)
+        code, found = run_lab([DIVVY], "first,drain,scale,kill,controller", *STORES[store])
         assert code == 0, f"{'the machine is overloaded' if code == OVERLOADED else 'the lab has failed'}: {found}"
         return found
 
+    if not set(stores) <= set(STORES):
+        sys.exit(f"The stores are: {', '.join(STORES)}.")
     require(DIVVY)
-    report_turns(measure, stores or ["embedded", "etcd"], runs)
+    report_turns(measure, stores or list(STORES), runs)
 
 
 def builds(reference, other, runs=5):

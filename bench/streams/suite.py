@@ -79,7 +79,7 @@ def entities(rounds=12):
 
 def throughput(*flags):
     require(DIVVY)
-    print(run(DIVVY, "bench", "streams", *flags))
+    os.execvp(DIVVY, [DIVVY, "bench", "streams", *map(str, flags)])
 
 
 COMMANDS = {"throughput": throughput, "entities": entities}

@@ -15,6 +15,8 @@ from harness.network import free_range, release_range
 from harness.postgres import Postgres
 from harness.processes import Processes
 
+SYSTEMS = "divvy", "divvy-postgres", "divvy-entities", "divvy-entities-postgres", "orleans-memory", "orleans-postgres"
+
 
 def build(version=None):
     if version not in (None, "release"):
@@ -42,6 +44,8 @@ def run_phase(processes, command_of, phase):
 
 def measure(system, seconds, phases):
     kind, at, version = system.partition("@")
+    if kind not in SYSTEMS:
+        sys.exit(f"'{kind}' is none of the systems: {', '.join(SYSTEMS)}.")
     require(program := APPS / f"writes{at}{version}/store-bench")
     with Processes() as processes:
         processes.callback(release_range, port := free_range())

@@ -197,6 +197,8 @@ public sealed class TurnTests
         using var blocked = new ManualResetEventSlim();
         var held = world.Script.Hold("first");
         world.Script.Steps["hang"] = _ => Task.FromResult(blocked.Wait(Eventually.Patience, CancellationToken.None));
+        // The first calls of a process can wait before they are sent, and then arrive in any order.
+        await world["k"].ItemsAsync();
         Task[] calls = [world["k"].AppendAsync("first"), world["k"].AppendAsync("hang"), world["k"].AppendAsync("last")];
 
         held.SetResult();

@@ -1,3 +1,4 @@
+using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
 using Divvy.Records;
@@ -12,6 +13,8 @@ namespace Divvy.Entities.Tests.Fixtures;
 internal sealed class World : IAsyncDisposable
 {
     public const string Space = "demo";
+
+    private const int Shards = 4;
 
     public TestCluster Cluster { get; private set; } = null!;
 
@@ -37,7 +40,7 @@ internal sealed class World : IAsyncDisposable
         var world = new World();
         world.Cluster = await TestCluster.StartAsync<Account>(instances, cluster =>
         {
-            (cluster.TimeProvider, cluster.Shards, cluster.UseDatabase) = (world.Clock, 4, database is not null);
+            (cluster.TimeProvider, cluster.Shards, cluster.UseDatabase) = (world.Clock, Shards, database is not null);
             cluster.ConfigureWebHost = host => host.ConfigureServices(services =>
             {
                 services.AddSingleton(world.Programs).AddEntity<Scripted>().AddSingleton(world.ShelfCode).AddEntity<Shelf>();
@@ -49,6 +52,8 @@ internal sealed class World : IAsyncDisposable
                 more?.Invoke(services);
             });
         });
+        // Calls that wait for their route continue in any order.
+        await Eventually.Until(() => world.Cluster.Instances.All(KnowsAllOwners), "the routing tables");
         return world;
     }
 
@@ -106,4 +111,10 @@ internal sealed class World : IAsyncDisposable
     public Task EnteredAsync(string step, int times = 1) => Eventually.Until(() => Script.RunsOf(step) >= times, $"the step {step}");
 
     public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+
+    private static bool KnowsAllOwners(TestInstance instance)
+    {
+        var table = instance.Services.GetRequiredKeyedService<HostRouting>(Space).Router.Table;
+        return table.Count == Shards && table.Entries.All(entry => entry.Address is not null);
+    }
 }

@@ -32,6 +32,8 @@ internal sealed class EntityModel(Evidence evidence, string key)
         var turns = evidence.Turns[key].Where(run => run.IsCommitted).ToList();
         var last = history.FinalView(key);
         var seenHeads = turns.Select(run => run.Start.Found!.Head).Append(last.Head).ToHashSet();
+        // If an entity expires before its next turn, only its row shows the state that it had.
+        seenHeads.UnionWith(history.RowWrites[key].Select(write => write.Row.Head));
         foreach (var run in turns)
             Replay(run, wasSeen: seenHeads.Contains(run.Id));
         var reader = history.FinalReads[key];

@@ -257,6 +257,18 @@ public sealed class ReferenceModelTests
     });
 
     [Fact]
+    public void Check_OutcomeRevivesAnEntityThatThenExpires_IsFound() => Finds("an outcome has reached its entity after its deletion", (history, isWrong) =>
+    {
+        var former = history.Call("x", "effect e { onresult }; delete");
+        history.Follow(former, Role.Effect);
+        var handler = history.Follow(former, Role.Result);
+        history.Project("x", isWrong ? handler.Id : 0);
+        history.Time += minute;
+        history.Heads["x"] = 0;
+        history.Project("x", 0);
+    });
+
+    [Fact]
     public void Check_ResultWithoutSuccess_IsFound() => Finds("an effect that has never succeeded has a result", (history, isWrong) =>
     {
         var turn = history.Call("a", "effect e { onresult }");

@@ -59,6 +59,37 @@ public sealed class ProjectionCoreTests
     }
 
     [Fact]
+    public void Backlog_WhoseNewBatchesKeepFailing_SendsAHealthyEntityOfAnOldBatch()
+    {
+        var backlog = new ProjectionBacklog<int>();
+        Enumerable.Range(1, 3).ToList().ForEach(id => backlog.Add(-id, 0));
+        var healthy = backlog.Add(0, 0)!;
+
+        for (var step = 1; step <= 20; step++)
+        {
+            SendRejectingNegatives(backlog, calls: 2);
+            backlog.Add(-10 * step, 0);
+            backlog.Add((-10 * step) - 1, 0);
+        }
+
+        healthy.IsApplied.ShouldBeTrue();
+    }
+
+    [Fact]
+    public void Backlog_WithManyRejectedEntities_SendsAHealthyEntityOfANewBatchSoon()
+    {
+        var backlog = new ProjectionBacklog<int>();
+        Enumerable.Range(1, 3000).ToList().ForEach(id => backlog.Add(-id, 0));
+        SendRejectingNegatives(backlog, calls: 50);
+        Enumerable.Range(3001, 3).ToList().ForEach(id => backlog.Add(-id, 0));
+        var healthy = backlog.Add(0, 0)!;
+
+        SendRejectingNegatives(backlog, calls: 20);
+
+        healthy.IsApplied.ShouldBeTrue();
+    }
+
+    [Fact]
     public void Backlog_ThatIsFull_StillNotesAChangeOfAnEntityWhoseMarkIsBeingCleared()
     {
         var backlog = new ProjectionBacklog<int>();
@@ -140,6 +171,17 @@ public sealed class ProjectionCoreTests
             backlog.Succeeded(batch, nowMs + 5000);
 
         entries.ShouldAllBe(entry => entry.IsApplied);
+    }
+
+    private static void SendRejectingNegatives(ProjectionBacklog<int> backlog, int calls)
+    {
+        for (; calls > 0 && backlog.Take(0) is [_, ..] batch; calls--)
+        {
+            if (batch.Exists(entry => entry.Id < 0))
+                backlog.Failed(batch, 0);
+            else
+                backlog.Succeeded(batch, 0);
+        }
     }
 
     private static FillRange RangeOf(int first, int last, long generation) =>

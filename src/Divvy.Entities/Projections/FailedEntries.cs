@@ -4,8 +4,10 @@ namespace Divvy.Entities.Projections;
 /// nothing, not thread-safe.</summary>
 /// <remarks>
 /// <para>An exception does not say whether the target is down or an entity is at fault. So a failed batch is halved
-/// until its parts succeed or have one entity, the newest batch first. Such an entity is then retried alone, with
-/// exponential backoff. After very many failures in a row, all of this slows down until something succeeds.</para>
+/// until its parts succeed or have one entity. Such an entity is then retried alone, with exponential backoff. After
+/// very many failures in a row, all of this slows down until something succeeds.</para>
+/// <para>The newest and the oldest batch take turns. So a new change does not wait for a long backlog, and an old one
+/// does not wait for as long as new batches keep failing.</para>
 /// <para>Entities that have swapped a unique value each fail alone. So those that fail alike are also tried together.
 /// </para>
 /// </remarks>
@@ -18,7 +20,12 @@ internal sealed class FailedEntries<TId>(int maxBatch)
     private const long FirstRetryMs = 1000;
     private const long LongestRetryMs = 30_000;
 
+    /// <summary>The parts of failed batches, the newest first.</summary>
     private readonly LinkedList<List<BacklogEntry<TId>>> parts = [];
+
+    /// <summary>Batches of entries that have probably met an outage. They follow the parts.</summary>
+    private readonly Queue<List<BacklogEntry<TId>>> afterOutage = [];
+
     private readonly PriorityQueue<BacklogEntry<TId>, long> retries = new();
 
     /// <summary>Entries that are tried together. They keep their own times in <see cref="retries"/>.</summary>
@@ -29,21 +36,25 @@ internal sealed class FailedEntries<TId>(int maxBatch)
     private int firstFailuresInARow;
     private long pausedUntilMs;
     private bool hasJustRetried;
+    private bool hasJustTakenNewest;
+    private bool isSendingOldest;
+
+    private bool HasParts => parts.Count > 0 || afterOutage.Count > 0;
 
     public bool IsPaused(long nowMs) => nowMs < pausedUntilMs;
 
     public bool HasWork(long nowMs) =>
-        !IsPaused(nowMs) && (parts.Count > 0 || groups.Count > 0 || groupAtMs <= nowMs || PeekRetry(nowMs) is not null);
+        !IsPaused(nowMs) && (HasParts || groups.Count > 0 || groupAtMs <= nowMs || PeekRetry(nowMs) is not null);
 
     /// <summary>The next batch, if <see cref="HasWork"/>. It can be empty although more follow.</summary>
     public List<BacklogEntry<TId>> Take(long nowMs)
     {
-        if (parts.Count == 0 && groupAtMs <= nowMs)
+        if (!HasParts && groupAtMs <= nowMs)
             FormGroups(nowMs);
         if (groups.TryDequeue(out var group))
             return group.FindAll(entry => entry is { IsRemoved: false, RetryAtMs: not null });
         // Retries and parts take turns, so that neither holds up the other.
-        hasJustRetried = (!hasJustRetried || parts.Count == 0) && PeekRetry(nowMs) is not null;
+        hasJustRetried = (!hasJustRetried || !HasParts) && PeekRetry(nowMs) is not null;
         if (hasJustRetried)
         {
             var alone = retries.Dequeue();
@@ -51,10 +62,9 @@ internal sealed class FailedEntries<TId>(int maxBatch)
             return [alone];
         }
 
-        if (parts.First is not { } part)
-            return [];
-        parts.RemoveFirst();
-        return part.Value.FindAll(entry => !entry.IsRemoved);
+        var batch = TakePart().FindAll(entry => !entry.IsRemoved);
+        isSendingOldest &= batch.Count > 0;
+        return batch;
     }
 
     /// <summary>An entry has a new state, which the target may accept.</summary>
@@ -73,6 +83,7 @@ internal sealed class FailedEntries<TId>(int maxBatch)
         firstFailuresInARow = 0;
         failuresInARow = 0;
         pausedUntilMs = 0;
+        isSendingOldest = false;
     }
 
     /// <summary>Takes a batch that has failed.</summary>
@@ -83,13 +94,15 @@ internal sealed class FailedEntries<TId>(int maxBatch)
     public void Add(List<BacklogEntry<TId>> batch, long nowMs, string kind, bool isTargetUp)
     {
         CountFailure(batch.Exists(entry => entry.Failures == 0), isTargetUp, nowMs);
+        var isOldest = isSendingOldest;
+        isSendingOldest = false;
         var left = batch.FindAll(entry => entry is { IsRemoved: false, RetryAtMs: null });
         if (left.Count == 0)
             return;
         if (batch is not [var alone])
         {
-            parts.AddFirst(left[(left.Count / 2)..]);
-            parts.AddFirst(left[..(left.Count / 2)]);
+            AddPart(left[(left.Count / 2)..], isOldest);
+            AddPart(left[..(left.Count / 2)], isOldest);
             return;
         }
 
@@ -115,7 +128,26 @@ internal sealed class FailedEntries<TId>(int maxBatch)
         waiting.ForEach(entry => entry.RetryAtMs = null);
         retries.Clear();
         foreach (var batch in waiting.Chunk(maxBatch))
-            parts.AddLast([.. batch]);
+            afterOutage.Enqueue([.. batch]);
+    }
+
+    private List<BacklogEntry<TId>> TakePart()
+    {
+        if (parts.Count == 0)
+            return afterOutage.TryDequeue(out var batch) ? batch : [];
+        isSendingOldest = hasJustTakenNewest;
+        hasJustTakenNewest = !hasJustTakenNewest;
+        var part = isSendingOldest ? parts.Last! : parts.First!;
+        parts.Remove(part);
+        return part.Value;
+    }
+
+    private void AddPart(List<BacklogEntry<TId>> part, bool isOldest)
+    {
+        if (isOldest)
+            parts.AddLast(part);
+        else
+            parts.AddFirst(part);
     }
 
     private void CountFailure(bool hasNewEntity, bool isTargetUp, long nowMs)

@@ -27,7 +27,7 @@ internal sealed class CallRules(Evidence evidence)
         foreach (var (run, seen) in evidence.Observations)
         {
             // A turn whose time is up sends nothing.
-            if (seen.Failure is "TimedOut" && run.Ended - run.Began >= FairnessRules.TurnTimeout - FairnessRules.Slack && run.IsTurn)
+            if (seen.Failure is "TimedOut" && run.IsTurn && MayHaveTimedOut(run))
                 continue;
             var isCycle = run.IsTurn && seen.Op is Op.Call or Op.Keyed or Op.Read && (seen.Name == run.Entity || run.Job.Callers.Contains(seen.Name));
             if (isCycle && seen.Failure is not "Cycle")
@@ -44,6 +44,14 @@ internal sealed class CallRules(Evidence evidence)
 
         CheckKeys();
         CheckResponses();
+    }
+
+    /// <summary>A process that is frozen as a turn begins reports that only afterwards, so the turn seems shorter.</summary>
+    private bool MayHaveTimedOut(Run turn)
+    {
+        var start = turn.Ended - FairnessRules.TurnTimeout;
+        return turn.Began <= start + FairnessRules.Slack
+            || history.Happened(start - FairnessRules.Slack, start + FairnessRules.Slack, Op.Freeze);
     }
 
     private void CheckResult(Run run, Observation seen)

@@ -75,6 +75,14 @@ public sealed class ReferenceModelTests
     });
 
     [Fact]
+    public void Check_EarlyTimeoutWithoutAFreeze_IsFound() => Finds("a call to its own chain has not failed at once", (history, isWrong) =>
+    {
+        history.Perform(isWrong ? Op.Crash : Op.Freeze);
+        history.Time += TimeSpan.FromSeconds(19);
+        Sees(history.Call("a", "call a", fails: true), "", seen => seen with { Failure = "TimedOut" });
+    });
+
+    [Fact]
     public void Check_SplitRepeatsATurn_IsFound() => Finds("a call has run twice without a fault", (history, isWrong) =>
     {
         history.Perform(isWrong ? Op.Split : Op.Crash);

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.Records;
+using Divvy.Rpc;
 
 namespace Divvy.Entities.Turns;
 
@@ -219,7 +220,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         if (changes.DeletesEntity)
             Retire(activation);
         if (changes.HasMessages)
-            PrepareMessages(turn, changes);
+            PrepareMessages(turn, changes, hasFailed: !reply.IsDone);
         if (changes.HasEffects)
             RejectIfFull(turn, ValueKind.Effect, "unfinished effects");
         // An effect that fails is always parked, so the limit applies here. A retry makes room for it.
@@ -244,17 +245,21 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
     }
 
     /// <summary>Messages that queue behind bundles have the limit of those.</summary>
-    private void PrepareMessages(EntityTurn turn, TurnChanges changes)
+    private void PrepareMessages(EntityTurn turn, TurnChanges changes, bool hasFailed)
     {
         bool hasBundles;
         using (var view = shard.View())
             hasBundles = view.Ahead(turn.KeyOf(ValueKind.Bundle)) is not null;
+        // A message that fails on a full outbox leaves its lane only once the call of its handler is in that outbox.
+        // So that call has room above all that methods can send, or a cycle of full outboxes would never move again.
+        var isHandOver = hasFailed && turn.Source.IsMessage;
+        var reserve = isHandOver ? (long)context.Options.MaxOutbox + ValueMethods.MaxChanges : 0;
         if (!hasBundles)
-            RejectIfFull(turn, ValueKind.Outbox, "undelivered messages");
+            RejectIfFull(turn, ValueKind.Outbox, "undelivered messages", reserve);
         changes.BundleIfNeeded(hasBundles);
     }
 
-    private void RejectIfFull(EntityTurn turn, ValueKind kind, string entries)
+    private void RejectIfFull(EntityTurn turn, ValueKind kind, string entries, long reserve = 0)
     {
         // Two full outboxes would wait for each other. So a message has more room, and beyond that it fails.
         var outbox = turn.KeyOf(kind);
@@ -262,7 +267,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         var (limit, option) = kind == ValueKind.Parked
             ? (context.Options.MaxParked, nameof(EntityOptions.MaxParked))
             : (context.Options.MaxOutbox, nameof(EntityOptions.MaxOutbox));
-        var most = (int)Math.Min(int.MaxValue, (isMessage ? 2L : 1) * limit);
+        var most = (int)Math.Min(int.MaxValue, ((isMessage ? 2L : 1) * limit) + reserve);
         using var view = shard.View();
         if (view.From(outbox, outbox.Name).Skip(most - 1).Any())
         {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using Divvy.Client.Storage;
 using Divvy.Coordination.Admin;
+using Divvy.Core.Keys;
 using Divvy.Entities;
 using Divvy.Entities.Protocol;
 using Microsoft.AspNetCore.Hosting;
@@ -141,7 +142,7 @@ internal sealed class FaultyCluster(RunLog log, RequestPriority priority, IColle
         if (!hasSettled)
             throw new InvalidOperationException("A scenario must await run.SettleAsync() before it checks its result.");
         await SettleAsync().ConfigureAwait(false);
-        if (Work.HasRetries)
+        if (await HasRetriesAsync().ConfigureAwait(false))
             log.AddProblem("A message, a timer or an effect still fails at the end of the run.");
         if (FindStaticState() is { } failure)
             throw failure;
@@ -160,6 +161,25 @@ internal sealed class FaultyCluster(RunLog log, RequestPriority priority, IColle
 
     private static IEnumerable<Type> ClassesOf(EntityContext context) =>
         context.Types.Values.Select(type => type.Class).Concat(context.Effects.Values.Select(effect => effect.Class));
+
+    private static bool IsStored(OpenShard shard, StateKey value)
+    {
+        using var view = shard.View();
+        return view.Stored(value) is not null;
+    }
+
+    private async Task<bool> HasRetriesAsync()
+    {
+        foreach (var (space, value) in Work.Retries)
+        {
+            var shards = Cluster.OwnerOf(value.Key, space).Services.GetRequiredKeyedService<OpenShards>(space);
+            var shard = shards.Require(KeyHash.Of(value.Key));
+            if (await shard.UseAsync(value.Key, value, IsStored, default).ConfigureAwait(false))
+                return true;
+        }
+
+        return false;
+    }
 
     private void AddServices(TestInstance instance, IServiceCollection services)
     {

@@ -10,8 +10,10 @@ internal sealed class UnfinishedWork(RunLog log)
 {
     private readonly ConcurrentDictionary<(string Space, StateKey Key), (long DueMs, bool IsScheduled)> work = [];
 
-    /// <summary>Valid while nothing is running.</summary>
-    public bool HasRetries => work.Values.Any(one => !one.IsScheduled);
+    /// <summary>Valid while nothing is running. Some may be gone, because a move can cut off the reply to a commit.
+    /// </summary>
+    public IEnumerable<(string Space, StateKey Key)> Retries =>
+        work.Where(one => !one.Value.IsScheduled).Select(one => one.Key);
 
     /// <summary>Null: there are only timers whose time has not come.</summary>
     public long? EarliestMs(long nowMs) =>

@@ -12,6 +12,8 @@ namespace Divvy.Coordination.Containment;
 
 /// <summary>Stores what instances are about to run, and judges crashes before the next owner activates a shard
 /// (docs/design/containment.md). Thread-safe.</summary>
+/// <remarks>A change of the record continues when its request is cancelled. It may be committed already, and then no
+/// later request would report it.</remarks>
 internal sealed partial class CrashService(CrashStore store, StoreMirror mirror, TimeProvider time, ILogger logger)
 {
     /// <summary>Below the least limit of a transaction.</summary>
@@ -71,8 +73,8 @@ internal sealed partial class CrashService(CrashStore store, StoreMirror mirror,
 
         if (request.Cleared.Count > 0 || request.NeedsLatest)
         {
-            await DisproveAsync(space, all => CrashPolicy.Clear(all, request.Cleared, NowMs), cancellationToken)
-                .ConfigureAwait(false);
+            await DisproveAsync(space, all => CrashPolicy.Clear(all, request.Cleared, NowMs))
+                .WaitAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -82,16 +84,15 @@ internal sealed partial class CrashService(CrashStore store, StoreMirror mirror,
         var space = request.Namespace;
         var unfinished = request.Runs ?? new();
         await store.DeleteRunsAsync(space, new(session), cancellationToken).ConfigureAwait(false);
-        await DisproveAsync(space, all => CrashPolicy.Withdraw(all, session, unfinished, NowMs), cancellationToken)
-            .ConfigureAwait(false);
+        await DisproveAsync(space, all => CrashPolicy.Withdraw(all, session, unfinished, NowMs))
+            .WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Stores evidence in favor of suspects, and reports the quarantines that it ends.</summary>
-    private async Task DisproveAsync(
-        string space, Func<CrashRecord, CrashRecord> change, CancellationToken cancellationToken)
+    private async Task DisproveAsync(string space, Func<CrashRecord, CrashRecord> change)
     {
         List<WorkName> freed = [];
-        await store.ChangeAsync(space, Change, cancellationToken).ConfigureAwait(false);
+        await store.ChangeAsync(space, Change, CancellationToken.None).ConfigureAwait(false);
         foreach (var work in freed)
         {
             LogDisproved(logger, space, work.Text);
@@ -127,7 +128,7 @@ internal sealed partial class CrashService(CrashStore store, StoreMirror mirror,
             if (store.Backup is not null && isEarly && crashed.Exists(one => one.Crash.Runs.Trials.Count > 0))
                 await Task.Delay(left, time, cancellationToken).ConfigureAwait(false);
             else
-                await TryJudgeAsync(request, crashed, cancellationToken).ConfigureAwait(false);
+                await TryJudgeAsync(request, crashed).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
 
         // Another server may have judged them.
@@ -136,8 +137,7 @@ internal sealed partial class CrashService(CrashStore store, StoreMirror mirror,
         return seen.Revision.Value;
     }
 
-    private async Task TryJudgeAsync(
-        SyncCrashesRequest request, List<(string Key, Crash Crash)> crashed, CancellationToken cancellationToken)
+    private async Task TryJudgeAsync(SyncCrashesRequest request, List<(string Key, Crash Crash)> crashed)
     {
         var space = request.Namespace;
         var watchMs = Math.Clamp(request.WatchMs, 0, MaxWatchMs);
@@ -147,7 +147,7 @@ internal sealed partial class CrashService(CrashStore store, StoreMirror mirror,
             var crashes = Array.ConvertAll(batch, one => one.Crash);
             var keys = Array.ConvertAll(batch, one => one.Key);
             var isJudged = await store.TryChangeAsync(
-                space, record => CrashPolicy.Judge(record, crashes, watchMs, nowMs), keys, cancellationToken)
+                space, record => CrashPolicy.Judge(record, crashes, watchMs, nowMs), keys, CancellationToken.None)
                 .ConfigureAwait(false);
             if (!isJudged)
                 return;

@@ -73,7 +73,7 @@ internal sealed class OwnershipServer : IDisposable
         loadPublisher = new LoadPublisher(store, layout, loads, Lease, options.ServerId, time);
         probes = new ProbeRegistry(mirror, time);
         progress = new ProgressRegistry(time);
-        var history = new HistoryTrimmer(store, options.CompactAfterBytes);
+        var history = new HistoryTrimmer(store, options.CompactAfterBytes) { CompactsAtStart = true };
         Crashes = new CrashStore(store, layout, mirror, history);
         crashService = new CrashService(Crashes, mirror, time, context.Logger);
         var sessionServices = SessionServicesOf(lookup, sender, loads);

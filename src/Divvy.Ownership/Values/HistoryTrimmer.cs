@@ -14,19 +14,27 @@ internal sealed class HistoryTrimmer(IEtcdClient store, long? afterBytes)
     private long written;
     private long mark;
 
+    /// <summary>The count is lost at a restart, so servers that keep restarting would never compact. True: the first
+    /// write compacts, and leaves as many revisions as can be written between two compactions.</summary>
+    public bool CompactsAtStart { get; init; }
+
     public void Wrote(int versions, int bytes, long revision)
     {
-        long upTo;
+        if (afterBytes is not { } limit)
+            return;
+        var upTo = 0L;
         lock (gate)
         {
+            if (mark == 0 && CompactsAtStart)
+                upTo = revision - (limit / VersionBytes);
             mark = mark == 0 ? revision : mark;
             written += bytes + (versions * VersionBytes);
-            if (afterBytes is null || written < afterBytes)
-                return;
-            (upTo, mark, written) = (mark, revision, 0);
+            if (written >= limit)
+                (upTo, mark, written) = (mark, revision, 0);
         }
 
-        _ = CompactAsync(upTo);
+        if (upTo > 0)
+            _ = CompactAsync(upTo);
     }
 
     // It fails when another server has compacted further, or the store is away; the next time makes up for it.

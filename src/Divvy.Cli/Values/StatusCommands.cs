@@ -39,6 +39,9 @@ internal static class StatusCommands
         [
             new TextTable("METHOD", "RUNS IN 10 S", "ERRORS", "P50 MS", "P99 MS", "RUNNING").AddAll(view.Methods, one =>
                 [$"{one.Class}.{one.Method}", one.Runs, one.Errors, Round(one.P50Ms), Round(one.P99Ms), one.Running]),
+            // A timer that waits for a retry is in no count, and its run soon leaves the rates.
+            new TextTable("FAILED METHOD", "EXCEPTION", "COUNT", "LAST").AddAll(
+                view.Failures, one => [$"{one.Class}.{one.Method}", one.Type, one.Count, TimeOf(one.Last)]),
             new TextTable("PROJECTION", "BACKLOG", "OLDEST", "PROBLEM").AddAll(
                 view.Projections, one => [one.Name, one.Backlog, TimeOf(one.Oldest), one.Rejection ?? one.Failure]),
             new TextTable("SOURCE", "PARTITION", "OFFSET", "BACKLOG", "PROBLEM", "SINCE").AddAll(view.Partitions, one =>

@@ -106,6 +106,17 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
     }
 
     [Fact]
+    public async Task Timer_ThatWaitsForARetry_IsInTheStatusAsAFailure()
+    {
+        await using var cluster = await StartAsync(null);
+        var box = ClientOf(await cluster.AddInstanceAsync("a")).Get<Mailbox>("ann");
+
+        await box.OpenSoonAsync();
+
+        await SeeAsync(cluster, "entities status --token view", @"FAILED METHOD +EXCEPTION +COUNT +LAST\nMailbox.Open +System.FormatException +\d+ ");
+    }
+
+    [Fact]
     public async Task Source_ThatHasStopped_IsReported_AndCanBeSkippedRewoundOrReplayed()
     {
         await using var cluster = await StartAsync(null);
@@ -302,6 +313,8 @@ public sealed class Mailbox(PostRules rules) : Entity<int, string>
     [Throws<TimeoutException>]
     [MethodImpl(MethodImplOptions.NoInlining)]
     public void Open(bool isDeclared) => throw (isDeclared ? new TimeoutException() : new FormatException(new string('x', 1 << 20)));
+
+    public void OpenSoon() => Schedule<Mailbox>("open", TimeSpan.Zero).Open(isDeclared: false);
 
     public void Close() => DeleteEntity();
 

@@ -21,6 +21,14 @@ build() {
   dotnet build "$@" -c Release -p:RunAnalyzers=false --nologo -v quiet >"$copies/build.log" 9>&- || { cat "$copies/build.log" >&2; exit 2; }
 }
 
+# precompile SOURCES COPY: gives a copy the libraries that the packages ship. Otherwise, nodes that restart every minute
+# spend most of their time compiling.
+precompile() {
+  echo "Precompiling $1" >&2
+  RunAnalyzers=false "$1/eng/pack.sh" "$copies/packages" >"$copies/build.log" 9>&- || { cat "$copies/build.log" >&2; exit 2; }
+  "$1/eng/use-precompiled.sh" "$2"
+}
+
 # Compiles this checkout's interpreter with the release's libraries and generator, which stay in the cache.
 build_release() {
   local sources=$cache/soak-$release
@@ -34,6 +42,7 @@ build_release() {
   tar -c -C "$root" --exclude=bin --exclude=obj sim | tar -x -C "$sources"
   build "$sources/sim/$node" -p:SourceRevisionId=$release -p:IsFormerRelease=true
   cp -R "$sources/sim/$node/$output" "$copies/previous"
+  SourceRevisionId=$release precompile "$sources" "$copies/previous"
   options+=(--previous "$copies/previous/$node")
 }
 
@@ -71,6 +80,7 @@ mkdir -p "$cache"
   flock 9
   build "$root/test/Divvy.Soak"
   cp -R "$root/test/Divvy.Soak/$output" "$copies/current"
+  precompile "$root" "$copies/current"
   if $upgrades; then build_release; fi
   if [ -n "$mutant" ]; then build_mutant; fi
 } 9>"$cache/soak.lock"

@@ -31,11 +31,15 @@ internal sealed class Fleet : IAsyncDisposable
 
     public bool HasDatabase => postgres is not null;
 
-    /// <summary>The size of the database, or else of the nodes' directories.</summary>
+    /// <summary>The size of the database, or else of the nodes' directories. Neither includes write-ahead logs.</summary>
     /// <exception cref="IOException">A file was deleted meanwhile.</exception>
-    public async Task<long> MeasureDiskAsync() => postgres is null
-        ? new DirectoryInfo(data.Path).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length)
+    public async Task<long> MeasureDataAsync() => postgres is null
+        ? MeasureFiles(file => !IsLog(file))
         : long.Parse(await postgres.AskAsync("SELECT pg_database_size(current_database())"));
+
+    /// <summary>The size of the nodes' write-ahead logs.</summary>
+    /// <exception cref="IOException">A file was deleted meanwhile.</exception>
+    public long MeasureLogs() => MeasureFiles(IsLog);
 
     /// <exception cref="IOException">No node is running.</exception>
     public NodePorts ChooseRunning(int number)
@@ -60,6 +64,11 @@ internal sealed class Fleet : IAsyncDisposable
         Clock.Dispose();
         data.Dispose();
     }
+
+    private static bool IsLog(FileInfo file) => file.Directory!.Name == "wal";
+
+    private long MeasureFiles(Func<FileInfo, bool> counts) =>
+        new DirectoryInfo(data.Path).EnumerateFiles("*", SearchOption.AllDirectories).Where(counts).Sum(file => file.Length);
 
     private string[] ArgumentsOf(NodePorts node)
     {

@@ -15,7 +15,8 @@ internal static class ResourceMeter
                 ["memory, MB"] = Sum(fleet, process => process.WorkingSet64) / 1e6,
                 ["threads"] = Sum(fleet, process => process.Threads.Count),
                 ["handles"] = Sum(fleet, process => process.HandleCount),
-                ["disk, MB"] = await fleet.MeasureDiskAsync() / 1e6,
+                ["data, MB"] = await fleet.MeasureDataAsync() / 1e6,
+                [ResourceHistory.Logs] = fleet.MeasureLogs() / 1e6,
                 ["stored values"] = (await cluster.ExportAsync()).Count,
             };
         }

@@ -59,6 +59,7 @@ public sealed class DeadlyWorkTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Alone")]
     public async Task Kills_AtRandom_QuarantineNothing()
     {
         await using var cluster = new SupervisedCluster();

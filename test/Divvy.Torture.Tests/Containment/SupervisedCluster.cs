@@ -101,10 +101,11 @@ internal sealed class SupervisedCluster : IAsyncDisposable
         return string.Join('\n', cli.Lines);
     }
 
+    /// <summary>Also waits for the last move. Deadly work whose shard moves while it runs would end two processes.</summary>
     public Task WaitUntilWholeAsync() => Eventually.Until(
-        async () => (await ReadAsync("shards"))?.AsArray().Select(shard => (string?)shard!["owner"]).OfType<string>().Distinct().Count() == 3
+        async () => await ReadAsync("shards") is JsonArray shards && IsBalanced(shards)
             && (await Task.WhenAll(ports[..3].Select(port => SendAsync(HttpMethod.Post, $"http://127.0.0.1:{port}/start/call/a")))).All(IsSuccess),
-        () => $"three owners. {Tails}");
+        () => $"three owners with equal shares. {Tails}");
 
     public static bool IsSuccess(string response) => response.StartsWith("200", StringComparison.Ordinal);
 
@@ -119,11 +120,18 @@ internal sealed class SupervisedCluster : IAsyncDisposable
         home.Dispose();
     }
 
+    private static bool IsBalanced(JsonArray shards)
+    {
+        var stable = shards.Where(shard => (string?)shard!["phase"] == "stable");
+        var shares = stable.Select(shard => (string?)shard!["owner"]).OfType<string>().CountBy(owner => owner);
+        return shares.Select(share => share.Value).Order().SequenceEqual([6, 7, 7]);
+    }
+
     private static string PathOf(string program)
     {
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-        var project = program is "divvy" ? "src/Divvy.Cli" : $"test/{program}";
-        return Path.Combine(Checkout.Root, project, "bin", configuration, "net10.0", $"{program}.dll");
+        var built = Path.Combine(Checkout.Root, "test", program, "bin", configuration, "net10.0");
+        return Path.Combine(program is "divvy" ? AppContext.BaseDirectory : built, $"{program}.dll");
     }
 
     private static long MemoryOf(ChildProcess child)

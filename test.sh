@@ -71,19 +71,19 @@ if $long; then export DIVVY_LONG=1; else filter+='&Category!=Long'; fi
 # The tests compile much code that runs only for seconds. Mapping each page of it twice costs them time. A long run keeps
 # the runtime's default.
 $long || export DOTNET_EnableWriteXorExecute=0
-hang_timeout=20m
-$long && hang_timeout=60m
 # run NAME [COMMAND...]: runs the tests of one project, through the command if there is one.
 # NAME.Alone stands for those of its tests that need the machine for themselves.
 run() {
-  local name=$1 project=${1%.Alone} began=$SECONDS part=
+  local name=$1 project=${1%.Alone} began=$SECONDS part= hang_timeout=20m TIMEFORMAT='%0U + %0S'
   shift
+  # A project that only computes gets little time while the others keep the processors busy.
+  if $long || only_computes "$name"; then hang_timeout=60m; fi
   if [ "$name" != "$project" ]; then part='&Category=Alone'; elif $all; then part='&Category!=Alone'; fi
   # These start hundreds of processes, which then optimize a method after 8,192 calls (hexadecimal 2000) instead of 30.
   case "$name" in Divvy.Cli.Tests|Divvy.Packages.Tests) set -- env DOTNET_TC_CallCountThreshold=2000 "$@" ;; esac
-  "$@" dotnet test "test/$project/bin/Release/net10.0/$project.dll" --nologo --logger "trx;LogFileName=$name.trx" \
+  { time "$@" dotnet test "test/$project/bin/Release/net10.0/$project.dll" --nologo --logger "trx;LogFileName=$name.trx" \
     --results-directory "$results" --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type none --filter "$filter$part" \
-    >"$results/$name.log" 2>&1
+    >"$results/$name.log" 2>&1; } 2>"$results/$name.processor"
   echo $? >"$results/$name.code"
   echo $((SECONDS - began)) >"$results/$name.seconds"
   echo "   $name ended after $SECONDS s"
@@ -94,7 +94,7 @@ pack() {
   export DIVVY_TEST_FEED=$PWD/$results/feed DIVVY_TEST_COMMAND=$PWD/$results/command
   eng/pack.sh "$DIVVY_TEST_FEED" >"$results/pack.log" 2>&1 || { cat "$results/pack.log"; return 1; }
   cp -R src/Divvy.Cli/bin/Release/net10.0 "$DIVVY_TEST_COMMAND"
-  local outputs=("$DIVVY_TEST_COMMAND" samples/*/bin/Release/net10.0)
+  local outputs=("$DIVVY_TEST_COMMAND" {samples/*,test/Divvy.{Deadly,Faulty},sim/Divvy.Programs.Node}/bin/Release/net10.0)
   for name in "${names[@]}"; do only_computes "$name" || outputs+=("test/$name/bin/Release/net10.0"); done
   eng/use-precompiled.sh "${outputs[@]}" && echo "   packed after $SECONDS s"
 }
@@ -143,7 +143,8 @@ for name in "${names[@]}"; do
   fi
   total=$(count "$trx" total) ran=$(count "$trx" executed) bad=$(count "$trx" failed) good=$(count "$trx" passed)
   passed=$((passed + good)) failed=$((failed + bad)) skipped=$((skipped + total - ran))
-  echo "   $good passed, $bad failed, $((total - ran)) skipped in $(cat "$results/$name.seconds") s"
+  times="$(cat "$results/$name.seconds") s, with $(($(tail -n 1 "$results/$name.processor"))) s of processor time"
+  echo "   $good passed, $bad failed, $((total - ran)) skipped in $times"
   if [ "$code" -ne 0 ]; then
     grep -vE '^\s+at (System|Xunit|Microsoft)\.' "$log" | tail -n 120
     [ "$bad" -gt 0 ] || { echo "FAILED: $name ended with exit code $code"; failed=$((failed + 1)); }

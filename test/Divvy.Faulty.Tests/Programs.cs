@@ -6,14 +6,23 @@ internal static class Programs
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
-    public static ChildProcess StartFaulty(TempDirectory home, params string[] arguments) => Start("test/Divvy.Faulty", "Divvy.Faulty", home, arguments);
+    /// <summary>test.sh names a precompiled copy, which starts sooner.</summary>
+    private static readonly string command = Environment.GetEnvironmentVariable("DIVVY_TEST_COMMAND") ?? OutputOf("src/Divvy.Cli");
 
-    public static ChildProcess StartDivvy(TempDirectory home, params string[] arguments) => Start("src/Divvy.Cli", "divvy", home, arguments);
+    public static ChildProcess StartFaulty(TempDirectory home, params string[] arguments) =>
+        Start(OutputOf("test/Divvy.Faulty"), "Divvy.Faulty", home, arguments);
 
-    private static ChildProcess Start(string project, string name, TempDirectory home, string[] arguments)
+    public static ChildProcess StartDivvy(TempDirectory home, params string[] arguments) => Start(command, "divvy", home, arguments);
+
+    private static string OutputOf(string project)
     {
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-        var path = Path.Combine(Checkout.Root, project, "bin", configuration, "net10.0", $"{name}.dll");
+        return Path.Combine(Checkout.Root, project, "bin", configuration, "net10.0");
+    }
+
+    private static ChildProcess Start(string directory, string name, TempDirectory home, string[] arguments)
+    {
+        var path = Path.Combine(directory, $"{name}.dll");
         var variables = new Dictionary<string, string?> { ["AWS_EC2_METADATA_DISABLED"] = "true", ["TMPDIR"] = home.Path };
         return ChildProcess.Start("dotnet", [path, .. arguments], variables, home.Path);
     }

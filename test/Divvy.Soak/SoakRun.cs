@@ -80,7 +80,9 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
         var clock = Stopwatch.StartNew();
         do
         {
-            fleet.Clock.Advance(skippedBeforeRound);
+            // The previous release recognizes the last requests only if it returns within their retention.
+            if (upgrade is not { BeginsRollback: true })
+                fleet.Clock.Advance(skippedBeforeRound);
             if (upgrade is not null)
                 cluster.Upgrade = upgrade.StepAsync(options.RoundLength * Random.Shared.NextDouble());
             await RunRoundAsync(fleet, cluster, cancellationToken);

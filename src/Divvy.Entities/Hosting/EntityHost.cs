@@ -33,6 +33,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         // Such an instance can get a shard although it has never replied to this one.
         var older = context.Transport.OlderInstances;
         shards.Shapes.OlderReleaseSeen = () => older.ObserveOwner(EntityRequest.RecordsProtocol);
+        older.ReadRecordedMs = () => shards.Shapes.Record?.OlderReleaseUntilMs ?? 0;
         context.Transport.Shapes.Hosted = shards.Shapes;
         var limiters = context.Effects.ToDictionary(
             one => one.Key, one => new EffectLimiter(one.Value.Options.MaxConcurrency, context.Transport.CountOwners));

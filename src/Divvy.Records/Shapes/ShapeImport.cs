@@ -15,6 +15,7 @@ internal static class ShapeImport
     {
         var detached = record.Clone();
         detached.Sessions.Clear();
+        detached.OlderReleaseUntilMs = 0;
         foreach (var version in record.Running)
             detached.Sessions.Add(new AdmittedSession { Session = NoSession, Version = version });
         return detached;

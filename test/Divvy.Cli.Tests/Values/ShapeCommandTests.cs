@@ -89,6 +89,26 @@ public sealed class ShapeCommandTests(Postgres postgres) : IClassFixture<Postgre
         ClientOf(app).Transport.OlderInstances.MayLackCauses.ShouldBe(isOlder);
     }
 
+    /// <summary>After a rollback, version 0.3.0 finds the records of requests only under its own keys.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Instance_ThatStartsAfterTheLastOlderOneHasStopped_StillPreparesForARollback(bool wasOlder)
+    {
+        await using var cluster = await ValueCluster.StartAsync("--shards 2");
+        var older = await cluster.AddInstanceAsync("a", hasStore: false);
+        if (wasOlder)
+            await cluster.MakeSessionOlderAsync();
+        var first = await AddAsync(cluster, "b", First);
+        await Eventually.Until(() => !first.GetHost().Options.AwaitsShapes!(), "the first verdict");
+        await older.StopAsync();
+
+        var last = await AddAsync(cluster, "c", First);
+        await Eventually.Until(() => !last.GetHost().Options.AwaitsShapes!(), "the last verdict");
+
+        ClientOf(last).Transport.OlderInstances.MayGuessCallers.ShouldBe(wasOlder);
+    }
+
     [InstalledFact("initdb")]
     public async Task Import_BetweenEngines_KeepsTheMeaningOfEnums()
     {

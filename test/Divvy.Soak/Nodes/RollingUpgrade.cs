@@ -5,6 +5,9 @@ internal sealed class RollingUpgrade(Fleet fleet, string previous, string curren
 {
     private int steps;
 
+    /// <summary>Whether the next step brings the previous build back to a cluster that has none.</summary>
+    public bool BeginsRollback => steps % (2 * Fleet.Size) == Fleet.Size;
+
     /// <summary>Stops the next node gracefully after a delay, and starts it with the other build.</summary>
     public async Task StepAsync(TimeSpan delay)
     {

@@ -27,9 +27,10 @@ internal sealed record ShapeDecision(byte[] Packed, ShapeRecord? Record = null, 
             var verdict = ShapeAdmission.Decide(stored, seen.Inform(shapes.ApplicantOf(session, instance), stored));
             if (verdict.Changes.Count > 0)
                 return Rejected(string.Join('\n', ShapeChange.Describe(verdict.Changes)));
-            var packed = ReferenceEquals(verdict.Record, stored) ? seen.Packed : verdict.Record.Pack();
+            var record = seen.NoteOlderRelease(verdict.Record);
+            var packed = ReferenceEquals(record, stored) ? seen.Packed : record.Pack();
             if (packed.Length <= ShapeRecord.MaxPackedBytes)
-                return new(packed, verdict.Record);
+                return new(packed, record);
             return Rejected(
                 $"With this build, the record of the stored shapes would exceed {ShapeRecord.MaxPackedBytes / 1024}"
                     + " KiB. Host some classes in another namespace.");

@@ -8,12 +8,30 @@ namespace Divvy.Client.Storage;
 /// <param name="Sessions">Null: the servers are of a release that cannot list them.</param>
 internal sealed record ShapeReading(byte[] Packed, IReadOnlyList<LiveSession>? Sessions)
 {
+    /// <summary>Well above the time between two rounds, because the older instance can stop at any time between them.
+    /// </summary>
+    private const long OlderReleaseAheadMs = 60_000;
+
+    /// <summary>The Unix time of the reading.</summary>
+    public long NowMs { get; init; }
+
     /// <summary>The servers were rolled back to a release that cannot return the record, which renumbers an enum.
     /// </summary>
     public bool HidesNumbers { get; init; }
 
     /// <summary>Whether an instance, or the server at which it has registered, runs version 0.3.0 or earlier.</summary>
     public bool ShowsOlderRelease => Sessions?.Any(one => !one.ChecksShapes) == true;
+
+    /// <summary>Notes that an older release runs, for the instances that start after it has stopped.</summary>
+    /// <returns>The same record if it needs no change.</returns>
+    public ShapeRecord NoteOlderRelease(ShapeRecord record)
+    {
+        if (!ShowsOlderRelease || record.OlderReleaseUntilMs >= NowMs + OlderReleaseAheadMs)
+            return record;
+        var next = record.Clone();
+        next.OlderReleaseUntilMs = NowMs + (2 * OlderReleaseAheadMs);
+        return next;
+    }
 
     /// <summary>Tells an applicant who else runs. Without a list, every recorded session may.</summary>
     public ShapeApplicant Inform(ShapeApplicant applicant, ShapeRecord record)

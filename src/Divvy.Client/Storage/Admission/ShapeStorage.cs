@@ -52,6 +52,7 @@ internal sealed class ShapeStorage(ShardHost host, ServerEngine servers, EngineC
             throw NoSession();
         return new(packed ?? response?.Record.ToByteArray() ?? [], response?.Sessions)
         {
+            NowMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
             HidesNumbers = response is null && !client.IsDatabase && await HasRenumberedAsync().ConfigureAwait(false),
         };
     }

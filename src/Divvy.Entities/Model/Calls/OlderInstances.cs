@@ -11,6 +11,10 @@ internal sealed class OlderInstances(TimeProvider time, TimeSpan memory)
     private long lastSeenWithoutSeeds = long.MinValue;
     private long lastSeenGuessing = long.MinValue;
 
+    /// <summary>Returns the Unix time until which other instances have seen version 0.3.0; 0: they have not. The
+    /// instance that is upgraded last never meets that version itself.</summary>
+    public Func<long> ReadRecordedMs { get; set; } = static () => 0;
+
     public bool MayBePresent => IsRecent(Volatile.Read(ref lastSeen));
 
     /// <summary>Whether a shard can move to or from an owner that derives identifiers from a call's key alone.
@@ -23,7 +27,7 @@ internal sealed class OlderInstances(TimeProvider time, TimeSpan memory)
 
     /// <summary>Whether a repeated HTTP request can reach a process that tells callers apart by lists of words.
     /// </summary>
-    public bool MayGuessCallers => IsRecent(Volatile.Read(ref lastSeenGuessing));
+    public bool MayGuessCallers => IsRecent(Volatile.Read(ref lastSeenGuessing)) || IsRecordRecent();
 
     /// <summary>Notes the protocol that a request states.</summary>
     public void Observe(int protocol)
@@ -41,6 +45,9 @@ internal sealed class OlderInstances(TimeProvider time, TimeSpan memory)
         if (protocol < EntityRequest.SeedsProtocol)
             Volatile.Write(ref lastSeenWithoutSeeds, time.GetTimestamp());
     }
+
+    private bool IsRecordRecent() => ReadRecordedMs() is > 0 and var untilMs
+        && time.GetUtcNow().ToUnixTimeMilliseconds() - untilMs < memory.TotalMilliseconds;
 
     private bool IsRecent(long seen) => seen != long.MinValue && time.GetElapsedTime(seen) < memory;
 }

@@ -38,6 +38,15 @@ internal sealed partial class RerunRules(Evidence evidence)
     [GeneratedRegex(@"thrown by #(\d+)")]
     private static partial Regex Thrower();
 
+    /// <summary>Reads are matched by their content, so a branch that is new in a run can take the recorded reply of another.
+    /// </summary>
+    private static bool HasAddedAnEqualRead(Run earlier, Run later)
+    {
+        var recorded = earlier.Observations.Where(one => one.Op is Op.Read or Op.Exists or Op.List).ToList();
+        var added = later.Observations.ExceptBy(earlier.Observations.Select(one => one.Path), one => one.Path);
+        return added.Any(read => recorded.Exists(one => one.Op == read.Op && one.Name == read.Name));
+    }
+
     private void Compare(Run earlier, Run later)
     {
         var thrower = Thrower().Match(later.Error).Groups[1].Value;
@@ -55,6 +64,8 @@ internal sealed partial class RerunRules(Evidence evidence)
                 evidence.Report("identifiers", "NewId differs in a later run", later, $"after #{earlier.Id}");
             if (seen.Op.IsCall() && seen.Input != first.Input && earlier.Ended <= later.Began)
             {
+                if (seen.Failure == nameof(Entities.EntityFailure.OutcomeUnknown) && HasAddedAnEqualRead(earlier, later))
+                    return;
                 var difference = first.Input.Split(' ').Zip(seen.Input.Split(' ')).FirstOrDefault(pair => pair.First != pair.Second);
                 var details = $"has got {difference.Second} after {difference.First} before {seen.Path}";
                 evidence.Report("reruns", "a result that a call depends on is not replayed", later, details);

@@ -87,11 +87,15 @@ public sealed class NodeUpgradeTests(ITestOutputHelper output)
         });
     }
 
-    /// <summary>A value in the table has revision 1.</summary>
+    /// <summary>The store rejects a filter by revision once the range includes a value table.</summary>
     private static async Task<bool> HasUnmovedValuesAsync(Stage stage, string admin)
     {
         var range = new { key = "/values/"u8.ToArray(), range_end = "/values0"u8.ToArray(), min_mod_revision = 2, limit = 1 };
         using var response = await stage.Http.PostAsJsonAsync($"http://{admin}/v3/kv/range", range);
-        return (await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync()).Contains("\"kvs\"");
+        var body = await response.Content.ReadAsStringAsync();
+        if (body.Contains("have no revisions"))
+            return false;
+        response.EnsureSuccessStatusCode();
+        return body.Contains("\"kvs\"");
     }
 }

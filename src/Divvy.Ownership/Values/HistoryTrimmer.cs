@@ -30,7 +30,11 @@ internal sealed class HistoryTrimmer(IEtcdClient store, long? afterBytes)
             mark = mark == 0 ? revision : mark;
             written += bytes + (versions * VersionBytes);
             if (written >= limit)
-                (upTo, mark, written) = (mark, revision, 0);
+            {
+                upTo = mark;
+                mark = revision;
+                written = 0;
+            }
         }
 
         if (upTo > 0)

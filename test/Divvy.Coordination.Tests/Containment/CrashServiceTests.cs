@@ -48,7 +48,9 @@ public sealed class CrashServiceTests(StoreFixture stores) : IClassFixture<Store
     {
         SlowClient? store = null;
         var server = await cluster.AddServerAsync(wrap: inner => store = new(inner, cluster.Layout.CrashPrefix + Space));
-        (request.Namespace, request.Instance, request.Session) = (Space, "survivor", 1);
+        request.Namespace = Space;
+        request.Instance = "survivor";
+        request.Session = 1;
         using var patience = new CancellationTokenSource();
 
         var response = server.Channel.UnaryAsync(ValueMethods.SyncCrashes, request, null, patience.Token).AsTask();

@@ -35,7 +35,7 @@ internal sealed class ClusterNode : INodeRuntime
 
     /// <exception cref="ShardServerException">A setting is wrong, or the port or the directory cannot be had.
     /// </exception>
-    public ClusterNode(NodeSettings settings, ShardNodeOptions options, ILoggerFactory loggers)
+    public ClusterNode(NodeSettings settings, ShardNodeOptions options, HostAdmission admission, ILoggerFactory loggers)
     {
         HomeDirectory.EnsureNamed();
         ownsDiscovery = options.Discovery is null;
@@ -62,6 +62,7 @@ internal sealed class ClusterNode : INodeRuntime
             world = new RealWorld(config, admin, options, security, loggers)
             {
                 Disk = disk,
+                Admission = admission,
                 OpenPort = security.IsOpenAt(port.Address) ? config.Address : null,
             };
             Loop = new NodeLoop(config, world);

@@ -48,7 +48,8 @@ internal sealed class NodeRegistration(string service, HostedNamespaces hosted)
             Namespaces = namespaces,
             IsDevelopment = provider.GetRequiredService<IHostEnvironment>().IsDevelopment(),
         };
-        var node = new ClusterNode(settings, options, provider.GetRequiredService<ILoggerFactory>());
+        var loggers = provider.GetRequiredService<ILoggerFactory>();
+        var node = new ClusterNode(settings, options, new HostAdmission(provider), loggers);
         return new ShardNode(node, options.LeaveOnStop || database is not null);
     }
 }

@@ -36,6 +36,8 @@ internal sealed class RealWorld(
 
     public required IDisk? Disk { get; init; }
 
+    public required HostAdmission Admission { get; init; }
+
     public bool HoldsMember => Disk is not null && EmbeddedStore.HoldsMember(Disk.Place);
 
     public void DiscardMember()
@@ -71,6 +73,8 @@ internal sealed class RealWorld(
         var server = Server = await ShardServer.OpenAsync(options, ServerLoggers, cancellationToken);
         return new NodeServer(server.Parts.Store, server.Parts.Coordination, server.DisposeAsync);
     }
+
+    public Task WaitForAdmissionAsync(CancellationToken cancellationToken) => Admission.WaitAsync(cancellationToken);
 
     public void UseSecret(string secret)
     {

@@ -85,6 +85,8 @@ internal sealed class SimNodeWorld(NodeRun run, NodeMachine machine, SimProcess 
         }));
     }
 
+    public Task WaitForAdmissionAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     public void UseSecret(string secret)
     {
         // The simulated network has no TLS.

@@ -30,6 +30,9 @@ internal interface INodeWorld
     /// <summary>Protects the node port with the database's secret, unless the node has its own.</summary>
     void UseSecret(string secret);
 
+    /// <summary>Waits until the application's build may serve the stored data, which needs a serving node.</summary>
+    Task WaitForAdmissionAsync(CancellationToken cancellationToken);
+
     /// <summary>Null: no node answers there.</summary>
     Task<NodeAnswer?> GreetAsync(string address, NodeCard own, CancellationToken cancellationToken);
 

@@ -141,8 +141,9 @@ internal sealed class MemberLink(NodeConfig config, NodeIdentity identity, OwnCh
                 await Task.Delay(retryAfter, world.Time, cancellationToken);
         }
 
-        world.Logger.ReadyWithoutMember(config.Name, config.Address, identity.Record.Cluster);
         ready.TrySetResult();
+        await world.WaitForAdmissionAsync(cancellationToken);
+        world.Logger.ReadyWithoutMember(config.Name, config.Address, identity.Record.Cluster);
     }
 
     private async Task<bool> TryEnsureAsync(BytesValue request, CancellationToken cancellationToken)

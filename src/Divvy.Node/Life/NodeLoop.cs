@@ -271,8 +271,9 @@ internal sealed class NodeLoop
         world.Serve(services);
         // A memberless node has used another server while its new member caught up. Its session moves here.
         await link.StopAsync();
-        world.Logger.Ready(config.Name, config.Address, opened.Store.ClusterId, world.Disk!.Place);
         ready.TrySetResult();
+        await world.WaitForAdmissionAsync(cancellationToken);
+        world.Logger.Ready(config.Name, config.Address, opened.Store.ClusterId, world.Disk!.Place);
     }
 
     private async Task<bool> TryInheritAsync(

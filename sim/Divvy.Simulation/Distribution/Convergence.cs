@@ -1,5 +1,6 @@
 using Divvy.Core.Keys;
 using Divvy.Core.Assignment;
+using Divvy.Core.Identity;
 
 namespace Divvy.Simulation.Distribution;
 
@@ -29,6 +30,13 @@ internal static class Convergence
 
         return null;
     }
+
+    /// <summary>The shards of each live instance, without those that it may yet fail to activate.</summary>
+    public static IEnumerable<KeyValuePair<string, int>> CountServed(DistributionCluster cluster) =>
+        cluster.Records.Shards.Values.Select(version => version.Record)
+            .Where(record => record.Phase != ShardPhase.Activating)
+            .Select(record => record.Owner).OfType<SessionRef>().Where(owner => cluster.Records.IsLive(owner))
+            .CountBy(owner => owner.Instance.Value);
 
     private static string? MissingOf(in VersionedShard version, DistributionCluster cluster)
     {

@@ -115,9 +115,9 @@ internal sealed class DistributionWorkload : IWorkload
             if (most < least && cluster.Records.Shards.Count >= needed)
                 (progressed, least) = (world.Now, most);
             // With weights, an instance can be filling up while the largest keeps its shards.
-            foreach (var (instance, count) in cluster.Records.Shards.Values.CountBy(shard => shard.Record.Owner?.Instance.Value ?? ""))
+            foreach (var (instance, count) in Convergence.CountServed(cluster))
             {
-                if (instance is not "" && count > highest.GetValueOrDefault(instance))
+                if (count > highest.GetValueOrDefault(instance))
                     (progressed, highest[instance]) = (world.Now, count);
             }
 

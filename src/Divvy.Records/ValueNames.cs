@@ -42,6 +42,9 @@ internal static class ValueNames
 
     public static string Page(long tree, long number) => $"{Bookkeeping.PagePrefix}{tree:x16}.{number:x}";
 
+    /// <summary>The part of a page's name that all pages of its tree share.</summary>
+    public static string TreeOf(string page) => page[..(page.LastIndexOf('.') + 1)];
+
     /// <summary>Sorts as the number does.</summary>
     public static string Position(long number) => $"{number:x16}";
 

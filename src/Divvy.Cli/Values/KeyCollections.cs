@@ -54,12 +54,10 @@ internal sealed class KeyCollections
         var revived = file.roots.Values.Select(root => root.Tree).ToHashSet();
         var trash = trashedTrees.Keys.Where(name => revived.Contains(trashedTrees[name]));
         var cleared = roots.Keys.Where(name => file.trashedTrees.ContainsValue(roots[name].Tree));
-        var trees = ReplacedTrees(file).Select(tree => TreeOf(ValueNames.Page(tree, 0))).ToHashSet();
-        var pages = pageChildren.Keys.Where(name => trees.Contains(TreeOf(name)));
+        var trees = ReplacedTrees(file).Select(tree => ValueNames.TreeOf(ValueNames.Page(tree, 0))).ToHashSet();
+        var pages = pageChildren.Keys.Where(name => trees.Contains(ValueNames.TreeOf(name)));
         return [.. trash, .. cleared.Except(file.roots.Keys), .. pages.Except(file.pageChildren.Keys)];
     }
-
-    private static string TreeOf(string page) => page[..(page.LastIndexOf('.') + 1)];
 
     private List<long> ReplacedTrees(KeyCollections file) =>
     [

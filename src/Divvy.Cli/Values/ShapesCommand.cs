@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Divvy.Cli.Admin;
+using Divvy.Cli.Migrations;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Coordination.Admin;
@@ -26,14 +27,43 @@ internal static class ShapesCommand
                 call.Parsed.GetRequiredValue(file),
                 counts: !call.Parsed.GetValue(noCounts),
                 cancel));
-        return new("shapes", "Check changes of stored types before a deployment.") { check };
+        return new("shapes", "Check changes of stored types before a deployment.") { check, CreateMigrations(verb) };
     }
+
+    private static Command CreateMigrations(AdminVerb verb)
+    {
+        var space = new Argument<string>("NAMESPACE") { Description = "The namespace whose values are counted." };
+        return verb.Global(
+            "migrations",
+            "Count the stored values that still need each migration of the deployed build. Reads all values.",
+            [space],
+            (call, cancel) =>
+                CountMigrationsAsync(call with { Namespace = call.Parsed.GetRequiredValue(space) }, cancel));
+    }
+
+    private static async Task CountMigrationsAsync(AdminCall call, CancellationToken cancel)
+    {
+        var view = await GetShapesAsync(call, cancel);
+        var record = ShapeTransfer.Unpack(view.Record);
+        // The session that was admitted last has the deployed build, also after a rollback.
+        var sessions = record.Sessions.OrderBy(one => view.Sessions.Contains(one.Session));
+        var version = sessions.LastOrDefault()?.Version ?? record.Versions.Count - 1;
+        var shapes = record.Unfold().ElementAtOrDefault(version) ?? ShapeIndex.Of(new());
+        var counts = new MigrationCounts(shapes);
+        if (counts.Places.Count > 0)
+            await ReadValuesAsync(call, counts.Add, cancel);
+        var report = MigrationReport.Of(call.Namespace, shapes, counts);
+        call.Say(report, report.ToLines());
+    }
+
+    private static async Task<ShapesView> GetShapesAsync(AdminCall call, CancellationToken cancel) =>
+        await new ValueClient(call).GetShapesAsync(cancel) ?? throw new CommandException(
+            ExitCode.Failed, "the server runs an older version without 'divvy shapes': upgrade it");
 
     private static async Task CheckAsync(AdminCall call, string path, bool counts, CancellationToken cancel)
     {
         var build = await ReadAsync(call, path, cancel);
-        var view = await new ValueClient(call).GetShapesAsync(cancel) ?? throw new CommandException(
-            ExitCode.Failed, "the server runs an older version without 'divvy shapes': upgrade it");
+        var view = await GetShapesAsync(call, cancel);
         var record = ShapeTransfer.Unpack(view.Record);
         var changes = Decide(record, build, view);
         var needsCounts = counts && changes.Any(change => !change.IsOfRollout);
@@ -81,17 +111,7 @@ internal static class ShapesCommand
         var counts = new StoredCounts(changes.Select(change => change.Place));
         try
         {
-            using var run = new TransferRun(call.Console, "Counted", RetryTime, TimeProvider.System);
-            string? from = null;
-            do
-            {
-                var page = await run.RetryAsync(() => new ValueClient(call).ExportAsync(from, cancel), cancel);
-                foreach (var value in page.Values)
-                    counts.Add(value.Name, value.Bytes);
-                run.Advance(page.Values.Count, share: null);
-                from = page.Next;
-            }
-            while (from is not null);
+            await ReadValuesAsync(call, counts.Add, cancel);
             return counts;
         }
         catch (CommandException failure)
@@ -99,5 +119,20 @@ internal static class ShapesCommand
             await call.Console.Error.WriteLineAsync($"Warning: the values were not counted: {failure.Message}");
             return null;
         }
+    }
+
+    private static async Task ReadValuesAsync(AdminCall call, Action<string, byte[]> count, CancellationToken cancel)
+    {
+        using var run = new TransferRun(call.Console, "Counted", RetryTime, TimeProvider.System);
+        string? from = null;
+        do
+        {
+            var page = await run.RetryAsync(() => new ValueClient(call).ExportAsync(from, cancel), cancel);
+            foreach (var value in page.Values)
+                count(value.Name, value.Bytes);
+            run.Advance(page.Values.Count, share: null);
+            from = page.Next;
+        }
+        while (from is not null);
     }
 }

@@ -39,7 +39,7 @@ internal static class ChangeTexts
         else if (wasMigrated)
         {
             cause += ", and no migration converts the stored values any more";
-            remedy = "Restore the migration.";
+            remedy = "Restore the migration. 'divvy shapes migrations' counts the values that need it.";
         }
         var id = IdOf(place, difference, "forward");
         var accept = $"If no value is affected, declare store.AcceptChange(\"{id}\").";
@@ -66,6 +66,8 @@ internal static class ChangeTexts
         };
         var id = IdOf(place, difference, "backward");
         var accept = $"If no value is affected, declare store.AcceptChange(\"{id}\") in the newer version.";
+        if (isRollback && place.IsTransient)
+            return BesideNewer(new(id, place, Sentence(cause), Remedy: ""));
         if (isRollback)
         {
             var stored = $"A newer version has stored values that this one cannot read: {cause}.";
@@ -82,6 +84,14 @@ internal static class ChangeTexts
         var running = $"Instances of an older version are running, and could not read what this one writes: {cause}.";
         return new(id, place, running, $"{keep}, or stop those instances. {accept}") { IsOfRollout = true };
     }
+
+    /// <summary>Rewords a change of arguments that are only sent, for a rollback. That build has to stay as it is.
+    /// </summary>
+    public static ShapeChange BesideNewer(ShapeChange change) => change with
+    {
+        Cause = $"Instances of a newer version are running, whose calls do not fit this one. {change.Cause}",
+        Remedy = "To roll back, stop those instances. This one then takes shards.",
+    };
 
     private static string CauseOf(Difference difference, TypeShape older, TypeShape newer)
     {

@@ -1,3 +1,5 @@
+using System.IO.Enumeration;
+
 namespace Divvy.Records.Shapes;
 
 internal sealed partial class Place
@@ -21,4 +23,9 @@ internal sealed partial class Place
     };
 
     public static string IdOf(PlaceKind kind, string owner, string name) => $"{(int)kind}/{owner}/{name}";
+
+    /// <summary>Whether a stored collection belongs to this place of items. A name that the code computes is recorded
+    /// as a pattern, which a type in parentheses can follow.</summary>
+    public bool HasCollection(string owner, string name) =>
+        owner == Owner && FileSystemName.MatchesSimpleExpression(Name.Split('(')[0], name, ignoreCase: false);
 }

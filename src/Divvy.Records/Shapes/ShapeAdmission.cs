@@ -142,7 +142,8 @@ internal sealed class ShapeAdmission
             var comparison = ShapeComparison.Of(versions[older], versions[newer]);
             var forward = ChangePolicy.Forward(comparison, next.Versions[older], place => Follows(older, newer, place));
             // What is stored was checked when the newer version was recorded.
-            changes.AddRange(forward.Where(change => IsNew || change.Place.IsTransient));
+            var open = forward.Where(change => IsNew || change.Place.IsTransient);
+            changes.AddRange(own == older ? open.Select(ChangeTexts.BesideNewer) : open);
         }
         if (own == older || running.Contains(other))
         {

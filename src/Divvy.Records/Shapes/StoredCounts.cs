@@ -1,4 +1,3 @@
-using System.IO.Enumeration;
 using Google.Protobuf;
 
 namespace Divvy.Records.Shapes;
@@ -40,15 +39,9 @@ internal sealed class StoredCounts
         }
     }
 
-    /// <summary>A name that the code computes is recorded as a pattern, which a type in parentheses can follow.
-    /// </summary>
-    private long CountItems(Place place)
-    {
-        var pattern = place.Name.Split('(')[0];
-        return counts.Where(one => one.Key.Kind == PlaceKind.Items && one.Key.Owner == place.Owner)
-            .Where(one => FileSystemName.MatchesSimpleExpression(pattern, one.Key.Name, ignoreCase: false))
-            .Sum(one => one.Value);
-    }
+    private long CountItems(Place place) => counts
+        .Where(one => one.Key.Kind == PlaceKind.Items && place.HasCollection(one.Key.Owner, one.Key.Name))
+        .Sum(one => one.Value);
 
     private void AddOfEntity(string type, ValueKind kind, string rest, byte[] bytes)
     {
@@ -60,38 +53,22 @@ internal sealed class StoredCounts
             case ValueKind.Items:
                 Count(PlaceKind.Items, type, rest, CollectionSize.Parser.ParseFrom(bytes).Count);
                 break;
-            case ValueKind.Timer:
-                AddCall(type, type, StoredTimer.Parser.ParseFrom(bytes).Message);
-                break;
-            case ValueKind.Effect:
-                AddCall(type, type, Message.Parser.ParseFrom(bytes));
-                break;
-            case ValueKind.Parked:
-                var parked = Parked.Parser.ParseFrom(bytes);
-                AddCall(parked.Sender?.Type ?? type, type, parked.Message);
-                break;
-            case ValueKind.Outbox:
-                var envelope = Envelope.Parser.ParseFrom(bytes);
-                AddCall(type, envelope.Receiver?.Type ?? "", envelope.Message);
-                break;
             case ValueKind.Bundle when rest is "":
                 BundledMessages += BundleQueue.Parser.ParseFrom(bytes).Count;
+                break;
+            case var _ when StoredCall.Read(type, kind, bytes) is { } call:
+                AddCall(call);
                 break;
         }
     }
 
-    private void AddCall(string sender, string receiver, Message? message)
+    private void AddCall(StoredCall call)
     {
-        if (message?.Invocation is not { } invocation)
-            return;
-        var (effectClass, method) = EffectNames.Split(invocation);
-        if (method == invocation.Method)
-            Count(PlaceKind.Arguments, receiver, method);
-        else
-            Count(PlaceKind.Effect, effectClass, method);
+        var (kind, owner, method) = call.Target;
+        Count(kind, owner, method);
         // A handler gets the stored arguments too.
-        foreach (var handler in new[] { message.OnFailure, message.Effect?.OnResult }.OfType<Handler>())
-            Count(PlaceKind.Arguments, sender, handler.Method);
+        foreach (var handler in new[] { call.Message.OnFailure, call.Message.Effect?.OnResult }.OfType<Handler>())
+            Count(PlaceKind.Arguments, call.Sender, handler.Method);
     }
 
     private void Count(PlaceKind kind, string owner, string name = "", long count = 1)

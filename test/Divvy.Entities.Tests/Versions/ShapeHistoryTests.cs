@@ -86,6 +86,27 @@ public sealed class ShapeHistoryTests
     }
 
     [Fact]
+    public void Rollback_BesideAVersionWithOtherArguments_IsNotToldToChangeItsCode()
+    {
+        record = Decide(WithArgument<int>()).Record;
+        record = Decide(WithArgument<string>()).Record;
+        live.Add(sessions);
+
+        var advice = ShapeChange.Describe(Decide(WithArgument<int>()).Changes).ShouldHaveSingleItem();
+
+        advice.ShouldMatch("^Instances of a newer version are running.* from Int32 to String.* To roll back, stop those");
+        live.Clear();
+        Decide(WithArgument<int>()).Changes.ShouldBeEmpty();
+
+        static NamespaceShapes WithArgument<T>()
+        {
+            var shapes = new NamespaceShapes(new());
+            shapes.Declare(() => [new(PlaceKind.Arguments, "Order", "Pay") { Members = [new("sum", typeof(T), false)], IsTransient = true }]);
+            return shapes;
+        }
+    }
+
+    [Fact]
     public void RemovedName_CannotReturnWithAnotherType()
     {
         Deploy<WithNote>();
@@ -132,7 +153,8 @@ public sealed class ShapeHistoryTests
 
         var change = Reject<Euros>();
 
-        change.Remedy.ShouldBe($"Restore the migration. If no value is affected, declare store.AcceptChange(\"{change.Id}\").");
+        change.Remedy.ShouldBe("Restore the migration. 'divvy shapes migrations' counts the values that need it."
+            + $" If no value is affected, declare store.AcceptChange(\"{change.Id}\").");
         Deploy<Euros>(store => store.AcceptChange(change.Id));
         var last = Deploy<Euros>();
         Should.Throw<ShardStoreException>(() => last.Read("""{"cents":1}"""));

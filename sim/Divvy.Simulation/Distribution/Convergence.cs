@@ -1,6 +1,5 @@
 using Divvy.Core.Keys;
 using Divvy.Core.Assignment;
-using Divvy.Core.Identity;
 
 namespace Divvy.Simulation.Distribution;
 
@@ -31,12 +30,11 @@ internal static class Convergence
         return null;
     }
 
-    /// <summary>The shards of each live instance, without those that it may yet fail to activate.</summary>
+    /// <summary>How many shards each instance serves. Records can name more, which it has lost or never activates.
+    /// </summary>
     public static IEnumerable<KeyValuePair<string, int>> CountServed(DistributionCluster cluster) =>
-        cluster.Records.Shards.Values.Select(version => version.Record)
-            .Where(record => record.Phase != ShardPhase.Activating)
-            .Select(record => record.Owner).OfType<SessionRef>().Where(owner => cluster.Records.IsLive(owner))
-            .CountBy(owner => owner.Instance.Value);
+        cluster.Records.Shards.Keys.Select(shard => cluster.Owners.OwnerOf(shard)?.Session.Instance.Value)
+            .OfType<string>().CountBy(instance => instance);
 
     private static string? MissingOf(in VersionedShard version, DistributionCluster cluster)
     {

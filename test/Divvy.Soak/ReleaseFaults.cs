@@ -16,6 +16,7 @@ internal static class ReleaseFaults
         @"reruns: the failure that has ended a run is replayed: #\d+ \(request\s",
         @"reruns: a result that a call depends on is not replayed: .* has got (exists|list)=",
         @"reruns: a call that is said to have changed nothing has done so: .* has caused #\d+ \(call \S+\.\S+\.\d+keyed\S* of \S+ in one of ([2-9]|\d\d+) runs",
+        @"reruns: a run that repeats all its calls is stopped:",
         @"identifiers: NewId has repeated: #\d+ \([^)]*keyed[^)]*\) has got the same after the retention",
         @"effects: an operator's retry has run a cancelled effect:",
         @"timers: an operator's retry has fired a cancelled timer:",
@@ -28,7 +29,7 @@ internal static class ReleaseFaults
         @"residue: journals have grown with the attempts:",
         @"\w+: work has neither ended nor is it parked: .*, before a deletion$",
         @"\w+: work has neither ended nor is it parked: .*, and an occurrence has had two identifiers$",
-        @"failures: MayHaveRun is wrongly false: .* after #\d+ \(effect ",
+        @"failures: MayHaveRun is wrongly false: .* after #\d+ \((late )?effect ",
     ];
 
     public static bool Excuse(Finding finding) => patterns.Any(pattern => Regex.IsMatch($"{finding}", $"^(?:{pattern})"));

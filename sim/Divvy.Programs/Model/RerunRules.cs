@@ -21,6 +21,8 @@ internal sealed partial class RerunRules(Evidence evidence)
         {
             foreach (var (earlier, later) in same.Zip(same.Skip(1)).Where(pair => !history.WentBack(pair.First.Began, pair.Second.Ended)))
                 Compare(earlier, later);
+            foreach (var later in same.Skip(1).Where(run => IsStoppedOnItsFormerPath(same.First(), run)))
+                evidence.Report("reruns", "a run that repeats all its calls is stopped", later);
         }
 
         var identifiers = evidence.Observations
@@ -45,6 +47,28 @@ internal sealed partial class RerunRules(Evidence evidence)
         var recorded = earlier.Observations.Where(one => one.Op is Op.Read or Op.Exists or Op.List).ToList();
         var added = later.Observations.ExceptBy(earlier.Observations.Select(one => one.Path), one => one.Path);
         return added.Any(read => recorded.Exists(one => one.Op == read.Op && one.Name == read.Name));
+    }
+
+    /// <summary>The instructions that a run executes itself, in all its branches.</summary>
+    private static IEnumerable<string> PathsIn(IEnumerable<(string Path, Instruction Instruction)> block) => block.SelectMany(one =>
+        one.Instruction.Op is Op.Do or Op.Try or Op.Together or Op.Abandon or Op.As
+            ? PathsIn(Instruction.Unroll(one.Path, one.Instruction.Body))
+            : [one.Path]);
+
+    /// <summary>An interrupted run reports nothing, so its calls are known from their callees.</summary>
+    private bool IsStoppedOnItsFormerPath(Run first, Run later)
+    {
+        var stopped = later.Observations.Where(seen => seen.Result.Contains("has made another call instead")).ToList();
+        if (stopped.Count == 0 || history.WentBack(first.Began, later.Ended))
+            return false;
+        var paths = PathsIn(later.Block).ToHashSet();
+        var callees = history.Runs.Where(run => run.Role == Role.Call && run.Id > first.Id && run.Id < later.Id)
+            .Where(run => paths.Contains(run.Job.Path)).ToList();
+        return callees.TrueForAll(callee => IsAmong(callee, later.Observations))
+            && callees.Exists(callee => callee.IsCommitted && IsAmong(callee, stopped));
+
+        static bool IsAmong(Run callee, IEnumerable<Observation> calls) =>
+            calls.Any(call => call.Path == callee.Job.Path && call.Input == callee.Job.Input);
     }
 
     private void Compare(Run earlier, Run later)

@@ -55,7 +55,7 @@ public sealed class EntityOptions
     public bool IsPaused { get; set; }
 
     /// <summary>How long a new call of a run waits until concurrent code has repeated the calls of earlier runs.
-    /// </summary>
+    /// It waits longer if those have come late.</summary>
     internal TimeSpan RerunPatience { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>About how much due work of one kind a shard keeps in memory.</summary>

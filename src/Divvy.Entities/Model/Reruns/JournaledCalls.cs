@@ -184,7 +184,7 @@ internal abstract class JournaledCalls
             if (isInDoubt || journal.Pages.Count == 0)
                 return null;
             journal.Trim();
-            journal.Pages.FailedRun = hasTimedOut ? null : progress.DescribeFailure(cause);
+            journal.Pages.FailedRun = progress.DescribeFailure(hasTimedOut ? null : cause);
             return journal.Pages.TakeChanged();
         }
     }
@@ -305,7 +305,7 @@ internal abstract class JournaledCalls
     }
 
     /// <summary>A new call is allowed only when the run has made all earlier calls again. A concurrent branch of the
-    /// code may be about to make them, so the call waits briefly.</summary>
+    /// code may be about to make them, so the call waits for it.</summary>
     private async ValueTask AwaitRecordedCallsAsync(OutgoingCall call)
     {
         var areMade = await progress.WaitForRecordedCallsAsync().ConfigureAwait(false) ?? throw Stop(
@@ -328,7 +328,7 @@ internal abstract class JournaledCalls
                 : new() { Once = new(), Number = call.Transport.Random.NextInt64() };
             intent.Hash = identity.Hash;
             var step = journal.AddIntent(intent, identity.Sketch);
-            progress.NoteCall(step);
+            progress.NoteIntent(step);
             return step;
         }
     }

@@ -18,6 +18,9 @@ internal sealed class ReplayProgress(Journal journal, Lock gate, EntityTransport
     private static readonly TimeSpan margin = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan shortestHold = TimeSpan.FromMilliseconds(1);
 
+    /// <summary>Half of the least time that a new call waits.</summary>
+    private static readonly TimeSpan lateAfter = TimeSpan.FromSeconds(1);
+
     /// <summary>True: the run has made all recorded calls. False: its code has ended before that.</summary>
     private readonly TaskCompletionSource<bool> allMatched = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -38,6 +41,9 @@ internal sealed class ReplayProgress(Journal journal, Lock gate, EntityTransport
     private TimeSpan LongHold => TimeSpan.FromMilliseconds(Math.Min(
         (2.0 * (former?.TookMs ?? 0)) + margin.TotalMilliseconds, home.Options.TurnTimeout.TotalMilliseconds / 2));
 
+    /// <summary>How long a new call waits for the recorded ones.</summary>
+    private TimeSpan Patience => home.Options.RerunPatience + (former is null ? TimeSpan.Zero : LongHold);
+
     /// <summary>The run has made a call, which the journal has matched or added. Call it under the lock.</summary>
     public void NoteCall(JournalStep? step)
     {
@@ -47,12 +53,25 @@ internal sealed class ReplayProgress(Journal journal, Lock gate, EntityTransport
             allMatched.TrySetResult(true);
     }
 
+    /// <summary>The run has added a call that can change something. If that came late, the journal records when,
+    /// because a run that crashes cannot describe itself. Call it under the lock.</summary>
+    public void NoteIntent(JournalStep step)
+    {
+        NoteCall(step);
+        var recorded = TimeSpan.FromMilliseconds(journal.Pages.FailedRun?.TookMs ?? 0);
+        if (lastEffectAfter > recorded + lateAfter)
+            journal.Pages.FailedRun = DescribeFailure(cause: null);
+    }
+
     public void NoteEnd() => allMatched.TrySetResult(false);
 
     /// <summary>Describes this run for the next one. Call it under the lock.</summary>
     public FailedRun DescribeFailure(JournalStep? cause)
     {
         var run = new FailedRun { TookMs = (uint)Math.Clamp(lastEffectAfter.TotalMilliseconds, 1, uint.MaxValue) };
+        // The calls that this run has not reached still come as late as they did.
+        if (journal.UnmatchedEffects > 0 && former is not null)
+            run.TookMs = Math.Max(run.TookMs, former.TookMs);
         if (cause is not null)
             run.Step = cause.Number;
         return run;
@@ -65,7 +84,7 @@ internal sealed class ReplayProgress(Journal journal, Lock gate, EntityTransport
         while (!allMatched.Task.IsCompleted)
         {
             var before = Volatile.Read(ref round);
-            await WaitAsync(allMatched.Task, home.Options.RerunPatience);
+            await WaitAsync(allMatched.Task, Patience);
             lock (gate)
             {
                 if (!allMatched.Task.IsCompleted && held.Count == 0 && round == before)

@@ -168,7 +168,9 @@ internal static class ChangeTexts
     {
         var (kind, subject, written, read, member) = difference;
         var site = difference.Owner is null ? place.Id : "";
-        var identity = $"{direction}/{site}/{kind}/{subject}/{member}/{written.Text}/{read.Text}/{read.Kind}";
+        // A migration's source type is the former type under another name, and both have stored the member.
+        var writer = written.Kind == TypeKind.Object && member is not "" ? "" : written.Text;
+        var identity = $"{direction}/{site}/{kind}/{subject}/{member}/{writer}/{read.Text}/{read.Kind}";
         return ValueNames.Digest(identity)[..IdLength];
     }
 

@@ -87,6 +87,8 @@ internal sealed class ShapeAdmission
         }
         NoteDefaults(ShapeIndex.Of(set), histories);
         next.Append(fingerprint, set, earlier[^1]);
+        var lastRun = record.Running.LastOrDefault(defaultValue: own - 1);
+        next.Versions[own].RolledBack = (uint)(own - 1 - lastRun);
         if (set.Types_.All(type => type.Formers.Count == 0))
             return;
         foreach (var (version, shapes) in next.Versions.Zip(earlier))
@@ -119,7 +121,7 @@ internal sealed class ShapeAdmission
         List<ShapeChange> changes = [];
         foreach (var other in Enumerable.Range(0, versions.Count).Reverse().Where(index => index != own))
         {
-            var accepted = next.Versions.Skip(Math.Min(other, own) + 1).SelectMany(one => one.Changes.Accepted);
+            var accepted = FindAccepted(since: Math.Min(other, own));
             var found = CompareWith(other).Where(change => !accepted.Contains(change.Id));
             changes.AddRange(found.Where(change => !change.Place.IsTransient || running.Contains(other))
                 .Select(change => change with { IsOfRollout = change.IsOfRollout || change.Place.IsTransient }));
@@ -130,6 +132,21 @@ internal sealed class ShapeAdmission
         if (changes.Exists(change => !change.IsOfRollout))
             changes.RemoveAll(change => change.IsOfRollout);
         return [.. changes.DistinctBy(change => (change.Id, change.Place.Id))];
+    }
+
+    /// <summary>The changes that later versions have accepted. A new build inherits none from a version that was rolled
+    /// back, because its acceptance may have been the mistake.</summary>
+    private HashSet<string> FindAccepted(int since)
+    {
+        HashSet<string> accepted = [];
+        for (long index = next.Versions.Count - 1; index > since; index--)
+        {
+            var version = next.Versions[(int)index];
+            accepted.UnionWith(version.Changes.Accepted);
+            if (IsNew)
+                index -= version.RolledBack;
+        }
+        return accepted;
     }
 
     private List<ShapeChange> CompareWith(int other)

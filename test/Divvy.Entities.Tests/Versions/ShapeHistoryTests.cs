@@ -162,6 +162,34 @@ public sealed class ShapeHistoryTests
     }
 
     [Fact]
+    public void DeletedMigration_WhoseSourceTypeWasAlsoStored_NeedsOneAcceptance()
+    {
+        Deploy<With<int>>();
+        Deploy<With<long>>();
+        Deploy<Euros>(store => store.AddMigration<With<long>, Euros>(old => new(old.Cents)));
+
+        var changes = Decide(new Build<Euros>(null, "Order").Shapes).Changes;
+
+        changes.Where(change => change.Cause.Contains("'cents'")).ShouldHaveSingleItem();
+    }
+
+    [Fact]
+    public void AcceptedChange_OfAVersionThatWasRolledBack_AdmitsNoOtherBuild()
+    {
+        Deploy<Bare>();
+        Deploy<Euros>(OneWay);
+        var id = Reject<Euros>().Id;
+        Deploy<Euros>(store => store.AcceptChange(id));
+        Deploy<Euros>(OneWay);
+
+        Reject<Euros>().Id.ShouldBe(id);
+        Deploy<Euros>(store => OneWay(store.Drop("Unused")));
+        Reject<Euros>().Id.ShouldBe(id);
+        Deploy<Euros>(store => store.AcceptChange(id));
+        Deploy<Euros>();
+    }
+
+    [Fact]
     public void MigrationThatOnlyAddsAMember_RunsForValuesWithoutIt_AndCannotBeDeleted()
     {
         var stored = Deploy<Bare>().Write(new(4));

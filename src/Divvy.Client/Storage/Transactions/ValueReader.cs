@@ -37,9 +37,8 @@ internal static class ValueReader
         throw new ShardStoreException(
             ShardStoreFailure.Unreadable,
             $"The stored value of '{key}' cannot be read as {name}. {cause.SafeMessage()} If the type has changed,"
-            + $" convert the value with ShardStoreOptions.AddMigration<TOld, {name}>."
-            + " If a member was removed, list it in"
-            + " [RemovedMembers].",
+            + $" convert the value with ShardStoreOptions.AddMigration<TOld, {name}>, or migrate the type inside it"
+            + " that has changed. If a member was removed, list it in [RemovedMembers].",
             cause);
     }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Divvy.Access.Text;
 using Divvy.Commands.Admin;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
@@ -14,8 +15,14 @@ internal sealed class AdminVerb(CommandConsole console)
         string name, string description, IEnumerable<Symbol> symbols, Func<AdminCall, CancellationToken, Task> run)
     {
         var space = NamespaceOption.Create();
-        return Create(name, description, [.. symbols, space], parsed => parsed.GetRequiredValue(space), run);
+        return Create(name, description, [.. symbols, space], parsed => Checked(parsed.GetRequiredValue(space)), run);
     }
+
+    /// <summary>Returns the name of a namespace, unless it would change the route of a request.</summary>
+    public static string Checked(string space) => space is "" || space.Contains('/')
+        ? throw new CommandException(
+            ExitCode.NotFound, $"'{SafeText.Visible(space)}' is not the name of a namespace: see 'divvy ns list'")
+        : space;
 
     /// <summary>A command about all namespaces.</summary>
     public Command Global(

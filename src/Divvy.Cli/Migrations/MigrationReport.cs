@@ -33,7 +33,9 @@ internal sealed record MigrationReport(string Namespace, IReadOnlyList<Migration
                 yield return $"  It has a revert function, so new values are stored as {migration.From} too.";
             yield return "";
         }
-        yield return Migrations.Count == 0 ? $"{Namespace} has recorded no migration of a stored type." : CountNote;
+        yield return Migrations.Count == 0
+            ? $"The deployed build of {Namespace} has recorded no migration, so no values were counted."
+            : CountNote;
     }
 
     private static string Describe(Use use) => use switch

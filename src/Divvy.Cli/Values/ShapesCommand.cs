@@ -23,32 +23,22 @@ internal static class ShapesCommand
             "Compare a build with what a namespace stores and runs. Exits with 1 if the build would be rejected.",
             [space, file, noCounts],
             (call, cancel) => CheckAsync(
-                call with { Namespace = call.Parsed.GetRequiredValue(space) },
+                call with { Namespace = AdminVerb.Checked(call.Parsed.GetRequiredValue(space)) },
                 call.Parsed.GetRequiredValue(file),
                 counts: !call.Parsed.GetValue(noCounts),
                 cancel));
-        return new("shapes", "Check changes of stored types before a deployment.") { check, CreateMigrations(verb) };
-    }
-
-    private static Command CreateMigrations(AdminVerb verb)
-    {
-        var space = new Argument<string>("NAMESPACE") { Description = "The namespace whose values are counted." };
-        return verb.Global(
+        var migrations = verb.InNamespace(
             "migrations",
             "Count the stored values that still need each migration of the deployed build. Reads all values.",
-            [space],
-            (call, cancel) =>
-                CountMigrationsAsync(call with { Namespace = call.Parsed.GetRequiredValue(space) }, cancel));
+            [],
+            CountMigrationsAsync);
+        return new("shapes", "Check changes of stored types before a deployment.") { check, migrations };
     }
 
     private static async Task CountMigrationsAsync(AdminCall call, CancellationToken cancel)
     {
         var view = await GetShapesAsync(call, cancel);
-        var record = ShapeTransfer.Unpack(view.Record);
-        // The session that was admitted last has the deployed build, also after a rollback.
-        var sessions = record.Sessions.OrderBy(one => view.Sessions.Contains(one.Session));
-        var version = sessions.LastOrDefault()?.Version ?? record.Versions.Count - 1;
-        var shapes = record.Unfold().ElementAtOrDefault(version) ?? ShapeIndex.Of(new());
+        var shapes = MigratingBuild.Find(ShapeTransfer.Unpack(view.Record), view.Sessions);
         var counts = new MigrationCounts(shapes);
         if (counts.Places.Count > 0)
             await ReadValuesAsync(call, counts.Add, cancel);

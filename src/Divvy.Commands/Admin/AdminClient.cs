@@ -143,8 +143,11 @@ internal sealed class AdminClient : IDisposable
         HttpResponseMessage response, string path, CancellationToken cancellationToken)
     {
         var status = response.StatusCode;
+        // The admin API explains these itself, so another program or port has responded.
+        var isForeign = status is HttpStatusCode.BadRequest or HttpStatusCode.NotFound;
+        var hint = isForeign ? "; --server must name the admin port of a server or node" : "";
         var sentence = await ProblemAsync(response, cancellationToken)
-            ?? $"{server} returned {(int)status} {response.ReasonPhrase} for {path}";
+            ?? $"{server} returned {(int)status} {response.ReasonPhrase} for {path}{hint}";
         return new CommandException(CodeOf(status), SafeText.Visible(sentence));
     }
 

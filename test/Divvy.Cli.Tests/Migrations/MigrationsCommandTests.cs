@@ -1,7 +1,9 @@
 using System.Text.Json;
 using Divvy.Cli.Tests.Values;
+using Divvy.Commands.Admin;
 using Divvy.Commands.Output;
 using Divvy.Entities;
+using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,7 +13,7 @@ namespace Divvy.Cli.Tests.Migrations;
 [Trait("Category", "Slow")]
 public sealed class MigrationsCommandTests
 {
-    private const string Command = "shapes migrations default";
+    private const string Command = "shapes migrations -n default";
 
     [Fact]
     public async Task Migrations_CountsTheFormerValuesOfEachPlace_UntilTheyAreRewritten()
@@ -53,22 +55,37 @@ public sealed class MigrationsCommandTests
         var later = await ServeAsync<LaterStall>(cluster, "b");
         (await cluster.RunAsync(Command)).ShouldContain("new values are stored as CentPrice too");
 
-        await cluster.EndInstanceAsync(later, isKilled: false);
         cluster.ConfigureStore = _ => { };
-        await ServeAsync<Stall>(cluster, "c");
+        await ServeAsync<Stall>(cluster, "c", beside: later);
+        (await cluster.RunAsync(Command)).ShouldContain("the migration from CentPrice to EuroPrice");
+        await cluster.EndInstanceAsync(later, isKilled: false);
 
-        (await cluster.RunAsync(Command)).ShouldContain("has recorded no migration");
+        await Eventually.HoldsAsync(async () => (await cluster.RunAsync(Command)).ShouldContain("has recorded no migration"));
+    }
+
+    [Fact]
+    public async Task Migrations_WithAWrongNameOrPort_NamesTheCause()
+    {
+        await using var cluster = await ValueCluster.StartAsync("--shards 2");
+        var app = await cluster.AddInstanceAsync("a");
+        using var client = new AdminClient(new Uri(app.Urls.Single()));
+
+        var wrongName = await cluster.RunAsync("shapes migrations -n a/b", ExitCode.NotFound);
+        var wrongPort = await Should.ThrowAsync<CommandException>(client.GetAsync<string>("namespaces/default/values/shapes", default));
+
+        wrongName.ShouldContain("'a/b' is not the name of a namespace");
+        wrongPort.Message.ShouldContain("must name the admin port");
     }
 
     private static EntityRef<T> Get<T>(WebApplication app, string key)
         where T : Entity => app.Services.GetRequiredService<EntityClient>().Get<T>(key);
 
-    private static async Task<WebApplication> ServeAsync<T>(ValueCluster cluster, string id)
+    private static async Task<WebApplication> ServeAsync<T>(ValueCluster cluster, string id, params WebApplication[] beside)
         where T : Entity
     {
         cluster.ConfigureServices = services => services.AddEntity<T>();
         var app = await cluster.AddInstanceAsync(id);
-        await LocalCluster.SettledAsync([app], 2);
+        await LocalCluster.SettledAsync([app, .. beside], 2);
         return app;
     }
 }

@@ -35,8 +35,7 @@ internal sealed class MigrationCounts
     /// <summary>The values that need a migration, and those that may. Null: the stored values do not show it.</summary>
     public (long Needing, long Uninspected)? Of(Place place, RecordedMigration migration)
     {
-        var isUnnamed = place.Kind is PlaceKind.Key or PlaceKind.Result or PlaceKind.Exception or PlaceKind.Value;
-        if (isUnnamed || shapes[migration.To].Kind == TypeKind.Opaque)
+        if (place.Kind is PlaceKind.Key or PlaceKind.Result or PlaceKind.Exception or PlaceKind.Value)
             return null;
         var id = place.Id;
         var own = tallies.Where(one => one.Key.Place == id && (one.Key.Tree is "" || roots.Contains(one.Key)))

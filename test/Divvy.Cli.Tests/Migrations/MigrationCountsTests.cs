@@ -69,7 +69,7 @@ public sealed class MigrationCountsTests
 
         var report = Count("Shop", """{"one":1}"""u8.ToArray());
 
-        report.Migrations.SelectMany(one => one.Places).ShouldAllBe(place => place.Values == null);
+        report.ToLines().ShouldHaveSingleItem().ShouldEndWith("no values were counted.");
     }
 
     private T Note<T>(T value)

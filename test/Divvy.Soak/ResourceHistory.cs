@@ -21,6 +21,9 @@ public sealed class ResourceHistory
 
     private readonly List<Sample> samples = [];
 
+    /// <summary>When the first compared period begins. In a run of two hours, the second begins as much later.</summary>
+    public static TimeSpan ComparedAfter => warmUp - (window / 2);
+
     private IEnumerable<string> Names => samples.Take(1).SelectMany(sample => sample.Values.Keys);
 
     private bool IsLongEnough => samples is [.., var last] && last.At >= (2 * warmUp) - (window / 2);

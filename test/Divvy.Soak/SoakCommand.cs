@@ -21,7 +21,7 @@ public static class SoakCommand
 
     private static readonly Option<TimeSpan?> duration = Duration("--duration", "No round begins after this time, such as 90s, 30m or 2h. Default: 30m.");
     private static readonly Option<TimeSpan?> roundLength = Duration("--round-length", "How long a round starts programs and faults. Default: 20s.");
-    private static readonly Option<int> seed = OptionParsers.Count("--seed", 1, int.MaxValue, "Chooses the cluster's settings and the first script. Each round takes the next seed.");
+    private static readonly Option<int> seed = OptionParsers.Count("--seed", 1, int.MaxValue, "Chooses the cluster's settings and the first script. Each round takes the next seed, and they repeat every 50 minutes.");
     private static readonly Option<int> programs = OptionParsers.Count("--programs", 150, 100_000, "The number of programs in a round.");
     private static readonly Option<FileInfo> node = Executable("--node", "The build of Divvy.Programs.Node to test. Default: the one beside this program.");
     private static readonly Option<FileInfo> previous = Executable("--previous", "An earlier build to start on. Each round then upgrades one node, or rolls one back.");

@@ -32,6 +32,7 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
     private readonly Journal journal = new();
     private readonly Tally tally = new();
     private readonly ResourceHistory resources = new();
+    private readonly SeedCycle seeds = new(options.Seed);
     private Script? script;
     private int rounds;
     private int failedRounds;
@@ -85,7 +86,7 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
                 fleet.Clock.Advance(skippedBeforeRound);
             if (upgrade is not null)
                 cluster.Upgrade = upgrade.StepAsync(options.RoundLength * Random.Shared.NextDouble());
-            await RunRoundAsync(fleet, cluster, cancellationToken);
+            await RunRoundAsync(fleet, cluster, seeds.Next(clock.Elapsed), cancellationToken);
             if (await ResourceMeter.TryMeasureAsync(fleet, cluster).WaitAsync(maxOvertime, cancellationToken) is { } sample)
             {
                 resources.Add(clock.Elapsed, sample);
@@ -95,10 +96,9 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
         while (clock.Elapsed < options.Duration && (failedRounds == 0 || options.KeepGoing));
     }
 
-    private async Task RunRoundAsync(Fleet fleet, ProcessCluster cluster, CancellationToken cancellationToken)
+    private async Task RunRoundAsync(Fleet fleet, ProcessCluster cluster, ulong seed, CancellationToken cancellationToken)
     {
         var clock = Stopwatch.StartNew();
-        var seed = options.Seed + (ulong)rounds;
         rounds++;
         journal.Note($"round {rounds}");
         var swarm = new SwarmOptions { IsSimulated = false, Round = rounds, Length = options.RoundLength, Programs = options.Programs };

@@ -112,7 +112,11 @@ internal sealed class MigrationCounts
         }
         var needs = new MigrationNeeds(shapes);
         foreach (var (argument, parameter) in call.Message.Invocation.Arguments.Zip(shapes[place.Type].Members))
-            needs.Add(argument.Memory, parameter.Type);
+        {
+            // The failure that a handler gets has no shape, and need not be JSON.
+            if (RecordedMigration.Into(shapes.Reach([parameter.Type])).Any())
+                needs.Add(argument.Memory, parameter.Type);
+        }
         TallyOf(place).Add(needs);
     }
 

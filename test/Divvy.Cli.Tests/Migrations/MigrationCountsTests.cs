@@ -63,6 +63,17 @@ public sealed class MigrationCountsTests
     }
 
     [Fact]
+    public void Handler_WithAFailureThatDivvySerializes_CountsItsOtherArguments()
+    {
+        ByteString[] arguments = [ByteString.CopyFrom(10, 0), ByteString.CopyFromUtf8("""{"cents":1}""")];
+        var parked = new Parked { Message = new() { Invocation = new() { Method = "Failed", Arguments = { arguments } } } };
+
+        var report = Count(ValueNames.Of("Shop", ValueKind.Parked, "1"), parked.ToByteArray());
+
+        report.ToLines().ShouldContain("  In the arguments of Shop.Failed: 1.");
+    }
+
+    [Fact]
     public void Values_OfAnUncheckedSerializer_AreNotCountedAsMigrated()
     {
         options.Serializer = JsonCallSerializer.Unchecked(JsonSerializerOptions.Web);
@@ -85,6 +96,7 @@ public sealed class MigrationCountsTests
         [
             new(PlaceKind.State, "Shop") { Type = typeof(Basket) },
             new(PlaceKind.Arguments, "Shop", "Pay") { Members = [new("price", typeof(EuroPrice), false)] },
+            new(PlaceKind.Arguments, "Shop", "Failed") { Members = [new("failure", null, true), new("price", typeof(EuroPrice), true)] },
         ]);
         declared.Use(ShapeAdmission.Decide(new(), declared.ApplicantOf(1, "")).Record);
         var shapes = ShapeIndex.Of(declared.Build);

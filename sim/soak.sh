@@ -3,6 +3,7 @@
 #
 #   sim/soak.sh [OPTIONS]                 starts on an earlier release, upgrades to this checkout, rolls back, and so on
 #   sim/soak.sh --no-upgrades [OPTIONS]   runs only this checkout
+#   sim/soak.sh --survivor [OPTIONS]      the same, but never stops the first node, so that a slow leak shows
 #   sim/soak.sh --mutant NAME [OPTIONS]   runs only this checkout with sim/mutants/NAME.mutant planted, which should fail
 #
 # It runs copies of the builds, so you can build again or start another soak meanwhile.
@@ -66,8 +67,8 @@ while [ $# -gt 0 ]; do
       [ -f "$root/sim/mutants/$mutant.mutant" ] || reject "There is no mutant '$mutant' in sim/mutants."
       upgrades=false
       shift ;;
-    --previous) upgrades=false; options+=("$1") ;;
-    -h | --help) sed -n '2,8s/^# \?//p' "$0"; upgrades=false; options+=("$1") ;;
+    --previous | --survivor) upgrades=false; options+=("$1") ;;
+    -h | --help) sed -n '2,9s/^# \?//p' "$0"; upgrades=false; options+=("$1") ;;
     *) options+=("$1") ;;
   esac
   shift

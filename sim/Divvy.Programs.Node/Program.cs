@@ -51,6 +51,7 @@ app.Use((context, next) =>
     return next(context);
 });
 app.MapHealthChecks("/ready");
+app.MapPost("/collect", () => GC.GetTotalMemory(forceFullCollection: true));
 app.MapPost("/run", (Job job, ProgramHost host) => host.RunAsync(job));
 app.MapPost("/request", (Job job, ProgramHost host) => host.HandleAsync(job)).WithIdempotencyKey();
 

@@ -3,7 +3,7 @@ using Divvy.Programs.Findings;
 
 namespace Divvy.Soak;
 
-/// <summary>The faults that release 0.3.0 has and this checkout has not. Only a soak with upgrades excuses them.</summary>
+/// <summary>The faults that release 0.3.0 has and this checkout has not. They are excused only in rounds in which it runs.</summary>
 internal static class ReleaseFaults
 {
     private static readonly string[] patterns =

@@ -24,7 +24,8 @@ public static class SoakCommand
     private static readonly Option<int> seed = OptionParsers.Count("--seed", 1, int.MaxValue, "Chooses the cluster's settings and the first script. Each round takes the next seed, and they repeat every 50 minutes.");
     private static readonly Option<int> programs = OptionParsers.Count("--programs", 150, 100_000, "The number of programs in a round.");
     private static readonly Option<FileInfo> node = Executable("--node", "The build of Divvy.Programs.Node to test. Default: the one beside this program.");
-    private static readonly Option<FileInfo> previous = Executable("--previous", "An earlier build to start on. Each round then upgrades one node, or rolls one back.");
+    private static readonly Option<FileInfo> previous = Executable("--previous", "An earlier build to start on. The nodes are then upgraded and rolled back in turn.");
+    private static readonly Option<bool> survivor = new("--survivor") { Description = "Never stop the first node, and measure only its process, so that a slow leak shows." };
     private static readonly Option<DirectoryInfo> artifacts = new("--artifacts") { Description = "Where failed rounds are kept. Default: artifacts/soak." };
     private static readonly Option<bool> keepGoing = new("--keep-going") { Description = "Continue after a failed round." };
 
@@ -34,7 +35,7 @@ public static class SoakCommand
             "Runs generated programs on three node processes while it kills, freezes and partitions them, and checks the"
             + " outcomes against the model. Exits with 1 if a round fails or a resource grows after the first hour, and with 2 if an argument is invalid.")
         {
-            engine, duration, seed, roundLength, programs, node, previous, artifacts, keepGoing,
+            engine, duration, seed, roundLength, programs, node, previous, survivor, artifacts, keepGoing,
         };
         root.SetAction(async (parsed, cancellationToken) =>
         {
@@ -65,6 +66,7 @@ public static class SoakCommand
         Programs: parsed.GetValue(programs),
         Node: parsed.GetValue(node)?.FullName ?? Path.Combine(AppContext.BaseDirectory, "Divvy.Programs.Node"),
         Previous: parsed.GetValue(previous)?.FullName,
+        HasSurvivor: parsed.GetValue(survivor),
         Artifacts: parsed.GetValue(artifacts)?.FullName ?? Path.GetFullPath("artifacts/soak"),
         KeepGoing: parsed.GetValue(keepGoing));
 
@@ -73,6 +75,8 @@ public static class SoakCommand
     {
         if (options.Engine is not ("embedded" or "postgres"))
             return $"'{options.Engine}' is not an engine: use embedded or postgres.";
+        if (options is { HasSurvivor: true, Previous: not null })
+            return "--survivor excludes --previous, because an upgrade stops every node.";
         if (options.HasDatabase && InstalledFactAttribute.Find("initdb") is null)
             return "PostgreSQL is not installed: run eng/install-peers.sh.";
         if (InstalledFactAttribute.Find("gcc") is null)

@@ -9,6 +9,7 @@ internal sealed record SoakOptions(
     int Programs,
     string Node,
     string? Previous,
+    bool HasSurvivor,
     string Artifacts,
     bool KeepGoing)
 {

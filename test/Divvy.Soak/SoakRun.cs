@@ -16,8 +16,8 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
     /// <summary>A round that takes this much longer than its script hangs.</summary>
     private static readonly TimeSpan maxOvertime = TimeSpan.FromMinutes(10);
 
-    /// <summary>Each round uses new keys, and deleted entities leave marks for up to nine days. Those pass in 36 rounds.</summary>
-    private static readonly TimeSpan skippedBeforeRound = TimeSpan.FromHours(6);
+    /// <summary>Each round uses new keys, and deleted entities leave marks for up to nine days. Those pass in 18 rounds.</summary>
+    private static readonly TimeSpan skippedBeforeRound = TimeSpan.FromHours(12);
 
     private readonly Settings settings = Swarm.DrawSettings(options.Seed) with
     {
@@ -45,7 +45,7 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
         await using var server = await OutsideServer.StartAsync(outside);
         await using var postgres = options.HasDatabase ? new Postgres() : null;
         string[] arguments = [$"--Outside={server.Urls.Single()}", $"--Settings={JsonSerializer.Serialize(settings)}"];
-        await using var fleet = new Fleet(options.Previous ?? options.Node, arguments, postgres, journal);
+        await using var fleet = new Fleet(options.Previous ?? options.Node, arguments, postgres, journal) { HasSurvivor = options.HasSurvivor };
         try
         {
             if (postgres is not null)
@@ -81,12 +81,13 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
         var clock = Stopwatch.StartNew();
         do
         {
-            // The previous release recognizes the last requests only if it returns within their retention.
-            if (upgrade is not { BeginsRollback: true })
+            var phase = new UpgradePhase(rounds);
+            if (upgrade is null || !phase.AwaitsRollback)
                 fleet.Clock.Advance(skippedBeforeRound);
             if (upgrade is not null)
-                cluster.Upgrade = upgrade.StepAsync(options.RoundLength * Random.Shared.NextDouble());
-            await RunRoundAsync(fleet, cluster, seeds.Next(clock.Elapsed), cancellationToken);
+                cluster.Upgrade = upgrade.StepAsync(phase, options.RoundLength * Random.Shared.NextDouble());
+            var hasRelease = upgrade is not null && !phase.HasOnlyCurrentBuild;
+            await RunRoundAsync(fleet, cluster, seeds.Next(clock.Elapsed), hasRelease, cancellationToken);
             if (await ResourceMeter.TryMeasureAsync(fleet, cluster).WaitAsync(maxOvertime, cancellationToken) is { } sample)
             {
                 resources.Add(clock.Elapsed, sample);
@@ -96,7 +97,7 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
         while (clock.Elapsed < options.Duration && (failedRounds == 0 || options.KeepGoing));
     }
 
-    private async Task RunRoundAsync(Fleet fleet, ProcessCluster cluster, ulong seed, CancellationToken cancellationToken)
+    private async Task RunRoundAsync(Fleet fleet, ProcessCluster cluster, ulong seed, bool hasRelease, CancellationToken cancellationToken)
     {
         var clock = Stopwatch.StartNew();
         rounds++;
@@ -106,7 +107,7 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
         var runner = new ScriptRunner(cluster, outside, script, rounds);
         var verdict = await runner.RunAsync().WaitAsync(options.RoundLength + maxOvertime, cancellationToken);
         tally.Add(verdict);
-        var byIsOfRelease = verdict.Findings.ToLookup(finding => options.Previous is not null && ReleaseFaults.Excuse(finding));
+        var byIsOfRelease = verdict.Findings.ToLookup(finding => hasRelease && ReleaseFaults.Excuse(finding));
         foreach (var finding in byIsOfRelease[false])
             journal.Failures.Enqueue($"{finding}");
 

@@ -27,6 +27,11 @@ internal sealed class Fleet : IAsyncDisposable
 
     public IReadOnlyList<NodeProcess> Nodes { get; }
 
+    public bool HasSurvivor { get; init; }
+
+    /// <summary>The node that no fault stops, or null.</summary>
+    public NodeProcess? Survivor => HasSurvivor ? Nodes[0] : null;
+
     public NodeClock Clock { get; } = new();
 
     public bool HasDatabase => postgres is not null;

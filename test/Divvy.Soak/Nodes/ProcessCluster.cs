@@ -84,12 +84,13 @@ internal sealed class ProcessCluster(Fleet fleet, Journal journal) : ICluster
     {
         var node = fleet.Nodes[fault.Node];
         var next = fleet.Nodes[(fault.Node + 1) % Fleet.Size];
+        var stopped = node == fleet.Survivor ? next : node;
         return fault.Op switch
         {
             Op.Move or Op.Split or Op.Merge => new ShardOperator(AnyNode()).ChangeAsync(fault),
-            Op.Crash => node.RestartAsync(fault.Duration, kills: true),
-            Op.Quit => node.RestartAsync(fault.Duration, kills: false),
-            Op.PowerCut => Task.WhenAll(fleet.Nodes.Select(each => each.RestartAsync(fault.Duration, kills: true))),
+            Op.Crash => stopped.RestartAsync(fault.Duration, kills: true),
+            Op.Quit => stopped.RestartAsync(fault.Duration, kills: false),
+            Op.PowerCut => Task.WhenAll(fleet.Nodes.Select(each => CutPowerAsync(each, fault.Duration))),
             Op.Freeze => node.FreezeAsync(fault.Duration),
             Op.Isolate => fleet.CutAsync(node.Ports.Name, fleet.Nodes.Select(other => other.Ports.Name), fault.Duration),
             Op.Cut => fleet.CutAsync(node.Ports.Name, [next.Ports.Name], fault.Duration),
@@ -98,6 +99,9 @@ internal sealed class ProcessCluster(Fleet fleet, Journal journal) : ICluster
             _ => throw new NotSupportedException($"Only the simulator can perform \"{fault}\"."),
         };
     }
+
+    private Task CutPowerAsync(NodeProcess node, TimeSpan duration) =>
+        node == fleet.Survivor ? node.FreezeAsync(duration) : node.RestartAsync(duration, kills: true);
 
     private async Task<Response> SendAsync(int node, string path, Job job, params (string Name, string Value)[] headers)
     {

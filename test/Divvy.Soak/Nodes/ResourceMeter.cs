@@ -2,19 +2,23 @@ using System.Diagnostics;
 
 namespace Divvy.Soak.Nodes;
 
-/// <summary>Measures what the nodes together hold between two rounds.</summary>
+/// <summary>Measures what the nodes hold between two rounds. If there is a survivor, only its process is measured,
+/// because the restarts of the others would hide its growth.</summary>
 internal static class ResourceMeter
 {
     /// <summary>Null: a node is down or does not respond, which the rounds report.</summary>
     public static async Task<Dictionary<string, double>?> TryMeasureAsync(Fleet fleet, ProcessCluster cluster)
     {
+        var nodes = fleet.Survivor is { } survivor ? [survivor] : fleet.Nodes;
         try
         {
+            var heaps = await Task.WhenAll(nodes.Select(MeasureHeapAsync));
             return new()
             {
-                ["memory, MB"] = Sum(fleet, process => process.WorkingSet64) / 1e6,
-                ["threads"] = Sum(fleet, process => process.Threads.Count),
-                ["handles"] = Sum(fleet, process => process.HandleCount),
+                ["memory, MB"] = Sum(nodes, process => process.WorkingSet64) / 1e6,
+                ["live heap, kB"] = heaps.Sum() / 1e3,
+                ["threads"] = Sum(nodes, process => process.Threads.Count),
+                ["handles"] = Sum(nodes, process => process.HandleCount),
                 ["data, MB"] = await fleet.MeasureDataAsync() / 1e6,
                 [ResourceHistory.Logs] = fleet.MeasureLogs() / 1e6,
                 ["stored values"] = (await cluster.ExportAsync()).Count,
@@ -26,7 +30,13 @@ internal static class ResourceMeter
         }
     }
 
-    private static long Sum(Fleet fleet, Func<Process, long> measure) => fleet.Nodes.Sum(node =>
+    private static async Task<long> MeasureHeapAsync(NodeProcess node)
+    {
+        var response = await NodeClient.SendAsync(node.Ports.Application, HttpMethod.Post, "collect");
+        return long.TryParse(response.Body, out var bytes) ? bytes : throw new IOException(response.Body);
+    }
+
+    private static long Sum(IEnumerable<NodeProcess> nodes, Func<Process, long> measure) => nodes.Sum(node =>
     {
         using var process = Process.GetProcessById(node.ProcessId);
         return measure(process);

@@ -50,11 +50,16 @@ public sealed class CoordinationServer : IAsyncDisposable
         var layout = new StoreLayout(options.Prefix);
         Mirror = new StoreMirror(store, layout, time, loggers.CreateLogger<StoreMirror>().Escaped());
         reports = new ReportRegistry(time);
-        recorder = new HistoryRecorder(Mirror, store, options, time);
+        // A store without instances may serve only other etcd clients, whose history a restart must not discard.
+        var history = new HistoryTrimmer(store, options.CompactAfterBytes) { CompactsAtStart = HasInstances };
+        var counted = new HistoryCountingClient(store, history);
+        recorder = new HistoryRecorder(Mirror, counted, options, time);
         ownership = new OwnershipServer(new OwnershipContext
         {
             Options = options,
-            Store = store,
+            Store = counted,
+            UncountedStore = store,
+            History = history,
             Layout = layout,
             Mirror = Mirror,
             Observer = new SessionRecorder(reports, options.TakesReports ? recorder.History : null),
@@ -62,7 +67,7 @@ public sealed class CoordinationServer : IAsyncDisposable
             Loggers = loggers,
             Logger = logger,
         });
-        AdminServices = CreateAdminServices(store, layout);
+        AdminServices = CreateAdminServices(counted, layout);
         admin = new AdminEndpoints(AdminServices);
         ServerGauges.AddTo(ownership.Metrics, AdminServices);
         if (options.TakesReports)
@@ -170,6 +175,12 @@ public sealed class CoordinationServer : IAsyncDisposable
         new ServerZones(AdminServices.Store, options, time)
             .RunAsync(Mirror, ownership.Lease.GetAsync, cancellationToken);
 
+    private bool HasInstances()
+    {
+        var state = Mirror.Current;
+        return state.Names.Any(name => !state.Get(name).Instances.IsEmpty);
+    }
+
     private void RecordHistory(MirrorUpdate update)
     {
         foreach (var change in update.Changes)
@@ -186,10 +197,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         Crashes = ownership.Crashes,
         Health = ownership.Health,
         Listed = ownership.Listed,
-        Reports = new ReportExchange(store, layout, Mirror, reports, options.ServerId, time)
-        {
-            History = new HistoryTrimmer(store, options.CompactAfterBytes),
-        },
+        Reports = new ReportExchange(store, layout, Mirror, reports, options.ServerId, time),
         History = recorder.History,
         Sessions = ownership.Sessions,
         Routers = ownership.Routers,

@@ -2,6 +2,7 @@ using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Sessions;
+using Divvy.Coordination.Values;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Coordination;
@@ -11,7 +12,13 @@ internal sealed record OwnershipContext
 {
     public required CoordinationOptions Options { get; init; }
 
+    /// <summary>Its writes count toward <see cref="History"/>.</summary>
     public required IEtcdClient Store { get; init; }
+
+    /// <summary>The same store, for writers that count their history themselves.</summary>
+    public required IEtcdClient UncountedStore { get; init; }
+
+    public required HistoryTrimmer History { get; init; }
 
     public required StoreLayout Layout { get; init; }
 

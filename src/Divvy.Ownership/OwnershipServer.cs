@@ -1,3 +1,4 @@
+using Divvy.Client.Etcd;
 using Divvy.Coordination.Containment;
 using Divvy.Coordination.Control;
 using Divvy.Coordination.Databases;
@@ -51,7 +52,9 @@ internal sealed class OwnershipServer : IDisposable
         var layout = context.Layout;
         var mirror = context.Mirror;
         var time = context.Time;
-        Committer = CreateCommitter();
+        // Far more than for values: a mirror that falls behind the compaction must read every record again.
+        var planHistory = new HistoryTrimmer(context.UncountedStore, 16 * options.CompactAfterBytes);
+        Committer = CreateCommitter(planHistory);
         steps = new StepQueue(Committer);
         streams = new StreamLimit(options.MaxStreams);
         redistributions = new RedistributionTracker(time, Metrics);
@@ -73,20 +76,20 @@ internal sealed class OwnershipServer : IDisposable
         loadPublisher = new LoadPublisher(store, layout, loads, Lease, options.ServerId, time);
         probes = new ProbeRegistry(mirror, time);
         progress = new ProgressRegistry(time);
-        var history = new HistoryTrimmer(store, options.CompactAfterBytes) { CompactsAtStart = true };
-        Crashes = new CrashStore(store, layout, mirror, history);
+        Crashes = new CrashStore(store, layout, mirror);
         crashService = new CrashService(Crashes, mirror, time, context.Logger);
         var sessionServices = SessionServicesOf(lookup, sender, loads);
         sessionService = new SessionService(sessionServices, Sessions, streams, options);
-        Controllers = new ControllerHost(ControllerServicesOf(sessionServices.Departures));
+        var planStore = new HistoryCountingClient(context.UncountedStore, planHistory);
+        Controllers = new ControllerHost(ControllerServicesOf(planStore, sessionServices.Departures));
         Namespaces = new NamespaceCreator(store, layout, mirror);
         Listed = new ListedShards(store, layout, mirror, lookup, Committer);
         listing = new ListingService(Listed, Namespaces.EnsureAsync, mirror, Metrics, options.ServerId);
-        var tables = new TableSwitch(options, layout, history, time, context.Logger);
+        var tables = new TableSwitch(options, layout, context.History, time, context.Logger);
         values = new ValueService(store, layout, mirror, tables);
-        writer = new ValueWriter(store, layout, mirror, history, tables, options);
+        writer = new ValueWriter(context.UncountedStore, layout, mirror, context.History, tables, options);
         databases = new DatabaseService(store, mirror, sessionServices.Registrar, options, time);
-        shapes = new ShapeService(store, layout, sessionServices.Registrar, history);
+        shapes = new ShapeService(store, layout, sessionServices.Registrar);
         mirror.Attach(Observe);
     }
 
@@ -180,16 +183,15 @@ internal sealed class OwnershipServer : IDisposable
         Controllers.Observe(update);
     }
 
-    private StepCommitter CreateCommitter()
+    private StepCommitter CreateCommitter(HistoryTrimmer history)
     {
         var mirror = context.Mirror;
-        return new StepCommitter(context.Store, context.Layout, context.Time, context.Options)
+        return new StepCommitter(context.UncountedStore, context.Layout, context.Time, context.Options)
         {
             Committed = (space, done) => done.ToList().ForEach(step => Metrics.Step(space, step.Kind)),
             Conflicted = Metrics.Conflicts,
             OmitsActivations = space => EventHistory.WouldForget(mirror.Current.Get(space), context.Options.MaxEvents),
-            // Far more than for values: a mirror that falls behind the compaction must read every record again.
-            History = new HistoryTrimmer(context.Store, 16 * context.Options.CompactAfterBytes),
+            History = history,
             Raise = step => mirror.Current.Cluster.Floor.Apply(step, mirror.Current.Revision),
         };
     }
@@ -215,16 +217,16 @@ internal sealed class OwnershipServer : IDisposable
         Logger = context.Loggers.CreateLogger<SessionService>().Escaped(),
     };
 
-    private ControllerServices ControllerServicesOf(Departures departures) => new()
+    private ControllerServices ControllerServicesOf(IEtcdClient store, Departures departures) => new()
     {
         Options = context.Options,
-        Store = context.Store,
+        Store = store,
         Layout = context.Layout,
         Mirror = context.Mirror,
         Lease = Lease,
         Committer = Committer,
-        Removal = new NamespaceRemoval(context.Store, context.Layout, context.Logger),
-        History = new EventHistory(context.Store, context.Layout, context.Options.MaxEvents),
+        Removal = new NamespaceRemoval(store, context.Layout, context.Logger),
+        History = new EventHistory(store, context.Layout, context.Options.MaxEvents),
         Departures = departures,
         Health = Health,
         Metrics = Metrics,

@@ -3,7 +3,6 @@ using Divvy.Coordination.Doctor;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Safety;
 using Divvy.Coordination.Servers;
-using Divvy.Coordination.Values;
 
 namespace Divvy.Coordination.Admin;
 
@@ -12,11 +11,7 @@ internal sealed class DoctorAdmin(AdminServices services)
 {
     private static readonly TimeSpan MetricsTimeout = TimeSpan.FromSeconds(4);
 
-    private readonly Survey survey = new(
-        services.Store,
-        services.Layout,
-        new HistoryTrimmer(services.Store, services.Options.CompactAfterBytes),
-        services.Time);
+    private readonly Survey survey = new(services.Store, services.Layout, services.Time);
     private readonly Lock gate = new();
     private Task<DoctorFacts>? gathering;
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
-using Divvy.Coordination.Values;
 
 namespace Divvy.Coordination.Doctor;
 
@@ -15,7 +14,7 @@ namespace Divvy.Coordination.Doctor;
 /// on both sides. A slow network, disk or processor widens the bounds, but cannot make equal clocks appear to differ.
 /// </para>
 /// </remarks>
-internal sealed class Survey(IEtcdClient store, StoreLayout layout, HistoryTrimmer history, TimeProvider time)
+internal sealed class Survey(IEtcdClient store, StoreLayout layout, TimeProvider time)
 {
     /// <summary>The time limit for asking and for all responses.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
@@ -87,10 +86,9 @@ internal sealed class Survey(IEtcdClient store, StoreLayout layout, HistoryTrimm
         var json = JsonSerializer.SerializeToUtf8Bytes(report, DoctorJson.Default.ServerReport);
         try
         {
-            var revision = await store
+            await store
                 .PutAsync(layout.ResponsePrefix(lease) + report.Server, json, lease, cancellationToken)
                 .ConfigureAwait(false);
-            history.Wrote(1, json.Length, revision);
         }
         catch (EtcdException)
         {

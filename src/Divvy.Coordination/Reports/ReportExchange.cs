@@ -3,7 +3,6 @@ using System.Text;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
-using Divvy.Coordination.Values;
 using Divvy.Rpc.Sharding;
 using Divvy.Rpc.Threading;
 using Google.Protobuf;
@@ -30,9 +29,6 @@ internal sealed class ReportExchange(
 
     private readonly ConcurrentDictionary<string, long> leases = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (string Json, long Lease, long At)> written = new(StringComparer.Ordinal);
-
-    /// <summary>Keeps a screen that is open for weeks from filling the store.</summary>
-    public required HistoryTrimmer History { get; init; }
 
     /// <summary>What all servers have; that of the others comes a few seconds after the first look.</summary>
     /// <exception cref="EtcdException">The store does not answer.</exception>
@@ -98,10 +94,9 @@ internal sealed class ReportExchange(
             return true;
         try
         {
-            var revision = await store
+            await store
                 .PutAsync(layout.ReportPrefix(space) + server, Encoding.UTF8.GetBytes(json), lease, cancellationToken)
                 .ConfigureAwait(false);
-            History.Wrote(1, json.Length, revision);
             written[space] = (json, lease, time.GetTimestamp());
             return true;
         }

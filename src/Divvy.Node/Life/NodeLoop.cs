@@ -200,6 +200,8 @@ internal sealed class NodeLoop
             ExpiresLeasesOffPool = true,
             SnapshotsAtStop = true,
             HidesWrites = true,
+            // Compaction by size alone would let a quiet cluster's memory grow for days.
+            RetainedTime = TimeSpan.FromMinutes(1),
             // The first start fills a segment, and every later start reads one.
             Wal = new() { SegmentSize = 16_000_000 },
             // A node knows the new leader at once, and the old one's shards wait for the end of its lease.

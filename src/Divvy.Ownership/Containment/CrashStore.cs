@@ -2,7 +2,6 @@ using System.Globalization;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
-using Divvy.Coordination.Values;
 using Divvy.Core.Identity;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
@@ -12,7 +11,7 @@ namespace Divvy.Coordination.Containment;
 
 /// <summary>Reads and writes the <see cref="CrashRecord"/> of each namespace and the <see cref="RunList"/> of each
 /// session. Failures are <see cref="EtcdException"/>s. Thread-safe.</summary>
-internal sealed class CrashStore(IEtcdClient store, StoreLayout layout, StoreMirror mirror, HistoryTrimmer history)
+internal sealed class CrashStore(IEtcdClient store, StoreLayout layout, StoreMirror mirror)
 {
     /// <summary>Null: the store is durable.</summary>
     public ICrashBackup? Backup { get; private set; }
@@ -125,9 +124,6 @@ internal sealed class CrashStore(IEtcdClient store, StoreLayout layout, StoreMir
     private string KeyOf(string space, SessionId session) =>
         layout.RunPrefix(space) + session.Value.ToString("x", CultureInfo.InvariantCulture);
 
-    private Task NoteWriteAsync(string key, byte[]? value, long revision)
-    {
-        history.Wrote(1, value?.Length ?? 0, revision);
-        return Backup?.TrySaveAsync(key, value, revision) ?? Task.CompletedTask;
-    }
+    private Task NoteWriteAsync(string key, byte[]? value, long revision) =>
+        Backup?.TrySaveAsync(key, value, revision) ?? Task.CompletedTask;
 }

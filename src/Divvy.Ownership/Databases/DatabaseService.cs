@@ -19,7 +19,6 @@ internal sealed class DatabaseService(
     private const int MaxTextLength = 500;
 
     private readonly StoreLayout layout = new(options.Prefix);
-    private readonly HistoryTrimmer history = new(store, options.CompactAfterBytes);
 
     private EngineSwitch Engines => new(store, layout);
 
@@ -89,7 +88,6 @@ internal sealed class DatabaseService(
         var result = await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
         if (!result.Succeeded)
             return;
-        history.Wrote(writes.Count, next.CalculateSize(), result.Revision);
         await mirror.WaitForAsync(new(result.Revision), cancellationToken).ConfigureAwait(false);
     }
 

@@ -68,8 +68,8 @@ public sealed record CoordinationOptions
     /// <summary>The number of events kept per namespace. Range: 10 to 100,000. Default: 1,000.</summary>
     public int MaxEvents { get; init; } = 1_000;
 
-    /// <summary>How many bytes of values or reports this server writes before it compacts the store's history. Default:
-    /// null (never), because a shared store is compacted by its operator.</summary>
+    /// <summary>How many bytes this server writes before it compacts the store's history. Default: null (never),
+    /// because a shared store is compacted by its operator.</summary>
     public long? CompactAfterBytes { get; init; }
 
     /// <summary>A callback that checks for free space before values are set. False rejects the write, unless

@@ -13,8 +13,7 @@ namespace Divvy.Coordination.Shapes;
 /// report (docs/design/shapes.md). Thread-safe.</summary>
 /// <remarks>A store that is too full for values accepts the record, because only an admitted instance can delete them.
 /// </remarks>
-internal sealed class ShapeService(
-    IEtcdClient store, StoreLayout layout, SessionRegistrar sessions, HistoryTrimmer history)
+internal sealed class ShapeService(IEtcdClient store, StoreLayout layout, SessionRegistrar sessions)
 {
     public async ValueTask<SyncShapesResponse> SyncAsync(SyncShapesRequest request, RpcServerContext context)
     {
@@ -78,8 +77,6 @@ internal sealed class ShapeService(
         if (swap.Renumbers)
             txn = txn.Then(EtcdOp.Put(mark, ValueCodec.StampOf(generation: 1, sequence: 1)));
         var result = await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
-        if (result.Succeeded)
-            history.Wrote(1, swap.Next.Length, result.Revision);
         return new() { IsSwapped = result.Succeeded };
     }
 

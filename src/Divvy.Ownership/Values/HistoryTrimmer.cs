@@ -13,25 +13,31 @@ internal sealed class HistoryTrimmer(IEtcdClient store, long? afterBytes)
     private readonly Lock gate = new();
     private long written;
     private long mark;
+    private bool hasCompactedAtStart;
 
-    /// <summary>The count is lost at a restart, so servers that keep restarting would never compact. True: the first
-    /// write compacts, and leaves as many revisions as can be written between two compactions.</summary>
-    public bool CompactsAtStart { get; init; }
+    /// <summary>The count is lost at a restart, so servers that keep restarting would never compact. The first write
+    /// for which this returns true compacts, and leaves as many revisions as can be written between two compactions.
+    /// </summary>
+    public Func<bool>? CompactsAtStart { get; init; }
 
-    public void Wrote(int versions, int bytes, long revision)
+    public void Wrote(long versions, int bytes, long revision)
     {
         if (afterBytes is not { } limit)
             return;
         var upTo = 0L;
         lock (gate)
         {
-            if (mark == 0 && CompactsAtStart)
+            if (!hasCompactedAtStart && CompactsAtStart?.Invoke() == true)
+            {
+                hasCompactedAtStart = true;
                 upTo = revision - (limit / VersionBytes);
+            }
+
             mark = mark == 0 ? revision : mark;
             written += bytes + (versions * VersionBytes);
             if (written >= limit)
             {
-                upTo = mark;
+                upTo = Math.Max(upTo, mark);
                 mark = revision;
                 written = 0;
             }

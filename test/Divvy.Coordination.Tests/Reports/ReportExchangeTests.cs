@@ -2,6 +2,7 @@ using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Reports;
+using Divvy.Coordination.Values;
 using Divvy.Rpc;
 using Divvy.Rpc.InProcess;
 using Divvy.Rpc.Sharding;
@@ -23,7 +24,7 @@ public sealed class ReportExchangeTests
         await etcd.PutAsync(layout.Namespace("game"), StoreCodec.Encode(new NamespaceConfig()));
         await etcd.PutAsync(layout.Viewer("game", "other"), "{}"u8.ToArray(), (await etcd.GrantAsync(TimeSpan.FromHours(1))).Id);
         var (mirror, book) = (new StoreMirror(etcd, layout, TimeProvider.System, NullLogger<StoreMirror>.Instance), new ReportRegistry(time));
-        var exchange = new ReportExchange(etcd, layout, mirror, book, "own", time) { History = new(etcd, afterBytes: 1000) };
+        var exchange = new ReportExchange(new HistoryCountingClient(etcd, new(etcd, afterBytes: 1000)), layout, mirror, book, "own", time);
         using var stop = new CancellationTokenSource();
         var running = Task.WhenAll(mirror.RunAsync(stop.Token), exchange.RunAsync(stop.Token));
         await mirror.WaitUntilAsync(state => state.Find("game") is not null, default);

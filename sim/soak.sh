@@ -86,6 +86,8 @@ mkdir -p "$cache"
   if [ -n "$mutant" ]; then build_mutant; fi
 } 9>"$cache/soak.lock"
 
+# Nodes that restart every minute would spend much of their time on optimizing code. 2000 is hexadecimal.
+export DOTNET_TC_CallCountThreshold=2000 DOTNET_EnableWriteXorExecute=0
 # In a session of its own, Ctrl+C does not reach the nodes and PostgreSQL. The trap tells the soak, which stops them.
 setsid "$copies/current/Divvy.Soak" "${options[@]}" &
 wait $!

@@ -3,12 +3,12 @@ namespace Divvy.Soak;
 /// <summary>The resources of a soak over time, and whether they have leveled off.</summary>
 public sealed class ResourceHistory
 {
-    /// <summary>A log grows by whole segments until a snapshot replaces it, which can take an hour. So it has a limit,
-    /// and no level.</summary>
-    public const string Logs = "logs, MB";
+    /// <summary>A log grows by whole segments until a snapshot replaces it, which can take an hour. So the nodes' files
+    /// have a limit, and no level.</summary>
+    public const string Files = "files, MB";
 
     /// <summary>Three nodes with segments of 16 MB: 64 MiB can touch six of them, and one more is prepared.</summary>
-    private const double MaxLogs = 3 * 7 * 16;
+    private const double MaxFiles = 3 * 7 * 16;
 
     private const double MaxGrowth = 0.1;
     private const int MinutesInRow = 10;
@@ -31,7 +31,7 @@ public sealed class ResourceHistory
     public void Add(TimeSpan at, IReadOnlyDictionary<string, double> values) => samples.Add(new(at, values));
 
     /// <summary>Describes each resource that has grown too much.</summary>
-    public List<string> FindGrowth() => [.. FindGrowthSinceWarmUp(), .. FindLongLogs()];
+    public List<string> FindGrowth() => [.. FindGrowthSinceWarmUp(), .. FindLargeFiles()];
 
     public override string ToString()
     {
@@ -46,10 +46,10 @@ public sealed class ResourceHistory
     private static double Median(List<Sample> some, string name) =>
         some.Select(sample => sample.Values[name]).Order().ElementAt(some.Count / 2);
 
-    private List<string> FindLongLogs()
+    private List<string> FindLargeFiles()
     {
-        var peak = samples.Select(sample => sample.Values.GetValueOrDefault(Logs)).DefaultIfEmpty().Max();
-        return peak > MaxLogs ? [$"FAILED: {Logs}: {peak:F0}, which is above the limit of {MaxLogs}."] : [];
+        var peak = samples.Select(sample => sample.Values.GetValueOrDefault(Files)).DefaultIfEmpty().Max();
+        return peak > MaxFiles ? [$"FAILED: {Files}: {peak:F0}, which is above the limit of {MaxFiles}."] : [];
     }
 
     private List<string> FindGrowthSinceWarmUp()
@@ -60,7 +60,7 @@ public sealed class ResourceHistory
         var late = samples.FindAll(sample => sample.At >= samples[^1].At - window);
         if (early.Count == 0)
             return ["FAILED: no resources were measured around the end of the first hour."];
-        var medians = Names.Except([Logs]).Select(name => (Name: name, Early: Median(early, name), Late: Median(late, name)));
+        var medians = Names.Except([Files]).Select(name => (Name: name, Early: Median(early, name), Late: Median(late, name)));
         return [.. medians.Where(one => one.Late > one.Early * (1 + MaxGrowth))
             .Select(one => $"FAILED: {one.Name}: {one.Early:F0} after the first hour, and {one.Late:F0} at the end.")];
     }

@@ -9,13 +9,13 @@ public sealed class ResourceHistoryTests
         Record(minutes: 120).FindGrowth().ShouldBe(["FAILED: leak: 460 after the first hour, and 510 at the end."]);
 
     [Fact]
-    public void Logs_AboveTheirLimit_FailInARunOfAnyLength()
+    public void Files_AboveTheirLimit_FailInARunOfAnyLength()
     {
         var history = new ResourceHistory();
 
-        history.Add(TimeSpan.Zero, new Dictionary<string, double> { [ResourceHistory.Logs] = 352 });
+        history.Add(TimeSpan.Zero, new Dictionary<string, double> { [ResourceHistory.Files] = 352 });
 
-        history.FindGrowth().ShouldBe(["FAILED: logs, MB: 352, which is above the limit of 336."]);
+        history.FindGrowth().ShouldBe(["FAILED: files, MB: 352, which is above the limit of 336."]);
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class ResourceHistoryTests
             {
                 ["leak"] = 400 + minute,
                 ["warm-up"] = Math.Min(60, minute),
-                [ResourceHistory.Logs] = 48 + minute,
+                [ResourceHistory.Files] = 48 + minute,
                 ["spike"] = minute == minutes ? 900 : 100,
             });
         }

@@ -36,15 +36,13 @@ internal sealed class Fleet : IAsyncDisposable
 
     public bool HasDatabase => postgres is not null;
 
-    /// <summary>The size of the database, or else of the nodes' directories. Neither includes write-ahead logs.</summary>
-    /// <exception cref="IOException">A file was deleted meanwhile.</exception>
-    public async Task<long> MeasureDataAsync() => postgres is null
-        ? MeasureFiles(file => !IsLog(file))
-        : long.Parse(await postgres.AskAsync("SELECT pg_database_size(current_database())"));
+    /// <summary>The size of the database on disk, without its write-ahead log. Null: there is none.</summary>
+    public async Task<long?> MeasureDatabaseAsync() =>
+        postgres is null ? null : long.Parse(await postgres.AskAsync("SELECT pg_database_size(current_database())"));
 
-    /// <summary>The size of the nodes' write-ahead logs.</summary>
+    /// <summary>The size of the nodes' directories.</summary>
     /// <exception cref="IOException">A file was deleted meanwhile.</exception>
-    public long MeasureLogs() => MeasureFiles(IsLog);
+    public long MeasureFiles() => new DirectoryInfo(data.Path).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
 
     /// <exception cref="IOException">No node is running.</exception>
     public NodePorts ChooseRunning(int number)
@@ -69,11 +67,6 @@ internal sealed class Fleet : IAsyncDisposable
         Clock.Dispose();
         data.Dispose();
     }
-
-    private static bool IsLog(FileInfo file) => file.Directory!.Name == "wal";
-
-    private long MeasureFiles(Func<FileInfo, bool> counts) =>
-        new DirectoryInfo(data.Path).EnumerateFiles("*", SearchOption.AllDirectories).Where(counts).Sum(file => file.Length);
 
     private string[] ArgumentsOf(NodePorts node)
     {

@@ -25,6 +25,17 @@ public sealed class SoakCommandTests
         output.ToString().Trim().Split('\n').ShouldHaveSingleItem().ShouldStartWith("Divvy.Soak: ");
     }
 
+    [Fact]
+    public async Task Invoke_SurvivorWithUpgrades_IsRejected()
+    {
+        var output = new StringWriter();
+
+        var code = await SoakCommand.InvokeAsync(["--survivor", "--previous", Environment.ProcessPath!], output, output);
+
+        code.ShouldBe(SoakCommand.BadArguments);
+        output.ToString().ShouldContain("--survivor excludes --previous");
+    }
+
     [InstalledFact("gcc")]
     [Trait("Category", "Slow")]
     public Task Invoke_OneRoundOnTheEmbeddedStore_Passes() => RunOneRoundAsync("embedded");
@@ -46,5 +57,6 @@ public sealed class SoakCommandTests
 
         code.ShouldBe(SoakCommand.Passed, output.ToString());
         output.ToString().ShouldMatch(@"Round 1, seed 1: \d+ programs, [1-9]\d* turns");
+        output.ToString().ShouldMatch(@"live heap, kB: [1-9].*store, kB: [1-9]");
     }
 }

@@ -33,7 +33,7 @@ internal sealed class NodeProcess : Distribution.Node
         run.Report.Kills.Watch(process);
         var channel = new UnsureChannel(Loop.Channel, process, run.Random)
         {
-            Rejects = run.RejectsWrite,
+            Rejects = () => run.RejectsWrite(),
             ListSent = list => run.Report.Kills.NoteSent(process, list),
         };
         var channels = Channels = new ServerChannels([channel]);

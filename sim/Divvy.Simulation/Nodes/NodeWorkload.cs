@@ -3,6 +3,7 @@ using Divvy.Coordination.Admin;
 using Divvy.Simulation.Faults;
 using Divvy.Simulation.Runs;
 using Divvy.Simulation.World;
+using Divvy.Store.Metrics;
 
 namespace Divvy.Simulation.Nodes;
 
@@ -43,9 +44,26 @@ internal sealed class NodeWorkload : IWorkload
 
         world.Trace.Add(TraceKind.Phase, "run", "heals");
         if (await RequireServiceAsync(run, options.HealWithin) && await growth.RequireAsync(options.HealWithin)
-            && await new NodeOperations(run).RunOneAsync())
-            await RequireServiceAsync(run, options.HealWithin);
+            && await new NodeOperations(run).RunOneAsync() && await RequireServiceAsync(run, options.HealWithin)
+            && world.Fork("quiet").Chance(0.1))
+            await RequireCompactionAsync(run);
         run.Writes.Judge();
+    }
+
+    /// <summary>A quiet cluster writes too little to compact its history by size, so it must do that by age.</summary>
+    private static async Task RequireCompactionAsync(NodeRun run)
+    {
+        run.RejectsWrite = () => true;
+        await run.World.Delay(TimeSpan.FromSeconds(15));
+        var revision = Stores().Max(store => store.Revision);
+        run.Report.Count("quiet periods");
+        await run.RequireAsync(
+            "history",
+            $"revision {revision} is not compacted",
+            TimeSpan.FromSeconds(150),
+            () => Stores().All(store => store.CompactedRevision >= revision));
+
+        IEnumerable<StoreSnapshot> Stores() => run.Members.Select(machine => machine.Running!.Loop.Server!.Store.Snapshot());
     }
 
     private static Task<bool> RequireServiceAsync(NodeRun run, TimeSpan within)

@@ -1,7 +1,6 @@
 namespace Divvy.Client.Etcd;
 
-/// <summary>Passes every call on; a test overrides the one it wants to disturb.</summary>
-/// <remarks>The simulator and the coordination tests each compile this file.</remarks>
+/// <summary>Forwards every call to another client. A subclass overrides those that it observes or disturbs.</summary>
 internal abstract class DelegatingEtcdClient(IEtcdClient inner) : IEtcdClient
 {
     public IReadOnlyList<string> Endpoints => inner.Endpoints;
@@ -13,28 +12,33 @@ internal abstract class DelegatingEtcdClient(IEtcdClient inner) : IEtcdClient
     public virtual Task<TimeSpan?> KeepAliveOnceAsync(long id, CancellationToken cancellationToken = default) =>
         inner.KeepAliveOnceAsync(id, cancellationToken);
 
-    public Task<RangeResult> GetAsync(EtcdRange range, GetOptions? options = null, CancellationToken cancellationToken = default) =>
+    public Task<RangeResult> GetAsync(
+        EtcdRange range, GetOptions? options = null, CancellationToken cancellationToken = default) =>
         inner.GetAsync(range, options, cancellationToken);
 
-    public Task<long> PutAsync(
+    public virtual Task<long> PutAsync(
         string key, ReadOnlyMemory<byte> value, long lease = 0, CancellationToken cancellationToken = default) =>
         inner.PutAsync(key, value, lease, cancellationToken);
 
-    public Task<DeleteResult> DeleteAsync(EtcdRange range, bool previous = false, CancellationToken cancellationToken = default) =>
+    public virtual Task<DeleteResult> DeleteAsync(
+        EtcdRange range, bool previous = false, CancellationToken cancellationToken = default) =>
         inner.DeleteAsync(range, previous, cancellationToken);
 
     public virtual Task<TxnResult> TxnAsync(EtcdTxn txn, CancellationToken cancellationToken = default) =>
         inner.TxnAsync(txn, cancellationToken);
 
-    public Task CompactAsync(long revision, bool physical = false, CancellationToken cancellationToken = default) =>
+    public virtual Task CompactAsync(
+        long revision, bool physical = false, CancellationToken cancellationToken = default) =>
         inner.CompactAsync(revision, physical, cancellationToken);
 
     public Task<LeaseGrant> GrantAsync(TimeSpan ttl, long id = 0, CancellationToken cancellationToken = default) =>
         inner.GrantAsync(ttl, id, cancellationToken);
 
-    public Task RevokeAsync(long id, CancellationToken cancellationToken = default) => inner.RevokeAsync(id, cancellationToken);
+    public Task RevokeAsync(long id, CancellationToken cancellationToken = default) =>
+        inner.RevokeAsync(id, cancellationToken);
 
-    public Task<LeaseInfo?> TimeToLiveAsync(long id, bool keys = false, CancellationToken cancellationToken = default) =>
+    public Task<LeaseInfo?> TimeToLiveAsync(
+        long id, bool keys = false, CancellationToken cancellationToken = default) =>
         inner.TimeToLiveAsync(id, keys, cancellationToken);
 
     public Task<StatusResult> StatusAsync(string? endpoint = null, CancellationToken cancellationToken = default) =>

@@ -38,7 +38,7 @@ jobs:
       matrix:
         engine: [embedded, postgres]
         # With upgrades, the soak excuses the faults of the earlier release.
-        upgrades: ["", "--no-upgrades"]
+        mode: ["", "--no-upgrades", "--survivor"]
     runs-on: ubuntu-latest
     container: debian:12
     timeout-minutes: 180
@@ -52,9 +52,9 @@ jobs:
         with:
           global-json-file: global.json
       - run: eng/install-peers.sh --essential
-      - run: sim/soak.sh --engine ${{ matrix.engine }} ${{ matrix.upgrades }} --duration 2h --seed "$((GITHUB_RUN_NUMBER * 1000))" --keep-going
+      - run: sim/soak.sh --engine ${{ matrix.engine }} ${{ matrix.mode }} --duration 2h --seed "$((GITHUB_RUN_NUMBER * 1000))" --keep-going
       - if: ${{ failure() }}
         uses: actions/upload-artifact@v4
         with:
-          name: soak-${{ matrix.engine }}${{ matrix.upgrades }}
+          name: soak-${{ matrix.engine }}${{ matrix.mode }}
           path: artifacts/soak

@@ -57,7 +57,8 @@ public sealed class DefaultSettingsTests : IAsyncLifetime
         (await ScoreAsync(copy), await ScoreAsync(first)).ShouldBe(("1", "2"));
     }
 
-    [Fact]
+    /// <summary>A starved node can send two heartbeats before it applies its roles, and the server warns of that.</summary>
+    [Fact, Trait("Category", "Alone")]
     public async Task FirstStart_InDevelopment_LogsTenLinesAtMost_AndServesTheConsole()
     {
         var node = await StartAsync(["game"], "here", "environment=Development");

@@ -82,7 +82,7 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
         do
         {
             var phase = new UpgradePhase(rounds);
-            if (upgrade is null || !phase.AwaitsRollback)
+            if (upgrade is null || !phase.KeepsDate)
                 fleet.Clock.Advance(skippedBeforeRound);
             if (upgrade is not null)
                 cluster.Upgrade = upgrade.StepAsync(phase, options.RoundLength * Random.Shared.NextDouble());

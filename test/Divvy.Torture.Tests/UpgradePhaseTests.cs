@@ -12,7 +12,8 @@ public sealed class UpgradePhaseTests
 
         foreach (var phase in Enumerable.Range(0, 18).Select(round => new UpgradePhase(round)))
         {
-            phase.AwaitsRollback.ShouldBe(!isCurrent.Contains(false), $"{phase}");
+            var staying = isCurrent.Where((_, node) => node != phase.Node);
+            phase.KeepsDate.ShouldBe(!staying.Contains(false), $"{phase}");
             if (phase.HasOnlyCurrentBuild)
             {
                 isCurrent.ShouldNotContain(false, $"{phase}");

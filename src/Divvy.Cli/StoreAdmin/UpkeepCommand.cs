@@ -19,14 +19,27 @@ internal static class UpkeepCommand
         var physical = TypedOption.Flag("--physical", "Wait until the space is free.");
         return verb.Running("compact", "Discard history.", [revision, physical], async (call, cancel) =>
         {
-            var upTo = call.Parsed.GetValue(revision)
+            var named = call.Parsed.GetValue(revision);
+            var upTo = named
                 ?? (await call.Client.AnyAsync(EtcdMethods.Status, new StatusRequest(), cancel)).Header.Revision;
             var request = new CompactionRequest { Revision = upTo, Physical = call.Parsed.GetValue(physical) };
-            await call.Client.AnyAsync(EtcdMethods.Compact, request, cancel);
-            call.Say(new { Revision = upTo }, $"Compacted at revision {upTo}.");
+            try
+            {
+                await call.Client.AnyAsync(EtcdMethods.Compact, request, cancel);
+                call.Say(new { Revision = upTo }, $"Compacted at revision {upTo}.");
+            }
+            catch (CommandException failure) when (named is null && IsCompacted(failure))
+            {
+                call.Say(new { Revision = upTo }, $"The store is already compacted at revision {upTo}.");
+            }
+
             return ExitCode.Ok;
         });
     }
+
+    private static bool IsCompacted(CommandException failure) =>
+        failure.InnerException is RpcException { Code: RpcStatusCode.OutOfRange } rejection
+        && rejection.Detail.EndsWith("has been compacted", StringComparison.Ordinal);
 
     public static Command Defrag(StoreVerb verb) => verb.Running(
         "defrag",

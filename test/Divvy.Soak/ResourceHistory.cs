@@ -7,6 +7,9 @@ public sealed class ResourceHistory
     /// have a limit, and no level.</summary>
     public const string Files = "files, MB";
 
+    public const string Store = "store, kB";
+    public const string Values = "stored values";
+
     /// <summary>Three nodes with segments of 16 MB: 64 MiB can touch six of them, and one more is prepared.</summary>
     private const double MaxFiles = 3 * 7 * 16;
 
@@ -19,16 +22,28 @@ public sealed class ResourceHistory
     /// <summary>Restarts make single samples differ, so medians of this period are compared.</summary>
     private static readonly TimeSpan window = TimeSpan.FromMinutes(20);
 
+    /// <summary>These triple and fall back within a few rounds, which hides a growth of a tenth. So their growth is
+    /// measured between two rests.</summary>
+    private static readonly string[] measuredAtRest = [Store, Values];
+
     private readonly List<Sample> samples = [];
+    private readonly List<Sample> rests = [];
 
     /// <summary>When the first compared period begins. In a run of two hours, the second begins as much later.</summary>
     public static TimeSpan ComparedAfter => warmUp - (window / 2);
 
     private IEnumerable<string> Names => samples.Take(1).SelectMany(sample => sample.Values.Keys);
 
-    private bool IsLongEnough => samples is [.., var last] && last.At >= (2 * warmUp) - (window / 2);
+    private bool IsLongEnough => rests.Count > 1;
 
     public void Add(TimeSpan at, IReadOnlyDictionary<string, double> values) => samples.Add(new(at, values));
+
+    /// <summary>Whether to rest after a round: after the first hour of a run that is long enough, and at its end.</summary>
+    public bool IsRestDue(TimeSpan at, TimeSpan duration) =>
+        duration >= 2 * warmUp && at >= (rests.Count == 0 ? warmUp : duration);
+
+    /// <summary>Records what is left when the load has stopped and every retention has passed.</summary>
+    public void AddRest(TimeSpan at, IReadOnlyDictionary<string, double> values) => rests.Add(new(at, values));
 
     /// <summary>Describes each resource that has grown too much.</summary>
     public List<string> FindGrowth() => [.. FindGrowthSinceWarmUp(), .. FindLargeFiles()];
@@ -38,6 +53,8 @@ public sealed class ResourceHistory
         List<string> lines = [$"{"from minute",11}{string.Concat(Names.Select(name => $"{name,15}"))}"];
         foreach (var row in samples.GroupBy(sample => (int)sample.At.TotalMinutes / MinutesInRow * MinutesInRow))
             lines.Add($"{row.Key,11}{string.Concat(Names.Select(name => $"{Median([.. row], name),15:F0}"))}");
+        foreach (var rest in rests)
+            lines.Add($"{$"rest at {rest.At.TotalMinutes:F0}",11}{string.Concat(Names.Select(name => $"{rest.Values[name],15:F0}"))}");
         if (!IsLongEnough)
             lines.Add("Growth is judged only in a run of two hours.");
         return string.Join('\n', lines);
@@ -60,9 +77,18 @@ public sealed class ResourceHistory
         var late = samples.FindAll(sample => sample.At >= samples[^1].At - window);
         if (early.Count == 0)
             return ["FAILED: no resources were measured around the end of the first hour."];
-        var medians = Names.Except([Files]).Select(name => (Name: name, Early: Median(early, name), Late: Median(late, name)));
-        return [.. medians.Where(one => one.Late > one.Early * (1 + MaxGrowth))
-            .Select(one => $"FAILED: {one.Name}: {one.Early:F0} after the first hour, and {one.Late:F0} at the end.")];
+        var medians = Names.Except([Files, .. measuredAtRest]).Select(name => (Name: name, Early: Median(early, name), Late: Median(late, name)));
+        var grown = medians.Where(one => one.Late > one.Early * (1 + MaxGrowth))
+            .Select(one => $"FAILED: {one.Name}: {one.Early:F0} after the first hour, and {one.Late:F0} at the end.");
+        return [.. grown, .. FindGrowthAtRest(early)];
+    }
+
+    /// <summary>Almost nothing is left at rest, so the allowed growth is a share of the level under load.</summary>
+    private List<string> FindGrowthAtRest(List<Sample> early)
+    {
+        var levels = measuredAtRest.Select(name => (Name: name, Early: rests[0].Values[name], Late: rests[^1].Values[name], Loaded: Median(early, name)));
+        return [.. levels.Where(one => one.Late - one.Early > one.Loaded * MaxGrowth)
+            .Select(one => $"FAILED: {one.Name} at rest: {one.Early:F0} after the first hour, and {one.Late:F0} at the end. Under load: {one.Loaded:F0}.")];
     }
 
     private sealed record Sample(TimeSpan At, IReadOnlyDictionary<string, double> Values);

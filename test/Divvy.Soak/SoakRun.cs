@@ -37,6 +37,8 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
     private int rounds;
     private int failedRounds;
 
+    private bool MayContinue => failedRounds == 0 || options.KeepGoing;
+
     /// <summary>Returns whether no round has failed and no resource keeps growing. Cancellation abandons the round in progress.</summary>
     public async Task<bool> RunAsync(CancellationToken cancellationToken)
     {
@@ -73,15 +75,19 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
         return failedRounds == 0 && growth.Count == 0;
     }
 
+    private static string Describe(Dictionary<string, double> sample) => string.Join("; ", sample.Select(one => $"{one.Key}: {one.Value:F0}"));
+
     private async Task RunRoundsAsync(Fleet fleet, CancellationToken cancellationToken)
     {
         var cluster = new ProcessCluster(fleet, journal);
         var upgrade = options.Previous is null ? null : new RollingUpgrade(fleet, options.Previous, options.Node, journal);
         await cluster.HealAsync().WaitAsync(cancellationToken);
         var clock = Stopwatch.StartNew();
-        do
+        var roundsBeforeRest = 0;
+        var loaded = TimeSpan.Zero;
+        while (loaded < options.Duration && MayContinue)
         {
-            var phase = new UpgradePhase(rounds);
+            var phase = new UpgradePhase(rounds - roundsBeforeRest);
             if (upgrade is null || !phase.KeepsDate)
                 fleet.Clock.Advance(skippedBeforeRound);
             if (upgrade is not null)
@@ -91,10 +97,36 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
             if (await ResourceMeter.TryMeasureAsync(fleet, cluster).WaitAsync(maxOvertime, cancellationToken) is { } sample)
             {
                 resources.Add(clock.Elapsed, sample);
-                output.WriteLine($"  {string.Join("; ", sample.Select(one => $"{one.Key}: {one.Value:F0}"))}");
+                output.WriteLine($"  {Describe(sample)}");
+            }
+
+            loaded = clock.Elapsed;
+            if (resources.IsRestDue(loaded, options.Duration) && MayContinue)
+            {
+                clock.Stop();
+                await RestAsync(fleet, cluster, upgrade, loaded, cancellationToken);
+                clock.Start();
+                roundsBeforeRest = rounds;
             }
         }
-        while (clock.Elapsed < options.Duration && (failedRounds == 0 || options.KeepGoing));
+    }
+
+    /// <summary>Rests on the current build, and leaves all nodes on the build with which the soak began.</summary>
+    private async Task RestAsync(Fleet fleet, ProcessCluster cluster, RollingUpgrade? upgrade, TimeSpan at, CancellationToken cancellationToken)
+    {
+        output.WriteLine($"Resting after round {rounds}");
+        if (upgrade is not null)
+            await upgrade.ReplaceAllAsync(cluster, isUpgrade: true).WaitAsync(cancellationToken);
+        await Rest.WaitAsync(fleet.Clock, cancellationToken);
+        var sample = await ResourceMeter.TryMeasureAsync(fleet, cluster).WaitAsync(maxOvertime, cancellationToken);
+        resources.AddRest(at, sample ?? throw new IOException("A node did not respond during a rest."));
+        output.WriteLine($"  {Describe(sample)}");
+        foreach (var line in await Rest.DescribeValuesAsync(cluster))
+            output.WriteLine(line);
+        if (upgrade is not null)
+            await upgrade.ReplaceAllAsync(cluster, isUpgrade: false).WaitAsync(cancellationToken);
+        if (!journal.Failures.IsEmpty)
+            ReportFailures(fleet, verdict: null);
     }
 
     private async Task RunRoundAsync(Fleet fleet, ProcessCluster cluster, ulong seed, bool hasRelease, CancellationToken cancellationToken)

@@ -20,8 +20,8 @@ internal static class ResourceMeter
                 ["threads"] = Sum(nodes, process => process.Threads.Count),
                 ["handles"] = Sum(nodes, process => process.HandleCount),
                 [ResourceHistory.Files] = fleet.MeasureFiles() / 1e6,
-                ["store, kB"] = await MeasureStoreAsync(nodes[0]) / 1e3,
-                ["stored values"] = (await cluster.ExportAsync()).Count,
+                [ResourceHistory.Store] = await MeasureStoreAsync(nodes[0]) / 1e3,
+                [ResourceHistory.Values] = (await cluster.ExportAsync()).Count,
             };
             if (await fleet.MeasureDatabaseAsync() is { } database)
                 sample["database, kB"] = database / 1e3;

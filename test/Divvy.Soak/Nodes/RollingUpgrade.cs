@@ -9,10 +9,26 @@ internal sealed class RollingUpgrade(Fleet fleet, string previous, string curren
         if (phase.HasOnlyCurrentBuild)
             return;
         await Task.Delay(delay);
-        var node = fleet.Nodes[phase.Node];
-        var action = phase.IsUpgrade ? "upgrade" : "rollback";
+        await ReplaceAsync(fleet.Nodes[phase.Node], phase.IsUpgrade);
+    }
+
+    /// <summary>Gives all nodes one build, and lets the cluster heal after each.</summary>
+    public async Task ReplaceAllAsync(ProcessCluster cluster, bool isUpgrade)
+    {
+        foreach (var node in fleet.Nodes.Where(node => node.Executable != BuildOf(isUpgrade)))
+        {
+            await ReplaceAsync(node, isUpgrade);
+            await cluster.HealAsync();
+        }
+    }
+
+    private string BuildOf(bool isUpgrade) => isUpgrade ? current : previous;
+
+    private async Task ReplaceAsync(NodeProcess node, bool isUpgrade)
+    {
+        var action = isUpgrade ? "upgrade" : "rollback";
         journal.Note($"{action} {node.Ports.Name}");
-        node.Executable = phase.IsUpgrade ? current : previous;
+        node.Executable = BuildOf(isUpgrade);
         await node.RestartAsync(TimeSpan.Zero, kills: false);
         journal.Count($"{action} of a node");
     }

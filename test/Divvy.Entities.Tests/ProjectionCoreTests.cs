@@ -147,6 +147,20 @@ public sealed class ProjectionCoreTests
     }
 
     [Fact]
+    public void FillRanges_AfterAReportOfAReleaseWithoutClaims_NeedNoClaimForGood()
+    {
+        var ofRelease = new FillReport { Shard = RangeOf(0, 3, generation: 1) };
+        var current = new FillReport(ofRelease) { NeedsClaim = true };
+        var record = FillRanges.Apply(new() { NeedsClaim = true }, current);
+        record.NeedsClaim.ShouldBeTrue();
+
+        record = FillRanges.Apply(record, ofRelease);
+        record = FillRanges.Apply(record, current);
+
+        record.NeedsClaim.ShouldBeFalse();
+    }
+
+    [Fact]
     public void FillRanges_AfterAnOwnerHasLoadedItsShardAgain_BeginAgain()
     {
         var whole = RangeOf(0, Cells - 1, generation: 9);

@@ -15,6 +15,8 @@ public abstract class ProjectionOwnerTests(Postgres postgres) : IClassFixture<Po
 {
     private const string Untouched = "a=1 own, b=1 own";
 
+    private static TimeSpan ReportInterval => TimeSpan.FromSeconds(11);
+
     protected string Connection => postgres.Connection;
 
     [InstalledFact("initdb")]
@@ -116,6 +118,22 @@ public abstract class ProjectionOwnerTests(Postgres postgres) : IClassFixture<Po
         // The table's former owner holds back the first claim until the rebuild has begun.
         await next.ClientFor("a").RebuildProjectionAsync("rows");
         await postgres.AskAsync(DeleteOwner);
+        await NoteAsync(next, "a");
+
+        (await RowsAsync()).ShouldBe("a=2 own, b=1 own");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Table_OfAReleaseWithoutOwners_StaysWithItsValues_AfterThatReleaseHasDeletedTheRecordForARebuild()
+    {
+        var values = await ExportWithoutClaimAsync();
+        await using var next = await StartAsync();
+        await next.ImportAsync(values);
+        await next.AdvanceAsync(ReportInterval);
+
+        await next.WriteAsync(FillRecord.Key, FillRecord.NameOf("rows"), null);
+        await postgres.AskAsync(DeleteOwner);
+        await next.AdvanceAsync(ReportInterval);
         await NoteAsync(next, "a");
 
         (await RowsAsync()).ShouldBe("a=2 own, b=1 own");

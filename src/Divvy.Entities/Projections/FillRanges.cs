@@ -29,7 +29,7 @@ internal static class FillRanges
             Build = record.Build,
             Cluster = report.Cluster,
             Ranges = { Merge(ranges) },
-            NeedsClaim = record.NeedsClaim,
+            NeedsClaim = record.NeedsClaim && report.NeedsClaim,
         };
     }
 

@@ -43,7 +43,7 @@ internal static class FillRecords
         var next = FillRanges.Apply(record, report);
         if (!next.Equals(record))
             transaction.Store(key, new(next.ToByteArray(), 0));
-        var reply = new FillRecord { Build = next.Build };
+        var reply = new FillRecord { Build = next.Build, NeedsClaim = next.NeedsClaim };
         if (FillRanges.FindUnfilled(next, report.Shard) is { } unfilled)
             reply.Ranges.Add(unfilled);
         return new() { Fill = reply };

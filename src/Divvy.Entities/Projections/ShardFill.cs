@@ -114,10 +114,13 @@ internal sealed partial class ShardFill(EntityContext context, MarkedShard marks
 
     private async Task<FillRecord?> ReportAsync(FillReport report)
     {
+        report.NeedsClaim = projector.Guard.NeedsClaim;
         var request = new EntityRequest { Fill = new() { Projection = projector.Projection.Name, Report = report } };
         var reply = await context.Transport.SendAsync(FillRecord.Key, request, default).ConfigureAwait(false);
         if (!reply.IsDone && Shard.IsOpen && failureLog.IsDue(context.NowMs))
             LogDelayed(context.Log, null, projector.Projection.Name, Shard.Shard.ToString(), reply.Cause);
+        if (reply.Fill is { NeedsClaim: false })
+            projector.Guard.NoteUnclaimedUse();
         return reply.Fill;
     }
 

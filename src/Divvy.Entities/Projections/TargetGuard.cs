@@ -18,6 +18,7 @@ internal sealed partial class TargetGuard(EntityContext context, string projecti
     private readonly LogThrottle delayLog = new();
     private long version;
     private bool hasWarned;
+    private volatile bool knowsUnclaimedUse;
 
     /// <summary>At least as high as every version that any instance had sent before the last claim.</summary>
     public long Version => Volatile.Read(ref version);
@@ -30,6 +31,14 @@ internal sealed partial class TargetGuard(EntityContext context, string projecti
 
     /// <summary>Why this cluster must not write to the target; null: no reason is known.</summary>
     public string? Rejection { get; private set; }
+
+    /// <summary>False: rows without an owner come from this cluster's values, and no claim of this instance records
+    /// that yet.</summary>
+    public bool NeedsClaim => !knowsUnclaimedUse || Version > 0;
+
+    /// <summary>Remembers that version 0.3.0 has used the target for these values. Its rebuild deletes the record that
+    /// says so.</summary>
+    public void NoteUnclaimedUse() => knowsUnclaimedUse = true;
 
     /// <summary>False: nothing may be sent now. The cause is logged.</summary>
     /// <param name="neededVersion">The highest version that will be sent.</param>

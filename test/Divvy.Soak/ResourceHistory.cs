@@ -7,11 +7,15 @@ public sealed class ResourceHistory
     /// have a limit, and no level.</summary>
     public const string Files = "files, MB";
 
+    public const string LogEntries = "log entries";
     public const string Store = "store, kB";
     public const string Values = "stored values";
 
     /// <summary>Three nodes with segments of 16 MB: 64 MiB can touch six of them, and one more is prepared.</summary>
     private const double MaxFiles = 3 * 7 * 16;
+
+    /// <summary>The audit log keeps 10,000 entries, and the event log 1,000. Both are trimmed in batches.</summary>
+    private const double MaxLogEntries = 12_000;
 
     private const double MaxGrowth = 0.1;
     private const int MinutesInRow = 10;
@@ -46,7 +50,7 @@ public sealed class ResourceHistory
     public void AddRest(TimeSpan at, IReadOnlyDictionary<string, double> values) => rests.Add(new(at, values));
 
     /// <summary>Describes each resource that has grown too much.</summary>
-    public List<string> FindGrowth() => [.. FindGrowthSinceWarmUp(), .. FindLargeFiles()];
+    public List<string> FindGrowth() => [.. FindGrowthSinceWarmUp(), .. FindExcess(Files, MaxFiles), .. FindExcess(LogEntries, MaxLogEntries)];
 
     public override string ToString()
     {
@@ -63,10 +67,10 @@ public sealed class ResourceHistory
     private static double Median(List<Sample> some, string name) =>
         some.Select(sample => sample.Values[name]).Order().ElementAt(some.Count / 2);
 
-    private List<string> FindLargeFiles()
+    private List<string> FindExcess(string name, double limit)
     {
-        var peak = samples.Select(sample => sample.Values.GetValueOrDefault(Files)).DefaultIfEmpty().Max();
-        return peak > MaxFiles ? [$"FAILED: {Files}: {peak:F0}, which is above the limit of {MaxFiles}."] : [];
+        var peak = samples.Select(sample => sample.Values.GetValueOrDefault(name)).DefaultIfEmpty().Max();
+        return peak > limit ? [$"FAILED: {name}: {peak:F0}, which is above the limit of {limit}."] : [];
     }
 
     private List<string> FindGrowthSinceWarmUp()
@@ -77,7 +81,8 @@ public sealed class ResourceHistory
         var late = samples.FindAll(sample => sample.At >= samples[^1].At - window);
         if (early.Count == 0)
             return ["FAILED: no resources were measured around the end of the first hour."];
-        var medians = Names.Except([Files, .. measuredAtRest]).Select(name => (Name: name, Early: Median(early, name), Late: Median(late, name)));
+        var medians = Names.Except([Files, LogEntries, .. measuredAtRest])
+            .Select(name => (Name: name, Early: Median(early, name), Late: Median(late, name)));
         var grown = medians.Where(one => one.Late > one.Early * (1 + MaxGrowth))
             .Select(one => $"FAILED: {one.Name}: {one.Early:F0} after the first hour, and {one.Late:F0} at the end.");
         return [.. grown, .. FindGrowthAtRest(early)];

@@ -30,14 +30,16 @@ public sealed class ResourceHistoryTests
         string.Join(' ', rows.Select(row => row.Split(' ', StringSplitOptions.RemoveEmptyEntries)[2])).ShouldBe(expected);
     }
 
-    [Fact]
-    public void Files_AboveTheirLimit_FailInARunOfAnyLength()
+    [Theory]
+    [InlineData(ResourceHistory.Files, 352, 336)]
+    [InlineData(ResourceHistory.LogEntries, 12_001, 12_000)]
+    public void FilesAndLogs_AboveTheirLimits_FailInARunOfAnyLength(string name, int size, int limit)
     {
         var history = new ResourceHistory();
 
-        history.Add(TimeSpan.Zero, new Dictionary<string, double> { [ResourceHistory.Files] = 352 });
+        history.Add(TimeSpan.Zero, new Dictionary<string, double> { [name] = size });
 
-        history.FindGrowth().ShouldBe(["FAILED: files, MB: 352, which is above the limit of 336."]);
+        history.FindGrowth().ShouldBe([$"FAILED: {name}: {size}, which is above the limit of {limit}."]);
     }
 
     [Fact]
@@ -69,6 +71,7 @@ public sealed class ResourceHistoryTests
             ["warm-up"] = Math.Min(60, minute),
             ["spike"] = minute == minutes ? 900 : 100,
             [ResourceHistory.Files] = 48 + minute,
+            [ResourceHistory.LogEntries] = 10 * minute,
             [ResourceHistory.Store] = load,
             [ResourceHistory.Values] = load + (valueLeak * minute),
         };

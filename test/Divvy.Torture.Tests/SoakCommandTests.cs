@@ -57,6 +57,6 @@ public sealed class SoakCommandTests
 
         code.ShouldBe(SoakCommand.Passed, output.ToString());
         output.ToString().ShouldMatch(@"Round 1, seed 1: \d+ programs, [1-9]\d* turns");
-        output.ToString().ShouldMatch(@"live heap, kB: [1-9].*store, kB: [1-9]");
+        output.ToString().ShouldMatch(@"live heap, kB: [1-9].*store, kB: [1-9].*log entries: [1-9]");
     }
 }

@@ -13,6 +13,7 @@ internal static class ResourceMeter
         try
         {
             var heaps = await Task.WhenAll(nodes.Select(MeasureHeapAsync));
+            var store = await StoreSize.MeasureAsync(nodes[0].Ports);
             var sample = new Dictionary<string, double>
             {
                 ["memory, MB"] = Sum(nodes, process => process.WorkingSet64) / 1e6,
@@ -20,7 +21,8 @@ internal static class ResourceMeter
                 ["threads"] = Sum(nodes, process => process.Threads.Count),
                 ["handles"] = Sum(nodes, process => process.HandleCount),
                 [ResourceHistory.Files] = fleet.MeasureFiles() / 1e6,
-                [ResourceHistory.Store] = await MeasureStoreAsync(nodes[0]) / 1e3,
+                [ResourceHistory.Store] = store.Bytes / 1e3,
+                [ResourceHistory.LogEntries] = store.LogEntries,
                 [ResourceHistory.Values] = (await cluster.ExportAsync()).Count,
             };
             if (await fleet.MeasureDatabaseAsync() is { } database)
@@ -37,15 +39,6 @@ internal static class ResourceMeter
     {
         var response = await NodeClient.SendAsync(node.Ports.Application, HttpMethod.Post, "collect");
         return long.TryParse(response.Body, out var bytes) ? bytes : throw new IOException(response.Body);
-    }
-
-    /// <summary>The size of a member's keys with their history, which is what its next snapshot will hold.</summary>
-    private static async Task<double> MeasureStoreAsync(NodeProcess node)
-    {
-        const string metric = "etcd_mvcc_db_total_size_in_use_in_bytes ";
-        var response = await NodeClient.SendAsync(node.Ports.Admin, HttpMethod.Get, "metrics");
-        var line = response.Body.Split('\n').FirstOrDefault(line => line.StartsWith(metric));
-        return line is null ? throw new IOException(response.Body) : double.Parse(line[metric.Length..]);
     }
 
     private static long Sum(IEnumerable<NodeProcess> nodes, Func<Process, long> measure) => nodes.Sum(node =>

@@ -9,8 +9,8 @@ internal static class Rest
     private static readonly TimeSpan beyondLongestRetention = TimeSpan.FromDays(10);
     private static readonly TimeSpan sweep = TimeSpan.FromSeconds(30);
 
-    /// <summary>Nodes keep a minute of history.</summary>
-    private static readonly TimeSpan compaction = TimeSpan.FromSeconds(90);
+    /// <summary>Once a minute, nodes compact what is older than a minute.</summary>
+    private static readonly TimeSpan compaction = TimeSpan.FromSeconds(150);
 
     public static async Task WaitAsync(NodeClock clock, CancellationToken cancellationToken)
     {

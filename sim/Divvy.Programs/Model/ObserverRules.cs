@@ -103,7 +103,16 @@ internal sealed class ObserverRules(Evidence evidence)
 
         var arrived = writes.Find(write => write.Row.Head == head).At;
         var wasRejected = evidence.Entities[key].Snapshots.Exists(one => one.Value < 0);
-        if (evidence.Find(head) is { } writer && !wasRejected && arrived - writer.Ended > maxLag && history.IsCalm(arrived - maxLag, arrived))
+        if (evidence.Find(head) is { } writer && !wasRejected && LagOf(writer, arrived) > maxLag && history.IsCalm(arrived - maxLag, arrived))
             evidence.Findings.Add(new("fairness", "a row has waited for others", key, details));
+    }
+
+    /// <summary>How long the row of a turn took to arrive, without the time in which the table itself held a write.</summary>
+    private TimeSpan LagOf(Run writer, TimeSpan arrived)
+    {
+        var projection = Expiring.Has(writer.Entity) ? nameof(Expiring) : nameof(Lasting);
+        var stalls = history.Stalls.Where(stall => stall.Node == writer.Start.Node && stall.Projection == projection);
+        var stalled = TimeSpan.FromTicks(stalls.Sum(stall => stall.Between(writer.Ended, arrived).Ticks));
+        return arrived - writer.Ended - stalled;
     }
 }

@@ -40,6 +40,8 @@ internal sealed class History(Script script, string prefix = "")
     /// <summary>The writes that the table has accepted, by key.</summary>
     public ILookup<string, (TimeSpan At, Row Row)> RowWrites { get; set; } = Array.Empty<(TimeSpan, Row)>().ToLookup(_ => "");
 
+    public List<Stall> Stalls { get; set; } = [];
+
     /// <summary>The last read of each entity, made after all work had ended.</summary>
     public Dictionary<string, Run> FinalReads { get; } = [];
 

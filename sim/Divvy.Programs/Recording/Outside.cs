@@ -10,6 +10,7 @@ public sealed class Outside(TimeProvider time) : IOutside
     private readonly Dictionary<string, Row> table = [];
     private readonly Dictionary<string, TableOwner> owners = [];
     private readonly List<(TimeSpan At, Row Row)> writes = [];
+    private readonly List<Stall> stalls = [];
     private readonly List<LogRecord> log = [];
     private long lastRun;
 
@@ -95,6 +96,13 @@ public sealed class Outside(TimeProvider time) : IOutside
             return Task.FromResult(new LogPage([.. log.Skip(from)], log.Count));
     }
 
+    /// <summary>Records that a projection's table holds a write of a node, from now on.</summary>
+    public void NoteStall(string node, string projection, TimeSpan duration)
+    {
+        lock (gate)
+            stalls.Add(new(node, projection, Now, Now + duration));
+    }
+
     internal void Append(LogRecord record)
     {
         lock (gate)
@@ -109,6 +117,7 @@ public sealed class Outside(TimeProvider time) : IOutside
             history.Runs = [.. runs.Values.Where(run => history.Includes(run.Job)).OrderBy(run => run.Id)];
             history.Records = log.FindAll(record => history.Includes(record.Job));
             history.RowWrites = writes.ToLookup(write => write.Row.Key);
+            history.Stalls = [.. stalls];
             history.Ended = Now;
         }
     }
@@ -121,6 +130,7 @@ public sealed class Outside(TimeProvider time) : IOutside
             runs.Clear();
             runsOfCauses.Clear();
             writes.Clear();
+            stalls.Clear();
         }
     }
 }

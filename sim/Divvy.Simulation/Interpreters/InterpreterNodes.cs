@@ -20,7 +20,7 @@ internal sealed class InterpreterNodes
     private readonly Settings settings;
     private HashSet<OpenShard> openBefore = [];
 
-    public InterpreterNodes(SimWorld world, Settings settings, IOutside outside, RunReport report)
+    public InterpreterNodes(SimWorld world, Settings settings, Outside outside, RunReport report)
     {
         this.settings = settings;
         var shared = new SharedDatabase("node", "Programs/Production", IsDiskless: false, new(report), Connect, MayBeStale: _ => false);
@@ -114,7 +114,7 @@ internal sealed class InterpreterNodes
 
     private bool Has(Op fault, string? machine = null) => Faults.Exists(one => one.Op == fault && (machine is null || MachineOf(one).Name == machine));
 
-    private InterpreterProcess Add(NodeProcess node, IOutside outside)
+    private InterpreterProcess Add(NodeProcess node, Outside outside)
     {
         var process = new InterpreterProcess(Run, node, settings, outside, hasProjections: !Has(Op.Downgrade, node.Name));
         process.Options.IsPaused = IsPaused;

@@ -30,7 +30,7 @@ internal sealed class InterpreterProcess
     private readonly OwnerClient owners;
     private readonly RequestDelegate endpoint;
 
-    public InterpreterProcess(NodeRun run, NodeProcess node, Settings settings, IOutside outside, bool hasProjections)
+    public InterpreterProcess(NodeRun run, NodeProcess node, Settings settings, Outside outside, bool hasProjections)
     {
         Node = node;
         HasProjections = hasProjections;
@@ -116,7 +116,7 @@ internal sealed class InterpreterProcess
         await http.Response.Body.WriteAsync(Encoding.UTF8.GetBytes(text));
     }
 
-    private EntityContext CreateContext(Settings settings, IOutside outside, EntityTransport transport, NodeRun run)
+    private EntityContext CreateContext(Settings settings, Outside outside, EntityTransport transport, NodeRun run)
     {
         var log = new LogSource(outside, Node.Process.Clock);
         var reading = new SourceOptions { MaxBufferedBytes = settings.Evict ? 4000 : 1 << 20, CheckInterval = TimeSpan.FromSeconds(2) };
@@ -154,6 +154,9 @@ internal sealed class InterpreterProcess
         };
 
         HostedProjection<InterpreterState> ProjectionOf(string type) =>
-            new(type, type, _ => new RemoteTable(new(outside, expires: type == nameof(Expiring)), Node.Process, run));
+            new(type, type, _ => new RemoteTable(new(outside, expires: type == nameof(Expiring)), Node.Process, run)
+            {
+                NoteStall = duration => outside.NoteStall(Node.Name, type, duration),
+            });
     }
 }

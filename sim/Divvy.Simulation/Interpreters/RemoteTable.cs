@@ -11,9 +11,17 @@ internal sealed class RemoteTable(Table table, SimProcess process, NodeRun run) 
 {
     private const double TroubleChance = 0.01;
 
+    private static readonly TimeSpan stall = TimeSpan.FromSeconds(5);
+
+    /// <summary>Called when a slow write begins, with its duration.</summary>
+    public required Action<TimeSpan> NoteStall { get; init; }
+
     public async Task ApplyAsync(IReadOnlyList<EntityChange<InterpreterState>> changes, CancellationToken cancellationToken)
     {
-        await Task.Delay(TimeSpan.FromMilliseconds(run.Random.Chance(TroubleChance) ? 5000 : 2), process.Clock, CancellationToken.None);
+        var isSlow = run.Random.Chance(TroubleChance);
+        if (isSlow)
+            NoteStall(stall);
+        await Task.Delay(isSlow ? stall : TimeSpan.FromMilliseconds(2), process.Clock, CancellationToken.None);
         await table.ApplyAsync(changes, cancellationToken);
         if (run.Random.Chance(TroubleChance))
             throw new IOException("The connection to the table broke.");

@@ -70,6 +70,13 @@ internal sealed class HistoryBuilder
 
     public void Project(string key, long head) => (Rows ??= []).Add((Time, new(key, 0, 0, head, IsDeleted: head == 0)));
 
+    /// <summary>Lets time pass while the table holds a write. The runs of this history have a node without a name.</summary>
+    public void Stall(string node, TimeSpan duration)
+    {
+        history.Stalls.Add(new(node, "Lasting", Time, Time + duration));
+        Time += duration;
+    }
+
     public List<string> FindProblems()
     {
         foreach (var key in history.Runs.Where(run => run.IsTurn).Select(run => run.Entity).Distinct().ToList())

@@ -342,6 +342,14 @@ public sealed class ReferenceModelTests
     });
 
     [Fact]
+    public void Check_RowIsLate_WithoutAStallOfItsOwnNode_IsFound() => Finds("a row has waited for others", (history, isWrong) =>
+    {
+        var turn = history.Call("a");
+        history.Stall(isWrong ? "other" : "", minute);
+        history.Project("a", turn.Id);
+    });
+
+    [Fact]
     public void Check_RowGoesBack_IsFound() => Finds("a row has got a state that was not stored, or an older one", (history, isWrong) =>
     {
         var first = history.Call("a");

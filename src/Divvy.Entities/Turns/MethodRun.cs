@@ -144,6 +144,7 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
     {
         var since = now ?? turn.Shard.Time.GetTimestamp();
         Volatile.Write(ref runningSince, since + 1);
+        turn.InvokedAt = since;
         run = InvokeAsync();
         if (turn.IsReadOnly && turn.Shard.Time.GetElapsedTime(since) > slow != Method.IsSlow)
             Method.IsSlow = !Method.IsSlow;

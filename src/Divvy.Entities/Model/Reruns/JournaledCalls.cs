@@ -25,6 +25,7 @@ internal abstract class JournaledCalls
     private volatile Exception? stopped;
     private TaskCompletionSource? allSent;
     private JournalStep? cause;
+    private ReadOrder? readOrder;
     private int unsent;
     private bool hasCodeEnded;
     private volatile bool hasEnded;
@@ -34,10 +35,11 @@ internal abstract class JournaledCalls
 
     /// <param name="journal">What earlier runs have done.</param>
     /// <param name="home">The namespace that stores the journal.</param>
-    protected JournaledCalls(Journal journal, EntityTransport home)
+    /// <param name="ranFor">How long the code has run already.</param>
+    protected JournaledCalls(Journal journal, EntityTransport home, TimeSpan ranFor = default)
     {
         this.journal = journal;
-        progress = new(journal, gate, home);
+        progress = new(journal, gate, home, ranFor);
     }
 
     /// <summary>Why the run must not continue, even if its code has caught that exception; null: it may.</summary>
@@ -295,13 +297,18 @@ internal abstract class JournaledCalls
 
     private async Task<EntityReply> ReadAsync(OutgoingCall call, CallIdentity identity, CancellationToken cancellation)
     {
-        var reading = call.Operation?.Invoke(0, cancellation)
-            ?? call.Transport.ReadAsync(call, mayWrite: false, cancellation);
-        var reply = await reading.ConfigureAwait(false);
-        var maxBytes = call.Operation is null ? Journal.MaxBytes : MaxListed;
-        return reply.Outcome == Outcome.NeedsSlot
-            ? await CallAsync(call with { IsReadOnly = false }, cancellation).ConfigureAwait(false)
-            : Record(reply, () => journal.AddRead(identity, reply, maxBytes));
+        using (var place = LazyInitializer.EnsureInitialized(ref readOrder, static () => new()).Enter(identity.Hash))
+        {
+            var reading = call.Operation?.Invoke(0, cancellation)
+                ?? call.Transport.ReadAsync(call, mayWrite: false, cancellation);
+            var reply = await reading.ConfigureAwait(false);
+            await place.Previous.WaitAsync(cancellation).ConfigureAwait(false);
+            var maxBytes = call.Operation is null ? Journal.MaxBytes : MaxListed;
+            if (reply.Outcome != Outcome.NeedsSlot)
+                return Record(reply, () => journal.AddRead(identity, reply, maxBytes));
+        }
+
+        return await CallAsync(call with { IsReadOnly = false }, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>A new call is allowed only when the run has made all earlier calls again. A concurrent branch of the

@@ -13,7 +13,8 @@ namespace Divvy.Entities;
 /// <param name="journal">What earlier runs have done.</param>
 /// <param name="gate">Guards the journal.</param>
 /// <param name="home">Has the clock and the options.</param>
-internal sealed class ReplayProgress(Journal journal, Lock gate, EntityTransport home)
+/// <param name="ranFor">How long the code has run already.</param>
+internal sealed class ReplayProgress(Journal journal, Lock gate, EntityTransport home, TimeSpan ranFor)
 {
     private static readonly TimeSpan margin = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan shortestHold = TimeSpan.FromMilliseconds(1);
@@ -48,7 +49,7 @@ internal sealed class ReplayProgress(Journal journal, Lock gate, EntityTransport
     public void NoteCall(JournalStep? step)
     {
         if (step?.MayHaveEffect == true)
-            lastEffectAfter = home.Time.GetElapsedTime(start) - stalledFor;
+            lastEffectAfter = ranFor + home.Time.GetElapsedTime(start) - stalledFor;
         if (journal.UnmatchedEffects == 0)
             allMatched.TrySetResult(true);
     }

@@ -29,8 +29,9 @@ internal sealed class TurnCalls : JournaledCalls
     /// <summary>The store has the journal, or may have it. The caller's copy then no longer counts.</summary>
     private volatile bool isInStore;
 
-    private TurnCalls(EntityTurn turn, StoredJournal stored, List<JournalPage> pages, long? storedExpiresMs)
-        : base(new(pages, StoredJournal.PageBytes(turn.Context.Store.MaxValueBytes)), turn.Context.Transport)
+    private TurnCalls(
+        EntityTurn turn, StoredJournal stored, List<JournalPage> pages, long? storedExpiresMs, TimeSpan ranFor)
+        : base(new(pages, StoredJournal.PageBytes(turn.Context.Store.MaxValueBytes)), turn.Context.Transport, ranFor)
     {
         this.turn = turn;
         this.stored = stored;
@@ -41,17 +42,22 @@ internal sealed class TurnCalls : JournaledCalls
 
     protected override string Subject => turn.ToString();
 
-    /// <summary>For a turn that has no journal yet.</summary>
-    public static TurnCalls Begin(EntityTurn turn) => new(turn, JournalOf(turn), [], null);
+    /// <summary>For a turn that has no journal yet, when its method makes the first call.</summary>
+    public static TurnCalls Begin(EntityTurn turn) =>
+        new(turn, JournalOf(turn), [], null, turn.Shard.Time.GetElapsedTime(turn.InvokedAt));
 
     /// <summary>Null: no earlier run of the turn has made a call that can change something.</summary>
     public static TurnCalls? Resume(EntityTurn turn, scoped in ShardView view)
     {
         var stored = JournalOf(turn);
         if (view.Ahead(stored.PageAt(0)) is { } first)
-            return new(turn, stored, stored.Read(view, onlyDurable: false), first.ExpiresMs) { isInStore = true };
+        {
+            var pages = stored.Read(view, onlyDurable: false);
+            return new(turn, stored, pages, first.ExpiresMs, TimeSpan.Zero) { isInStore = true };
+        }
+
         return turn.Source.JournalHolder is { Journal: { IsEmpty: false } kept }
-            ? new(turn, stored, [JournalPage.Parser.ParseFrom(kept)], null)
+            ? new(turn, stored, [JournalPage.Parser.ParseFrom(kept)], null, TimeSpan.Zero)
             : null;
     }
 

@@ -85,6 +85,9 @@ public sealed class EntityTurn
 
     internal bool HasTimedOut { get; set; }
 
+    /// <summary>The timestamp at which its method was invoked, by the clock of its shard.</summary>
+    internal long InvokedAt { get; set; }
+
     /// <summary>It only reads, but has to store the draft of a new state.</summary>
     internal bool HasDraft { get; set; }
 

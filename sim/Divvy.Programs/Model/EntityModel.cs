@@ -183,7 +183,7 @@ internal sealed class EntityModel(Evidence evidence, string key)
         foreach (var timer in current.Timers.All.Where(timer => timer.Attempts.Count > 0))
         {
             var occurrence = timer.Attempts.FindAll(attempt => attempt.Cause == timer.Attempts[^1].Cause);
-            if (timer.Op.IsRecurring() && occurrence.TrueForAll(HasFoundNoRoom))
+            if (timer.Op.IsRecurring() && occurrence.TrueForAll(HasLeftNoTrace))
                 continue;
             if (!occurrence.Exists(attempt => attempt.IsCommitted) && !timer.MayHaveFailed(occurrence))
                 return ("a timer that was being retried is removed", $"lacks {timer}");
@@ -193,9 +193,14 @@ internal sealed class EntityModel(Evidence evidence, string key)
     }
 
     /// <summary>Nothing of such a run is stored, so its occurrence counts as one that has not begun.</summary>
-    private bool HasFoundNoRoom(Run run) =>
-        run.HasReturned && history.Happened(run.Began, run.Ended, Op.FullShard, Op.FullStore)
-        && !history.Runs.Exists(other => other.IsCommitted && other.Cause.StartsWith(run.Cause, StringComparison.Ordinal));
+    private bool HasLeftNoTrace(Run run)
+    {
+        var hasFoundNoRoom = run.HasReturned && history.Happened(run.Began, run.Ended, Op.FullShard, Op.FullStore);
+        var isCancelled = run.Error.StartsWith(nameof(TaskCanceledException), StringComparison.Ordinal);
+        var isInterrupted = (run.End is null || run.HasReturned || isCancelled) && !history.IsCalm(run.Began, run.Ended + Expiring.IdleTime);
+        return (hasFoundNoRoom || isInterrupted)
+            && !history.Runs.Exists(other => other.IsCommitted && other.Cause.StartsWith(run.Cause, StringComparison.Ordinal));
+    }
 
     private void End(string how)
     {

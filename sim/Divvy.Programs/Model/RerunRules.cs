@@ -49,6 +49,10 @@ internal sealed partial class RerunRules(Evidence evidence)
         return added.Any(read => recorded.Exists(one => one.Op == read.Op && one.Name == read.Name));
     }
 
+    /// <summary>A run records no reply after its timeout. The callee then has the only copy, which its deletion removes.</summary>
+    private static bool HasLostItsReply(Run earlier, Observation repeat) =>
+        earlier.Ended - earlier.Began > FairnessRules.TurnTimeout && repeat.Result.EndsWith("removed when the entity was deleted.", StringComparison.Ordinal);
+
     /// <summary>The instructions that a run executes itself, in all its branches.</summary>
     private static IEnumerable<string> PathsIn(IEnumerable<(string Path, Instruction Instruction)> block) => block.SelectMany(one =>
         one.Instruction.Op is Op.Do or Op.Try or Op.Together or Op.Abandon or Op.As
@@ -96,7 +100,7 @@ internal sealed partial class RerunRules(Evidence evidence)
                 return;
             }
 
-            if (seen.Op.IsCall() && seen.Failure is not null && history.IsCalm(earlier.Began, later.Ended))
+            if (seen.Op.IsCall() && seen.Failure is not null && history.IsCalm(earlier.Began, later.Ended) && !HasLostItsReply(earlier, seen))
                 evidence.Report("reruns", "a call that has succeeded fails in a later run", later, $"in {seen.Path}: {seen.Result}");
         }
     }

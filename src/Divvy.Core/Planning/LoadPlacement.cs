@@ -39,6 +39,9 @@ internal sealed class LoadPlacement
     /// <summary>Instances that are asked for an exchange.</summary>
     private const int MaxPartners = 32;
 
+    /// <summary>Loads that differ by less than this part count as equal.</summary>
+    private const double Rounding = 1e-6;
+
     private readonly ClusterModel model;
     private readonly PlacementDraft draft;
     private readonly double[] weights;
@@ -47,8 +50,16 @@ internal sealed class LoadPlacement
     private readonly bool[] gives;
     private readonly bool[] takes;
     private readonly double[] hottest;
+
+    /// <summary>By instance: the lowest of the <see cref="levelsBefore"/> of those that have given it shards.</summary>
+    private readonly double[] lowestGiver;
+
     private readonly double mean;
     private double reachable;
+
+    /// <summary>By instance: its load for each unit of capacity, before any move for balance.</summary>
+    private double[] levelsBefore = [];
+
     private List<int>?[] free = [];
 
     private LoadPlacement(ClusterModel model, PlacementDraft draft, double[] weights)
@@ -58,6 +69,7 @@ internal sealed class LoadPlacement
         gives = new bool[loads.Length];
         takes = new bool[loads.Length];
         hottest = new double[loads.Length];
+        lowestGiver = [.. loads.Select(_ => double.PositiveInfinity)];
         room = new LoadHeap(loads.Length);
         for (var s = 0; s < weights.Length; s++)
         {
@@ -152,6 +164,7 @@ internal sealed class LoadPlacement
         reachable = Reachable();
         var newcomers = FindNewcomers();
         if (sources.Count == 0 && newcomers.Count == 0) return;
+        levelsBefore = [.. loads.Select((load, i) => load / model.Weight[i])];
         free = FreeShards(evenMovedOfLate: false);
         sources.Sort((left, right) =>
         {
@@ -308,6 +321,7 @@ internal sealed class LoadPlacement
         loads[from] -= weights[s];
         loads[to] += weights[s];
         takes[to] = true;
+        lowestGiver[to] = Math.Min(lowestGiver[to], levelsBefore[from]);
         draft.IsFree[s] = false;
         draft.Send(s, to);
         draft.Balancing.Add(s);
@@ -369,7 +383,8 @@ internal sealed class LoadPlacement
         return newcomers;
     }
 
-    /// <summary>Takes from whoever carries most, until the newcomer carries its share but for the tolerance.</summary>
+    /// <summary>Takes from whoever carries most, until the newcomer carries its share but for the tolerance.
+    /// It stays below what each giver has carried, because that giver's move would otherwise gain nothing.</summary>
     private void Fill(int to)
     {
         var least = (1 - model.Policy.LoadTolerance) * reachable;
@@ -381,7 +396,8 @@ internal sealed class LoadPlacement
         }
         while (loads[to] < least * model.Weight[to] && givers.Lowest([]) is >= 0 and var from)
         {
-            var missing = (reachable * model.Weight[to]) - loads[to];
+            var ceiling = Math.Min(lowestGiver[to], levelsBefore[from]) * (1 - Rounding);
+            var missing = (Math.Min(reachable, ceiling) * model.Weight[to]) - loads[to];
             var shards = free[from]!;
             var at = FirstAtMost(shards, Math.Min(missing, loads[from] - (least * model.Weight[from])));
             while (at < shards.Count && model.IsPenalised(shards[at], to)) at++;

@@ -214,6 +214,34 @@ public sealed class LoadPlacementTests(ITestOutputHelper output)
         }
     }
 
+    /// <summary>Beside a hot shard, the instances that fill a new one carry little more than it will.</summary>
+    [Fact]
+    public void Plan_NewInstancesBesideHotShards_KeepsToTheCheckersRules()
+    {
+        for (var seed = 0; seed < RunLength.Pick(4000, 100_000); seed++)
+        {
+            var dice = new Random(seed);
+            var old = 2 + dice.Next(6);
+            var instances = old + 1 + dice.Next(2);
+            var steepness = dice.NextDouble() * 3;
+            var hot = Enumerable.Range(0, dice.Next(3)).Select(_ => (dice.Next(old), 4000 * dice.NextDouble()));
+            var onTrial = Enumerable.Range(0, dice.Next(4)).Select(_ => (dice.Next(old, instances), DrawLoad()));
+            var others = Enumerable.Range(0, 20 + dice.Next(60)).Select(s => (s % old, DrawLoad()));
+            var input = Workloads.Of(instances, [.. hot, .. onTrial, .. others]);
+            var capacities = 1 + dice.Next(2);
+            var movedPart = dice.GetItems([0, 0.3, 1], 1)[0];
+            input = input with
+            {
+                Instances = [.. input.Instances.Select(instance => instance with { Capacity = 1 + dice.Next(capacities) })],
+                Shards = [.. input.Shards.Select(shard => shard with { MovedOfLate = dice.NextDouble() < movedPart })],
+            };
+
+            PlanChecker.Check(input, Planner.Plan(input).Plan).ShouldBeEmpty($"seed {seed}");
+
+            double DrawLoad() => 200 * Math.Pow(dice.NextDouble(), steepness);
+        }
+    }
+
     [Fact]
     public void Plan_WithStoredBytesAndReportedLoads_KeepsTheRulesAndComesToRest()
     {

@@ -1,4 +1,5 @@
 using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.Records;
 using Divvy.TestKit;
@@ -51,6 +52,29 @@ public abstract class ProjectionOwnerTests(Postgres postgres) : IClassFixture<Po
         await NoteAsync(former, "a");
         (await RowsAsync()).ShouldBe("a=1 own, b=2 own");
         former.Log.Text.ShouldContain("has taken over its target");
+    }
+
+    /// <summary>A node that joins a new cluster can reach its owners before it has a session there.</summary>
+    [InstalledFact("initdb")]
+    public async Task Claim_OfAnInstanceThatStillNamesTheFormerCluster_IsNotTakenForASuccessors()
+    {
+        await using var world = await StartOwnerAsync();
+        var claim = await ReadClaimAsync(world);
+        var stale = new ClaimRequest
+        {
+            Cluster = "former",
+            ClusterName = claim.ClusterName,
+            RecordsOwner = true,
+            HasRows = true,
+            Owner = claim.Owner,
+            TargetVersion = claim.Version,
+        };
+        var transport = world.Cluster.OwnerOf(FillRecord.Key).Services.GetRequiredKeyedService<EntityTransport>(World.Space);
+
+        var reply = await transport.SendAsync(FillRecord.Key, new() { Fill = new() { Projection = "rows", Claim = stale } }, default);
+
+        reply.IsDone.ShouldBeFalse();
+        (await ReadClaimAsync(world)).ShouldBe(claim);
     }
 
     [InstalledFact("initdb")]
@@ -165,6 +189,12 @@ public abstract class ProjectionOwnerTests(Postgres postgres) : IClassFixture<Po
         foreach (var key in keys)
             await world.Clerk(key).NoteAsync(key);
         await world.SettleAsync();
+    }
+
+    private static async Task<TargetClaim> ReadClaimAsync(World world)
+    {
+        var claims = await world.ValuesAsync(FillRecord.Key, ValueKind.Fill, TargetClaim.Type);
+        return TargetClaim.Parser.ParseFrom(claims.Single().Value.Memory.Span);
     }
 
     private Task<string> RowsAsync() => postgres.AskAsync(

@@ -23,6 +23,9 @@ internal static class FillRecords
         var isKnown = stored is not null || context.Projections.Any(one => one.Name == operation.Projection);
         if (!isKnown && operation is { Report: null, Claim: null })
             return EntityReply.Failed(Outcome.UnknownMethod, "The namespace has no projection with this name.");
+        // An instance can reach a new cluster before its own session has ended. Its claim would pass for a successor's.
+        if (operation.Claim is { } request && request.Cluster != (context.Cluster() ?? ""))
+            return EntityReply.Failed(Outcome.Unavailable, "This instance has not joined the current cluster yet.");
         if (operation.Rebuild)
         {
             if (stored is not null && ProvesOwner(stored))

@@ -121,13 +121,26 @@ internal sealed class WorkRules(Evidence evidence)
         var retries = history.Operations.Where(one => one.Op == Op.Retry && one.Ended >= runs[0].Began).ToList();
         var allowed = Work.IsDeclined(runs[0]) ? 1 : work.MaxAttemptsOf(runs[0]);
         // What an attempt throws after its timeout is ignored.
-        var failures = runs.Count(run => run.Ended - run.Began < Provider.Timeout && run.Error.Contains($"thrown by #{run.Id}", StringComparison.Ordinal));
-        if (failures > allowed + retries.Count && history.IsCalm(runs[0].Began, runs[^1].Ended))
+        var failures = runs.Where(run => run.Ended - run.Began < Provider.Timeout && run.Error.Contains($"thrown by #{run.Id}", StringComparison.Ordinal));
+        var repeatedTooOften = failures.Skip(allowed + retries.Count - 1).SkipLast(1);
+        if (repeatedTooOften.Any(run => !MayLackRoomForHandler(work, run)) && history.IsCalm(runs[0].Began, runs[^1].Ended))
             evidence.Report("failures", "work has had too many attempts", runs[^1], $"is one of {runs.Count}");
 
         var isParked = !work.Op.IsRecurring() && work.CancelledBy is null && work.Parked.Exists(parked => IsHandler(parked) == runs[0].IsHandler);
         if (isParked && retries.Exists(retry => retry.Began > runs[^1].Ended + FairnessRules.Slack && history.IsCalm(runs[^1].Began, retry.Ended)))
             evidence.Report("operators", "a retry has left out parked work", runs[^1]);
+    }
+
+    /// <summary>A timer's last attempt is recorded with the call of its failure handler, which needs room in the outbox.</summary>
+    private bool MayLackRoomForHandler(Work work, Run attempt)
+    {
+        if (attempt.Role != Role.Timer || !work.Instruction.Has(Op.OnFailure))
+            return false;
+        var started = evidence.Work.Values.Where(other => other.Parent?.Entity == attempt.Entity && other.Parent.Id < attempt.Id);
+        return started.Count(MayBeInOutbox) >= history.Settings.Outbox;
+
+        bool MayBeInOutbox(Work other) =>
+            (other.Op.NamesEntity() ? other.Attempts : other.Handlers).Exists(run => run.Ended + FairnessRules.Slack >= attempt.Began);
     }
 
     private void Report(Work work, string check, string problem) =>

@@ -29,8 +29,7 @@ internal sealed partial class EffectRules(Evidence evidence)
         {
             foreach (var (first, second) in lane.Zip(lane.Skip(1)).Where(pair => pair.Second.Attempts.Count > 0))
             {
-                var before = first.Attempts.FindAll(run => run.Id < second.Attempts[0].Id);
-                if (!before.Exists(run => run.HasReturned && run.Ended <= second.Attempts[0].Began) && !first.MayHaveFailed(before))
+                if (!MayHaveEnded(first, second.Attempts[0]))
                     evidence.Report("effects", "an ordered effect has not waited", second.Attempts[0], $"for {first}");
             }
         }
@@ -39,6 +38,18 @@ internal sealed partial class EffectRules(Evidence evidence)
     /// <summary>The due time in the path of an occurrence. It differs if the timer was set again after going back.</summary>
     [GeneratedRegex(@"(?<=@)\d{13}-")]
     private static partial Regex DueTime();
+
+    /// <summary>Whether an effect had succeeded or failed before a run, or was cancelled by a turn that was then lost.</summary>
+    private bool MayHaveEnded(Work effect, Run next)
+    {
+        var attempts = effect.Attempts.FindAll(run => run.Id < next.Id);
+        if (attempts.Exists(run => run.HasReturned && run.Ended <= next.Began) || effect.MayHaveFailed(attempts))
+            return true;
+        var between = history.Runs.Where(run => run.Entity == effect.Entity && run.Id > effect.Parent!.Id && run.Id < next.Id);
+        return between.Any(run => run.HasReturned && history.MayBeLost(run) && Cancels(run));
+
+        bool Cancels(Run run) => run.Block.Exists(one => one.Instruction.Op == Op.Cancel && one.Instruction.Name == effect.Instruction.Name);
+    }
 
     /// <summary>Only a loss lets one occurrence have two due times, and at most one of those turns is stored.</summary>
     private bool HaveSeveralCauses(IEnumerable<Run> charges)

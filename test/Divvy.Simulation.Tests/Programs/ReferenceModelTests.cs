@@ -301,6 +301,16 @@ public sealed class ReferenceModelTests
     });
 
     [Fact]
+    public void Check_OrderedEffectOvertakesWithoutALostCancellation_IsFound() => Finds("an ordered effect has not waited", (history, isWrong) =>
+    {
+        var turn = history.Call("a", "ordered e; ordered f");
+        history.Undo(history.Call("a", isWrong ? "cancel f" : "cancel e"));
+        history.Follow(turn, Role.Effect, index: 1);
+        history.Perform(Op.Restore);
+        history.Follow(turn, Role.Effect);
+    });
+
+    [Fact]
     public void Check_CancelledEffectRuns_IsFound() => Finds("an attempt has run a cancelled effect", (history, isWrong) =>
     {
         var turn = history.Call("a", "effect e");

@@ -54,11 +54,15 @@ internal sealed class Work(History history, Run? parent, string path, Instructio
     /// <summary>Whether a run can be an operator's retry of parked work.</summary>
     public bool MayBeRetry(Run run)
     {
-        var earlier = Attempts.Concat(Handlers).Where(other => other.Cause == run.Cause && other.Id < run.Id).ToList();
+        var earlier = Attempts.Concat(Handlers).Where(other => SharesAttempts(other, run) && other.Id < run.Id).ToList();
         return MayHaveFailed(earlier) && history.Happened(earlier[0].Began, run.Began, Op.Retry);
     }
 
     public static bool IsDeclined(Run run) => run.Error.StartsWith(nameof(DeclinedException), StringComparison.Ordinal);
 
     public override string ToString() => parent is null ? $"{path} for {Entity}" : $"{path} of #{parent.Id} for {Entity}";
+
+    /// <summary>An occurrence of a timer gets another identifier if it moves to release 0.3.0, but keeps its attempts.</summary>
+    private static bool SharesAttempts(Run one, Run other) =>
+        one.Cause == other.Cause || (one.Role == Role.Timer && other.Role == Role.Timer && one.Start.DueAt == other.Start.DueAt);
 }

@@ -96,11 +96,16 @@ internal sealed class CallRules(Evidence evidence)
     {
         var possible = SnapshotsDuring(run, seen.Name);
         var isPossible = bool.Parse(seen.Result)
-            ? possible.Exists(one => one is not null && !one.Run.Has(Op.Delete))
+            ? possible.Exists(one => one is not null && !one.Run.Has(Op.Delete)) || MaySeeLostTurn(run, seen.Name)
             : Expiring.Has(seen.Name) || possible.Exists(one => one is null or { Head: 0, Value: 0, Items: "0 items" });
         if (!isPossible && !history.MayBeLost(run))
             evidence.Report("existence", $"the answer is wrongly {seen.Result}", run, $"has asked for {seen.Name} with {seen.Path}");
     }
+
+    /// <summary>While a fault hides the database's loss from an owner, that owner still responds from its memory.</summary>
+    private bool MaySeeLostTurn(Run run, string entity) =>
+        history.IsFaulty(run.Began, run.Ended)
+        && evidence.Turns[entity].Any(turn => turn is { HasReturned: true, IsCommitted: false } && turn.Began <= run.Ended && history.MayBeLost(turn));
 
     /// <summary>What an entity can have been for a run's read, which may replay that of an earlier run. Null stands for
     /// the entity before its first turn.</summary>

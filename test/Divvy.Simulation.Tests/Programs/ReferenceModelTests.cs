@@ -68,6 +68,15 @@ public sealed class ReferenceModelTests
         Sees(history.Client("exists a"), isWrong));
 
     [Fact]
+    public void Check_LostEntityExistsAfterTheRecovery_IsFound() => Finds("the answer is wrongly True", (history, isWrong) =>
+    {
+        history.Undo(history.Call("a"));
+        history.Perform(Op.Failover);
+        history.Time += isWrong ? minute : TimeSpan.Zero;
+        Sees(history.Client("exists a"), true);
+    });
+
+    [Fact]
     public void Check_CallFailsInAPlannedMove_IsFound() => Finds("a call has failed with Unavailable without a fault", (history, isWrong) =>
     {
         history.Perform(isWrong ? Op.Move : Op.Crash);

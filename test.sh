@@ -53,24 +53,22 @@ if ! $all || [ ${#words[@]} -gt 0 ]; then
   projects=$(for name in "${names[@]}"; do printf '"test/%s/%s.csproj",' "$name" "$name"; done)
   echo "{\"solution\":{\"path\":\"../Divvy.slnx\",\"projects\":[${projects%,}]}}" >"$solution"
 fi
-# The compiler uses two cores by itself.
-nodes=$(( ($(getconf _NPROCESSORS_ONLN) + 1) / 2 ))
 # Analyzers take much of the time of a build. What the tests pack is built in the same way.
 # The other builds, like that of ./divvy, also leave out the commit's hash, so that a commit does not compile everything again.
 if $all; then export EnforceCodeStyleInBuild=true; else export RunAnalyzers=false EnableSourceControlManagerQueries=false; fi
 . eng/progress.sh
 # The compiler is precompiled. Optimizing one of its methods pays only after thousands of calls (1000 is hexadecimal).
-DOTNET_TC_CallCountThreshold=1000 with_progress "   building," "$results/build.log" \
-  dotnet build "$solution" -c Release -v minimal --nologo -clp:NoSummary -m:$nodes -p:ShouldUnsetParentConfigurationAndPlatform=false \
+DOTNET_TC_CallCountThreshold=1000 DOTNET_EnableWriteXorExecute=0 with_progress "   building," "$results/build.log" \
+  dotnet build "$solution" -c Release -v minimal --nologo -clp:NoSummary -p:ShouldUnsetParentConfigurationAndPlatform=false \
   || { grep -vE ' -> |^ +Restored ' "$results/build.log"; echo "test.sh: the build failed"; echo "0 passed, 1 failed, 0 skipped"; exit 1; }
 echo "   built after $SECONDS s"
 
 filter='Category!=Manual'
 if $quick; then filter+='&Category!=Slow'; elif ! $all; then filter+='&(Category!=Slow|Category=Essential)'; fi
 if $long; then export DIVVY_LONG=1; else filter+='&Category!=Long'; fi
-# The tests compile much code that runs only for seconds. Mapping each page of it twice costs them time. A long run keeps
-# the runtime's default.
-$long || export DOTNET_EnableWriteXorExecute=0
+# The tests compile much code that runs only for seconds. So they do not map each page of it twice, and optimize a method
+# after 1,024 calls (hexadecimal 400) instead of 30. A long run keeps the runtime's defaults.
+$long || export DOTNET_EnableWriteXorExecute=0 DOTNET_TC_CallCountThreshold=400
 # run NAME [COMMAND...]: runs the tests of one project, through the command if there is one.
 # NAME.Alone stands for those of its tests that need the machine for themselves.
 run() {
@@ -79,7 +77,7 @@ run() {
   # A project that only computes gets little time while the others keep the processors busy.
   if $long || only_computes "$name"; then hang_timeout=60m; fi
   if [ "$name" != "$project" ]; then part='&Category=Alone'; elif $all; then part='&Category!=Alone'; fi
-  # These start hundreds of processes, which then optimize a method after 8,192 calls (hexadecimal 2000) instead of 30.
+  # These start hundreds of processes, which then optimize a method only after 8,192 calls (hexadecimal 2000).
   case "$name" in Divvy.Cli.Tests|Divvy.Packages.Tests) set -- env DOTNET_TC_CallCountThreshold=2000 "$@" ;; esac
   { time "$@" dotnet test "test/$project/bin/Release/net10.0/$project.dll" --nologo --logger "trx;LogFileName=$name.trx" \
     --results-directory "$results" --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type none --filter "$filter$part" \

@@ -22,6 +22,7 @@ public sealed class EntityGenerator : IIncrementalGenerator
                 output.AddSource(result.File, result.Source);
         });
         StorageDeclarations.Register(context);
+        EndpointRules.Register(context);
     }
 
     private static bool MayBeEntity(SyntaxNode node) =>

@@ -26,6 +26,10 @@ public sealed class SnippetTests
         "Microsoft.Extensions.DependencyInjection", "Microsoft.Extensions.Hosting", "Microsoft.Extensions.Logging",
     ];
 
+    /// <summary>As in a trimmed application, which has more diagnostics.</summary>
+    private static readonly CSharpParseOptions trimmed =
+        CSharpParseOptions.Default.WithFeatures([new("InterceptorsNamespaces", "Microsoft.AspNetCore.Http.Generated")]);
+
     private static readonly CSharpCompilation empty = CSharpCompilation.Create(
         "page",
         references: ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
@@ -66,7 +70,7 @@ public sealed class SnippetTests
         {
             var id = section[..section.IndexOf('\n')];
             var code = Page.Blocks(DiagnosticsPage, "csharp").Single(section.Contains);
-            var (whole, reported) = Generate([("example", code)], hasSdk: true);
+            var (whole, reported) = Generate([("example", code)], hasSdk: true, trimmed);
             var analyzed = await whole.WithAnalyzers([new HandlerAnalyzer(), new UnawaitedCallAnalyzer(), new AsyncVoidAnalyzer()]).GetAnalyzerDiagnosticsAsync();
 
             var diagnostic = reported.Concat(analyzed).DistinctBy(found => found.Id).ShouldHaveSingleItem(id);
@@ -94,7 +98,7 @@ public sealed class SnippetTests
         programs.ShouldNotBeEmpty();
         var errors =
             from program in programs
-            let result = Generate(program.files, hasSdk(program.page), given)
+            let result = Generate(program.files, hasSdk(program.page), CSharpParseOptions.Default, given)
             from found in result.Reported.Concat(result.Whole.GetDiagnostics())
             where (found.Severity == DiagnosticSeverity.Error || found.Id.StartsWith("DIVVY")) && !allowed.Contains(found.Id)
             select $"{found}";
@@ -110,13 +114,14 @@ public sealed class SnippetTests
             .Select(program => program.ToArray());
 
     private static (Compilation Whole, IEnumerable<Diagnostic> Reported) Generate(
-        (string Name, string Code)[] files, bool hasSdk, params SyntaxTree[] given)
+        (string Name, string Code)[] files, bool hasSdk, CSharpParseOptions options, params SyntaxTree[] given)
     {
         var usings = webUsings.Concat(files.SelectMany(file => ProjectUsings(file.Code))).Concat(hasSdk ? SdkUsings() : []);
         var implied = string.Concat(usings.Select(one => $"global using {one};")) + "public partial class Program;";
-        var trees = files.Select(file => CSharpSyntaxTree.ParseText(file.Code, path: file.Name));
-        var code = empty.AddSyntaxTrees([.. given, CSharpSyntaxTree.ParseText(implied), .. trees]);
-        CSharpGeneratorDriver.Create(new EntityGenerator()).RunGeneratorsAndUpdateCompilation(code, out var whole, out var reported);
+        var trees = files.Select(file => CSharpSyntaxTree.ParseText(file.Code, options, file.Name));
+        var code = empty.AddSyntaxTrees([.. given, CSharpSyntaxTree.ParseText(implied, options), .. trees]);
+        var driver = CSharpGeneratorDriver.Create([new EntityGenerator().AsSourceGenerator()], parseOptions: options);
+        driver.RunGeneratorsAndUpdateCompilation(code, out var whole, out var reported);
         return (whole, reported);
     }
 

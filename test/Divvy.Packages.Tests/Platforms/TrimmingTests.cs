@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Divvy.Entities.Generator;
 using Divvy.Packages.Tests.Programs;
 using Divvy.TestKit;
@@ -28,8 +29,25 @@ public sealed class TrimmingTests
         (await stage.Http.GetStringAsync($"{url}/add")).ShouldBe("1 True");
         (await stage.Http.GetStringAsync($"{url}/add")).ShouldBe("2 True");
         (await stage.Http.GetStringAsync($"{url}/relay")).ShouldContain("Item = Trimmed 1 True");
+        (await stage.Http.GetStringAsync($"{url}/items/b")).ShouldBe("1");
         (await stage.Http.GetStringAsync($"{url}/unknown/ann")).ShouldContain("[JsonSerializable(typeof(Version))]");
         (await stage.Http.GetStringAsync($"http://{admin}/api/v1/namespaces")).ShouldContain("carts");
         (await (await stage.Http.GetAsync($"http://{admin}/console/")).Content.ReadAsStringAsync()).ShouldContain("trimmed");
+    }
+
+    [Fact]
+    public async Task Endpoints_WhoseResultIsUnknownToTheDelegateGenerator_AreNamed()
+    {
+        using var folder = new TempDirectory();
+        var source = TestProgram.SourceOf("Endpoints");
+        var marked = File.ReadLines(PackageFeed.Repository(source)).Index().Where(line => line.Item.EndsWith("// Unknown"));
+
+        await using var build = TestProgram.StartBuild(
+            folder, "Endpoints", source, [.. TestProgram.WithEntities, "-p:EnableRequestDelegateGenerator=true"]);
+
+        (await build.WaitForExitAsync(Stage.Patience)).ShouldBe(1);
+        var warnings = Regex.Matches(string.Join('\n', build.Lines), @"\((\d+),\d+\): warning DIVVY013");
+        var warned = warnings.Select(warning => int.Parse(warning.Groups[1].Value)).Distinct().Order();
+        warned.ShouldBe(marked.Select(line => line.Index + 1), build.Tail(40));
     }
 }

@@ -30,14 +30,19 @@ internal static class TestProgram
     /// <summary>Returns the executable, without the extension that it has on Windows.</summary>
     public static async Task<string> BuildAsync(TempDirectory folder, string name, string source, params string[] options)
     {
+        await using var build = StartBuild(folder, name, source, options);
+        (await build.WaitForExitAsync(Stage.Patience)).ShouldBe(0, build.Tail(40));
+        return folder.File($"bin/{name}");
+    }
+
+    public static ChildProcess StartBuild(TempDirectory folder, string name, string source, string[] options)
+    {
         var project = Path.Combine(Directory.CreateDirectory(folder.File(name)).FullName, $"{name}.csproj");
         File.Copy(PackageFeed.Repository($"{Here}/Program.proj"), project);
-        await using var build = ChildProcess.Start("dotnet",
+        return ChildProcess.Start("dotnet",
         [
             "build", project, "-c", "Release", "--nologo", "-o", folder.File("bin"),
             $"-p:Source={PackageFeed.Repository(source)}", $"-p:Assemblies={Path.GetDirectoryName(Stage.Divvy)}", .. options,
         ]);
-        (await build.WaitForExitAsync(Stage.Patience)).ShouldBe(0, build.Tail(40));
-        return folder.File($"bin/{name}");
     }
 }

@@ -75,7 +75,8 @@ run() {
   local name=$1 project=${1%.Alone} began=$SECONDS part= hang_timeout=20m TIMEFORMAT='%0U + %0S'
   shift
   # A project that only computes gets little time while the others keep the processors busy.
-  if $long || only_computes "$name"; then hang_timeout=60m; fi
+  if only_computes "$name"; then hang_timeout=60m; fi
+  if $long; then hang_timeout=180m; fi
   if [ "$name" != "$project" ]; then part='&Category=Alone'; elif $all; then part='&Category!=Alone'; fi
   # These start hundreds of processes, which then optimize a method only after 8,192 calls (hexadecimal 2000).
   case "$name" in Divvy.Cli.Tests|Divvy.Packages.Tests) set -- env DOTNET_TC_CallCountThreshold=2000 "$@" ;; esac

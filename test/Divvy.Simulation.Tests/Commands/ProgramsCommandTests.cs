@@ -6,7 +6,7 @@ namespace Divvy.Simulation.Tests.Commands;
 public sealed class ProgramsCommandTests : IDisposable
 {
     /// <summary>Other tests share the machine.</summary>
-    private static readonly TimeSpan patience = TimeSpan.FromMinutes(RunLength.Pick(40, 55));
+    private static readonly TimeSpan patience = TimeSpan.FromMinutes(RunLength.Pick(40, 150));
 
     private readonly TempDirectory folder = new();
 

@@ -146,7 +146,7 @@ public sealed class SimulatorTests : IDisposable
     private static async Task AllAreCleanAsync(string file, int count, params string[] options)
     {
         var (exitCode, output) = await SimulatorProcess.RunAsync(
-            4 * patience, ["seeds", file, "--jobs", RunLength.Pick("1", "2"), "--keep-going", .. options]);
+            RunLength.Pick(4, 10) * patience, ["seeds", file, "--jobs", RunLength.Pick("1", "2"), "--keep-going", .. options]);
 
         exitCode.ShouldBe(0, output);
         output.ShouldContain($"{count} of {count} seeds");

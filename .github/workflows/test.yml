@@ -22,7 +22,8 @@ jobs:
     runs-on: ubuntu-latest
     # test.sh installs Debian's builds of etcd, Chromium and the other tools, as root.
     container: debian:12
-    timeout-minutes: 90
+    # The long run takes 70 minutes on two fast cores.
+    timeout-minutes: 240
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git libicu72 python3
       - uses: actions/checkout@v4

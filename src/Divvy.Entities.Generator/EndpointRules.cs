@@ -3,8 +3,9 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Divvy.Entities.Generator;
 
-/// <summary>Finds the endpoints whose result ASP.NET Core's request delegate generator cannot know, because no generator
-/// sees what another one writes. Its code then has syntax errors, after which the compiler runs no analyzer.</summary>
+/// <summary>Finds the endpoints whose result ASP.NET Core's request delegate generator cannot know, because no
+/// generator sees what another one writes.</summary>
+/// <remarks>The generated code then has syntax errors, so an analyzer would not run.</remarks>
 internal static class EndpointRules
 {
     /// <summary>The SDK allows this namespace for interceptors if that generator is on.</summary>

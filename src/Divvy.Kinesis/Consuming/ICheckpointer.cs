@@ -14,12 +14,13 @@ public interface ICheckpointer
     /// <summary>The last checkpoint that was written.</summary>
     Checkpoint Written { get; }
 
-    /// <summary>Checkpoints all delivered records: inside <see cref="IRecordProcessor.ProcessAsync"/>, up to the end of
-    /// the current batch; elsewhere, up to the last successful batch. Writes nothing if nothing is new.</summary>
+    /// <summary>Checkpoints the batches that have succeeded. Inside <see cref="IRecordProcessor.ProcessAsync"/>, it
+    /// returns at once, and the worker checkpoints the current batch when that call has succeeded. Elsewhere, as in a
+    /// timer, it writes a checkpoint up to the last successful batch. Writes nothing if nothing is new.</summary>
     ValueTask CheckpointAsync(CancellationToken cancellationToken);
 
-    /// <summary>Checkpoints all records up to and including this one. Writes nothing if they are already
-    /// checkpointed.</summary>
+    /// <summary>Checkpoints all records up to and including this one now, even if their batch fails later. Writes
+    /// nothing if they are already checkpointed.</summary>
     /// <exception cref="ArgumentException">The record was not delivered yet.</exception>
     ValueTask CheckpointAsync(StreamRecord record, CancellationToken cancellationToken);
 

@@ -135,7 +135,6 @@ internal sealed class ShardConsumer
             await reading.ConfigureAwait(false);
             reader.Close();
             await DisposeProcessorAsync().ConfigureAwait(false);
-            checkpointer.Dispose();
             ConsumerMetrics.LeasesChanged(term.Stream, options.WorkerId, -1);
             over(this);
         }
@@ -274,13 +273,13 @@ internal sealed class ShardConsumer
         };
         underWay = pending[0];
         checkpointer.TakeStoreFailure();
-        checkpointer.Deliver(pending[^1]);
+        checkpointer.Limits.Deliver(pending);
         var trace = ConsumerTraces.Process(term, pending.Count, batch.Attempt);
         using var traced = trace.StopOnExit();
         var began = time.GetTimestamp();
         try
         {
-            await watch.RunAsync(nameof(IRecordProcessor.ProcessAsync), DeliverAsync, stop.Token).ConfigureAwait(false);
+            await DeliverAsync(batch, permit).ConfigureAwait(false);
             machine.Processed();
             Interlocked.Add(ref records, pending.Count);
             ConsumerMetrics.Processed(
@@ -297,18 +296,34 @@ internal sealed class ShardConsumer
             Failed(failure, pending.Count);
         }
         underWay = null;
-        checkpointer.Complete(machine.Completed);
+        checkpointer.Limits.Complete(machine.Completed);
         await AutoCheckpointAsync(onlyIfDue: true).ConfigureAwait(false);
         if (machine.IsIdle)
             ReleaseBatch();
-
-        Task DeliverAsync(CancellationToken token) =>
-            permit?.RunAsync(() => processor!.ProcessAsync(batch, stop.Token)) ?? processor!.ProcessAsync(batch, token);
     }
+
+    /// <summary>Calls the processor, and then writes the checkpoint that the call has asked for.</summary>
+    private async Task DeliverAsync(ProcessorBatch batch, IRecordPermit? permit)
+    {
+        var last = batch.Records[^1];
+        var wantsCheckpoint = false;
+        await watch.RunAsync(nameof(IRecordProcessor.ProcessAsync), StartAsync, stop.Token).ConfigureAwait(false);
+        // A call that was cancelled may have returned before its last record.
+        stop.Token.ThrowIfCancellationRequested();
+        if (wantsCheckpoint)
+            await checkpointer.CheckpointAsync(last, stop.Token).ConfigureAwait(false);
+
+        Task StartAsync(CancellationToken token) => permit?.RunAsync(RunAsync) ?? RunAsync();
+
+        async Task RunAsync() => wantsCheckpoint = await new BatchCall(checkpointer)
+            .RunAsync(() => processor!.ProcessAsync(batch, stop.Token)).ConfigureAwait(false);
+    }
+
+    private bool IsLost => checkpointer.IsLost || stop.IsCancellationRequested;
 
     private void Failed(Exception failure, int count)
     {
-        if (failure is LeaseLostException || stop.IsCancellationRequested)
+        if (IsLost)
         {
             machine.Lose();
             return;
@@ -362,7 +377,7 @@ internal sealed class ShardConsumer
         }
 
         machine.Skipped();
-        checkpointer.Complete(machine.Completed);
+        checkpointer.Limits.Complete(machine.Completed);
         if (machine.IsIdle)
             ReleaseBatch();
     }
@@ -406,7 +421,7 @@ internal sealed class ShardConsumer
         }
         catch (Exception failure)
         {
-            if (failure is not LeaseLostException && !stop.IsCancellationRequested)
+            if (!IsLost)
             {
                 reports.Report(
                     ReportKind.ProcessorFailed,
@@ -455,7 +470,7 @@ internal sealed class ShardConsumer
         }
         catch (Exception failure)
         {
-            if (failure is LeaseLostException || stop.IsCancellationRequested)
+            if (IsLost)
                 machine.Lose();
             else
             {
@@ -474,7 +489,7 @@ internal sealed class ShardConsumer
             return;
         try
         {
-            await checkpointer.CheckpointAsync(stop.Token).ConfigureAwait(false);
+            await checkpointer.WriteCompletedAsync(stop.Token).ConfigureAwait(false);
             lastCheckpointAt = time.GetTimestamp();
         }
         catch (LeaseLostException)

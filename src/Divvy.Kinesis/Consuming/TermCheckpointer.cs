@@ -1,19 +1,27 @@
+using System.Diagnostics.CodeAnalysis;
 using Divvy.Core.Streams;
 using Divvy.Streams.Kinesis;
 using Divvy.Streams.Leases;
 
 namespace Divvy.Streams.Consuming;
 
-/// <summary>The checkpoints of one holding: one write at a time, never back, never beyond what was delivered.</summary>
-internal sealed class TermCheckpointer(LeaseTerm term, ILeaseStore leases) : ICheckpointer, IDisposable
+/// <summary>Writes the checkpoints of one lease term: one at a time, never backward, and within
+/// <see cref="CheckpointLimits"/>.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "A timer can call it after the term. It uses no wait handle.")]
+internal sealed class TermCheckpointer(LeaseTerm term, ILeaseStore leases) : ICheckpointer
 {
     private readonly SemaphoreSlim oneWrite = new(1);
     private readonly Lock gate = new();
     private Checkpoint written = term.Lease.Checkpoint;
-    private Checkpoint? delivered;
-    private Checkpoint? completed;
     private Checkpoint? beginning;
     private bool storeFailed;
+    private volatile bool wasRejected;
+
+    public CheckpointLimits Limits { get; } = new();
+
+    /// <summary>Whether this term is known to be over. An exception does not prove that, because code can use the
+    /// checkpointer of another term.</summary>
+    public bool IsLost => wasRejected || term.Ended.IsCancellationRequested;
 
     public Checkpoint Written
     {
@@ -56,31 +64,16 @@ internal sealed class TermCheckpointer(LeaseTerm term, ILeaseStore leases) : ICh
         }
     }
 
-    /// <summary>Records are given to the processor.</summary>
-    public void Deliver(StreamRecord last)
-    {
-        lock (gate)
-        {
-            completed = CheckpointOf(last);
-            if (delivered is null || delivered.Value.IsBefore(completed.Value))
-                delivered = completed;
-        }
-    }
-
-    /// <summary>What the processor is through with, after a call of it.</summary>
-    public void Complete(StreamRecord? last)
-    {
-        lock (gate)
-            completed = last is null ? null : CheckpointOf(last);
-    }
-
     public ValueTask CheckpointAsync(CancellationToken cancellationToken)
     {
-        Checkpoint? target;
-        lock (gate)
-            target = completed;
-        return target is { } checkpoint ? WriteAsync(checkpoint, cancellationToken) : ValueTask.CompletedTask;
+        if (!BatchCall.TryRequestCheckpoint(this))
+            return WriteCompletedAsync(cancellationToken);
+        return IsLost ? ValueTask.FromException(TermIsOver()) : ValueTask.CompletedTask;
     }
+
+    /// <summary>Checkpoints the batches that have succeeded.</summary>
+    public ValueTask WriteCompletedAsync(CancellationToken cancellationToken) =>
+        Limits.Completed is { } completed ? WriteAsync(completed, cancellationToken) : ValueTask.CompletedTask;
 
     public ValueTask CheckpointAsync(StreamRecord record, CancellationToken cancellationToken) =>
         WriteAsync(Delivered(record), cancellationToken);
@@ -100,8 +93,6 @@ internal sealed class TermCheckpointer(LeaseTerm term, ILeaseStore leases) : ICh
             oneWrite.Release();
         }
     }
-
-    public void Dispose() => oneWrite.Dispose();
 
     private async ValueTask WriteAsync(Checkpoint checkpoint, CancellationToken cancellationToken)
     {
@@ -126,7 +117,7 @@ internal sealed class TermCheckpointer(LeaseTerm term, ILeaseStore leases) : ICh
         try
         {
             if (term.Ended.IsCancellationRequested)
-                throw new LeaseLostException($"the lease of shard {term.Shard} of stream {term.Stream} is over");
+                throw TermIsOver();
             await write().ConfigureAwait(false);
             ConsumerMetrics.Checkpoint(term.Stream, "ok");
         }
@@ -134,6 +125,8 @@ internal sealed class TermCheckpointer(LeaseTerm term, ILeaseStore leases) : ICh
         {
             lock (gate)
                 storeFailed = true;
+            if (failure is LeaseLostException)
+                wasRejected = true;
             ConsumerMetrics.Checkpoint(term.Stream, failure is LeaseLostException ? "refused" : "failed");
             throw;
         }
@@ -142,15 +135,12 @@ internal sealed class TermCheckpointer(LeaseTerm term, ILeaseStore leases) : ICh
     private Checkpoint Delivered(StreamRecord record)
     {
         ArgumentNullException.ThrowIfNull(record);
-        var checkpoint = CheckpointOf(record);
-        lock (gate)
-        {
-            if (delivered is { } limit && !limit.IsBefore(checkpoint))
-                return checkpoint;
-        }
+        var position = CheckpointLimits.PositionOf(record);
+        if (Limits.WasDelivered(position) || (Written.IsRecord && !Written.IsBefore(position)))
+            return position;
         throw new ArgumentException(
-            $"record {checkpoint} of shard {term.Shard} was not delivered in this lease term", nameof(record));
+            $"record {position} was not delivered from shard {term.Shard} in this lease term", nameof(record));
     }
 
-    private static Checkpoint CheckpointOf(StreamRecord record) => new(record.SequenceNumber, record.SubSequenceNumber);
+    private LeaseLostException TermIsOver() => new($"the lease of shard {term.Shard} of stream {term.Stream} is over");
 }

@@ -36,7 +36,8 @@ internal sealed class ConsumeProcessor(
         if (time.GetElapsedTime(checkpointed) < checkpointEach)
             return;
         checkpointed = time.GetTimestamp();
-        await CheckpointAsync(batch.Checkpointer);
+        // A named record is written before the call returns, so the journal has the store's response.
+        await CheckpointAsync(token => batch.Checkpointer.CheckpointAsync(batch.Records[^1], token));
     }
 
     public Task LeaseLostAsync(CancellationToken cancellationToken)
@@ -53,7 +54,7 @@ internal sealed class ConsumeProcessor(
 
     public async Task ShutdownRequestedAsync(ICheckpointer checkpointer, CancellationToken cancellationToken)
     {
-        await CheckpointAsync(checkpointer);
+        await CheckpointAsync(checkpointer.CheckpointAsync);
         tally.Note(ConsumeEvent.Gave, shard);
         if (YieldDelay > TimeSpan.Zero)
             await Task.Delay(YieldDelay, time, cancellationToken);
@@ -61,12 +62,12 @@ internal sealed class ConsumeProcessor(
 
     /// <summary>Without the call's token: that of a lost lease is cancelled, and it is the lease store's answer that
     /// the journal is to have.</summary>
-    private async Task CheckpointAsync(ICheckpointer checkpointer)
+    private async Task CheckpointAsync(Func<CancellationToken, ValueTask> write)
     {
         try
         {
             tally.Note(ConsumeEvent.Checkpointing, shard);
-            await checkpointer.CheckpointAsync(CancellationToken.None);
+            await write(CancellationToken.None);
             tally.Note(ConsumeEvent.Checkpointed, shard);
         }
         catch (LeaseLostException)

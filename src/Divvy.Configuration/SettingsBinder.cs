@@ -141,6 +141,17 @@ internal sealed class SettingsBinder
         return entries;
     }
 
+    /// <summary>Also reads the spellings of other systems and of the command line, such as <c>TRIM_HORIZON</c> and
+    /// <c>begin-anew</c>.</summary>
+    private static object ParseEnum(Type type, string text)
+    {
+        var joined = string.Concat(text.Split('_', '-'));
+        var name = Array.Find(Enum.GetNames(type), name => name.Equals(joined, StringComparison.OrdinalIgnoreCase));
+        return Enum.TryParse(type, name ?? text, ignoreCase: true, out var value)
+            ? value
+            : throw new FormatException($"'{text}' is not one of {string.Join(", ", Enum.GetNames(type))}.");
+    }
+
     private static Type WithoutNullable(Type type) => Nullable.GetUnderlyingType(type) ?? type;
 
     private void Converted<T>(TypeConverter converter, string expected) => Value(text =>
@@ -169,11 +180,7 @@ internal sealed class SettingsBinder
         if (readers.TryGetValue(type, out var read))
             return read(section, current);
         if (type.IsEnum)
-        {
-            return TextOf(section) is not { Length: > 0 } text ? current
-                : Enum.TryParse(type, text, ignoreCase: true, out var value) ? value
-                : throw new FormatException($"'{text}' is not one of {string.Join(", ", Enum.GetNames(type))}.");
-        }
+            return TextOf(section) is { Length: > 0 } text ? ParseEnum(type, text) : current;
         if (!section.GetChildren().Any())
         {
             // The value is not repeated: it may be a token.

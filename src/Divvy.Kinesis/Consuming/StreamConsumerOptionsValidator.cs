@@ -59,6 +59,7 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
                 setting.Names.All(IsName) && setting.Fits(options.Streams),
                 $"{NameRule}, or a consumer's ARN for each stream's ARN in Streams");
         }
+        errors.Defined(options.InitialPosition);
         errors.Require(
             options.InitialPosition != StreamStart.AtTimestamp || options.InitialTimestamp is not null,
             "InitialTimestamp",

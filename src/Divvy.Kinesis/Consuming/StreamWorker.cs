@@ -1,3 +1,4 @@
+using Divvy.Configuration;
 using Divvy.Streams.Kinesis;
 using Divvy.Streams.Leases;
 using Microsoft.Extensions.Logging;
@@ -70,6 +71,8 @@ public sealed class StreamWorker : ILeaseHolder, IAsyncDisposable
     /// <exception cref="LeaseStoreException">The lease store cannot be used.</exception>
     public Task StartAsync(CancellationToken cancellationToken)
     {
+        foreach (var (option, reason) in IneffectiveOptions.Find(options))
+            SettingsReporter.LogIgnored(logger, LogLevel.Warning, option, reason);
         started = true;
         return leases.StartAsync(this, cancellationToken);
     }

@@ -28,7 +28,8 @@ public static class StreamConsumerServiceCollectionExtensions
     /// <summary>Adds a worker that reads streams and creates a scoped processor for each shard that it holds. The
     /// worker starts after the application has started, and hands off its shards during shutdown. Allow time for that
     /// in <c>HostOptions.ShutdownTimeout</c>.</summary>
-    /// <remarks>Each processor type has one worker, and an application can have several types. The
+    /// <remarks>Each processor type has one worker, and an application can have several types, each with its own
+    /// <see cref="StreamConsumerOptions.ApplicationName"/>. The
     /// <see cref="StreamWorker"/> is a keyed service with the key <c>typeof(TProcessor)</c>. An
     /// <see cref="IKinesisClient"/> or <see cref="ILeaseStore"/> registered earlier with that key overrides the one
     /// that the options describe, which is useful in tests.</remarks>
@@ -51,6 +52,7 @@ public static class StreamConsumerServiceCollectionExtensions
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IValidateOptions<StreamConsumerOptions>, StreamConsumerOptionsValidator>());
         services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton<SharedApplications>();
         services.TryAddScoped<TProcessor>();
         services.TryAddKeyedSingleton<IKinesisClient>(
             key,
@@ -73,13 +75,22 @@ public static class StreamConsumerServiceCollectionExtensions
             var time = provider.GetRequiredService<TimeProvider>();
             var loggers = provider.GetRequiredService<ILoggerFactory>();
             var scopes = provider.GetRequiredService<IServiceScopeFactory>();
+            var logger = loggers.CreateLogger<StreamWorker>().Escaped();
+            var ownStore = provider.GetKeyedService<ILeaseStore>(key);
+            if (ownStore is null)
+                provider.GetRequiredService<SharedApplications>().Add(DisplayName(key), options, logger);
             return new StreamWorker(
                 options,
-                provider.GetKeyedService<ILeaseStore>(key) ?? LeaseStores.Create(options, kinesis, time, loggers),
+                ownStore ?? LeaseStores.Create(options, kinesis, time, loggers),
                 kinesis,
                 () => new ScopedProcessor<TProcessor>(scopes),
                 time,
-                loggers.CreateLogger<StreamWorker>().Escaped());
+                logger);
         }
     }
+
+    /// <summary>The processors of <c>AddStreamToEntities</c> differ only in their type argument.</summary>
+    private static string DisplayName(Type processor) => processor.IsGenericType
+        ? $"{processor.Name.Split('`')[0]}<{string.Join(", ", processor.GenericTypeArguments.Select(DisplayName))}>"
+        : processor.Name;
 }

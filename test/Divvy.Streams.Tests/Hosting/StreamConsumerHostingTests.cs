@@ -74,6 +74,58 @@ public sealed class StreamConsumerHostingTests
         Should.Throw<InvalidOperationException>(() => services.AddStreamConsumer<LoggingProcessor>(_ => { }));
     }
 
+    [Theory]
+    [InlineData("TRIM_HORIZON", StreamStart.TrimHorizon)]
+    [InlineData("AT_TIMESTAMP", StreamStart.AtTimestamp)]
+    [InlineData("at-timestamp", StreamStart.AtTimestamp)]
+    [InlineData("LATEST", StreamStart.Latest)]
+    public void AddStreamConsumer_PositionAsTheKclSpellsIt_IsRead(string text, StreamStart expected)
+    {
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?>
+        {
+            ["Divvy:Consumer:ApplicationName"] = "billing",
+            ["Divvy:Consumer:Streams"] = "orders",
+            ["Divvy:Consumer:InitialPosition"] = text,
+            ["Divvy:Consumer:InitialTimestamp"] = "2030-01-31T12:00:00Z",
+        }).Build();
+        using var provider = new ServiceCollection().AddSingleton<IConfiguration>(configuration)
+            .AddStreamConsumer<LoggingProcessor>().BuildServiceProvider();
+
+        provider.GetRequiredService<IOptionsMonitor<StreamConsumerOptions>>().Get(typeof(LoggingProcessor).FullName)
+            .InitialPosition.ShouldBe(expected);
+    }
+
+    [Theory]
+    [InlineData("billing", "first", "refunds", true)]
+    [InlineData("billing", "first", "orders", true)]
+    [InlineData("billing", "second", "refunds", true)]
+    [InlineData("billing", "second", "orders", false)]
+    [InlineData("refunding", "first", "refunds", false)]
+    public async Task AddStreamConsumer_SecondProcessor_IsRejectedIfItWouldTakeTheLeasesOfTheFirst(
+        string application, string worker, string stream, bool isRejected)
+    {
+        var services = new ServiceCollection().AddLogging();
+        services.AddStreamConsumer<LoggingProcessor>(options => Configure(options, "billing", "first", "orders"));
+        services.AddStreamConsumer<RecordingProcessor>(options => Configure(options, application, worker, stream));
+        await using var provider = services.BuildServiceProvider();
+
+        var failure = Record.Exception(() => provider.GetServices<IHostedService>());
+
+        if (isRejected)
+            failure.ShouldBeOfType<OptionsValidationException>().Message.ShouldContain("LoggingProcessor and RecordingProcessor");
+        else
+            failure.ShouldBeNull();
+
+        static void Configure(StreamConsumerOptions options, string application, string worker, string stream)
+        {
+            options.ApplicationName = application;
+            options.WorkerId = worker;
+            options.Streams = [stream];
+            options.Kinesis = KinesisClientOptions.ForEmulator(new Uri("http://127.0.0.1:1"));
+            options.Table.Endpoint = options.Kinesis.Endpoint;
+        }
+    }
+
     private static IHost Build(FakeKinesisClient kinesis, FakeLeaseStore leases, EventLog log)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
